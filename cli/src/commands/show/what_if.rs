@@ -13,7 +13,7 @@ const LISTED: usize = 20;
 /// Returns the page of an answer, without a final line break. `Length::Full` lists every move.
 #[must_use]
 pub fn what_if(view: &WhatIfView, length: Length) -> String {
-    let mut sections = vec![summary(view)];
+    let mut sections = vec![api::words::what_if_summary(view)];
     sections.extend(moves(view, length));
     sections.extend(view.unplaced.iter().map(|group| unplaced(group, length)));
     if !view.awaits_promotion.is_empty() {
@@ -23,29 +23,6 @@ pub fn what_if(view: &WhatIfView, length: Length) -> String {
     sections.push(utilisation(view));
     sections.push("Nothing was changed".to_owned());
     sections.join("\n\n")
-}
-
-fn summary(view: &WhatIfView) -> String {
-    let waiting: u64 = view.unplaced.iter().map(|group| group.queued - group.queued_before).sum();
-    let counts = [
-        (view.moved, "would move to another node"),
-        (view.replaced, "would be replaced where it is"),
-        (view.started, "would start"),
-        (view.stopped, "would end"),
-        (waiting, "would find no room"),
-    ];
-    let lines: Vec<String> = counts
-        .into_iter()
-        .filter(|(count, _)| *count > 0)
-        .map(|(count, what)| {
-            let noun = if count == 1 { "allocation" } else { "allocations" };
-            format!(
-                "{count} {noun} {}",
-                if count == 1 { what.to_owned() } else { what.replace("it is", "they are") }
-            )
-        })
-        .collect();
-    if lines.is_empty() { "No allocation would change".to_owned() } else { lines.join("\n") }
 }
 
 /// Who goes from where to where: single moves while they are few, else how many of each group.
