@@ -9,7 +9,9 @@ use ipnet::IpNet;
 use lifecycle::gc::GcOptions;
 use model::{AutopilotConfig, Nanos, Secret};
 
-use super::{AuditSection, ConsulSection, JoinSection, LogSection, ServerLimits, TelemetrySection};
+use super::{
+    AuditSection, ConsulSection, JoinSection, LogSection, ServerLimits, TelemetrySection, UiSection,
+};
 
 /// The settings of an agent.
 #[derive(Debug, Clone, PartialEq)]
@@ -302,33 +304,6 @@ pub struct DrainSection {
 impl Default for DrainSection {
     fn default() -> Self {
         Self { deadline: Nanos::from_mins(60), force: false, ignore_system_jobs: false }
-    }
-}
-
-/// The web interface, and what others that are put in front of the API read.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct UiSection {
-    /// Whether the agent has a web interface.
-    pub enabled: bool,
-    /// Whether the command line says where such an interface shows a thing.
-    pub show_cli_hints: bool,
-    /// Text, background colour and text colour of a label.
-    pub label: [String; 3],
-    /// Address of Consul's web interface.
-    pub consul_url: String,
-    /// Address of Vault's web interface.
-    pub vault_url: String,
-}
-
-impl Default for UiSection {
-    fn default() -> Self {
-        Self {
-            enabled: true,
-            show_cli_hints: true,
-            label: Default::default(),
-            consul_url: String::new(),
-            vault_url: String::new(),
-        }
     }
 }
 

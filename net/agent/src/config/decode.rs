@@ -10,7 +10,7 @@ use model::{AutopilotConfig, Nanos, Secret};
 use super::section::Section;
 use super::{
     AclSection, AgentConfig, ClientSection, ConfigError, DrainSection, HostNetworkSection, NetworkSection,
-    ServerSection, TlsSection, UiSection, audit_section, consul_section, files, join_section, log_section,
+    ServerSection, TlsSection, audit_section, consul_section, files, join_section, log_section,
     server_limits, telemetry_section, unheeded,
 };
 
@@ -31,7 +31,7 @@ pub(super) fn apply(mut root: Section<'_>, config: &mut AgentConfig) -> Result<(
     root.map("http_api_response_headers", &mut config.http_api_response_headers)?;
     root.block("audit", |block| audit_section::read(block, &mut config.audit))?;
     root.block("telemetry", |block| telemetry_section::read(block, &mut config.telemetry))?;
-    root.block("ui", |block| ui(block, &mut config.ui))?;
+    root.block("ui", |block| super::ui_section::read(block, &mut config.ui))?;
     root.flag("leave_on_interrupt", &mut config.leave_on_interrupt)?;
     root.flag("leave_on_terminate", &mut config.leave_on_terminate)?;
     root.block("ports", |ports| {
@@ -98,19 +98,6 @@ fn merge(known: &mut serde_json::Value, later: serde_json::Value) {
         }
         (known, later) => *known = later,
     }
-}
-
-fn ui(block: &mut Section<'_>, ui: &mut UiSection) -> Result<(), ConfigError> {
-    block.flag("enabled", &mut ui.enabled)?;
-    block.choice("show_cli_hints", &mut ui.show_cli_hints)?;
-    block.block("label", |block| {
-        let [text, background, colour] = &mut ui.label;
-        block.text("text", text)?;
-        block.text("background_color", background)?;
-        block.text("text_color", colour)
-    })?;
-    block.block("consul", |block| block.text("ui_url", &mut ui.consul_url))?;
-    block.block("vault", |block| block.text("ui_url", &mut ui.vault_url))
 }
 
 /// How root keys are sealed: by the servers themselves, there is no other way. Agents without a server have none.

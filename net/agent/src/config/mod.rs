@@ -17,11 +17,12 @@ mod openness;
 mod section;
 mod server_limits;
 mod telemetry_section;
+mod ui_section;
 pub mod unheeded;
 
 pub use agent_config::{
     AclSection, AgentConfig, ClientSection, DrainSection, HostNetworkSection, HostVolumeSection,
-    NetworkSection, PortsSection, ReservedSection, ServerSection, TlsSection, UiSection,
+    NetworkSection, PortsSection, ReservedSection, ServerSection, TlsSection,
 };
 pub use audit_section::{AuditSection, AuditSink};
 pub use consul_section::ConsulSection;
@@ -32,6 +33,7 @@ pub use log_section::LogSection;
 pub use openness::Openness;
 pub use server_limits::ServerLimits;
 pub use telemetry_section::TelemetrySection;
+pub use ui_section::UiSection;
 
 /// Longest configuration file in bytes.
 pub const MAX_FILE: u64 = 1 << 20;

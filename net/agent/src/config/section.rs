@@ -159,15 +159,32 @@ impl<'a> Section<'a> {
     }
 
     pub(super) fn texts(&mut self, key: &'static str) -> Result<Option<Vec<String>>, ConfigError> {
+        self.valid_texts(key, "a list of strings", |_| true)
+    }
+
+    /// Reads a list of strings, each of which must pass a test.
+    pub(super) fn valid_texts(
+        &mut self,
+        key: &'static str,
+        wanted: &'static str,
+        is_valid: fn(&str) -> bool,
+    ) -> Result<Option<Vec<String>>, ConfigError> {
         let Some(item) = self.last(key) else { return Ok(None) };
-        let texts = match &item.value {
-            Value::List(values) => values
-                .iter()
-                .map(|value| if let Value::Text(text) = value { Some(text.clone()) } else { None })
-                .collect(),
-            Value::Null | Value::Bool(_) | Value::Number(_) | Value::Text(_) | Value::Object(_) => None,
-        };
-        texts.map(Some).ok_or_else(|| self.wrong(&item, "a list of strings"))
+        let texts =
+            match &item.value {
+                Value::List(values) => values
+                    .iter()
+                    .map(|value| {
+                        if let Value::Text(text) = value {
+                            is_valid(text).then(|| text.clone())
+                        } else {
+                            None
+                        }
+                    })
+                    .collect(),
+                Value::Null | Value::Bool(_) | Value::Number(_) | Value::Text(_) | Value::Object(_) => None,
+            };
+        texts.map(Some).ok_or_else(|| self.wrong(&item, wanted))
     }
 
     /// Merges maps of scalars; numbers and truth values become text.

@@ -23,7 +23,6 @@ pub(super) const PLUGINS: &str =
     "drivers are part of this program; plugins that are programs of their own are not run";
 const PUSH: &str = "figures are fetched from /v1/metrics, nobody is sent any";
 const META: &str = "figures of allocations name their job, group and task, by which its metadata is found";
-const WEB: &str = "the pages have a strict policy of their own, which is always in force";
 const GETTERS: &str = "artifacts come by http, git and s3";
 const SOURCES: &str = "templates read neither Consul nor Vault";
 const CONSUL: &str = "only services of jobs are registered with Consul";
@@ -93,7 +92,6 @@ pub const KEYS: &[(&str, Effect)] = &[
     ("telemetry.include_alloc_metadata_in_metrics", Nothing(META)),
     ("telemetry.allowed_metadata_keys_in_metrics", Nothing(META)),
     ("telemetry.disable_quota_utilization_metrics", Holds("there are no such figures")),
-    ("ui.content_security_policy", Nothing(WEB)),
     ("consul", Nothing(CONSUL)),
     ("vault", Nothing("Vault is not asked for anything; jobs with a vault block are refused")),
     ("eventlog", Nothing("it belongs to Windows")),

@@ -46,6 +46,7 @@ fn show(config: &AgentConfig, dev: bool) -> Value {
     };
     let advertised = |door: &str| config.advertise.get(door).cloned().unwrap_or_default();
     let [text, background, colour] = &config.ui.label;
+    let policy = Some(&config.ui.content_security_policy).filter(|policy| !policy.is_empty());
     let mut shown = settings(config, dev);
     for (key, value) in [
         (
@@ -80,7 +81,7 @@ fn show(config: &AgentConfig, dev: bool) -> Value {
         (
             "UI",
             json!({
-                "Consul": { "BaseUIURL": config.ui.consul_url }, "ContentSecurityPolicy": null, "Enabled": config.ui.enabled,
+                "Consul": { "BaseUIURL": config.ui.consul_url }, "ContentSecurityPolicy": policy, "Enabled": config.ui.enabled,
                 "Label": { "BackgroundColor": background, "Text": text, "TextColor": colour },
                 "ShowCLIHints": config.ui.show_cli_hints, "Vault": { "BaseUIURL": config.ui.vault_url },
             }),
