@@ -136,6 +136,8 @@ impl<B: Backend + ?Sized> Api<B> {
     async fn answer_now(&self, request: Request) -> Response {
         let mut wishes = ResponseFormat::of(request.headers());
         let below_v1 = request.uri().path().starts_with("/v1/");
+        let follows = request.uri().query().is_some_and(|query| query.contains("follow=true"));
+        let streams_to_browser = follows && crate::guard::may_be_browser(request.headers());
         let sharing = cors::Sharing::of(&request);
         let outcome = match self.record(&request).await {
             Ok(None) => self.reply(request, &mut wishes).await,
@@ -148,6 +150,10 @@ impl<B: Backend + ?Sized> Api<B> {
         };
         if let Some(sharing) = sharing {
             sharing.put(&mut response);
+        }
+        if streams_to_browser {
+            // Otherwise nginx holds the stream back until its buffer is full.
+            response.headers_mut().insert("x-accel-buffering", HeaderValue::from_static("no"));
         }
         if below_v1 {
             for (name, value) in &self.0.config.response_headers {

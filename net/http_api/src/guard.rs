@@ -74,7 +74,7 @@ impl Guard {
 
 /// Tells whether a browser may have sent a request. Each says where it comes from or which languages its reader knows, and no
 /// page can keep it from that. Node's `fetch` speaks of languages, too, and names a mode without a site, which no browser does.
-fn may_be_browser(headers: &HeaderMap) -> bool {
+pub(crate) fn may_be_browser(headers: &HeaderMap) -> bool {
     let has = |name: &str| headers.contains_key(name);
     let agent = headers.get(header::USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
     let is_node = has("sec-fetch-mode") && !has("sec-fetch-site");
@@ -106,7 +106,7 @@ fn foreign_origin(host: Option<&str>, headers: &HeaderMap) -> Option<String> {
 fn is_visit(method: &Method, uri: &Uri, headers: &HeaderMap) -> bool {
     let navigates = headers.get("sec-fetch-mode").is_some_and(|mode| mode == "navigate");
     let path = uri.path();
-    let is_file = path.starts_with("/ui/files/");
+    let is_file = web::file(path).is_some();
     *method == Method::GET
         && (navigates || is_file)
         && (path == "/" || path == "/ui" || path.starts_with("/ui/"))

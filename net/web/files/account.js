@@ -1,112 +1,87 @@
-// The reader's token: kept by this tab, sent as a header, and never put into an address, a cookie or the page.
+// The reader's token: kept by the tab, sent as a header, and never put into an address, a cookie or the page.
 
-const TOKEN = "nomadctl-token";
-const SIGNED_IN = "nomadctl-signed-in";
-const tabs = new BroadcastChannel("nomadctl");
-
+const [TOKEN, SIGNED_IN, LOGIN] = ["token", "signed-in", "login"].map((name) => `nomadctl${PREFIX}-${name}`);
+const tabs = new BroadcastChannel(TOKEN);
 const token = () => sessionStorage.getItem(TOKEN) ?? localStorage.getItem(TOKEN) ?? "";
+const forget = () => [sessionStorage, localStorage].forEach((storage) => storage.removeItem(TOKEN));
 
 function keep(secret, stay) {
+  forget();
   (stay ? localStorage : sessionStorage).setItem(TOKEN, secret);
   localStorage.setItem(SIGNED_IN, "1");
 }
 
-function forget() {
-  sessionStorage.removeItem(TOKEN);
-  localStorage.removeItem(TOKEN);
-}
-
-// A tab that was opened from another one asks the others for the token; a sign-out ends it in all.
+// A new tab asks the others for the token. Signing out reloads them all, which also ends their logs and terminals.
 tabs.onmessage = ({ data }) => {
-  if (data.ask && sessionStorage.getItem(TOKEN)) tabs.postMessage({ token: token() });
-  if (data.token && !token()) {
-    sessionStorage.setItem(TOKEN, data.token);
-    told();
-  }
+  if (data.ask && token()) tabs.postMessage({ token: token() });
   if (data.out) {
     forget();
+    location.reload();
+  }
+  if (data.token && !token()) {
+    sessionStorage.setItem(TOKEN, data.token);
     show();
   }
 };
 
-let told = () => {};
-
-function askOtherTabs() {
-  if (token() || !localStorage.getItem(SIGNED_IN)) return Promise.resolve();
-  return new Promise((resolve) => {
-    told = resolve;
-    tabs.postMessage({ ask: true });
-    setTimeout(resolve, 150);
-  });
+async function restoreToken() {
+  // A tab that was asleep or elsewhere has missed the sign-out.
+  if (!localStorage.getItem(SIGNED_IN)) return forget();
+  if (token()) return;
+  tabs.postMessage({ ask: true });
+  await sleep(100);
 }
 
-function signOut() {
+handlers.signOut = () => {
   forget();
   localStorage.removeItem(SIGNED_IN);
   tabs.postMessage({ out: true });
-  go("/ui/settings/tokens");
+  location.assign(address("/ui/settings/tokens"));
+};
+
+// Sends a request to this agent, for the region of the page. Anything but success is thrown, with its status.
+async function request(path, options = {}, secret = token()) {
+  const headers = secret ? { "X-Nomad-Token": secret } : {};
+  // An id with ".." in it would be redirected to another endpoint, whose answer must not pass for a page.
+  const response = await fetch(address(path, ["region"]), { ...options, headers, cache: "no-store", redirect: "error" });
+  if (response.ok) return response;
+  // A conflict answers with the stored variable, which is not for an error message.
+  const conflict = response.status === 409 && "It already exists, is locked, or was changed by someone else. Reload to see it.";
+  throw Object.assign(new Error(conflict || (await response.text()) || response.statusText), { status: response.status });
 }
 
-// Sends a request to this agent, for the region of the page.
-function ask(path, options = {}) {
-  const headers = { ...options.headers };
-  if (token()) headers["X-Nomad-Token"] = token();
-  return fetch(inRegion(path), { ...options, headers, cache: "no-store" });
-}
+const call = async (method, path, body) => JSON.parse((await (await request(path, { method, body: JSON.stringify(body) })).text()) || "null");
+const get = async (path, signal) => (await request(path, { signal })).json();
+const afterSignIn = () => (location.pathname.includes("/ui/settings") ? address("/ui/") : location.href);
 
-async function call(method, path, body) {
-  const answer = await ask(path, { method, body: body || undefined });
-  const text = await answer.text();
-  if (!answer.ok) throw new Error(text || `${answer.status} ${answer.statusText}`);
-  return text ? JSON.parse(text) : null;
-}
+handlers.signIn = async (form) => {
+  const { token: typed, method, stay } = Object.fromEntries(new FormData(form));
+  const login = method && (await call("POST", "/v1/acl/login", { AuthMethodName: method, LoginToken: typed.trim() }));
+  const secret = login ? login.SecretID : typed.trim();
+  await request("/v1/acl/token/self", {}, secret);
+  keep(secret, stay);
+  form.reset();
+  go(afterSignIn());
+};
 
-// Signs in with what was typed: a token of the cluster, or one of another party for a method.
-async function signIn(form) {
-  const state = document.getElementById("sign-in-state");
-  const given = new FormData(form);
-  let secret = given.get("token").trim();
-  try {
-    if (given.get("method")) {
-      const body = JSON.stringify({ AuthMethodName: given.get("method"), LoginToken: secret });
-      secret = (await call("POST", "/v1/acl/login", body)).SecretID;
-    }
-    const answer = await fetch(inRegion("/v1/acl/token/self"), { headers: { "X-Nomad-Token": secret } });
-    if (!answer.ok) throw new Error("The cluster does not know this token.");
-    forget();
-    keep(secret, given.get("stay"));
-    form.reset();
-    if (location.pathname.startsWith("/ui/settings")) go("/ui/jobs");
-    else show();
-  } catch (error) {
-    state.textContent = error.message;
-  }
-}
-
-const CALLBACK = "/ui/settings/tokens";
-const LOGIN = "nomadctl-login";
-
-async function beginLogin(method) {
-  const nonce = [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, "0")).join("");
-  const asked = { AuthMethodName: method, ClientNonce: nonce, RedirectURI: location.origin + CALLBACK };
-  const { AuthURL } = await call("POST", "/v1/acl/oidc/auth-url", JSON.stringify(asked));
-  sessionStorage.setItem(LOGIN, JSON.stringify(asked));
+handlers.beginLogin = async (button) => {
+  const nonce = crypto.getRandomValues(new Uint32Array(4)).join("-");
+  const asked = { AuthMethodName: button.dataset.method, ClientNonce: nonce, RedirectURI: address("/ui/settings/tokens", []) };
+  const { AuthURL } = await call("POST", "/v1/acl/oidc/auth-url", asked);
+  sessionStorage.setItem(LOGIN, JSON.stringify({ asked, page: afterSignIn(), stay: $("[name=stay]").checked }));
   location.assign(AuthURL);
-}
+};
 
-// Takes a one-time secret out of the address at once, and changes it for a token.
+// Takes a one-time secret out of the address at once, and exchanges it for a token.
 async function finishLogin() {
-  const asked = new URLSearchParams(location.search);
-  const [once, code, state] = ["ott", "code", "state"].map((name) => asked.get(name));
-  const begun = JSON.parse(sessionStorage.getItem(LOGIN) ?? "null");
-  if (!once && !(code && state && begun)) return;
-  for (const name of ["ott", "code", "state"]) asked.delete(name);
-  const rest = asked.size ? `?${asked}` : "";
-  history.replaceState(null, "", (once ? location.pathname : "/ui/jobs") + rest);
+  const url = new URL(location.href);
+  const { ott, code, state, iss, error, error_description } = Object.fromEntries(url.searchParams);
+  if (!ott && !state) return;
+  const begun = state && JSON.parse(sessionStorage.getItem(LOGIN));
+  for (const name of ["ott", "code", "state"]) url.searchParams.delete(name);
+  history.replaceState(null, "", begun?.page ?? url);
   sessionStorage.removeItem(LOGIN);
-  const made = once
-    ? (await call("POST", "/v1/acl/token/onetime/exchange", JSON.stringify({ OneTimeSecretID: once }))).Token
-    : await call("POST", "/v1/acl/oidc/complete-auth", JSON.stringify({ ...begun, Code: code, State: state }));
-  forget();
-  keep(made.SecretID, false);
+  if (ott) return keep((await call("POST", "/v1/acl/token/onetime/exchange", { OneTimeSecretID: ott })).Token.SecretID);
+  if (!begun || error) throw new Error(begun ? (error_description ?? error) : "it was not started in this tab");
+  keep((await call("POST", "/v1/acl/oidc/complete-auth", { ...begun.asked, Code: code, State: state, Iss: iss })).SecretID, begun.stay);
 }

@@ -1,65 +1,110 @@
-// Changes: a button carries the call of the public API that it makes. The server decides whether it is there, and checks again.
+// Changes: a form carries the call of the public API that it makes. The server decides whether it is there, and checks again.
 
-// Asks the reader, or tells them something; resolves to whether they agreed.
-function dialog(text, agree) {
-  const box = document.createElement("dialog");
-  const words = document.createElement("p");
-  words.textContent = text;
-  const buttons = (agree ? [["", "Cancel"], ["yes", agree]] : [["", "Close"]]).map(([value, label]) => {
-    const button = document.createElement("button");
-    button.value = value;
-    button.textContent = label;
-    if (value) button.className = "first";
-    return button;
-  });
-  const form = document.createElement("form");
-  form.method = "dialog";
-  form.append(words, ...buttons);
-  box.append(form);
-  document.body.append(box);
-  box.showModal();
-  return new Promise((resolve) => {
-    box.onclose = () => {
-      box.remove();
-      resolve(box.returnValue === "yes");
-    };
-  });
-}
+const names = ({ value }) => value.split(/[\s,]+/).filter(Boolean);
+// How the value of a field goes into the body, by its `data-as`.
+const encodings = {
+  text: ({ value }) => value,
+  omissible: ({ value }) => value || undefined,
+  json: ({ value }) => JSON.parse(value || "null"),
+  base64: ({ value }) => toBase64(value),
+  flag: ({ checked }) => checked,
+  list: names,
+  links: (field) => names(field).map((Name) => ({ Name })),
+};
 
-// Says what a drain would do before it is begun: what moves, and what finds no room.
-async function foreseen(button) {
-  const { whatif } = button.dataset;
-  if (!whatif) return "";
-  try {
-    const { Moved, Stopped, Unplaced } = await call("PUT", "/v1/whatif", whatif);
-    const waiting = (Unplaced ?? []).map(({ JobID, TaskGroup, Queued }) => `\n${JobID} › ${TaskGroup}: ${Queued}`);
-    const room = waiting.length ? `These would find no room now:${waiting.slice(0, 10).join("")}` : "All of them find room now.";
-    return `\n\n${Moved} would move, ${Stopped} would stop. ${Moved + Stopped + waiting.length ? room : ""}`;
-  } catch {
-    // Who may not ask may still drain.
-    return "";
+function bodyOf(form) {
+  const body = JSON.parse(form.dataset.body ?? "{}");
+  for (const field of $$("[name]", form)) {
+    const [, outer, key] = /^(?:(\w+)\.)?(.*)$/s.exec(field.name);
+    (outer ? (body[outer] ??= {}) : body)[key] = encodings[field.dataset.as ?? "text"](field);
   }
+  return body;
 }
 
-async function change(button) {
-  const { method, path, body, confirm, start } = button.dataset;
-  if (confirm && !(await dialog(confirm + (await foreseen(button)), button.ariaLabel || button.textContent))) return;
-  button.disabled = true;
-  try {
-    if (start) await startJob(start);
-    else await call(method, path, body);
-  } catch (error) {
-    await dialog(error.message);
+const fill = (template, values, encode = encodeURIComponent) => template.replace(/\{(\w+)\}/g, (_, name) => encode(values[name] ?? ""));
+const shellWord = (word) => (/^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+const getIfExists = (path) => get(path).catch((error) => (error.status === 404 ? null : Promise.reject(error)));
+
+// Changes that take more than one plain call: (path, body, form) => promise.
+const procedures = {
+  // Registers a stopped job again, with the source that it was made from.
+  async start(path) {
+    const job = await get(path);
+    if (!job.Stop) return;
+    const source = (version) => getIfExists(`${path.replace("?", "/submission?")}&version=${version}`);
+    const Submission = (job.Version > 0 && (await source(job.Version - 1))) || (await source(job.Version));
+    await call("POST", path, { Job: { ...job, Stop: false }, Submission, EnforceIndex: true, JobModifyIndex: job.JobModifyIndex });
+  },
+  async restart(path, _, form) {
+    const allocs = (await get(path)).filter((alloc) => alloc.ClientStatus === "running" && alloc.DesiredStatus === "run");
+    for (const [at, alloc] of allocs.entries()) {
+      if (!form.isConnected) return;
+      say(form, `${alloc.Name}, ${at + 1} of ${allocs.length} …`);
+      await restartAndWait(alloc);
+    }
+  },
+  // The API would overwrite what has the same name.
+  async create(path, body) {
+    const list = path.startsWith("/v1/acl") ? "/v1/acl/policies" : "/v1/namespaces";
+    if ((await get(list)).some(({ Name }) => Name === body.Name)) throw new Error(`"${body.Name}" already exists.`);
+    await call("POST", path, body);
+  },
+  createToken: async (path, body) => saveFile(`${body.Name || "nomadctl"}.token`, new Blob([(await call("POST", path, body)).SecretID])),
+  setMetadata: (path, { Key, Value }) => call("POST", path, { Meta: { [Key]: Value || null } }),
+  saveTemplate: (path) => call("POST", path, { Items: { template: $("#source").value } }),
+};
+
+async function restartAndWait({ ID, Name, TaskStates }) {
+  const before = Object.entries(TaskStates).filter(([, task]) => task.State === "running");
+  await call("POST", `/v1/client/allocation/${ID}/restart`, {});
+  for (let tries = 0; tries < 600; tries++) {
+    await sleep(500);
+    const now = await get(`/v1/allocation/${ID}`);
+    if (before.every(([name, { Restarts }]) => now.TaskStates[name].State === "running" && now.TaskStates[name].Restarts > Restarts)) return;
+    if (!["running", "pending"].includes(now.ClientStatus)) break;
   }
-  button.disabled = false;
+  throw new Error(`${Name} is not running again. The remaining allocations were not restarted.`);
 }
 
-// Registers a stopped job again, with the text that it was made from.
-async function startJob(path) {
-  const job = await call("GET", path);
-  const text = (version) => call("GET", `${path.replace("?", "/submission?")}&version=${version}`).catch(() => null);
-  const submission = (await text(job.Version)) ?? (job.Version > 0 ? await text(job.Version - 1) : null);
-  job.Stop = false;
-  const body = { Job: job, Submission: submission, EnforceIndex: true, JobModifyIndex: job.JobModifyIndex };
-  await call("PUT", `/v1/jobs?namespace=${encodeURIComponent(job.Namespace)}`, JSON.stringify(body));
+// Opens a copy of the button's dialog, which updates of the page do not touch.
+handlers.confirm = (button) => {
+  const dialog = document.body.appendChild(button.nextElementSibling.cloneNode(true));
+  const form = $("form", dialog);
+  if (form.dataset.command) {
+    form.rows = $$(".pick:checked");
+    const command = form.dataset.command.replace(/^\w+ \w+/, `nomadctl $& -region ${$("#main").dataset.region}`);
+    $(".command", form).textContent = form.rows.map((row) => fill(command, row.dataset, shellWord)).join("\n");
+  }
+  dialog.onclose = () => dialog.remove();
+  dialog.oninput = () => preview(form);
+  dialog.showModal();
+  return preview(form);
+};
+
+// Shows what would follow from a change before it is made.
+async function preview(form) {
+  const place = $("[data-preview]", form);
+  if (!place) return;
+  const source = (place.source = fill(place.dataset.preview, { ...bodyOf(form), id: form.rows?.map((row) => row.dataset.id) }));
+  const outcome = await excerpt(source).catch((error) => error.message);
+  if (place.source === source) place.replaceChildren(outcome);
 }
+
+handlers.send = (button) => handlers.change($("form", button.nextElementSibling));
+
+handlers.change = async (form) => {
+  const { method, path, procedure, then } = form.dataset;
+  const body = bodyOf(form);
+  const send = procedures[procedure] ?? ((path) => call(method, path, body));
+  let response;
+  // A row is deselected once it is done, so that another try after an error goes on with the rest.
+  for (const row of form.rows?.filter((row) => row.checked) ?? [{}]) {
+    if (!form.isConnected) return;
+    response = await send(fill(path, { ...body, ...row.dataset }), body, form);
+    row.checked = false;
+  }
+  form.closest("dialog")?.close();
+  if (then) go(address(fill(then, { ...body, ...response })));
+};
+
+handlers.selectAll = ({ checked }) => $$(".pick").forEach((box) => (box.checked = checked));

@@ -1,21 +1,76 @@
-// Keys: / searches, g and a letter goes to a section, ? lists them. None acts while somebody types.
+// Keyboard shortcuts, the palette, and the settings in which shortcuts are changed or turned off.
 
-const SECTIONS = { j: "/ui/jobs", c: "/ui/clients", t: "/ui/topology", s: "/ui/servers" };
-const KEYS = "/  search\ng j  jobs\ng c  clients\ng t  map\ng s  servers\nu  one level up\n?  this list";
-let before = "";
+const SETTINGS = "nomadctl-settings";
+const settings = () => Object.fromEntries($$("#settings [name]").map(({ name, value }) => [name, value]));
+const applySettings = ({ theme, density }) => (document.documentElement.className = `${theme} ${density}`);
+for (const field of $$("#settings [name]")) field.value = JSON.parse(localStorage.getItem(SETTINGS))?.[field.name] ?? field.value;
+applySettings(settings());
+
+handlers.settings = () => $("#settings").showModal();
+handlers.saveSettings = () => {
+  localStorage.setItem(SETTINGS, JSON.stringify(settings()));
+  applySettings(settings());
+};
+
+handlers.palette = () => {
+  $("#palette input").value = "";
+  $("#palette").showModal();
+  return handlers.suggest($("#palette input"));
+};
+
+// Offers the actions and tabs of the page, the sections, and what the server finds.
+handlers.suggest = async (input) => {
+  const text = input.value;
+  const controls = $$("main :is(.actions, td, #selection) > :is(button, .button), .tabs a").filter((control) => control.checkVisibility());
+  const matching = [...controls, ...$$("#sections a")].filter((control) => control.textContent.toLowerCase().includes(text.toLowerCase()));
+  const offer = (control) => {
+    const onclick = () => {
+      $("#palette").close();
+      control.click();
+    };
+    const about = control.closest("tr, .card")?.querySelector("h2, a")?.textContent ?? "";
+    return element("li", {}, element("button", { onclick }, control.textContent), element("span", { className: "muted" }, about));
+  };
+  $("#palette > div").replaceChildren(element("ul", {}, ...matching.map(offer)));
+  const found = await (input.search = text && excerpt(`/v1/ui/search?stale&q=${encodeURIComponent(text)}`).catch((error) => error.message));
+  if (input.value === text) $("#palette > div").replaceChildren($("#palette ul"), found);
+};
+
+// Moves the focus through the rows of a list.
+function step(rows, by) {
+  const next = rows[Math.max(0, rows.findIndex((row) => row.contains(document.activeElement)) + by)];
+  (next?.querySelector("a, button") ?? next)?.focus();
+}
+
+$("#palette").onkeydown = async (event) => {
+  const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+  if (!by && !(event.key === "Enter" && event.target.value)) return;
+  event.preventDefault();
+  if (by) return step($$("#palette :is(input, li)"), by);
+  await event.target.search;
+  $("#palette li > *")?.click();
+};
+
+const commands = {
+  filter: () => ($("main [type=search]") ? $("main [type=search]").focus() : handlers.palette()),
+  next: () => step($$("tbody tr:has(a)", $("#rows") ?? document), 1),
+  previous: () => step($$("tbody tr:has(a)", $("#rows") ?? document), -1),
+  select: () => $("tr:focus-within .pick")?.click(),
+  logs: () => ($("tr:focus-within a[href*='/logs']") ?? $("main a[href*='/logs']"))?.click(),
+  pause: () => $("#pause")?.click(),
+  up: () => $$(".path a").at(-1)?.click(),
+  settings: handlers.settings,
+};
+let lastKey = "";
 
 addEventListener("keydown", (event) => {
-  const typing = event.target.matches?.("input, select, textarea, [contenteditable]");
-  if (typing && event.key === "Escape") event.target.blur();
-  if (typing || event.ctrlKey || event.metaKey || event.altKey || document.querySelector("dialog")) return;
-  const known = {
-    "/": () => document.getElementById("q")?.focus(),
-    "?": () => dialog(KEYS),
-    u: () => [...document.querySelectorAll(".path a")].at(-1)?.click(),
-  };
-  const act = before === "g" && SECTIONS[event.key] ? () => go(SECTIONS[event.key]) : known[event.key];
-  before = event.key;
-  if (!act) return;
+  if (event.defaultPrevented || $("dialog[open]") || settings().keys === "off") return;
+  const [typing, modified] = [event.target.matches("input:not([type=checkbox]), select, textarea"), event.ctrlKey || event.metaKey];
+  if (typing && event.key === "Escape") $("#main").focus({ preventScroll: true });
+  const bound = (keys) => !typing && !modified && !event.altKey && $$("#settings input").find(({ value }) => value === keys)?.name;
+  const name = modified && event.key === "k" ? "palette" : bound(`${lastKey} ${event.key}`) || bound(event.key);
+  lastKey = name || typing ? "" : event.key;
+  if (!name) return;
   event.preventDefault();
-  act();
+  (commands[name] ?? handlers[name] ?? (() => go(address(`/ui/${name}`))))();
 });

@@ -1,93 +1,92 @@
-// The log of a task: lines of the client that has them, as text. It never becomes markup.
+// Logs: lines from the agent that has them, as text. They never become markup.
 
-const MOST_PIECES = 2000;
-const MOST_LETTERS = 2_000_000;
-let reading = null;
+const [MAX_LINES, MAX_CHARACTERS, TAIL_BYTES] = [5000, 1_000_000, 32768];
+// A frame of the streaming endpoints: a flat JSON object.
+const FRAME = /\s*\{(?:"[^"\\]*(?:\\.[^"\\]*)*"|[^"}])*\}/gy;
 
-function followLog() {
-  const place = document.getElementById("log");
-  const wanted = place?.dataset.log ?? "";
-  if ((reading?.wanted ?? "") === wanted && (!place || reading?.place === place)) return;
-  reading?.stop.abort();
-  reading = place && { wanted, place, stop: new AbortController(), held: null };
-  if (place) {
-    place.replaceChildren();
-    readLog(reading);
-  }
+// Drops colour codes and makes other escapes visible.
+const printable = (text) => text.replace(/\x1b\[[\d;]*[mK]/g, "").replaceAll("\x1b", "␛");
+
+// Adds text at the end of a log, and drops the oldest beyond the limits.
+function appendText(log, text, className = "") {
+  const atEnd = log.scrollHeight - log.scrollTop - log.clientHeight < 40;
+  const lines = printable(text.slice(-MAX_CHARACTERS)).split("\n").slice(-MAX_LINES);
+  const weight = Math.max(lines.length - 1, Math.ceil((lines.join("\n").length * MAX_LINES) / MAX_CHARACTERS), 1);
+  log.append(element("span", { className, weight }, lines.join("\n")));
+  for (log.weight = (log.weight ?? 0) + weight; log.weight > MAX_LINES; ) log.weight -= log.removeChild(log.firstChild).weight;
+  if (atEnd) log.scrollTop = log.scrollHeight;
 }
 
-async function readLog(log) {
-  const say = (text) => (document.getElementById("log-state").textContent = text);
+async function* frames(response) {
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   try {
-    say("Reading …");
-    const answer = await ask(`${log.wanted}&follow=true&origin=end&offset=60000`, { signal: log.stop.signal });
-    if (!answer.ok) throw new Error((await answer.text()) || answer.statusText);
-    say("The newest lines; new ones appear by themselves.");
-    const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
-    for (;;) {
-      const { value, done } = await reader.read();
-      // What nobody reads stays where it is: the stream waits.
-      await log.held?.over;
-      if (done || log.stop.signal.aborted) break;
-      append(log.place, value);
+    for (let rest = "", piece; !(piece = await reader.read()).done; ) {
+      const whole = (rest += piece.value).match(FRAME) ?? [];
+      rest = rest.slice(whole.join("").length);
+      yield* whole.map((frame) => JSON.parse(frame));
     }
-    say("The log has ended.");
-  } catch (error) {
-    if (error.name !== "AbortError") say(error.message);
+  } finally {
+    reader.cancel().catch(() => {});
   }
 }
 
-function append(place, text) {
-  const atEnd = place.scrollHeight - place.scrollTop - place.clientHeight < 40;
-  // Escape codes of terminals are no part of the text.
-  place.append(text.replace(/\x1b\[[0-9;?]*[A-Za-z]/g, ""));
-  while (place.childNodes.length > MOST_PIECES || place.textContent.length > MOST_LETTERS) place.firstChild.remove();
-  if (atEnd) place.scrollTop = place.scrollHeight;
-  if (document.getElementById("find").value) find(false);
-}
-
-function hold(button) {
-  const held = !reading.held;
-  button.setAttribute("aria-pressed", held);
-  button.textContent = held ? "Go on" : "Pause";
-  if (held) {
-    reading.held = {};
-    reading.held.over = new Promise((resolve) => (reading.held.end = resolve));
-  } else {
-    reading.held.end();
-    reading.held = null;
-  }
-}
-
-async function save() {
-  const answer = await ask(`${reading.wanted}&origin=start&offset=0`);
-  const link = document.createElement("a");
-  const asked = new URL(reading.wanted, location.href).searchParams;
-  link.href = URL.createObjectURL(await answer.blob());
-  link.download = `${asked.get("task")}.${asked.get("type")}.log`;
-  link.click();
-  setTimeout(() => URL.revokeObjectURL(link.href), 60000);
-}
-
-let atFound = -1;
-
-// Marks a text in the lines that are shown; `next` goes to the next place.
-function find(next) {
-  const place = document.getElementById("log");
-  const wanted = document.getElementById("find").value.toLowerCase();
-  const ranges = [];
-  for (const piece of wanted ? place.childNodes : []) {
-    const text = piece.data.toLowerCase();
-    for (let at = text.indexOf(wanted); at >= 0 && ranges.length < 10000; at = text.indexOf(wanted, at + wanted.length)) {
-      const range = new Range();
-      range.setStart(piece, at);
-      range.setEnd(piece, at + wanted.length);
-      ranges.push(range);
+// Follows the end of a log or file. After a pause or a lost connection it goes on where it was, and marks what it missed.
+function followLog(place, { url, stream, label, tail = TAIL_BYTES }, polled, signal) {
+  const [log, decoder, ends] = [$("pre", place), new TextDecoder(), new Map()];
+  const isPaused = () => document.hidden || $("#pause")?.checked;
+  const read = async () => {
+    if (isPaused()) return;
+    const response = await request(`${url}&follow=${!polled && !isCrowded()}&origin=end&offset=${tail}`, { signal });
+    say(place, "Following the end. New lines appear as they are written.");
+    for await (const { Data = "", File, Offset, FileEvent } of frames(response)) {
+      if (isPaused()) return;
+      if (FileEvent) ends.delete(File);
+      const bytes = fromBase64(Data);
+      const known = (ends.get(File) ?? 0) - (Offset ?? bytes.length) + bytes.length;
+      if (!Data || known >= bytes.length) continue;
+      ends.set(File, Offset);
+      if (ends.size > 100) ends.delete(ends.keys().next().value);
+      const text = (known < 0 ? "… " : "") + decoder.decode(bytes.subarray(Math.max(known, 0)), { stream: true });
+      appendText(log, label ? text.replace(/^(?=.)/gm, label) : text, stream);
     }
-  }
-  if (window.Highlight) CSS.highlights.set("found", new Highlight(...ranges));
-  document.getElementById("log-state").textContent = wanted ? `${ranges.length} found` : "";
-  if (!next || !ranges.length) return;
-  atFound = (atFound + 1) % ranges.length;
-  place.scrollTop += ranges[atFound].getBoundingClientRect().top - place.getBoundingClientRect().top - 60;
+  };
+  return poll(signal, polled ? 2000 : 1000, read, (error) => say(place, error.message));
 }
+
+// The client searches the whole log; each match leads to its place.
+async function findInLog(place, sources, signal) {
+  let [count, more] = [0, false];
+  say(place, "Searching …");
+  for (const { url, page, label, stream } of sources) {
+    const response = await request(`${url}&plain=true&find=${encodeURIComponent(place.dataset.find)}`, { signal });
+    if (!response.headers.get("Content-Type").includes("json")) throw new Error("The client must be upgraded before its logs can be searched.");
+    const { Matches, Truncated } = await response.json();
+    const link = ({ Offset, Line }) => element("a", { className: stream, href: address(`${page}&at=${Offset}`) }, label, printable(Line));
+    $("pre", place).append(...Matches.map(link));
+    [count, more] = [count + Matches.length, Truncated];
+    if (more) break;
+  }
+  say(place, `${count}${more ? " or more" : ""} found. Click a line to read on from there.`);
+}
+
+widgets.log = async (place, signal) => {
+  const [sources, { find, at, window: length }] = [JSON.parse(place.dataset.sources), place.dataset];
+  if (find) return findInLog(place, sources, signal);
+  if (!at) return sources.forEach((source) => followLog(place, source, sources.length > 2, signal));
+  let bytes = new Blob();
+  for await (const { Data = "" } of frames(await request(`${sources[0].url}&origin=start&offset=${at}`, { signal }))) {
+    if ((bytes = new Blob([bytes, fromBase64(Data)])).size >= length) break;
+  }
+  $("pre", place).textContent = printable(await bytes.slice(0, length).text());
+  say(place, `${sources[0].stream} from byte ${Number(at).toLocaleString("en")}${bytes.size < length ? " to its end" : ""}`);
+};
+
+widgets.tail = async (place, signal) => {
+  const read = async (type) => (await request(`${place.dataset.source}&plain=true&type=${type}&origin=end&offset=2000`, { signal })).text();
+  const text = (await read("stderr")) || (await read("stdout")) || "The task has logged nothing.";
+  place.textContent = printable(text).trimEnd().split("\n").slice(-8).join("\n");
+};
+
+handlers.download = async ({ dataset }) => {
+  saveFile(dataset.name, new Blob([await (await request(dataset.source)).blob()], { type: "application/octet-stream" }));
+};

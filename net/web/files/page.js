@@ -1,129 +1,129 @@
-// Pages: the server writes them; this finds the one of the address, shows it, and keeps it fresh.
+// Pages: the server renders them; this finds the one for the address, shows it and keeps it current.
 
-// The only way by which text becomes markup: what this agent's page functions wrote.
-const policy = window.trustedTypes
-  ? trustedTypes.createPolicy("nomadctl", { createHTML: (html) => html })
-  : { createHTML: (html) => html };
+const trusting = { createHTML: (html) => html };
+const policy = window.trustedTypes?.createPolicy("nomadctl", trusting) ?? trusting;
 
-const here = () => new URLSearchParams(location.search);
-
-// The same address, in the region that the page is about.
-function inRegion(address) {
-  const url = new URL(address, location.href);
-  const region = here().get("region");
-  if (region && url.origin === location.origin && !url.searchParams.has("region")) url.searchParams.set("region", region);
-  return url.href;
+// The only place where text becomes markup. It is given nothing but what the server's page functions wrote.
+function parse(html) {
+  const { content } = element("template", { innerHTML: policy.createHTML(html) });
+  for (const link of $$("a[href^='/'], a[href^='?']", content)) link.href = address(link.getAttribute("href"));
+  writeTimes(content);
+  return content;
 }
 
-// Which page of the server an address means. Nomad's paths are known, with job@namespace as one part.
-function source() {
-  const asked = here();
-  const path = location.pathname.replace(/^\/ui\/?/, "").replace(/\/$/, "");
-  const [, section, rest] = /^([^/]*)\/?(.*)$/.exec(path);
-  const of = (kind, id, view) => {
-    if (view) asked.set("view", decodeURIComponent(view));
-    return [`${kind}/${encodeURIComponent(id)}`, asked];
+// The part of another page that is meant to be shown elsewhere.
+const excerpt = async (path, signal) => $(".excerpt", parse((await get(path, signal)).html)) ?? "";
+const ALIASES = { "": "overview", csi: "storage", "access-control": "administration" };
+
+// The route of the page that the address means. The paths are Nomad's, with job@namespace as one part.
+function route() {
+  const path = location.pathname.slice(`${PREFIX}/ui/`.length).replace(/\/$/, "");
+  const [section, ...parts] = path.split("/");
+  const to = (page, view, namespace) => {
+    const chosen = { view: decodeURIComponent(view), namespace: namespace ?? query().get("namespace") ?? "*" };
+    return `/v1/ui/${page}?${new URLSearchParams({ ...Object.fromEntries(query()), ...chosen })}`;
   };
-  if (section === "jobs" && rest === "run") return ["run", asked.has("namespace") ? asked : (asked.set("namespace", "*"), asked)];
-  if (section === "jobs" && rest) {
-    const named = /^(.+)@([\w-]+)(?:\/(.*))?$/.exec(rest) ?? /^([^/]+)()(?:\/(.*))?$/.exec(rest);
-    if (named[2]) asked.set("namespace", named[2]);
-    return of("job", decodeURIComponent(named[1]), named[3]);
+  if (/^jobs\/run(\/|$)/.test(path)) return to("run", "");
+  if (["jobs", "exec"].includes(section) && parts.length) {
+    const [, id, namespace, view] = /^(.+)@([\w-]+)\/?(.*)$/.exec(parts.join("/")) ?? [0, parts[0], query().get("namespace"), parts.slice(1).join("/")];
+    return to(`job/${id}`, section === "exec" ? `exec/${view}` : view, namespace?.replace("*", "") || "default");
   }
-  if (!asked.has("namespace")) asked.set("namespace", "*");
-  const [id, ...view] = rest.split("/");
-  if (section === "allocations" && id) return of("allocation", id, view.join("/"));
-  if (section === "clients" && id) return of("client", id, "");
-  if (["clients", "servers", "topology", "search"].includes(section)) return [section, asked];
-  if (section === "settings") return ["sign-in", asked];
-  if (["", "jobs"].includes(section)) return ["jobs", asked];
-  return ["missing", asked];
+  if (["allocations", "clients"].includes(section) && parts.length) return to(`${section.slice(0, -1)}/${parts[0]}`, parts.slice(1).join("/"));
+  return to(Object.hasOwn(ALIASES, section) ? ALIASES[section] : section, parts.join("/"));
 }
 
-let turn = 0;
-let request = new AbortController();
-const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+let following = new AbortController();
+let [shown, pointedAt, announcedAt] = ["", 0, 0];
 
-function live(text) {
-  const place = document.getElementById("live");
-  if (place && place.textContent !== text) place.textContent = text;
-}
-
-// Shows the page of the address, and again whenever it changes, until the reader goes on or looks elsewhere.
+// Shows the page of the address, and again whenever it changes, until the reader leaves or hides it.
 async function show() {
-  const mine = ++turn;
-  request.abort();
-  request = new AbortController();
-  let [have, index, failures, refused] = ["", 0, 0, ""];
-  while (mine === turn && !document.hidden) {
-    const [page, asked] = refused ? ["sign-in", new URLSearchParams({ why: refused })] : source();
-    for (const [name, value] of Object.entries({ have, index, wait: "50s", stale: "" })) asked.set(name, value);
-    const began = performance.now();
+  following.abort();
+  const { signal } = (following = new AbortController());
+  let [have, failures, refused, leaderless, heard] = ["", 0, "", false, serverTime()];
+  while (!signal.aborted && !document.hidden) {
     try {
-      const answer = await ask(`/v1/ui/${page}?${asked}`, { signal: request.signal });
-      if (mine !== turn) return;
-      const forbidden = answer.status === 403 && (await answer.clone().text()) !== "Permission denied";
-      if (!forbidden && [401, 403].includes(answer.status)) {
-        refused = await whyRefused();
-        have = "";
+      const wait = isCrowded() || failures ? "1ms" : leaderless ? "500ms" : "50s";
+      const page = refused ? `/v1/ui/sign-in?why=${refused}` : route();
+      const response = await request(`${page}&stale&index=1&wait=${wait}&have=${have}`, { signal });
+      const { title, html, hash, build } = await response.json();
+      synchronise(response.headers.get("Date"));
+      // Rows do not move while the pointer is on its way to one.
+      for (let tries = 0; have && tries < 20 && Date.now() - pointedAt < 500; tries++) await sleep(100);
+      if (signal.aborted) return;
+      if (html) draw(title, html, location.pathname + query().get("region") + refused);
+      [have, failures, leaderless] = [hash, 0, response.headers.get("X-Nomad-KnownLeader") === "false"];
+      heard = serverTime() - Number(response.headers.get("X-Nomad-LastContact"));
+      if (leaderless) setStatus("wait", "no leader", heard);
+      else setStatus("ok", isCrowded() ? "every 5 s" : "live");
+      reloadFor(build);
+      if (isCrowded()) await sleep(5000);
+    } catch (error) {
+      if (signal.aborted) return;
+      if (error.status === 403 && !refused && !error.message.includes(" refused: ")) {
+        [have, refused] = ["", await whyRefused()];
         continue;
       }
-      const type = answer.headers.get("Content-Type") ?? "";
-      if (!type.startsWith("application/json")) throw new Error((await answer.text()) || answer.statusText);
-      const { title, html, hash } = await answer.json();
-      if (mine !== turn) return;
-      synchronise(answer.headers.get("Date"));
-      if (hash !== have) draw(title, html);
-      [have, index, failures] = [hash, answer.headers.get("X-Nomad-Index") ?? 1, 0];
-      live("● live");
-      if (refused) return;
-      // A page that changes all the time is fetched four times a second at most.
-      await pause(Math.max(0, 250 - (performance.now() - began)));
-    } catch (error) {
-      if (mine !== turn || error.name === "AbortError") return;
-      failures += 1;
-      if (!document.getElementById("main")) notice(error.message);
-      live(failures > 1 ? "◆ no answer, trying again" : "");
-      await pause(Math.min(500 * 2 ** failures, 10000));
+      if (!have) showFailure(error);
+      else setStatus("bad", "no connection", heard);
+      await sleep(Math.min(250 * ++failures, 2000));
     }
   }
 }
 
-// Why a page is refused: without a token, with one that is not valid any more, or with one that does not allow it.
+let tokenEnded = false;
+
+// Why a page was refused. A token that is no longer valid is forgotten, and the page is tried without it.
 async function whyRefused() {
-  if (!token()) return "anonymous";
-  const self = await ask("/v1/acl/token/self");
-  if (self.ok) return "denied";
+  if (!token()) return tokenEnded ? "ended" : "anonymous";
+  tokenEnded = await request("/v1/acl/token/self?stale").then(() => false, ({ status }) => status < 500);
+  if (!tokenEnded) return "denied";
   forget();
-  return "ended";
+  return "";
 }
 
-// Says in plain text that there is no page to show.
-function notice(text) {
-  const main = document.createElement("main");
-  main.id = "main";
-  main.textContent = text;
-  document.body.replaceChildren(main);
+// What was on the screen belongs to another address, and its buttons must not be pressed for this one.
+function showFailure(error) {
+  if (shown === location.pathname + query().get("region")) return setStatus("bad", "no connection");
+  const main = element("main", { id: "main" }, element("h1", {}, "This page cannot be shown"), element("p", {}, error.message));
+  ($("#main") ?? $("#page noscript")).replaceWith(main);
+  shown = "";
+  runWidgets();
 }
 
-function draw(title, html) {
-  const fresh = document.createElement("template");
-  fresh.innerHTML = policy.createHTML(html);
-  document.title = title;
-  updateChildren(document.body, fresh.content);
-  const search = document.getElementById("q");
-  if (search !== document.activeElement) search.value = (location.pathname === "/ui/search" && here().get("q")) || "";
-  writeTimes();
-  followLog();
-  showTails();
-  showUsage();
+// Says in the header whether the page is current. Screen readers are told at most every ten seconds.
+function setStatus(kind, text, since) {
+  Object.assign($("#live"), { className: kind, textContent: since ? `${text}, as of ${relative(since)}` : text });
+  if (($("#announcement").textContent || "live") === text || Date.now() - announcedAt < 10000) return;
+  [$("#announcement").textContent, announcedAt] = [text, Date.now()];
 }
 
-// Goes to another page of the interface.
-function go(address, { replace = false } = {}) {
-  const url = inRegion(address);
-  if (replace) history.replaceState(null, "", url);
-  else if (url !== location.href) history.pushState(null, "", url);
-  if (!replace) scrollTo(0, 0);
-  return show();
+// A server of another build needs its own script. Reloads once for each, unless that would lose the reader's work.
+function reloadFor(build) {
+  if (import.meta.url.includes(build) || sessionStorage.getItem(build) || $("dialog[open], main textarea, .editor, input:focus")) return;
+  sessionStorage.setItem(build, "reloaded");
+  location.reload();
 }
+
+function draw(title, html, place) {
+  const isNew = place !== shown;
+  if (isNew) $$("#main, body > dialog:not([id])").forEach((old) => old.remove());
+  const focused = document.activeElement;
+  updateChildren($("#page"), parse(html));
+  if (isNew && shown) scrollTo(0, 0);
+  (isNew && shown ? $("#main") : focused).focus({ preventScroll: true });
+  [shown, document.title] = [place, title];
+  runWidgets();
+  if (isNew) announceStreams();
+}
+
+function go(url, replace = url === location.href) {
+  history[replace ? "replaceState" : "pushState"](null, "", url);
+  show();
+}
+
+widgets.label = async ({ dataset, style }) => Object.assign(style, { backgroundColor: dataset.ground, color: dataset.ink });
+
+widgets.region = (place, signal) => {
+  const load = async () => place.replaceChildren(await excerpt(`${place.dataset.source}&stale`, AbortSignal.timeout(4000)));
+  return poll(signal, 5000, load, (error) => place.replaceChildren(element("p", { className: "card bad" }, `Not available: ${error.message}`)));
+};

@@ -1,81 +1,52 @@
-// Running a job from its text: plan first, and then run what was planned.
+// The job editor: plan first, then run exactly what was planned.
 
-let planned = null;
+widgets.editor = async (editor, signal) => {
+  const [source, run, numbers] = [$("#source"), $("#run-job"), $(".numbered pre")];
+  if (editor.dataset.template) source.value = (await get(editor.dataset.template, signal)).Items.template ?? "";
+  let edits = 0;
+  editor.oninput = () => {
+    [run.disabled, edits] = [true, edits + 1];
+    numbers.textContent = source.value.split("\n").map((_, at) => `${at + 1}\n`).join("") + "\n";
+  };
+  source.onscroll = () => (numbers.scrollTop = source.scrollTop);
+  const plan = async () => {
+    const planned = edits;
+    for (const old of $$("#problems, #plan")) old.replaceChildren();
+    const { Job, Submission } = await readJob(source.value, $("#values").value, editor.dataset.namespace);
+    const [id, namespace] = [Job.ID, Job.Namespace || editor.dataset.namespace].map(encodeURIComponent);
+    const { html, index } = await call("POST", `/v1/ui/plan/${id}?namespace=${namespace}`, { Job, Diff: true });
+    $("#plan").replaceChildren(parse(html));
+    const register = () => call("POST", `/v1/jobs?namespace=${namespace}`, { Job, Submission, EnforceIndex: true, JobModifyIndex: index });
+    const region = Job.Region && Job.Region !== "global" ? `?region=${encodeURIComponent(Job.Region)}` : "";
+    run.onclick = () => register().then(() => go(address(`/ui/jobs/${id}@${namespace}${region}`)), showProblems);
+    run.disabled = planned !== edits;
+  };
+  $("#plan-job").onclick = () => plan().catch(showProblems);
+  editor.oninput();
+  if ("plan" in editor.dataset) $("#plan-job").click();
+};
 
-// The job of the text, as the server reads it; a job in JSON is taken as it is.
-async function readJob() {
-  const [source, variables] = ["source", "values"].map((id) => document.getElementById(id).value);
-  if (source.trimStart().startsWith("{")) {
-    const given = JSON.parse(source);
-    return { job: given.Job ?? given, submission: { Source: source, Format: "json" } };
-  }
-  const body = JSON.stringify({ JobHCL: source, Variables: variables, Canonicalize: true });
-  const job = await call("POST", `/v1/jobs/parse?${new URLSearchParams({ namespace: jobNamespace() })}`, body);
-  return { job, submission: { Source: source, Format: "hcl2", Variables: variables } };
-}
-
-// Where the text is read before it says its own namespace: the right to read jobs is one of a namespace.
-function jobNamespace() {
-  const chosen = here().get("from")?.split("@").at(-1) ?? here().get("namespace");
-  return chosen && chosen !== "*" ? chosen : "default";
-}
-
-async function planJob() {
-  const state = document.getElementById("run-state");
-  document.getElementById("problems").replaceChildren();
-  state.textContent = "Planning …";
-  planned = null;
-  try {
-    const { job, submission } = await readJob();
-    const namespace = job.Namespace || jobNamespace();
-    const body = JSON.stringify({ Job: job, Diff: true });
-    const path = `${encodeURIComponent(job.ID)}?${new URLSearchParams({ namespace })}`;
-    const { html, index } = await call("PUT", `/v1/ui/plan/${path}`, body);
-    const fresh = document.createElement("template");
-    fresh.innerHTML = policy.createHTML(html);
-    document.getElementById("plan").replaceChildren(fresh.content);
-    planned = { job, submission, namespace, index };
-    state.textContent = "";
-  } catch (error) {
-    document.getElementById("plan").replaceChildren();
-    state.textContent = "";
-    listProblems(error.message);
-  }
-  document.getElementById("run-job").disabled = !planned;
+// Defaults are not filled in: a job that names no namespace stays in the one that it is edited in.
+async function readJob(Source, Variables, namespace) {
+  if (Source.trimStart().startsWith("{")) return { Job: JSON.parse(Source).Job ?? JSON.parse(Source), Submission: { Source, Format: "json" } };
+  const Job = await call("POST", `/v1/jobs/parse?namespace=${encodeURIComponent(namespace)}`, { JobHCL: Source, Variables });
+  return { Job, Submission: { Source, Format: "hcl2", Variables } };
 }
 
 // Says what is wrong; a problem with a line leads there.
-function listProblems(text) {
-  const lines = text.replace(/^Failed to parse job: /, "").split("\n").filter((line) => line.trim());
-  const items = lines.map((line) => {
-    const item = document.createElement("li");
-    const [, at, rest] = /^input\.hcl:(\d+),[\d-]+: (.*)$/.exec(line) ?? [null, null, line];
-    if (at) {
-      const button = document.createElement("button");
-      button.type = "button";
-      button.dataset.line = at;
-      button.textContent = `Line ${at}`;
-      item.append(button, " ");
-    }
-    item.append(rest);
-    return item;
+function showProblems(error) {
+  const problems = error.message.replace(/^Failed to parse job: /, "").split("\n").filter((line) => line.trim()).map((problem) => {
+    const [, line, text] = /^input\.hcl:(\d+),[\d,-]+: (.*)$/.exec(problem) ?? [0, 0, problem];
+    return element("p", {}, line ? element("button", { onclick: () => selectLine(line - 1) }, `Line ${line}`) : "", " ", text);
   });
-  document.getElementById("problems").replaceChildren(...items);
-  document.querySelector("#problems [data-line]")?.click();
+  $("#problems").replaceChildren(element("div", { className: "card bad" }, ...problems));
+  $("#problems button")?.click();
 }
 
-function goToLine(number) {
-  const field = document.getElementById("source");
-  const lines = field.value.split("\n");
-  const start = lines.slice(0, number - 1).join("\n").length + (number > 1 ? 1 : 0);
-  field.focus();
-  field.setSelectionRange(start, start + (lines[number - 1] ?? "").length);
-  field.scrollTop = (field.scrollHeight / lines.length) * (number - 4);
-}
-
-async function runJob() {
-  const { job, submission, namespace, index } = planned;
-  const body = { Job: job, Submission: submission, EnforceIndex: true, JobModifyIndex: index };
-  await call("PUT", `/v1/jobs?${new URLSearchParams({ namespace })}`, JSON.stringify(body));
-  go(`/ui/jobs/${encodeURIComponent(job.ID)}@${namespace}`);
+function selectLine(index) {
+  const [source, lines] = [$("#source"), $("#source").value.split("\n")];
+  const start = lines.slice(0, index).reduce((sum, line) => sum + line.length + 1, 0);
+  source.focus();
+  source.setSelectionRange(start, start + (lines[index] ?? "").length);
+  source.scrollTop = (source.scrollHeight / lines.length) * (index - 3);
 }

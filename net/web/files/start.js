@@ -1,80 +1,55 @@
-// Events: what a reader does with keyboard and mouse is carried out here. Shows the first page.
+// Events: hands what the reader does to the handler that the page names, and shows the first page.
 
-const isPlain = (event) => !event.defaultPrevented && event.button === 0 && !event.ctrlKey && !event.metaKey && !event.shiftKey;
-
-// A link that is opened elsewhere leads to the same region.
-addEventListener("mousedown", ({ target }) => {
-  const link = target.closest?.('a[href^="/ui/"]');
-  if (link) link.href = inRegion(link.getAttribute("href"));
-});
-
-addEventListener("click", (event) => {
-  const button = event.target.closest?.("button");
-  if (button?.dataset.path || button?.dataset.start) change(button);
-  if (button?.dataset.signOut !== undefined) signOut();
-  if (button?.dataset.oidc) beginLogin(button.dataset.oidc).catch((error) => dialog(error.message));
-  if (button?.id === "hold") hold(button);
-  if (button?.dataset.line) goToLine(Number(button.dataset.line));
-  if (button?.id === "plan-job") planJob();
-  if (button?.id === "run-job") runJob().catch((error) => dialog(error.message));
-  if (button?.id === "save") save().catch((error) => dialog(error.message));
-  const link = event.target.closest?.("a");
-  if (!link || link.target || link.download || !isPlain(event) || link.origin !== location.origin) return;
-  if (!link.pathname.startsWith("/ui/") || link.getAttribute("href").startsWith("#")) return;
-  event.preventDefault();
-  go(link.href).catch(() => {});
-  document.getElementById("main")?.focus({ preventScroll: true });
-});
-
-// The address that a form of filters means; what is not asked stays out of it.
-function asked(form) {
-  const url = new URL(form.dataset.page || location.pathname, location.href);
-  const fields = new FormData(form);
-  if (!form.dataset.page) for (const [name, value] of here()) if (name !== "page" && !fields.has(name)) url.searchParams.set(name, value);
-  for (const [name, value] of fields) if (value) url.searchParams.set(name, value);
-  return url.href;
+for (const type of ["click", "input", "submit"]) {
+  addEventListener(type, async (event) => {
+    if (type === "submit") event.preventDefault();
+    const place = event.target.closest(`[data-${type}]`);
+    if (!place || place.busy) return;
+    const problem = type === "submit" && $(".error[role=alert]", place);
+    // A second click while the first is under way does not repeat the change.
+    place.busy = type !== "input";
+    try {
+      if (problem) problem.textContent = "";
+      await handlers[place.dataset[type]](place, event);
+    } catch (error) {
+      if (problem?.isConnected) problem.textContent = error.message;
+      else report(error);
+    }
+    place.busy = false;
+  });
 }
 
-let typed = 0;
-addEventListener("input", ({ target }) => {
-  if (target.id === "find") return find(false);
-  if (target.id === "wrap") return document.getElementById("log").classList.toggle("long", !target.checked);
-  // What was planned is not what stands there any more.
-  if (target.matches("#source, #values")) document.getElementById("run-job").disabled = true;
-  const form = target.closest("form[data-page]");
-  if (!form) return;
-  clearTimeout(typed);
-  // Typing changes the address; the first letter of a search is a step of its own.
-  const replace = !form.dataset.page || location.pathname === form.dataset.page;
-  typed = setTimeout(() => go(asked(form), { replace }), target.type === "search" ? 150 : 0);
-});
-
-addEventListener("change", ({ target }) => {
-  const url = new URL(location.href);
-  const { region, namespace } = target.dataset;
-  if (region !== undefined) url.searchParams.set("region", target.value);
-  if (namespace !== undefined) {
-    if (!/^\/ui\/(jobs|search|topology)?$/.test(url.pathname)) [url.pathname, url.search] = ["/ui/jobs", ""];
-    url.searchParams.set("namespace", target.value);
-  }
-  if (region !== undefined || namespace !== undefined) go(url.href);
-});
-
-addEventListener("submit", (event) => {
-  if (event.target.method === "dialog") return;
+addEventListener("click", (event) => {
+  const link = event.target.closest("a");
+  if (!link?.href.startsWith(address("/ui/", [])) || link.target || event.ctrlKey || event.metaKey || event.shiftKey) return;
   event.preventDefault();
-  if (event.target.id === "sign-in") signIn(event.target);
-  if (event.target.id === "search") document.querySelector(".results a")?.click();
+  $("dialog[open]")?.close();
+  $(":popover-open")?.hidePopover();
+  go(link.href);
 });
 
-addEventListener("keydown", (event) => {
-  if (event.target.id === "find" && event.key === "Enter") find(true);
-});
+// Puts the fields of a form into the address.
+handlers.filter = async (form, event) => {
+  form.latest = event;
+  await sleep(event.target.type === "search" ? 150 : 0);
+  if (form.latest !== event || !form.isConnected) return;
+  const chosen = Object.entries({ ...Object.fromEntries([...query(), ...new FormData(form)]), page: "" });
+  go(address(`?${new URLSearchParams(chosen.filter(([, value]) => value))}`), event.type === "input");
+};
 
-addEventListener("popstate", () => show());
+// What a page is about does not exist in another region or namespace, so this goes to the list of its section.
+handlers.switchPlace = (_, { target }) => {
+  const section = $("#sections [aria-current]")?.pathname.slice(PREFIX.length) ?? "/ui/";
+  $("#main").inert = true;
+  go(address(`${section}?${target.name}=${encodeURIComponent(target.value)}`));
+};
+
+addEventListener("pointermove", ({ target }) => target.closest?.("#rows") && (pointedAt = Date.now()));
+addEventListener("popstate", show);
+addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
+
+await finishLogin().catch((error) => report(new Error(`The sign-in failed: ${error.message}`)));
+await restoreToken();
 // A page that nobody sees holds no connection.
-document.addEventListener("visibilitychange", () => (document.hidden ? (turn++, request.abort()) : show()));
-
-await askOtherTabs();
-await finishLogin().catch((error) => void dialog(`This sign-in did not work; its address is good for one use. ${error.message}`));
+for (const listener of [show, announceStreams]) document.addEventListener("visibilitychange", listener);
 show();

@@ -1,54 +1,52 @@
-// Changes what is shown into what is to be shown, and leaves alone what stays: focus, selection and scrolling survive.
+// Updates: changes what is shown into what is to be shown, and leaves the rest alone, so that focus and selection survive.
 
 function update(old, fresh) {
-  if (old.nodeType !== fresh.nodeType || old.nodeName !== fresh.nodeName || (old.id ?? "") !== (fresh.id ?? "")) {
-    old.replaceWith(fresh);
-  } else if (old.nodeType !== Node.ELEMENT_NODE) {
+  if (old.nodeType !== Node.ELEMENT_NODE) {
     if (old.data !== fresh.data) old.data = fresh.data;
-  } else if (old.nodeName === "TIME" && old.dateTime === fresh.dateTime) {
-    // It says the same in the reader's words.
-  } else if (!old.isEqualNode(fresh)) {
-    updateAttributes(old, fresh);
-    // A log, and where the state of the page stands, are filled by the script.
-    if (!old.matches("[data-log], [data-tail], [data-usage], [role=status], #sign-in-state, #source, #problems, #plan")) updateChildren(old, fresh);
+  } else if (old.nodeName !== fresh.nodeName || "widget" in old.dataset || "widget" in fresh.dataset) {
+    if (old.nodeName !== fresh.nodeName || JSON.stringify(old.dataset) !== JSON.stringify(fresh.dataset)) old.replaceWith(fresh);
+  } else if (!old.isEqualNode(fresh) && !old.matches(".error[role=alert]")) {
+    for (const name of old.getAttributeNames()) if (!fresh.hasAttribute(name)) old.removeAttribute(name);
+    for (const { name, value } of fresh.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
+    const { value } = fresh;
+    updateChildren(old, fresh);
+    // Filters follow the address, except while the reader is at them.
+    if (old.matches("[data-input] :is(input, select):not(:focus)")) old.value = value;
   }
 }
 
-function updateAttributes(old, fresh) {
-  const typing = old === document.activeElement && old.matches("input, select, textarea");
-  // Shown once it is filled.
-  if (old.dataset.done !== undefined && old.dataset.tail === fresh.dataset.tail) return;
-  for (const { name } of [...old.attributes]) {
-    if (!fresh.hasAttribute(name) && !(name === "open" && old.nodeName === "DETAILS")) old.removeAttribute(name);
-  }
-  for (const { name, value } of fresh.attributes) {
-    if (old.getAttribute(name) !== value) old.setAttribute(name, value);
-  }
-  if (!typing && old.matches("input[type=search]")) old.value = fresh.getAttribute("value") ?? "";
-}
-
-// Elements with an id keep their identity wherever they move.
+// Elements with an id keep their identity wherever they move; the others are matched in order.
 function updateChildren(old, fresh) {
-  const known = new Map([...old.children].filter((child) => child.id).map((child) => [child.id, child]));
+  const wanted = new Set([...fresh.children].map((child) => child.id));
+  for (const child of [...old.children]) if (child.id && !wanted.has(child.id)) child.remove();
+  const known = new Map([...old.children].map((child) => [child.id, child]));
   let at = old.firstChild;
-  for (const wanted of [...fresh.childNodes]) {
-    const alike = at && !at.id && !wanted.id && at.nodeName === wanted.nodeName ? at : null;
-    const found = wanted.id ? known.get(wanted.id) : alike;
-    if (!found) {
-      old.insertBefore(wanted, at);
-      continue;
+  const dropWhile = (test) => {
+    for (let dropped = at; at && test(); dropped = at) {
+      at = at.nextSibling;
+      dropped.remove();
     }
-    if (found === at) at = at.nextSibling;
-    else old.insertBefore(found, at);
-    update(found, wanted);
+  };
+  for (const child of [...fresh.childNodes]) {
+    const found = child.id ? known.get(child.id) : at && !at.id && at.nodeName === child.nodeName && at;
+    known.delete(child.id);
+    if (found && child.id) dropWhile(() => !at.id);
+    if (found && found === at) at = at.nextSibling;
+    else old.insertBefore(found || child, at);
+    if (found) update(found, child);
   }
-  while (at) {
-    const next = at.nextSibling;
-    if (at.nodeName !== "DIALOG") at.remove();
-    at = next;
-  }
-  if (old.nodeName === "SELECT" && old !== document.activeElement) {
-    const chosen = [...old.options].find((option) => option.hasAttribute("selected"));
-    old.value = (chosen ?? old.options[0])?.value ?? "";
+  dropWhile(() => true);
+}
+
+const running = new Map();
+
+// Starts the widgets that have appeared, and stops those that are gone.
+function runWidgets() {
+  for (const [place, controller] of running) if (!place.isConnected && running.delete(place)) controller.abort();
+  for (const place of $$("[data-widget]").filter((place) => !running.has(place))) {
+    running.set(place, new AbortController());
+    widgets[place.dataset.widget]?.(place, running.get(place).signal).catch((error) => say(place, error.message));
   }
 }
+
+const say = (place, text) => (($("output", place) ?? place).textContent = text);

@@ -3,7 +3,8 @@
 //! Limits: one function decides, and every page uses it, so that no two contradict each other.
 
 use model::{
-    Alloc, ClientStatus, EvalStatus, Job, JobKey, JobStatus, Nanos, RunState, TaskEventKind, Timestamp,
+    Alloc, ClientStatus, DeploymentStatus, EvalStatus, Job, JobKey, JobStatus, Nanos, RunState,
+    TaskEventKind, TaskState, Timestamp,
 };
 use state::State;
 
@@ -62,8 +63,12 @@ pub(crate) fn condition(state: &State, job: &Job, now: Timestamp) -> (Mark, &'st
     if lacks && is_blocked(state, &key) {
         return (Mark::Wait, "waiting for room");
     }
-    if state.latest_deployment(&key).is_some_and(|deployment| deployment.status.is_active()) {
-        return (Mark::Busy, "releasing");
+    match state.latest_deployment(&key) {
+        Some(one) if one.status.is_active() => return (Mark::Busy, "releasing"),
+        Some(one) if one.status == DeploymentStatus::Failed && one.job_version == job.version => {
+            return (Mark::Bad, "release failed");
+        }
+        Some(_) | None => {}
     }
     if job.status == JobStatus::Dead.as_str() {
         return (Mark::Done, "ended");
@@ -89,7 +94,7 @@ fn fails(alloc: &Alloc, now: Timestamp) -> bool {
     let restarts = || {
         alloc.tasks.values().any(|task| {
             let waits = task.state == RunState::Pending;
-            task.restarts > 0 && (waits || now.since(task.last_restart) < RECENT)
+            task.restarts > 0 && (waits || now.since(task.last_restart) < RECENT) && has_crashed(task)
         })
     };
     match alloc.client {
@@ -104,7 +109,12 @@ pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> 
     let key = job.key();
     match mark {
         Mark::Bad => {
-            state.allocs_of_job(&key).filter(|alloc| fails(alloc, now)).find_map(|alloc| trouble(alloc))
+            let mut failing = state.allocs_of_job(&key).filter(|alloc| fails(alloc, now));
+            failing.find_map(|alloc| trouble(alloc)).or_else(|| {
+                let failed =
+                    state.latest_deployment(&key).filter(|one| one.status == DeploymentStatus::Failed)?;
+                Some(format!("version {}: {}", failed.job_version, failed.description))
+            })
         }
         Mark::Wait => why::of_job(state, &key),
         Mark::Busy => {
@@ -123,7 +133,7 @@ pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> 
 /// Says what is wrong with an allocation: the last failure of its tasks.
 pub(crate) fn trouble(alloc: &Alloc) -> Option<String> {
     let (name, task, text) = alloc.tasks.iter().find_map(|(name, task)| {
-        let text = task.events.iter().rev().find_map(|event| failure(&event.kind))?;
+        let text = last_failure(task)?;
         Some((name, task, text))
     })?;
     let restarts = match task.restarts {
@@ -132,6 +142,37 @@ pub(crate) fn trouble(alloc: &Alloc) -> Option<String> {
         count => format!(", {count} restarts"),
     };
     Some(format!("task {name:?} {text}{restarts}"))
+}
+
+/// Tells whether a task has failed by itself, as opposed to being restarted or stopped on request.
+pub(crate) fn has_crashed(task: &TaskState) -> bool {
+    task.failed || (task.restarts > 0 && last_failure(task).is_some())
+}
+
+/// The first task of an allocation that has crashed.
+pub(crate) fn crashed_task(alloc: &Alloc) -> Option<&str> {
+    alloc.tasks.iter().find(|(_, task)| has_crashed(task)).map(|(name, _)| &**name)
+}
+
+/// The last thing that went wrong with a task. An exit that was asked for is no failure.
+fn last_failure(task: &TaskState) -> Option<String> {
+    let (mut last, mut requested) = (None, false);
+    for kind in task.events.iter().map(|event| &event.kind) {
+        if let TaskEventKind::RestartSignal { reason, .. } = kind {
+            requested = true;
+            last = reason.contains("check").then(|| format!("was restarted: {reason}"));
+        } else if matches!(kind, TaskEventKind::Killing { .. } | TaskEventKind::Started) {
+            requested = *kind != TaskEventKind::Started;
+        } else if matches!(kind, TaskEventKind::Restarting { .. }) && !requested {
+            last = last.or_else(|| Some("exited with 0".to_owned()));
+        } else if matches!(kind, TaskEventKind::AllocUnhealthy { .. }) {
+            // It follows from an earlier failure, which says more.
+            last = last.or_else(|| failure(kind));
+        } else if !(requested && matches!(kind, TaskEventKind::Terminated { .. })) {
+            last = failure(kind).or(last);
+        }
+    }
+    last
 }
 
 /// Says what a failure was; nothing for other events.

@@ -5,6 +5,7 @@
 use maud::{Markup, html};
 use state::State;
 
+use crate::look::external_link;
 use crate::{Account, Reader, Right};
 
 /// Namespaces that are offered.
@@ -22,80 +23,114 @@ pub struct Page {
 /// The parts of the interface that the navigation leads to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Section {
+    Overview,
     Jobs,
+    Services,
+    Variables,
+    Storage,
     Clients,
     Servers,
     Map,
+    WhatIf,
+    Activity,
+    Evaluations,
+    Quotas,
+    Administration,
     None,
 }
 
 /// Puts the frame around a page.
 pub(crate) fn page(state: &State, reader: &Reader<'_>, section: Section, title: &str, main: &Markup) -> Page {
+    let label = |key: &str| reader.settings["Label"][key].as_str().filter(|text| !text.is_empty());
     let html = html! {
-        a .skip href="#main" { "To the content" }
+        button .skip type="button" data-click="skip" { "Skip to content" }
         header #top {
-            a .brand href="/ui/jobs" { "nomadctl" }
-            nav aria-label="Sections" { (sections(reader, section)) }
-            form #search role="search" data-page="/ui/search" {
-                input #q type="search" name="q" placeholder="Jump to …"
-                    aria-label="Search" autocomplete="off" maxlength="200";
-                kbd title="Key that leads here" { "/" }
+            button #menu type="button" popovertarget="sections" aria-label="Menu" { "☰" }
+            a .brand href="/ui/" { "nomadctl" }
+            @if let Some(text) = label("Text") {
+                b .label data-widget="label" data-ground=[label("BackgroundColor")] data-ink=[label("TextColor")] { (text) }
             }
             (place(state, reader))
-            (account(reader))
+            button #jump type="button" data-click="palette" { "Jump to …" kbd { "Ctrl K" } }
+            (account(state, reader))
         }
-        main #main tabindex="-1" { (main) }
+        nav #sections popover aria-label="Sections" { (sections(state, reader, section)) }
+        main #main tabindex="-1" data-region=(reader.region) { (main) }
     };
     Page { title: format!("{title} – nomadctl"), html: html.into_string() }
 }
 
-fn sections(reader: &Reader<'_>, current: Section) -> Markup {
+fn sections(state: &State, reader: &Reader<'_>, current: Section) -> Markup {
     let link = |section: Section, path: &str, name: &str| {
-        let here = (section == current).then_some("page");
-        html! { a href=(path) aria-current=[here] { (name) } }
+        html! { a href={ "/ui/" (path) } aria-current=[(section == current).then_some("page")] { (name) } }
     };
+    let can = |capability| state.namespaces().any(|one| reader.can(capability, &one.name));
     html! {
-        (link(Section::Jobs, "/ui/jobs", "Jobs"))
-        @if reader.may(Right::ReadNodes) {
-            (link(Section::Clients, "/ui/clients", "Clients"))
-            (link(Section::Map, "/ui/topology", "Map"))
-            (link(Section::Servers, "/ui/servers", "Servers"))
+        div {
+            (link(Section::Overview, "", "Overview"))
+            (link(Section::Jobs, "jobs", "Jobs"))
+            @if can("read-job") { (link(Section::Services, "services", "Services")) }
+            (link(Section::Variables, "variables", "Variables"))
+            @if can("host-volume-read") || can("csi-list-volume") { (link(Section::Storage, "storage", "Storage")) }
+        }
+        div {
+            @if reader.may(Right::ReadNodes) {
+                (link(Section::Clients, "clients", "Clients"))
+                (link(Section::Map, "topology", "Map"))
+                (link(Section::Servers, "servers", "Servers"))
+            }
+            @if reader.may(Right::Simulate) { (link(Section::WhatIf, "whatif", "What if")) }
+        }
+        div {
+            @if can("read-job") {
+                (link(Section::Activity, "activity", "Activity"))
+                (link(Section::Evaluations, "evaluations", "Evaluations"))
+            }
+            @if reader.may(Right::ReadQuotas) { (link(Section::Quotas, "quotas", "Quotas")) }
+            @if reader.may(Right::Manage) { (link(Section::Administration, "administration", "Administration")) }
+        }
+        div {
+            @for name in ["Consul", "Vault"] {
+                @if let Some(link) = reader.settings[name]["BaseUIURL"].as_str().and_then(|url| external_link(url, name)) { (link) }
+            }
+            button type="button" data-click="settings" { "Settings" }
         }
     }
 }
 
 /// The region and the namespace, each with the others to choose.
 fn place(state: &State, reader: &Reader<'_>) -> Markup {
-    let names = state.namespaces().map(|one| one.name.to_string());
-    let seen: Vec<String> = names.filter(|name| reader.may(Right::ListJobs(name))).take(NAMESPACES).collect();
+    let names = state.namespaces().map(|one| one.name.as_str());
+    let seen: Vec<&str> =
+        names.filter(|name| reader.may(Right::SeeNamespace(name))).take(NAMESPACES).collect();
     html! {
-        div .place {
-            @if !reader.label.is_empty() { b .label { (reader.label) } }
+        div .place data-input="switchPlace" {
             @if reader.regions.len() > 1 {
-                select data-region="" aria-label="Region" {
+                select name="region" aria-label="Region" {
                     @for region in reader.regions { option value=(region) selected[*region == reader.region] { (region) } }
                 }
             } @else { span title="Region" { (reader.region) } }
             @if seen.len() > 1 {
-                select data-namespace="" aria-label="Namespace" {
+                select name="namespace" aria-label="Namespace" {
                     option value="*" selected[reader.namespace == "*"] { "all namespaces" }
-                    @for name in &seen { option value=(name) selected[*name == reader.namespace] { (name) } }
+                    @for name in seen { option value=(name) selected[name == reader.namespace] { (name) } }
                 }
             }
         }
     }
 }
 
-fn account(reader: &Reader<'_>) -> Markup {
+fn account(state: &State, reader: &Reader<'_>) -> Markup {
     html! {
         div .account {
-            span #live role="status" {}
+            span #live data-widget="" {}
             @match reader.account {
                 Account::Open => {}
                 Account::Anonymous => { a href="/ui/settings/tokens" { "Sign in" } }
-                Account::Named(name) => {
-                    span title="Name of the token" { (name) }
-                    button type="button" data-sign-out="" { "Sign out" }
+                Account::Token(accessor) => {
+                    @let name = state.acl_token(accessor).map(|token| token.name.as_str()).filter(|name| !name.is_empty());
+                    a href="/ui/settings/tokens" { (name.unwrap_or("Your token")) }
+                    button type="button" data-click="signOut" { "Sign out" }
                 }
             }
         }

@@ -1,9 +1,9 @@
 //! The web interface: each page is a function of a snapshot and of what its reader may see.
 //!
-//! Purpose: the HTML of every page below `/ui/`, and the frame, script and style that show it in a browser.
+//! Purpose: the HTML of every page below `/ui/`, and the shell, script and style that show it in a browser.
 //!
 //! ```text
-//! browser: GET /ui/jobs/web@default        the frame, the same for everybody and every page
+//! browser: GET /ui/jobs/web@default        the shell, the same for everybody and every page
 //!          GET /v1/ui/job/web              the page, with the reader's token: text of this crate
 //!          PUT /v1/…                       every change, as any other client does it
 //! ```
@@ -17,19 +17,22 @@ mod files;
 mod frame;
 mod look;
 mod pages;
+mod policy;
 mod question;
 mod reader;
+mod shell;
+mod terminal;
 mod why;
 
-pub use api::view::{ExplainView, PlanResponse};
-pub use files::{File, POLICY, file, shell};
+pub use api::view::{ExplainView, PlanResponse, WhatIfView};
+pub use files::{BUILD, FILES, File, file, fingerprint};
 pub use frame::Page;
-pub use pages::{
-    JobView, Missing, Server, TaskView, allocation, client, clients, job, jobs, missing, plan, run, search,
-    servers, sign_in, topology,
-};
+pub use pages::*;
+pub use policy::policy;
 pub use question::Question;
 pub use reader::{Account, Reader, Right};
+pub use shell::shell;
+pub use terminal::Screen;
 
-/// Rows of a list on one page.
+/// Rows of a list on one page, unless the reader asks for more.
 pub const ROWS: usize = 50;

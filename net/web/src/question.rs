@@ -5,7 +5,7 @@
 use crate::look::encode;
 
 /// Names and values of the address.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Question(Vec<(String, String)>);
 
 impl Question {
@@ -21,6 +21,18 @@ impl Question {
         self.0.iter().find(|(known, _)| known == name).map_or("", |(_, value)| value)
     }
 
+    /// Returns the rest of the page's path, after its section and id.
+    #[must_use]
+    pub fn view(&self) -> &str {
+        self.text("view")
+    }
+
+    /// Returns the number of rows on a page.
+    #[must_use]
+    pub fn rows(&self) -> usize {
+        self.text("rows").parse().unwrap_or(crate::ROWS).clamp(10, 200)
+    }
+
     /// Returns the page that is asked for, counted from 0.
     #[must_use]
     pub fn page(&self) -> usize {
@@ -30,8 +42,9 @@ impl Question {
     /// Returns a link to the same page with one value changed; an empty one goes away. Lists begin anew.
     #[must_use]
     pub fn with(&self, name: &str, value: &str) -> String {
-        let kept =
-            self.0.iter().filter(|(known, value)| known != name && known != "page" && !value.is_empty());
+        let kept = self.0.iter().filter(|(known, value)| {
+            known != name && known != "page" && known != "view" && !value.is_empty()
+        });
         let mut pairs: Vec<String> =
             kept.map(|(name, value)| format!("{}={}", encode(name), encode(value))).collect();
         if !value.is_empty() {

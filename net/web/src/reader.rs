@@ -1,6 +1,8 @@
 //! The reader of a page: what they may see, and where they are.
 
 use model::{TaskEvent, Timestamp};
+use serde_json::Value;
+use state::State;
 
 /// Something that a reader may or may not do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -9,12 +11,22 @@ pub enum Right<'a> {
     ListJobs(&'a str),
     /// See jobs of a namespace with all that belongs to them.
     ReadJob(&'a str),
-    /// See the logs of a namespace's tasks.
-    ReadLogs(&'a str),
-    /// Register, stop, scale and start jobs of a namespace.
-    SubmitJob(&'a str),
-    /// Stop and restart allocations of a namespace.
-    HandleAllocs(&'a str),
+    /// Any other capability, by its name in policies, in a namespace.
+    Capability(&'static str, &'a str),
+    /// Know that a namespace exists.
+    SeeNamespace(&'a str),
+    /// A capability on variables, with namespace and path.
+    Variable(&'static str, &'a str, &'a str),
+    /// Follow the logs of agents.
+    ReadAgents,
+    /// Run what-if queries.
+    Simulate,
+    /// See storage plugins.
+    ReadPlugins,
+    /// See quotas.
+    ReadQuotas,
+    /// Everything, as a management token may.
+    Manage,
     /// See nodes and servers.
     ReadNodes,
     /// Drain nodes.
@@ -22,14 +34,14 @@ pub enum Right<'a> {
 }
 
 /// How the reader signed in.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Account {
     /// Everybody may do everything: there are no tokens.
     Open,
     /// Without a token.
     Anonymous,
-    /// With a token of this name.
-    Named(String),
+    /// With the token that has this accessor.
+    Token(String),
 }
 
 /// Who reads a page, and where.
@@ -43,8 +55,8 @@ pub struct Reader<'a> {
     pub region: &'a str,
     /// All regions.
     pub regions: &'a [String],
-    /// What operators call this cluster; nothing when it has no name.
-    pub label: &'a str,
+    /// The `ui` block of the agent's configuration, as the API shows it.
+    pub settings: &'a Value,
     /// The namespace that lists are about; `*` for all.
     pub namespace: &'a str,
     /// The present.
@@ -58,6 +70,40 @@ impl Reader<'_> {
     #[must_use]
     pub fn may(&self, right: Right<'_>) -> bool {
         (self.may)(right)
+    }
+
+    /// Tells whether they have a capability in a namespace.
+    pub(crate) fn can(&self, capability: &'static str, namespace: &str) -> bool {
+        self.may(Right::Capability(capability, namespace))
+    }
+
+    /// Tells whether they may change a job: with `submit-job`, or with the narrower capability for that change.
+    pub(crate) fn may_change(&self, capability: &'static str, namespace: &str) -> bool {
+        self.can("submit-job", namespace) || self.can(capability, namespace)
+    }
+
+    pub(crate) fn may_read_logs(&self, namespace: &str) -> bool {
+        self.can("read-logs", namespace) || self.can("read-fs", namespace)
+    }
+
+    /// Tells whether they have a capability in any namespace that lists show.
+    pub(crate) fn can_somewhere(&self, state: &State, capability: &'static str) -> bool {
+        state.namespaces().any(|one| self.shows(&one.name) && self.can(capability, &one.name))
+    }
+
+    /// Tells whether lists show what belongs to the jobs of a namespace.
+    pub(crate) fn shows_jobs(&self, namespace: &str) -> bool {
+        self.shows(namespace) && self.may(Right::ReadJob(namespace))
+    }
+
+    /// Tells whether lists need a column for the namespace.
+    pub(crate) fn spans_namespaces(&self, state: &State) -> bool {
+        self.namespace == "*" && state.namespaces().nth(1).is_some()
+    }
+
+    /// The namespace in which new things are created.
+    pub(crate) fn home(&self) -> &str {
+        if self.namespace == "*" { "default" } else { self.namespace }
     }
 
     /// Tells whether lists show a namespace.

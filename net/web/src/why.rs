@@ -13,7 +13,8 @@ pub(crate) fn of_job(state: &State, key: &JobKey) -> Option<String> {
     Some(of_group(group, failed))
 }
 
-fn of_group(group: &str, failed: &AllocMetric) -> String {
+/// Returns the main reason why a group was not placed.
+pub(crate) fn of_group(group: &str, failed: &AllocMetric) -> String {
     if let Some(miss) = failed.pass.near_misses.first() {
         return words::near_reason(&near_miss(miss));
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use expect_test::{Expect, expect};
 use model::{ClientStatus, JobKey, Lack, NearMiss, Node, TaskEvent, TaskEventKind, Timestamp};
 use state::{Builder, State};
-use web::{Account, JobView, Page, Question, Reader, Right, TaskView};
+use web::{Account, Page, Question, Reader, Right};
 
 const NOW: Timestamp = Timestamp(1_700_000_000_000_000_000);
 
@@ -16,7 +16,7 @@ fn read(may: &dyn Fn(Right<'_>) -> bool, page: impl FnOnce(&Reader<'_>) -> Page)
         account: &Account::Anonymous,
         region: "global",
         regions: &["global".to_owned()],
-        label: "",
+        settings: &serde_json::Value::Null,
         namespace: "*",
         now: NOW,
         words: |event| (String::new(), format!("{:?}", event.kind)),
@@ -33,17 +33,24 @@ fn text(page: &Page) -> String {
         let end = start + rest[start..].find('>').expect("a tag ends");
         let tag = rest[start + 1..end].trim_start_matches('/').split(' ').next().expect("a tag has a name");
         match tag {
-            "td" | "th" | "option" | "a" | "span" => text.push(' '),
+            "td" | "th" | "option" | "a" | "span" | "button" => text.push(' '),
             "tr" | "p" | "h1" | "h2" | "h3" | "li" | "div" | "section" | "nav" | "form" | "dt" => {
                 text.push('\n')
             }
             _ => {}
         }
         rest = &rest[end + 1..];
+        if tag == "dialog" {
+            rest = rest.split_once("</dialog>").expect("a dialog ends").1;
+        }
     }
     let text = text.replace("&quot;", "\"").replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&");
     let lines = text.lines().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" "));
     lines.filter(|line| !line.is_empty()).map(|line| line + "\n").collect()
+}
+
+fn ask(pairs: &[(&str, &str)]) -> Question {
+    Question::new(pairs.iter().map(|&(name, value)| (name.to_owned(), value.to_owned())).collect())
 }
 
 fn check(page: &Page, expected: Expect) {
@@ -104,13 +111,14 @@ fn jobs_that_need_attention_come_first_with_the_reason() {
         &read(&|_| true, |reader| web::jobs(&state, reader, &Question::default())),
         expect![[r#"
             Jobs
-            3 Run a job
+            Run a job
             All 3 ✕1 failing ◆1 waiting for room ●1 running
-            all types service (3)
-            Status Job Type Priority Running Submitted
-            ✕failing billing task "web" exited with 1 service 50 0 of 1 –
-            ◆waiting for room render Dimension "memory" exhausted on 1 node; the nearest miss is n1, which is 96 MiB short; asking for 4000 instead of 4096 MiB would do service 50 0 of 1 –
-            ●running web service 50 1 of 1 –
+            Status: all failing (1) running (1) waiting for room (1)
+            Status Job Type Pool Priority Running Submitted
+            ✕failing billing task "web" exited with 1 service default 50 0 of 1 –
+            ◆waiting for room render Dimension "memory" exhausted on 1 node; the nearest miss is n1, which is 96 MiB short; asking for 4000 instead of 4096 MiB would do service default 50 0 of 1 –
+            ●running web service default 50 1 of 1 –
+            Restart Start Stop
         "#]],
     );
 }
@@ -129,9 +137,7 @@ fn a_job_has_buttons_only_for_those_who_may_change_it() {
     let state = cluster();
     let key = JobKey::new("default", "web");
     let page = |may: &dyn Fn(Right<'_>) -> bool| {
-        read(may, |reader| {
-            web::job(&state, reader, &Question::default(), &key, &JobView::Summary, None).unwrap()
-        })
+        read(may, |reader| web::job(&state, reader, &Question::default(), &key, None).unwrap())
     };
     assert!(page(&|_| true).html.contains("data-method=\"DELETE\""));
     assert!(
@@ -142,15 +148,17 @@ fn a_job_has_buttons_only_for_those_who_may_change_it() {
         expect![[r#"
             Jobs /
             web
-            ●running Stop
-            service priority 50 namespace default node pool default datacenters * on the map version 0, –
-            Summary Placement Allocations Deployments Versions Evaluations Definition
+            ●running
+            Edit Restart Stop
+            service priority 50 namespace default node pool default datacenters * version 0, – Show on the map
+            Summary Placement Allocations Deployments Versions Definition Evaluations Services Variables Terminal
             Groups
-            Group Wanted Now Waiting Failed Lost One asks for Scale
-            web 1 1 running 0 0 0 500 MHz, 256 MiB memory, 300 MiB disk −+
+            Group Count Running Waiting Failed Lost Each reserves
+            web 1 Scale 1 0 0 0 500 MHz, 256 MiB memory, 300 MiB disk
             Allocations
-            Allocation Status Group Client Version Changed
-            2428586e ●running web[0] node-1 0 –
+            Status Allocation Group Client Version Modified
+            ●running 2428586e Logs web[0] node-1 0 –
+            Restart Reschedule
         "#]],
     );
 }
@@ -159,9 +167,7 @@ fn a_job_has_buttons_only_for_those_who_may_change_it() {
 fn an_allocation_says_how_it_ended() {
     let state = cluster();
     let id = state.allocs_of_job(&JobKey::new("default", "billing")).next().unwrap().id;
-    let page = read(&|_| true, |reader| {
-        web::allocation(&state, reader, &Question::default(), id, &TaskView::Whole).unwrap()
-    });
+    let page = read(&|_| true, |reader| web::allocation(&state, reader, &Question::default(), id).unwrap());
     check(
         &page,
         expect![[r#"
@@ -169,22 +175,24 @@ fn an_allocation_says_how_it_ended() {
             billing.web[0]
             ✕failed
             task "web" exited with 1
-            Allocation
+            Summary Logs Files
+            ID
             a5b4b456-739e-41be-b99a-93e6d4c1a3cb
             Client
             node-1
+            Namespace
+            default
             Job version
             0
-            Made
-            –
-            Changed
-            –
-            Asks for
+            Created
+            – by evaluation 00000000
+            Reserves
             500 MHz, 256 MiB memory, 300 MiB disk
             Task web
-            ✕failed Logs
-            started 2023-11-14 22:13:20 UTC ended 2023-11-14 22:13:20 UTC 0 restarts
-            Time Event What happened
+            ✕failed
+            Logs
+            mock_driver main task started 2023-11-14 22:13:20 UTC ended 2023-11-14 22:13:20 UTC 0 restarts
+            Time Event Description
             2023-11-14 22:13:20 UTC Terminated { exit_code: 1, signal: 0, oom_killed: false, message: "" }
         "#]],
     );
@@ -208,13 +216,18 @@ fn foreign_text_never_becomes_markup() {
     let question =
         Question::new(vec![("q".to_owned(), EVIL.to_owned()), ("job".to_owned(), EVIL.to_owned())]);
     let all = |reader: &Reader<'_>| {
-        let job = |view| web::job(&state, reader, &question, &key, &view, None).unwrap();
+        let job = |view| web::job(&state, reader, &ask(&[("view", view)]), &key, None).unwrap();
         [
             web::jobs(&state, reader, &Question::default()),
             web::jobs(&state, reader, &question),
-            job(JobView::Summary),
-            job(JobView::Definition),
-            web::allocation(&state, reader, &question, id, &TaskView::Whole).unwrap(),
+            job(""),
+            job("versions"),
+            job("exec"),
+            web::overview(&state, reader),
+            web::activity(&state, reader, &ask(&[])),
+            web::client(&state, reader, &ask(&[("view", "details")]), node_id).unwrap(),
+            job("definition"),
+            web::allocation(&state, reader, &question, id).unwrap(),
             web::clients(&state, reader, &question),
             web::client(&state, reader, &question, node_id).unwrap(),
             web::topology(&state, reader, &question),
@@ -245,6 +258,40 @@ fn lists_are_cut_into_pages() {
     };
     assert!(page("1").contains("job-049") && !page("1").contains("job-050"));
     assert!(page("3").contains("101–120 of 120"), "{}", page("3"));
+}
+
+#[test]
+fn lists_are_filtered_and_sorted_by_the_address() {
+    let state = cluster();
+    let listed = |pairs: &[(&str, &str)]| {
+        let html = read(&|_| true, |reader| web::jobs(&state, reader, &ask(pairs))).html;
+        html.split("id=\"row-").skip(1).filter_map(|row| row.split('@').next()).collect::<Vec<_>>().join(" ")
+    };
+    assert_eq!(listed(&[("sort", "-job")]), "web render billing");
+    assert_eq!(listed(&[("status", "failing")]), "billing");
+    assert_eq!(listed(&[("q", "type=service job=E"), ("sort", "nonsense"), ("rows", "0")]), "render web");
+}
+
+#[test]
+fn an_id_in_the_address_shows_nothing_of_a_hidden_namespace() {
+    let state = cluster();
+    let eval = state.evals().next().unwrap().id.to_string();
+    for allowed in [true, false] {
+        let page = read(&|_| allowed, |reader| {
+            assert_eq!(web::evaluations(&state, reader, &ask(&[("currentEval", &eval)])).is_ok(), allowed);
+            assert_eq!(web::run(&state, reader, &ask(&[("from", "web@default")])).is_ok(), allowed);
+            web::activity(&state, reader, &ask(&[]))
+        });
+        assert_eq!(page.html.contains("billing"), allowed);
+    }
+}
+
+#[test]
+fn a_what_if_address_becomes_a_question_once_it_is_complete() {
+    let body = |pairs: &[(&str, &str)]| web::hypothesis(&ask(pairs)).map(|(body, _)| body);
+    assert_eq!(body(&[("ask", "add"), ("count", "many"), ("like", "n1")]), None);
+    let selector = serde_json::json!({ "Drain": { "Nodes": ["n1", "n2"], "NodePool": "gpu", "Meta": { "rack": "r2" } } });
+    assert_eq!(body(&[("drain", "n1, n2 pool=gpu meta.rack=r2")]), Some(selector));
 }
 
 /// A colour's share of light, as contrast is counted.

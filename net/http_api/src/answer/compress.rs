@@ -4,17 +4,41 @@
 //! Limits: bodies below [`WORTH`] bytes go as they are: they fit one packet anyway. Bodies above [`ASIDE`] bytes
 //! are compressed on a blocking thread, so that they hold up no other request.
 
-use std::io::Write;
+use std::io::{Read, Write};
 
 use bytes::Bytes;
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use http::{HeaderMap, header};
+use http::{HeaderMap, HeaderValue, header};
+
+use super::{Reply, ReplyBody};
+use crate::ApiError;
 
 /// Smallest body in bytes that is compressed.
 const WORTH: usize = 1024;
 /// Smallest body in bytes that is compressed elsewhere.
 const ASIDE: usize = 128 << 10;
+
+/// A body that is compressed once and sent many times.
+pub(crate) struct Compressed(Bytes);
+
+impl Compressed {
+    pub(crate) fn new(body: &[u8]) -> Self {
+        Self(deflate(body, Compression::default()).expect("writing to memory does not fail"))
+    }
+
+    /// Makes a reply of it, unpacked for a client that does not take gzip.
+    pub(crate) fn reply(&self, content_type: &'static str, request: &HeaderMap) -> Result<Reply, ApiError> {
+        if accepted(request) {
+            let reply = Reply::new(ReplyBody::Bytes(content_type, self.0.clone()));
+            return Ok(reply.with_header(header::CONTENT_ENCODING, HeaderValue::from_static("gzip")));
+        }
+        let mut plain = Vec::new();
+        let read = flate2::bufread::GzDecoder::new(&*self.0).read_to_end(&mut plain);
+        read.map_err(|error| ApiError::internal(error.to_string()))?;
+        Ok(Reply::new(ReplyBody::Bytes(content_type, plain.into())))
+    }
+}
 
 /// Tells whether a client takes gzip.
 pub(super) fn accepted(headers: &HeaderMap) -> bool {
@@ -32,22 +56,20 @@ pub(super) async fn gzip(body: &Bytes) -> Option<Bytes> {
         return None;
     }
     if body.len() < ASIDE {
-        return deflate(body);
+        return deflate(body, Compression::fast());
     }
     let body = body.clone();
-    tokio::task::spawn_blocking(move || deflate(&body)).await.ok().flatten()
+    tokio::task::spawn_blocking(move || deflate(&body, Compression::fast())).await.ok().flatten()
 }
 
-fn deflate(body: &[u8]) -> Option<Bytes> {
-    let mut encoder = GzEncoder::new(Vec::with_capacity(body.len() / 4), Compression::fast());
+fn deflate(body: &[u8], level: Compression) -> Option<Bytes> {
+    let mut encoder = GzEncoder::new(Vec::with_capacity(body.len() / 4), level);
     encoder.write_all(body).ok()?;
     encoder.finish().ok().map(Bytes::from)
 }
 
 #[cfg(test)]
 mod tests {
-    use http::HeaderValue;
-
     use super::*;
 
     #[test]

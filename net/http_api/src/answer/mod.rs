@@ -10,4 +10,5 @@ mod reply;
 
 pub use reply::{ContactMeta, Meta, Reply, ReplyBody};
 
+pub(crate) use compress::Compressed;
 pub(crate) use render::{ResponseFormat, render, render_error};

@@ -53,7 +53,8 @@ pub(crate) async fn render(reply: Reply, wishes: ResponseFormat) -> Response {
             return response;
         }
     };
-    let mut response = whole(body, wishes).await;
+    let gzip = wishes.gzip && !reply.headers.iter().any(|(name, _)| name == CONTENT_ENCODING);
+    let mut response = whole(body, ResponseFormat { gzip, ..wishes }).await;
     *response.status_mut() = reply.status;
     put_headers(response.headers_mut(), content_type, reply.meta.as_ref(), reply.headers);
     response

@@ -10,6 +10,7 @@ mod close;
 mod command;
 mod frame;
 mod relay;
+mod screen;
 
 pub use command::{CommandInput, CommandOutput, TaskCommand};
 
@@ -17,6 +18,7 @@ pub(crate) use attend::{Manner, attend};
 pub(crate) use close::refuse;
 pub(crate) use frame::handshake;
 pub(crate) use relay::relay;
+pub(crate) use screen::emulate;
 
 use std::time::Duration;
 

@@ -5,6 +5,7 @@
 //! Limits: one piece is read when the last one was taken, so a slow client costs one buffer; every read happens where
 //! it blocks nobody.
 
+mod find;
 mod follow;
 mod frame;
 mod media_type;
@@ -12,6 +13,7 @@ mod position;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use find::find;
 pub(crate) use follow::{Follow, Source, stream};
 pub(crate) use media_type::{harmless, media_type};
 pub(crate) use position::Position;

@@ -15,7 +15,7 @@ use super::reading::job_key;
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, On, Scope, TOKEN_HEADER, Token};
 use crate::cluster::Cluster;
-use crate::exec::{MAX_MESSAGE, Manner, attend, handshake, refuse, relay};
+use crate::exec::{MAX_MESSAGE, Manner, attend, emulate, handshake, refuse, relay};
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::{ApiError, Call, Reply, Route, body};
 use text::percent_encode;
@@ -49,6 +49,7 @@ struct SessionRequest {
     task: String,
     command: Vec<String>,
     terminal: bool,
+    screen: bool,
     manner: Manner,
 }
 
@@ -56,7 +57,8 @@ type Find<C> = for<'a> fn(&'a Call<C>) -> Result<SessionRequest, ApiError>;
 
 /// `GET /v1/client/allocation/:id/exec?task=…&command=["sh"]&tty=…&ws_handshake=…`
 ///
-/// `prompt=true` is ours: the end of the command is told without waiting for the end of the input.
+/// `prompt=true` is ours: the end of the command is told without waiting for the end of the input. So is
+/// `screen=true`: the output is that of an emulated screen, for the web interface.
 async fn exec<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     accept(call, |call| {
         let command = body::json(call.query.raw.text("command").as_bytes())
@@ -130,7 +132,15 @@ fn wanted<C: Cluster>(
     }
     let prompt = raw.boolean("prompt")?.unwrap_or(false);
     let manner = if prompt { Manner::Prompt } else { Manner::AfterInput };
-    Ok(SessionRequest { alloc, task, command, terminal: raw.boolean("tty")?.unwrap_or(false), manner })
+    let screen = raw.boolean("screen")?.unwrap_or(false);
+    Ok(SessionRequest {
+        alloc,
+        task,
+        command,
+        screen,
+        terminal: raw.boolean("tty")?.unwrap_or(false),
+        manner,
+    })
 }
 
 /// Accepts the WebSocket; everything else happens on it.
@@ -161,6 +171,7 @@ async fn converse<C: Cluster>(mut call: Call<C>, mut socket: WebSocket, find: Fi
         Place::Here(local) => {
             let (alloc, manner) = (wanted.alloc, wanted.manner);
             match local.exec(alloc, wanted.task, wanted.command, wanted.terminal).await {
+                Ok(command) if wanted.screen => Box::pin(attend(socket, emulate(command), manner)),
                 Ok(command) => Box::pin(attend(socket, command, manner)),
                 Err(reason) => return refuse(socket, &ApiError::internal(reason)).await,
             }
@@ -217,10 +228,11 @@ fn point_at<C: Cluster>(call: &mut Call<C>, wanted: &SessionRequest) -> Result<(
     let command =
         serde_json::to_string(&wanted.command).map_err(|error| ApiError::internal(error.to_string()))?;
     let uri = format!(
-        "/v1/client/allocation/{}/exec?task={}&tty={}&prompt={}&command={}",
+        "/v1/client/allocation/{}/exec?task={}&tty={}&screen={}&prompt={}&command={}",
         wanted.alloc,
         percent_encode(&wanted.task),
         wanted.terminal,
+        wanted.screen,
         wanted.manner == Manner::Prompt,
         percent_encode(&command),
     );

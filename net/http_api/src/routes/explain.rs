@@ -159,17 +159,26 @@ fn shown<C: Cluster>(call: &Call<C>) -> Result<Shown, ApiError> {
 /// `PUT /v1/whatif`
 async fn would_happen<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let body = call.take_json().await?;
-    let region = call.backend.region().to_owned();
     let namespace = DraftNamespace { name: &call.query.namespace, given: call.query.namespace_given };
-    let question = WhatIfQuestion::parse(&body, namespace, &region)?;
     let state = call.backend.snapshot();
-    let (now, seed) = (call.backend.now(), call.backend.random_id());
     let index = state.index;
-    let what = beside(move || question.answer(&state, now, &region, seed)).await??;
-    let may_see = |namespace: &str| call.authorized.allows(READ[0], On::Namespace(namespace));
-    let mut answer = views::what_if(&what, &may_see);
+    let mut answer = simulate(&call, state, &body, namespace).await?;
     answer["Index"] = index.into();
     Ok(Reply::json(&answer)?.with_meta(Meta::write(index)))
+}
+
+/// Answers a what-if question with what the caller may see.
+pub(super) async fn simulate<C: Cluster>(
+    call: &Call<C>,
+    state: Snapshot,
+    body: &Value,
+    namespace: DraftNamespace<'_>,
+) -> Result<Value, ApiError> {
+    let region = call.backend.region().to_owned();
+    let question = WhatIfQuestion::parse(body, namespace, &region)?;
+    let (now, seed) = (call.backend.now(), call.backend.random_id());
+    let what = beside(move || question.answer(&state, now, &region, seed)).await??;
+    Ok(views::what_if(&what, &|namespace| call.authorized.allows(READ[0], On::Namespace(namespace))))
 }
 
 /// Works something out where it holds up nobody.
@@ -177,7 +186,10 @@ async fn beside<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) ->
     let busy =
         || ApiError::new(StatusCode::TOO_MANY_REQUESTS, "too many explanations are worked out already");
     let permit = RUNNING.try_acquire().map_err(|_| busy())?;
-    let done = tokio::task::spawn_blocking(work).await;
-    drop(permit);
-    done.map_err(|_| ApiError::internal("the scheduler panicked"))
+    // The work goes on when its caller leaves, and counts until it ends.
+    let done = tokio::task::spawn_blocking(move || {
+        let _permit = permit;
+        work()
+    });
+    done.await.map_err(|_| ApiError::internal("the scheduler panicked"))
 }

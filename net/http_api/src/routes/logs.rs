@@ -6,7 +6,7 @@ use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::query::parse_bool;
-use crate::reader::{Follow, Position, Source, stream};
+use crate::reader::{Follow, Position, Source, find, stream};
 use crate::route::{Filter, Method, Reach, handler};
 use crate::{ApiError, Call, Reply, Route};
 
@@ -34,6 +34,8 @@ pub(super) fn switch<C: Cluster>(call: &Call<C>, name: &str, otherwise: bool) ->
 }
 
 /// `GET /v1/client/fs/logs/:id?task=…&type=…&follow=…&until_end=…&offset=…&origin=…&plain=…`
+///
+/// `find=TEXT` is ours: it answers with the lines that contain the text.
 async fn logs<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let id = alloc_id(call.param("id"))?;
     let raw = &call.query.raw;
@@ -49,7 +51,11 @@ async fn logs<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let follow = switch(&call, "follow", false)?;
     // Nomad's stream goes on for ever, and clients know it so.
     let until_end = switch(&call, "until_end", false)?;
-    let plain = switch(&call, "plain", false)?;
+    let sought = raw.text("find").to_owned();
+    if follow && !sought.is_empty() {
+        return Err(ApiError::bad_request("find cannot be combined with follow"));
+    }
+    let plain = switch(&call, "plain", false)? || !sought.is_empty();
     let position = Position::of(&call.query.raw)?;
     let reply = match place(&mut call, id).await? {
         Place::Elsewhere(reply) => reply,
@@ -60,6 +66,9 @@ async fn logs<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
             let source = Source::Log { task, kind };
             let wanted = Follow { alloc: id, source, follow, until_end, position, plain };
             let body = stream(local, wanted).await.map_err(|error| file_error(&error))?;
+            if !sought.is_empty() {
+                return Reply::json(&find(body, &sought).await?);
+            }
             let kind = if plain { "text/plain" } else { "application/json" };
             Reply::new(ReplyBody::Stream(kind, body))
         }

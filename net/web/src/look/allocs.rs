@@ -3,11 +3,12 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use maud::{Markup, html};
+use maud::{Markup, Render, html};
 use model::Alloc;
+use serde_json::json;
 
-use super::{Mark, alloc_link, cut, job_link, node_link, of_alloc, pager, status, when};
-use crate::condition::trouble;
+use super::{Action, List, Mark, alloc_link, job_link, node_link, of_alloc, task_path};
+use crate::condition::{crashed_task, trouble};
 use crate::{Question, Reader, Right};
 
 /// What the list is about, and need not be said in every row.
@@ -17,6 +18,8 @@ pub(crate) enum Of {
     Job,
     /// A node.
     Node,
+    /// Something that spans jobs and nodes.
+    Other,
 }
 
 /// Orders allocations: those that are to run first, then the newest.
@@ -41,38 +44,61 @@ pub(crate) fn alloc_table(
     allocs: &[&Arc<Alloc>],
 ) -> Markup {
     let sees_nodes = reader.may(Right::ReadNodes);
-    html! {
-        @if allocs.is_empty() { p .none { "There are no allocations." } } @else {
-            div .scroll { table {
-                thead { tr {
-                    th { "Allocation" }
-                    th { "Status" }
-                    @if of == Of::Node { th { "Job" } }
-                    th { "Group" }
-                    @if of == Of::Job { th { "Client" } }
-                    th .number.minor { "Version" }
-                    th .minor { "Changed" }
-                } }
-                tbody {
-                    @for alloc in cut(allocs, question) {
-                        @let (mark, word) = of_alloc(alloc);
-                        tr id=(format!("alloc-{}", alloc.id)) {
-                            td { (alloc_link(alloc)) }
-                            td {
-                                (status(mark, word)) @if let Some(text) = why(alloc, mark) {
-                                    span .why title=(text) { (text) }
-                                }
-                            }
-                            @if of == Of::Node { td { (job_link(&alloc.job_key(), &alloc.job.name)) } }
-                            td { (alloc.group) "[" (alloc.index) "]" }
-                            @if of == Of::Job { td { (node_link(alloc.node, &alloc.node_name, sees_nodes)) } }
-                            td .number.minor { (alloc.job.version) }
-                            td .minor { (when(alloc.modify_time)) }
-                        }
-                    }
-                }
-            } }
-            (pager(allocs.len(), question))
+    let may_stop = allocs
+        .iter()
+        .any(|alloc| !alloc.is_terminal() && reader.can("alloc-lifecycle", &alloc.job.namespace));
+    let name = |alloc: &Alloc| {
+        html! {
+            (alloc_link(alloc)) @if alloc.is_canary() { " " span .tag { "canary" } }
+            @if reader.may_read_logs(&alloc.job.namespace) && let Some(task) = main_task(alloc) {
+                " " a .aside href={ (task_path(alloc, task)) "/logs" } { "Logs" }
+            }
+            @if let Some(text) = why(alloc, of_alloc(alloc).0) { span .why title=(text) { (text) } }
         }
-    }
+    };
+    List::new(question, "allocations", allocs, |alloc| alloc.id.to_string())
+        .status(|alloc| of_alloc(alloc))
+        .column("Allocation", |alloc| alloc.id.to_string(), |alloc| name(alloc))
+        .wide()
+        .column("Job", |alloc| &alloc.job.id, |alloc| job_link(&alloc.job_key(), &alloc.job.name))
+        .menu()
+        .only_if(of != Of::Job)
+        .column("Group", |alloc| &*alloc.group, |alloc| html! { (alloc.group) "[" (alloc.index) "]" })
+        .menu()
+        .minor()
+        .column(
+            "Client",
+            |alloc| &*alloc.node_name,
+            |alloc| node_link(alloc.node, &alloc.node_name, sees_nodes),
+        )
+        .menu()
+        .minor()
+        .only_if(of != Of::Node)
+        .number("Version", |alloc| alloc.job.version)
+        .minor()
+        .time("Modified", |alloc| alloc.modify_time)
+        .minor()
+        .selectable(html! { @if may_stop { (bulk_actions()) } }, |alloc| {
+            [alloc.id.to_string(), alloc.job.namespace.clone(), alloc.name()]
+        })
+        .render()
+}
+
+/// The task whose log is most likely wanted: one that crashed, or else the first main task.
+fn main_task(alloc: &Alloc) -> Option<&str> {
+    let main = || {
+        alloc.task_group()?.tasks.iter().find(|task| task.lifecycle.is_none()).map(|task| task.name.as_str())
+    };
+    crashed_task(alloc).or_else(main)
+}
+
+fn bulk_actions() -> Markup {
+    let restart = Action::post("Restart", "/v1/client/allocation/{id}/restart")
+        .body(json!({}))
+        .confirm("Restart the running tasks of the selected allocations?")
+        .for_selection("alloc restart -namespace {namespace} {id}");
+    let stop = Action::post("Reschedule", "/v1/allocation/{id}/stop")
+        .confirm("Stop the selected allocations? Their jobs replace them.")
+        .for_selection("alloc stop -namespace {namespace} {id}");
+    html! { (restart) (stop.dangerous()) }
 }

@@ -6,7 +6,39 @@ pub(crate) use text::percent_encode as encode;
 
 /// The path of a job's page.
 pub(crate) fn job_path(key: &JobKey) -> String {
-    format!("/ui/jobs/{}@{}", encode(&key.id), encode(&key.namespace))
+    format!("/ui/jobs/{}", job_name(key))
+}
+
+/// A job as addresses name it: `id@namespace`.
+pub(crate) fn job_name(key: &JobKey) -> String {
+    format!("{}@{}", encode(&key.id), encode(&key.namespace))
+}
+
+/// Splits `name@namespace`.
+pub(crate) fn split_namespace(text: &str) -> (&str, &str) {
+    text.rsplit_once('@').unwrap_or((text, "default"))
+}
+
+/// An endpoint of a job in the API.
+pub(crate) fn job_api(key: &JobKey, endpoint: &str) -> String {
+    format!("/v1/job/{}{endpoint}?namespace={}", encode(&key.id), encode(&key.namespace))
+}
+
+/// The path of a task's page.
+pub(crate) fn task_path(alloc: &Alloc, task: &str) -> String {
+    format!("/ui/allocations/{}/{}", alloc.id, encode(task))
+}
+
+/// Encodes a path and keeps its slashes.
+pub(crate) fn encode_path(path: &str) -> String {
+    encode(path).replace("%2F", "/")
+}
+
+/// A link to an address that others wrote, if it is safe to follow.
+pub(crate) fn external_link(url: &str, label: &str) -> Option<Markup> {
+    let label = if label.is_empty() { url } else { label };
+    is_web(url)
+        .then(|| html! { a rel="noopener noreferrer" target="_blank" href=(url.trim()) { (label) " ↗" } })
 }
 
 /// A link to a job.
@@ -28,7 +60,7 @@ pub(crate) fn node_link(id: NodeId, name: &str, may_see: bool) -> Markup {
 }
 
 /// Tells whether an address that others wrote may be followed: it leads to a page or a mailbox.
-pub(crate) fn is_web(url: &str) -> bool {
+fn is_web(url: &str) -> bool {
     let url = url.trim().to_ascii_lowercase();
     ["https://", "http://", "mailto:"].iter().any(|scheme| url.starts_with(scheme))
 }

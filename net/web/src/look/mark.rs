@@ -36,7 +36,7 @@ impl Mark {
         }
     }
 
-    const fn sign(self) -> &'static str {
+    pub(crate) const fn sign(self) -> &'static str {
         match self {
             Self::Bad => "✕",
             Self::Wait => "◆",
@@ -63,7 +63,7 @@ pub(crate) fn of_alloc(alloc: &Alloc) -> (Mark, &'static str) {
     let ends = alloc.desired.is_terminal();
     match alloc.client {
         ClientStatus::Pending if ends => (Mark::Done, "stopped"),
-        ClientStatus::Pending if alloc.tasks.values().any(|task| task.restarts > 0) => {
+        ClientStatus::Pending if alloc.tasks.values().any(crate::condition::has_crashed) => {
             (Mark::Bad, "waiting to restart")
         }
         ClientStatus::Pending => (Mark::Busy, "starting"),

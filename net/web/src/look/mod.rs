@@ -1,19 +1,29 @@
-//! Elements of pages: marks of status, bars, times, links and lists of allocations.
+//! Elements of pages: status marks, bars, times, links, lists, forms and actions.
 
+mod action;
 mod allocs;
 mod bar;
-mod button;
+pub(crate) mod field;
+mod layout;
 mod link;
+mod list;
 mod many;
 mod mark;
+mod markdown;
 mod pager;
 mod time;
 
+pub(crate) use action::Action;
 pub(crate) use allocs::{Of, alloc_table, newest_first};
 pub(crate) use bar::{bar, fill, percent};
-pub(crate) use button::{Action, button};
-pub(crate) use link::{alloc_link, encode, is_web, job_link, job_path, node_link};
+pub(crate) use layout::{breadcrumb, diff, figure, heading, table, tabs, usage_charts};
+pub(crate) use link::{
+    alloc_link, encode, encode_path, external_link, job_api, job_link, job_name, job_path, node_link,
+    split_namespace, task_path,
+};
+pub(crate) use list::List;
 pub(crate) use many::many;
 pub(crate) use mark::{Mark, of_alloc, of_deployment, of_node, shape, status};
+pub(crate) use markdown::markdown;
 pub(crate) use pager::{cut, pager};
-pub(crate) use time::{span, when};
+pub(crate) use time::{clock, when};

@@ -1,7 +1,7 @@
-//! Times and spans. The script writes times in the reader's zone; without it they are in UTC.
+//! Times. The script writes times in the reader's zone; without it they are in UTC.
 
 use maud::{Markup, html};
-use model::{Nanos, Timestamp};
+use model::Timestamp;
 
 /// A point in time; a dash for none.
 pub(crate) fn when(time: Timestamp) -> Markup {
@@ -14,13 +14,7 @@ pub(crate) fn when(time: Timestamp) -> Markup {
     html! { time datetime=(text) { (shown) } }
 }
 
-/// A span in its largest unit, such as `5 min`.
-pub(crate) fn span(span: Nanos) -> String {
-    let seconds = span.0.max(0) / 1_000_000_000;
-    match seconds {
-        0..=119 => format!("{seconds} s"),
-        120..=7_199 => format!("{} min", seconds / 60),
-        7_200..=172_799 => format!("{} h", seconds / 3_600),
-        _ => format!("{} days", seconds / 86_400),
-    }
+/// A point in time that is shown with date and zone, however recent it is.
+pub(crate) fn clock(time: Timestamp) -> Markup {
+    html! { span .clock { (when(time)) } }
 }

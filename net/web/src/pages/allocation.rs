@@ -1,187 +1,193 @@
-//! An allocation: how it is or ended, its tasks with their events, its resources, and where it came from.
-
-use std::sync::Arc;
+//! An allocation: how it is or ended, its resources and checks, and its tasks with their events.
 
 use maud::{Markup, html};
-use model::{Alloc, AllocId, ClientStatus, GroupAsk, Name, RunState, TaskState};
+use model::{Alloc, AllocId, ClientStatus, GroupAsk, RunState, Task, TaskState};
 use serde_json::json;
 use state::State;
 
-use super::{Missing, logs};
-use crate::condition::trouble;
+use super::{Missing, evaluations, exec, files, group, logs, services};
+use crate::condition::{has_crashed, trouble};
 use crate::frame::{Section, page};
-use crate::look::{Action, Mark, alloc_link, button, job_link, many, node_link, of_alloc, status, when};
+use crate::look::{
+    Action, Mark, alloc_link, clock, encode, field, heading, job_link, many, node_link, of_alloc, status,
+    table, tabs, task_path, usage_charts, when,
+};
 use crate::{Page, Question, Reader, Right};
 
-/// A part of an allocation's page, as the address names it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum TaskView {
-    /// All of it.
-    Whole,
-    /// One task.
-    Task(String),
-    /// The logs of a task.
-    Logs(String),
-}
-
-impl TaskView {
-    /// Reads the part of an address behind the allocation.
-    #[must_use]
-    pub fn parse(text: &str) -> Self {
-        match text.strip_suffix("/logs") {
-            Some(task) => Self::Logs(task.to_owned()),
-            None if text.is_empty() => Self::Whole,
-            None => Self::Task(text.to_owned()),
-        }
-    }
-}
-
-/// The page of an allocation.
+/// The page of an allocation, or the part that the path names: `fs/PATH`, `TASK`, `TASK/logs`, `TASK/fs/PATH`, `TASK/exec`.
 ///
 /// # Errors
-/// The allocation or its task is not there.
+/// The allocation or its task does not exist.
 pub fn allocation(
     state: &State,
     reader: &Reader<'_>,
     question: &Question,
     id: AllocId,
-    view: &TaskView,
 ) -> Result<Page, Missing> {
     let alloc = state.alloc(id).ok_or(Missing("allocation"))?;
-    let known =
-        |task: &str| alloc.task_group().is_some_and(|group| group.tasks.iter().any(|one| one.name == task));
-    let body = match view {
-        TaskView::Whole => html! { (facts(state, reader, alloc)) (tasks(reader, alloc, None)) },
-        TaskView::Task(task) if known(task) => tasks(reader, alloc, Some(task)),
-        TaskView::Logs(task) if known(task) => logs::logs(reader, question, alloc, task),
-        TaskView::Task(_) | TaskView::Logs(_) => return Err(Missing("task")),
+    let tasks = alloc.task_group().map_or(&[][..], |group| &group.tasks);
+    let (name, rest) = question.view().split_once('/').unwrap_or((question.view(), ""));
+    let (part, path) = rest.split_once('/').unwrap_or((rest, ""));
+    let task = tasks.iter().find(|task| task.name == name);
+    let (tab, body) = match (task, part) {
+        (Some(task), "logs") => (part, logs::logs(state, reader, question, alloc, &task.name)),
+        (Some(task), "exec") => (part, exec::terminal(reader, alloc, task)),
+        (Some(_), "fs") => (part, files::files(reader, alloc, &format!("{name}/{path}"))),
+        _ if name == "fs" => (name, files::files(reader, alloc, rest)),
+        (Some(task), "") => ("", html! { (usage(alloc, Some(task))) (task_card(reader, alloc, task)) }),
+        (None, _) if name.is_empty() => (
+            "",
+            html! {
+                (usage(alloc, None)) (facts(state, reader, alloc)) (checks(state, alloc))
+                @for task in tasks { (task_card(reader, alloc, task)) }
+            },
+        ),
+        _ => return Err(Missing("task")),
     };
-    let main = html! { (head(reader, alloc)) (body) };
+    let main =
+        html! { div #head { (head(reader, alloc)) (navigation(reader, alloc, tasks, task, tab)) } (body) };
     Ok(page(state, reader, Section::Jobs, &alloc.name(), &main))
+}
+
+/// The tabs, and below them the tasks if there is a choice.
+fn navigation(
+    reader: &Reader<'_>,
+    alloc: &Alloc,
+    tasks: &[Task],
+    chosen: Option<&Task>,
+    tab: &str,
+) -> Markup {
+    let Some(task) = chosen.or_else(|| tasks.iter().min_by_key(|task| task.lifecycle.is_some())) else {
+        return html! {};
+    };
+    let (home, namespace) = (format!("/ui/allocations/{}", alloc.id), &alloc.job.namespace);
+    let of = |task: &Task, tab: &str| format!("{}/{tab}", task_path(alloc, &task.name));
+    let all = [
+        Some((home.clone(), "Summary", tab.is_empty())),
+        reader.may_read_logs(namespace).then(|| (of(task, "logs"), "Logs", tab == "logs")),
+        reader.can("read-fs", namespace).then(|| (format!("{home}/fs"), "Files", tab == "fs")),
+        exec::is_possible(reader, alloc, task).then(|| (of(task, "exec"), "Terminal", tab == "exec")),
+    ];
+    html! {
+        (tabs("Parts of the allocation", all.into_iter().flatten()))
+        @if chosen.is_some() && tasks.len() > 1 {
+            nav .chips aria-label="Tasks" {
+                @for one in tasks { a href=(of(one, tab)) aria-current=[(one.name == task.name).then_some("true")] { (one.name) } }
+            }
+        }
+    }
 }
 
 fn head(reader: &Reader<'_>, alloc: &Alloc) -> Markup {
     let (mark, word) = of_alloc(alloc);
-    let id = alloc.id;
-    let restart = Action {
-        label: "Restart",
-        method: "PUT",
-        path: format!("/v1/client/allocation/{id}/restart"),
-        body: json!({ "AllTasks": false }).to_string(),
-        confirm: format!("Restart the running tasks of {}?", alloc.name()),
-        ..Action::default()
-    };
-    let stop = Action {
-        label: "Stop and replace",
-        method: "PUT",
-        path: format!("/v1/allocation/{id}/stop"),
-        confirm: format!("Stop {}? Its job starts another one in its place.", alloc.name()),
-        ..Action::default()
+    let name = format!("{} in region {:?}", alloc.name(), reader.region);
+    let actions = html! {
+        @if reader.can("alloc-lifecycle", &alloc.job.namespace) && !alloc.is_terminal() {
+            (Action::post("Restart", format!("/v1/client/allocation/{}/restart", alloc.id))
+                .confirm(format!("Restart the running tasks of {name}?"))
+                .fields(field::checkbox("Also run finished tasks again", "AllTasks")))
+            (Action::post("Reschedule", format!("/v1/allocation/{}/stop", alloc.id))
+                .confirm(format!("Stop {name}? Its job starts another allocation in its place."))
+                .dangerous())
+        }
     };
     html! {
         p .path { a href="/ui/jobs" { "Jobs" } " / " (job_link(&alloc.job_key(), &alloc.job.name)) " / " }
-        div .title {
-            h1 { a .plain href=(format!("/ui/allocations/{id}")) { (alloc.name()) } }
-            (status(mark, word))
-            @if reader.may(Right::HandleAllocs(&alloc.job.namespace)) && !alloc.is_terminal() {
-                span .actions { (button(&restart)) (button(&stop)) }
-            }
-        }
+        (heading(&alloc.name(), status(mark, word), actions))
         @if let Some(text) = trouble(alloc).filter(|_| mark != Mark::Done) { p .sentence { (text) } }
-        @else if !alloc.client_description.is_empty() { p .muted { (alloc.client_description) } }
         @if !alloc.reason.text().is_empty() { p .muted { (alloc.reason.text()) } }
     }
 }
 
-fn facts(state: &State, reader: &Reader<'_>, alloc: &Arc<Alloc>) -> Markup {
-    let rare = alloc.rare.as_deref();
-    let other = |id: AllocId| state.alloc(id).filter(|one| reader.may(Right::ReadJob(&one.job.namespace)));
-    let ask = alloc.task_group().map(GroupAsk::of).unwrap_or_default();
-    html! {
-        dl .facts {
-            dt { "Allocation" } dd .id { (alloc.id) }
-            dt { "Client" } dd { (node_link(alloc.node, &alloc.node_name, reader.may(Right::ReadNodes))) }
-            dt { "Job version" } dd { (alloc.job.version) @if alloc.is_canary() { ", canary" } }
-            dt { "Made" } dd { (when(alloc.create_time)) }
-            dt { "Changed" } dd { (when(alloc.modify_time)) }
-            dt { "Asks for" } dd { (ask.cpu_mhz) " MHz, " (ask.memory_mb) " MiB memory, " (ask.disk_mb) " MiB disk" }
-            @if alloc.client == ClientStatus::Running {
-                dt { "Uses" } dd data-usage=(format!("/v1/client/allocation/{}/stats", alloc.id)) { "…" }
-            }
-            @if let Some(one) = other(alloc.previous) { dt { "Replaces" } dd { (alloc_link(one)) } }
-            @if let Some(one) = other(alloc.next) { dt { "Replaced by" } dd { (alloc_link(one)) } }
-            @if let Some(one) = rare.and_then(|rare| other(rare.preempted_by)) {
-                dt { "Preempted by" } dd { (alloc_link(one)) }
-            }
-            @for one in rare.iter().flat_map(|rare| &rare.preempted).filter_map(|id| other(*id)) {
-                dt { "Preempted" } dd { (alloc_link(one)) }
-            }
-        }
-        @if !alloc.assigned.ports.is_empty() {
-            h2 { "Ports" }
-            div .scroll { table {
-                thead { tr { th { "Name" } th { "Address" } th .number { "Leads to" } } }
-                tbody { @for port in &alloc.assigned.ports {
-                    tr {
-                        td { (port.label) } td .id { (port.host_ip) ":" (port.value) } td .number {
-                            @if port.to == 0 { "–" } @else { (port.to) }
-                        }
-                    }
-                } }
-            } }
-        }
-    }
-}
-
-/// The tasks, or one of them: in the order of the job, also those of which the client has said nothing.
-fn tasks(reader: &Reader<'_>, alloc: &Alloc, only: Option<&str>) -> Markup {
-    let names = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
-    html! {
-        @for task in names.filter(|task| only.is_none_or(|only| only == task.name)) {
-            (one_task(reader, alloc, &Name::from(task.name.as_str()), alloc.tasks.get(&task.name)))
-        }
-    }
-}
-
-fn one_task(reader: &Reader<'_>, alloc: &Alloc, name: &Name, task: Option<&TaskState>) -> Markup {
-    let path = format!("/ui/allocations/{}/{}", alloc.id, crate::look::encode(name));
-    let restart = Action {
-        label: "Restart",
-        method: "PUT",
-        path: format!("/v1/client/allocation/{}/restart", alloc.id),
-        body: json!({ "TaskName": &**name }).to_string(),
-        confirm: format!("Restart task {name:?} of {}?", alloc.name()),
-        ..Action::default()
+fn usage(alloc: &Alloc, task: Option<&Task>) -> Markup {
+    let group = alloc.task_group().map(GroupAsk::of).unwrap_or_default();
+    let (cpu, memory) = match task.and_then(|task| task.resources.as_ref()) {
+        Some(own) => (own.cpu.unsigned_abs(), own.memory_mb.unsigned_abs()),
+        None => (group.cpu_mhz, group.memory_mb),
     };
-    let runs = task.is_some_and(|task| task.state == RunState::Running);
+    let query = task.map(|task| format!("?task={}", encode(&task.name))).unwrap_or_default();
+    let source = format!("/v1/client/allocation/{}/stats{query}", alloc.id);
+    html! { @if alloc.client == ClientStatus::Running { (usage_charts(&source, cpu, memory)) } }
+}
+
+fn facts(state: &State, reader: &Reader<'_>, alloc: &Alloc) -> Markup {
+    let related = |title: &str, id: AllocId| {
+        let other = state.alloc(id).filter(|one| reader.may(Right::ReadJob(&one.job.namespace)));
+        html! { @if let Some(other) = other { dt { (title) } dd { (alloc_link(other)) " on " (other.node_name) } } }
+    };
     html! {
-        section .card id=(format!("task-{name}")) {
+        dl .paired {
+            dt { "ID" } dd .id { (alloc.id) }
+            dt { "Client" } dd { (node_link(alloc.node, &alloc.node_name, reader.may(Right::ReadNodes))) }
+            dt { "Namespace" } dd { (alloc.job.namespace) }
+            dt { "Job version" } dd { (alloc.job.version) @if alloc.is_canary() { ", canary" } }
+            dt { "Created" } dd { (when(alloc.create_time)) " by evaluation " (evaluations::link(alloc.eval)) }
+            @if let Some(group) = alloc.task_group() { dt { "Reserves" } dd { (group::reserved(group)) } }
+            (related("Replaces", alloc.previous)) (related("Replaced by", alloc.next))
+            @if let Some(rare) = &alloc.rare {
+                (related("Preempted by", rare.preempted_by)) @for id in &rare.preempted { (related("Preempted", *id)) }
+            }
+            @for port in &alloc.assigned.ports {
+                dt { "Port " (port.label) } dd .id { (port.host_ip) ":" (port.value) @if port.to != 0 { " → " (port.to) } }
+            }
+            @for one in state.services_of_alloc(alloc.id) {
+                dt { "Service" } dd { (services::link(&alloc.job.namespace, &one.instance.name)) }
+            }
+        }
+    }
+}
+
+/// Results of health checks, which only the client has.
+fn checks(state: &State, alloc: &Alloc) -> Markup {
+    html! {
+        @if !state.services_of_alloc(alloc.id).is_empty() {
+            div #checks data-widget="checks" data-source={ "/v1/client/allocation/" (alloc.id) "/checks" } hidden {
+                (table(&["Status", "Check", "Service", "Output"], html! {}))
+            }
+        }
+    }
+}
+
+fn task_actions(reader: &Reader<'_>, alloc: &Alloc, name: &str) -> Markup {
+    let call =
+        |label: &str, verb: &str| Action::post(label, format!("/v1/client/allocation/{}/{verb}", alloc.id));
+    let runs = alloc.tasks.get(name).is_some_and(|task| task.state == RunState::Running);
+    html! {
+        @if reader.may_read_logs(&alloc.job.namespace) { a .button href={ (task_path(alloc, name)) "/logs" } { "Logs" } }
+        @if runs && reader.can("alloc-lifecycle", &alloc.job.namespace) {
+            (call("Signal", "signal")
+                .body(json!({ "Task": name }))
+                .confirm(format!("Send a signal to task {name:?} of {}?", alloc.name()))
+                .fields(field::required("Signal", "Signal", "SIGHUP")))
+            (call("Restart task", "restart")
+                .body(json!({ "TaskName": name }))
+                .confirm(format!("Restart task {name:?} of {}?", alloc.name())))
+        }
+    }
+}
+
+fn task_card(reader: &Reader<'_>, alloc: &Alloc, task: &Task) -> Markup {
+    let reported = alloc.tasks.get(&task.name);
+    html! {
+        section .card id={ "task-" (task.name) } {
             div .title {
-                h2 { a .plain href=(path) { "Task " (name) } }
-                @if let Some(task) = task { (state_of(task)) } @else { (status(Mark::Busy, "not reported yet")) }
-                span .actions {
-                    @if reader.may(Right::ReadLogs(&alloc.job.namespace)) {
-                        a .button href=(format!("{path}/logs")) { "Logs" }
-                    }
-                    @if runs && reader.may(Right::HandleAllocs(&alloc.job.namespace)) { (button(&restart)) }
-                }
+                h2 { a .plain href=(task_path(alloc, &task.name)) { "Task " (task.name) } }
+                (reported.map_or_else(|| status(Mark::Busy, "not reported yet"), state_of))
+                div .actions { (task_actions(reader, alloc, &task.name)) }
             }
-            @if task.is_some_and(|task| task.failed || task.restarts > 0) && reader.may(Right::ReadLogs(&alloc.job.namespace)) {
-                (logs::tail(alloc, name))
-            }
-            @if let Some(task) = task {
+            @if let Some(state) = reported {
                 p .facts {
-                    span { "started " (when(task.started_at)) }
-                    @if !task.finished_at.is_never() { span { "ended " (when(task.finished_at)) } }
-                    span { (many(task.restarts, "restart")) }
+                    span { (task.driver) } span { (group::lifecycle(task)) }
+                    span { "started " (when(state.started_at)) }
+                    @if state.state == RunState::Dead { span { "ended " (when(state.finished_at)) } }
+                    span { (many(state.restarts, "restart")) }
+                    @for mount in &task.volume_mounts { span { "volume " (mount.volume) " at " code { (mount.destination) } } }
                 }
-                div .scroll { table .events {
-                    thead { tr { th { "Time" } th { "Event" } th { "What happened" } } }
-                    tbody { @for event in task.events.iter().rev() {
-                        @let (kind, text) = (reader.words)(event);
-                        tr { td { (when(event.time)) } td { (kind) } td .text { (text) } }
-                    } }
-                } }
+                @if has_crashed(state) && reader.may_read_logs(&alloc.job.namespace) { (logs::tail(alloc, &task.name)) }
+                (table(&["Time", "Event", "Description"], html! { @for event in state.events.iter().rev() {
+                    @let (kind, text) = (reader.words)(event);
+                    tr { td { (clock(event.time)) } td { (kind) } td .text { (text) } }
+                } }))
             }
         }
     }
@@ -189,7 +195,7 @@ fn one_task(reader: &Reader<'_>, alloc: &Alloc, name: &Name, task: Option<&TaskS
 
 fn state_of(task: &TaskState) -> Markup {
     match task.state {
-        RunState::Pending if task.restarts > 0 => status(Mark::Bad, "waiting to restart"),
+        RunState::Pending if has_crashed(task) => status(Mark::Bad, "waiting to restart"),
         RunState::Pending => status(Mark::Busy, "pending"),
         RunState::Running => status(Mark::Ok, "running"),
         RunState::Dead if task.failed => status(Mark::Bad, "failed"),

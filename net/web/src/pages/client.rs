@@ -1,20 +1,31 @@
 //! A client: whether it takes allocations, how full it is, what runs there, and what it is.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use maud::{Markup, html};
-use model::{Name, Node, NodeId};
+use model::{Name, Nanos, Node, NodeId, NodeStatus};
 use serde_json::json;
 use state::State;
 
-use super::Missing;
-use super::clients::Fullness;
+use super::clients::Totals;
+use super::{Missing, logs};
 use crate::frame::{Section, page};
-use crate::look::{Action, Mark, Of, alloc_table, button, newest_first, of_node, status, when};
+use crate::look::{
+    Action, Mark, Of, alloc_table, breadcrumb, clock, encode, field, heading, newest_first, of_node, status,
+    table, tabs, usage_charts, when,
+};
 use crate::{Page, Question, Reader, Right};
 
-/// How long a drain that is begun here gives the allocations, in nanoseconds: an hour, as the command line does.
-const DEADLINE: i64 = 3_600_000_000_000;
+/// Deadlines of a drain, in nanoseconds. The first is the default of the command line.
+const DEADLINES: [(i64, &str); 6] = [
+    (Nanos::from_mins(60).0, "1 hour"),
+    (Nanos::from_mins(10).0, "10 minutes"),
+    (Nanos::from_mins(4 * 60).0, "4 hours"),
+    (Nanos::from_mins(24 * 60).0, "1 day"),
+    (0, "None"),
+    (-1, "Force: stop all allocations now"),
+];
 
 /// The page of a client.
 ///
@@ -22,44 +33,56 @@ const DEADLINE: i64 = 3_600_000_000_000;
 /// The node is not there.
 pub fn client(state: &State, reader: &Reader<'_>, question: &Question, id: NodeId) -> Result<Page, Missing> {
     let node = state.node(id).ok_or(Missing("client"))?;
-    let allocs = state.allocs_on_node(id).filter(|alloc| reader.may(Right::ReadJob(&alloc.job.namespace)));
-    let allocs = newest_first(allocs);
-    let full = Fullness::of(state, node);
-    let hidden = state.allocs_on_node(id).count() - allocs.len();
-    let main = html! {
-        (head(reader, node))
-        dl .facts {
-            dt { "CPU" } dd { (full.cpu()) " of " (full.has.cpu_mhz) " MHz" }
-            dt { "Memory" } dd { (full.memory()) " of " (full.has.memory_mb) " MiB" }
-            dt { "Disk" } dd { (full.disk()) " of " (full.has.disk_mb) " MiB" }
-            dt { "Free" } dd {
-                (full.has.minus(&full.used).cpu_mhz) " MHz, " (full.has.minus(&full.used).memory_mb) " MiB memory"
+    let view = question.view();
+    let body = match view {
+        "" => summary(state, reader, question, node),
+        "details" => details(reader, node),
+        "monitor" => logs::monitor(reader, question, &format!("node_id={id}")),
+        _ => return Err(Missing("page")),
+    };
+    let log = reader.may(Right::ReadAgents).then_some(("monitor", "Agent log"));
+    let parts = [("", "Summary"), ("details", "Drivers and attributes")].into_iter().chain(log);
+    let parts = parts.map(|(path, name)| (format!("/ui/clients/{id}/{path}"), name, path == view));
+    let main = html! { div #head { (head(reader, node)) (tabs("Parts of the client", parts)) } (body) };
+    Ok(page(state, reader, Section::Clients, &node.name, &main))
+}
+
+fn summary(state: &State, reader: &Reader<'_>, question: &Question, node: &Arc<Node>) -> Markup {
+    let allocs = newest_first(
+        state.allocs_on_node(node.id).filter(|alloc| reader.may(Right::ReadJob(&alloc.job.namespace))),
+    );
+    let hidden = state.allocs_on_node(node.id).count() - allocs.len();
+    let totals = Totals::of(state, [node]);
+    html! {
+        div #figures .figures {
+            (totals.figures())
+            @if node.status == NodeStatus::Ready {
+                (usage_charts(&format!("/v1/client/stats?node_id={}", node.id), totals.cpu.capacity, totals.memory.capacity))
             }
+        }
+        p .muted {
+            "The largest allocation that still fits: " (totals.cpu.free()) " MHz, " (totals.memory.free()) " MiB memory, "
+            (totals.disk.free()) " MiB disk."
         }
         h2 { "Allocations" }
         (alloc_table(reader, question, Of::Node, &allocs))
-        @if hidden > 0 { p .muted { (hidden) " more are of namespaces that your token does not show." } }
-        (drivers(node))
-        (events(node))
-        (values("Metadata", &node.meta))
-        (values("Attributes", &node.attributes))
-    };
-    Ok(page(state, reader, Section::Clients, &node.name, &main))
+        @if hidden > 0 { p .muted { (hidden) " more are in namespaces that your token cannot read." } }
+        h2 { "Events" }
+        (table(&["Time", "Subsystem", "Message"], html! { @for event in node.events.iter().rev() {
+            tr { td { (clock(event.time)) } td { (event.subsystem) } td .text { (event.message) } }
+        } }))
+    }
 }
 
 fn head(reader: &Reader<'_>, node: &Node) -> Markup {
     let (mark, word) = of_node(node);
     html! {
-        p .path { a href="/ui/clients" { "Clients" } " / " }
-        div .title {
-            h1 { (node.name) }
-            (status(mark, word))
-            @if reader.may(Right::WriteNodes) { span .actions { (actions(node)) } }
-        }
+        (breadcrumb("/ui/clients", "Clients"))
+        (heading(&node.name, status(mark, word), actions(reader, node)))
         @if let Some(drain) = &node.drain {
             p .sentence {
-                "It is being drained since " (when(drain.started_at))
-                @if !drain.force_deadline.is_never() { ", until " (when(drain.force_deadline)) " at the latest" }
+                "The drain started " (when(drain.started_at))
+                @if !drain.force_deadline.is_never() { " and ends " (when(drain.force_deadline)) " at the latest" }
                 "."
             }
         }
@@ -71,73 +94,67 @@ fn head(reader: &Reader<'_>, node: &Node) -> Markup {
     }
 }
 
-fn actions(node: &Node) -> Markup {
-    let call = |label: &'static str, verb: &str, body: serde_json::Value| Action {
-        label,
-        method: "PUT",
-        path: format!("/v1/node/{}/{verb}", node.id),
-        body: body.to_string(),
-        ..Action::default()
-    };
-    if node.drain.is_some() {
-        return button(&call("End the drain", "drain", json!({ "DrainSpec": null, "MarkEligible": true })));
-    }
-    let (label, eligibility) = if node.eligible {
-        ("Take nothing new", "ineligible")
-    } else {
-        ("Take allocations again", "eligible")
-    };
-    let spec = json!({ "DrainSpec": { "Deadline": DEADLINE, "IgnoreSystemJobs": false } });
-    let drain = Action {
-        confirm: format!(
-            "Drain {}? Its allocations move to other clients within an hour, and it takes nothing new.",
-            node.name
-        ),
-        what_if: json!({ "Drain": { "Nodes": [node.id.to_string()] } }).to_string(),
-        ..call("Drain", "drain", spec)
-    };
+fn actions(reader: &Reader<'_>, node: &Node) -> Markup {
+    let id = node.id.to_string();
     html! {
-        (button(&call(label, "eligibility", json!({ "Eligibility": eligibility }))))
-        (button(&drain))
-    }
-}
-
-fn drivers(node: &Node) -> Markup {
-    html! {
-        h2 { "Drivers" }
-        div .scroll { table {
-            thead { tr { th { "Driver" } th { "Status" } th { "Says" } } }
-            tbody { @for (name, driver) in node.drivers.iter().filter(|(_, driver)| driver.detected) {
-                tr {
-                    td { (name) }
-                    td { @if driver.healthy { (status(Mark::Ok, "healthy")) } @else { (status(Mark::Bad, "unhealthy")) } }
-                    td .text { (driver.description) }
-                }
-            } }
-        } }
-    }
-}
-
-fn events(node: &Node) -> Markup {
-    html! {
-        h2 { "Events" }
-        div .scroll { table .events {
-            thead { tr { th { "Time" } th { "Part" } th { "What happened" } } }
-            tbody { @for event in node.events.iter().rev() {
-                tr { td { (when(event.time)) } td { (event.subsystem) } td .text { (event.message) } }
-            } }
-        } }
-    }
-}
-
-/// Names and values, closed until somebody wants them.
-fn values(title: &str, values: &BTreeMap<Name, Name>) -> Markup {
-    html! {
-        @if !values.is_empty() {
-            details id=(title.to_lowercase()) {
-                summary { (title) " (" (values.len()) ")" }
-                dl .values { @for (name, value) in values { dt { (name) } dd { (value) } } }
-            }
+        @if reader.may(Right::Simulate) { a .button href={ "/ui/whatif?drain=" (id) } { "Can it be drained?" } }
+        @if reader.may(Right::WriteNodes) {
+            @if node.drain.is_some() {
+                (Action::post("Stop the drain", format!("/v1/node/{id}/drain")).body(json!({ "DrainSpec": null, "MarkEligible": true })))
+            } @else { (eligibility(&id, !node.eligible)) (drain(reader, &id, &node.name)) }
         }
     }
+}
+
+pub(super) fn eligibility(id: &str, eligible: bool) -> Action {
+    let word = if eligible { "eligible" } else { "ineligible" };
+    Action::post(&format!("Mark {word}"), format!("/v1/node/{id}/eligibility"))
+        .body(json!({ "Eligibility": word }))
+}
+
+pub(super) fn drain(reader: &Reader<'_>, id: &str, name: &str) -> Action {
+    let fields = html! {
+        label {
+            "Deadline"
+            select name="DrainSpec.Deadline" data-as="json" { @for (nanos, text) in DEADLINES { option value=(nanos) { (text) } } }
+        }
+        (field::checkbox("Leave system jobs running", "DrainSpec.IgnoreSystemJobs"))
+    };
+    Action::post("Drain", format!("/v1/node/{id}/drain"))
+        .confirm(format!("Move all allocations off {name} in region {:?}?", reader.region))
+        .fields(fields)
+        .preview(reader.may(Right::Simulate), &format!("drain={id}"))
+        .dangerous()
+}
+
+fn details(reader: &Reader<'_>, node: &Node) -> Markup {
+    let set = Action::post("Set metadata", format!("/v1/client/metadata?node_id={}", node.id))
+        .procedure("setMetadata")
+        .confirm("An empty value removes the key.")
+        .fields(html! { (field::required("Key", "Key", "")) (field::optional("Value", "Value", "")) });
+    html! {
+        (table(&["Driver", "Status", "Description"], html! { @for (name, driver) in &node.drivers { tr {
+            td { (name) }
+            td {
+                @if !driver.detected { (status(Mark::Done, "not detected")) }
+                @else if driver.healthy { (status(Mark::Ok, "healthy")) } @else { (status(Mark::Bad, "unhealthy")) }
+            }
+            td .text { (driver.description) }
+        } } }))
+        @if !node.host_volumes.is_empty() {
+            h2 { "Host volumes" }
+            dl { @for (name, volume) in &node.host_volumes {
+                dt { a href={ "/ui/clients?volume=" (encode(name)) } { (name) } }
+                dd { (volume.path) @if volume.read_only { ", read only" } }
+            } }
+        }
+        div .title.spaced { h2 { "Metadata" } @if reader.may(Right::WriteNodes) { div .actions { (set) } } }
+        (values(&node.meta))
+        h2 { "Attributes" }
+        (values(&node.attributes))
+    }
+}
+
+fn values(values: &BTreeMap<Name, Name>) -> Markup {
+    html! { dl { @for (name, value) in values { dt { (name) } dd { (value) } } } }
 }

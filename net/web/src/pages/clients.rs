@@ -1,144 +1,140 @@
 //! Clients: how each is and how full.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use api::words::mebibytes;
 use maud::{Markup, html};
 use model::Node;
 use state::State;
 use state::columns::Room;
 
-use super::jobs::{menu, sorts};
+use super::client::{drain, eligibility};
 use crate::frame::{Section, page};
-use crate::look::{cut, fill, node_link, of_node, pager, percent, status};
-use crate::{Page, Question, Reader};
+use crate::look::{List, Mark, bar, figure, fill, heading, node_link, of_node, percent};
+use crate::{Page, Question, Reader, Right};
 
-/// What a node has, and what of it is given away.
-pub(super) struct Fullness {
-    pub(super) has: Room,
-    pub(super) used: Room,
-    pub(super) allocs: u32,
+/// How much of a resource is reserved.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Share {
+    used: u64,
+    pub(super) capacity: u64,
 }
 
-impl Fullness {
-    /// Of a node, as the scheduler counts it.
-    pub(super) fn of(state: &State, node: &Node) -> Self {
-        let row = state.columns().node(node.id);
-        row.map_or(Self { has: Room::of_node(node), used: Room::default(), allocs: 0 }, |row| Self {
-            has: row.capacity,
-            used: row.used,
-            allocs: row.allocs,
-        })
+impl Share {
+    fn add(&mut self, used: i32, capacity: i32) {
+        self.used += u64::try_from(used).unwrap_or(0);
+        self.capacity += u64::try_from(capacity).unwrap_or(0);
     }
 
-    pub(super) fn cpu(&self) -> Markup {
-        fill(amount(self.used.cpu_mhz), amount(self.has.cpu_mhz))
+    pub(super) fn percent(self) -> u64 {
+        percent(self.used, self.capacity)
     }
 
-    pub(super) fn memory(&self) -> Markup {
-        fill(amount(self.used.memory_mb), amount(self.has.memory_mb))
+    pub(super) fn free(self) -> u64 {
+        self.capacity.saturating_sub(self.used)
     }
 
-    pub(super) fn disk(&self) -> Markup {
-        fill(amount(self.used.disk_mb), amount(self.has.disk_mb))
-    }
-
-    /// The fuller one of CPU and memory, in hundredths.
-    pub(super) fn full(&self) -> u64 {
-        let cpu = percent(amount(self.used.cpu_mhz), amount(self.has.cpu_mhz));
-        cpu.max(percent(amount(self.used.memory_mb), amount(self.has.memory_mb)))
+    pub(super) fn bar(self) -> Markup {
+        fill(self.used, self.capacity)
     }
 }
 
-fn amount(number: i32) -> u64 {
-    u64::try_from(number).unwrap_or(0)
+/// The resources of some nodes, as the scheduler counts them.
+#[derive(Default)]
+pub(super) struct Totals {
+    pub(super) cpu: Share,
+    pub(super) memory: Share,
+    pub(super) disk: Share,
+    pub(super) allocs: u64,
 }
 
-/// The list of clients.
+impl Totals {
+    pub(super) fn of<'a>(state: &State, nodes: impl IntoIterator<Item = &'a Arc<Node>>) -> Self {
+        let mut totals = Self::default();
+        for node in nodes {
+            let (used, capacity, allocs) = match state.columns().node(node.id) {
+                Some(row) => (row.used, row.capacity, row.allocs),
+                None => (Room::default(), Room::of_node(node), 0),
+            };
+            totals.cpu.add(used.cpu_mhz, capacity.cpu_mhz);
+            totals.memory.add(used.memory_mb, capacity.memory_mb);
+            totals.disk.add(used.disk_mb, capacity.disk_mb);
+            totals.allocs += u64::from(allocs);
+        }
+        totals
+    }
+
+    /// Cards for reserved CPU and memory.
+    pub(super) fn figures(&self) -> Markup {
+        let card = |name: &str, share: Share, free: String| {
+            let parts = [(Mark::Busy, share.used), (Mark::Done, share.free())];
+            figure(name, &format!("{} %", share.percent()), html! { (bar(&parts)) (free) " free" })
+        };
+        let cpu = match self.cpu.free() {
+            mhz @ ..10_000 => format!("{mhz} MHz"),
+            mhz => format!("{} GHz", mhz / 1_000),
+        };
+        html! {
+            (card("CPU reserved", self.cpu, cpu))
+            (card("Memory reserved", self.memory, mebibytes(self.memory.free().cast_signed())))
+        }
+    }
+}
+
+/// The list of clients. `meta=KEY=VALUE` and `volume=NAME` in the address narrow it further.
 #[must_use]
 pub fn clients(state: &State, reader: &Reader<'_>, question: &Question) -> Page {
-    let text = question.text("q").to_lowercase();
-    let holds = |node: &Node| {
-        text.is_empty() || node.name.to_lowercase().contains(&text) || node.id.to_string().starts_with(&text)
-    };
-    let mut nodes: Vec<&Arc<Node>> = state.nodes().filter(|node| holds(node)).collect();
-    let total = nodes.len();
-    let mut statuses: BTreeMap<&str, usize> = BTreeMap::new();
-    let mut pools: BTreeMap<&str, usize> = BTreeMap::new();
-    let mut datacenters: BTreeMap<&str, usize> = BTreeMap::new();
-    let mut classes: BTreeMap<&str, usize> = BTreeMap::new();
-    for node in &nodes {
-        *statuses.entry(of_node(node).1).or_default() += 1;
-        *pools.entry(&node.pool).or_default() += 1;
-        *datacenters.entry(&node.datacenter).or_default() += 1;
-        *classes.entry(&node.class).or_default() += 1;
-    }
-    classes.remove("");
-    let is = |name: &str, value: &str| question.text(name).is_empty() || question.text(name) == value;
-    nodes.retain(|node| {
-        is("status", of_node(node).1)
-            && is("pool", &node.pool)
-            && is("datacenter", &node.datacenter)
-            && is("class", &node.class)
+    let (meta, volume) = (question.text("meta").split_once('='), question.text("volume"));
+    let nodes = state.nodes().filter(|node| {
+        meta.is_none_or(|(key, value)| node.meta.get(key).map_or("", |has| has) == value)
+            && (volume.is_empty() || node.host_volumes.contains_key(volume))
     });
-    match question.text("sort") {
-        "name" => nodes.sort_by(|a, b| (&a.name, a.id).cmp(&(&b.name, b.id))),
-        "full" => nodes.sort_by_cached_key(|node| {
-            (std::cmp::Reverse(Fullness::of(state, node).full()), node.name.clone())
-        }),
-        _ => nodes.sort_by(|a, b| (of_node(a).0, &a.name, a.id).cmp(&(of_node(b).0, &b.name, b.id))),
-    }
-    let main = html! {
-        div .title { h1 { "Clients" } span .muted { (total) } }
-        form .filter data-page="" {
-            input type="search" name="q" value=(question.text("q")) placeholder="Filter by name or id"
-                aria-label="Filter by name or id" autocomplete="off" maxlength="200";
-            (menu(question, "status", "all states", &statuses))
-            @if pools.len() > 1 { (menu(question, "pool", "all node pools", &pools)) }
-            @if datacenters.len() > 1 { (menu(question, "datacenter", "all datacenters", &datacenters)) }
-            @if !classes.is_empty() { (menu(question, "class", "all classes", &classes)) }
+    let mut rows: Vec<_> = nodes.map(|node| (node, Totals::of(state, [node]))).collect();
+    rows.sort_by_key(|row| (of_node(row.0).0, &*row.0.name));
+    let list = List::new(question, "clients", &rows, |row| row.0.id.to_string())
+        .status(|row| of_node(row.0))
+        .column(
+            "Client",
+            |row| format!("{} {}", row.0.name, row.0.id),
+            |row| node_link(row.0.id, &row.0.name, true),
+        )
+        .text("Pool", |row| &row.0.pool)
+        .menu()
+        .minor()
+        .text("Datacenter", |row| &row.0.datacenter)
+        .menu()
+        .minor()
+        .text("Class", |row| &row.0.class)
+        .menu()
+        .minor()
+        .only_if(rows.iter().any(|row| !row.0.class.is_empty()))
+        .text("Version", |row| row.0.attributes.get("nomad.version").map_or("", |version| version))
+        .menu()
+        .minor()
+        .number("Allocations", |row| row.1.allocs)
+        .minor()
+        .ranked("CPU", |row| row.1.cpu.percent(), |row| row.1.cpu.bar())
+        .ranked("Memory", |row| row.1.memory.percent(), |row| row.1.memory.bar())
+        .selectable(bulk_actions(reader), |row| {
+            [row.0.id.to_string(), String::new(), row.0.name.to_string()]
+        });
+    let note = html! {
+        span .muted {
+            (rows.len()) @if let Some((key, value)) = meta { " with " (key) " = " (value) }
+            @if !volume.is_empty() { " with volume " (volume) }
         }
-        @if nodes.is_empty() {
-            p .none {
-                @if total == 0 { "No client has joined, or none has such a name." } @else {
-                    "No client matches. " a href="/ui/clients" { "Show all" }
-                }
-            }
-        }
-        @else { (table(state, question, &nodes)) }
-        (pager(nodes.len(), question))
     };
-    page(state, reader, Section::Clients, "Clients", &main)
+    page(state, reader, Section::Clients, "Clients", &html! { (heading("Clients", note, html! {})) (list) })
 }
 
-fn table(state: &State, question: &Question, nodes: &[&Arc<Node>]) -> Markup {
+fn bulk_actions(reader: &Reader<'_>) -> Markup {
     html! {
-        div .scroll { table {
-            thead { tr {
-                th { (sorts(question, "", "Status")) }
-                th { (sorts(question, "name", "Client")) }
-                th .minor { "Node pool" }
-                th .minor { "Datacenter" }
-                th .minor { "Version" }
-                th .number { "Allocations" }
-                th { (sorts(question, "full", "CPU")) }
-                th { "Memory" }
-                th .minor { "Disk" }
-            } }
-            tbody {
-                @for node in cut(nodes, question) {
-                    @let (mark, word) = of_node(node);
-                    @let full = Fullness::of(state, node);
-                    tr id=(format!("node-{}", node.id)) {
-                        td { (status(mark, word)) }
-                        td { (node_link(node.id, &node.name, true)) }
-                        td .minor { (node.pool) } td .minor { (node.datacenter) }
-                        td .minor { (node.attributes.get("nomad.version").map_or("", |version| version)) }
-                        td .number { (full.allocs) }
-                        td { (full.cpu()) } td { (full.memory()) } td .minor { (full.disk()) }
-                    }
-                }
-            }
-        } }
+        @if reader.may(Right::WriteNodes) {
+            (eligibility("{id}", true).confirm("Let the selected clients take allocations?").for_selection("node eligibility -enable {id}"))
+            (eligibility("{id}", false)
+                .confirm("Keep new allocations off the selected clients?")
+                .for_selection("node eligibility -disable {id}"))
+            (drain(reader, "{id}", "the selected clients").for_selection("node drain -enable {id}"))
+        }
     }
 }

@@ -1,61 +1,109 @@
-//! The deployments of a job: how far each is, group by group, and what it waits for.
+//! The deployments of a job: how far each is, what failed in it, and how to go back.
+//!
+//! Limits: [`MAX_MARKS`] allocations of a group are drawn and [`MAX_FAILURES`] failures explained; the list has all of them.
 
 use std::sync::Arc;
 
 use maud::{Markup, html};
-use model::{Deployment, DeploymentGroup, DeploymentStatus, Job};
+use model::{Alloc, Deployment, DeploymentGroup, DeploymentStatus, Job};
 use serde_json::json;
 use state::State;
 
-use super::versions::revert;
-use crate::look::{Action, Mark, bar, button, cut, of_deployment, pager, span, status, when};
-use crate::{Question, Reader, Right};
+use super::{job_actions, summary, versions};
+use crate::condition::crashed_task;
+use crate::look::{
+    Action, Mark, Of, alloc_table, bar, clock, job_path, newest_first, of_alloc, of_deployment, shape,
+    status, table, when,
+};
+use crate::{Question, ROWS, Reader};
 
-/// The newest deployment first.
+const MAX_MARKS: usize = 60;
+const MAX_FAILURES: usize = 2;
+
+/// The deployment that the address names, or the newest one, and the history.
 pub(super) fn deployments(state: &State, reader: &Reader<'_>, question: &Question, job: &Job) -> Markup {
     let mut all: Vec<&Arc<Deployment>> = state.deployments_of_job(&job.key()).collect();
     all.sort_by_key(|one| std::cmp::Reverse((one.create_index, one.id)));
+    let Some(shown) = all.iter().find(|one| one.id.to_string() == question.text("id")).or(all.first()) else {
+        return html! { p .none { "The job has no deployments: only jobs with an update strategy have them." } };
+    };
+    let allocs = newest_first(state.allocs_of_deployment(shown.id));
+    let version = |number| state.job_version(&shown.job, number);
     html! {
-        @if all.is_empty() { p .none { "The job has no deployments: only services with an update block have them." } }
-        @for (place, one) in cut(&all, question).iter().enumerate() {
-            (deployment(state, reader, one, place == 0 && question.page() == 0))
+        (card(state, reader, shown, shown.job_version == job.version))
+        (timeline(shown, &allocs))
+        @if let Some((old, new)) = shown.job_version.checked_sub(1).and_then(version).zip(version(shown.job_version)) {
+            h2 { "Changes since version " (old.version) }
+            (versions::difference(old, new))
         }
-        (pager(all.len(), question))
+        h2 { "Allocations" }
+        (alloc_table(reader, question, Of::Job, &allocs))
+        @if all.len() > 1 {
+            h2 { "History" }
+            (table(&["Status", "Deployment", "Started", "Description"], html! { @for one in all.iter().take(ROWS) {
+                @let (mark, word) = of_deployment(one);
+                tr {
+                    td { (status(mark, word)) }
+                    td { a href={ "?id=" (one.id) } { "Version " (one.job_version) } }
+                    td { (when(one.create_time)) } td .text { (one.description) }
+                }
+            } }))
+        }
     }
 }
 
-fn deployment(state: &State, reader: &Reader<'_>, one: &Deployment, newest: bool) -> Markup {
+/// One deployment with its actions, its groups and its failures.
+pub(super) fn card(state: &State, reader: &Reader<'_>, one: &Deployment, is_current: bool) -> Markup {
     let (mark, word) = of_deployment(one);
+    let allocs = newest_first(state.allocs_of_job(&one.job));
+    let failed = allocs.iter().filter(|alloc| alloc.deployment == one.id && health(alloc).0 == Mark::Bad);
+    let waits = state
+        .job_summary(&one.job)
+        .is_some_and(|summary| summary.groups.values().any(|group| group.queued > 0));
+    let heads = ["Group", "Healthy", "#Placed", "#Unhealthy", "Canaries", "Old", "New", "Progress deadline"];
     html! {
-        section .card id=(format!("deployment-{}", one.id)) {
+        section #release class={ "card " (mark.name()) } {
             div .title {
-                h2 { "Version " (one.job_version) }
+                h2 { a .plain href={ (job_path(&one.job)) "/deployments?id=" (one.id) } { "Release of version " (one.job_version) } }
                 (status(mark, word))
-                span .muted { (when(one.create_time)) }
-                span .id title=(one.id) { (one.id.short()) }
-                @if reader.may(Right::SubmitJob(&one.job.namespace)) {
-                    span .actions { (actions(one)) @if newest { (way_back(state, one)) } }
-                }
+                span .muted { "started " (when(one.create_time)) }
+                span .id.muted title=(one.id) { (one.id.short()) }
+                div .actions { (actions(reader, one)) @if is_current { (way_back(state, reader, one)) } }
             }
-            p { (one.description) }
-            div .scroll { table {
-                thead {
-                    tr {
-                        th { "Group" } th { "Healthy" } th .number { "Placed" } th .number { "Unhealthy" } th { "Canaries" } th {
-                            "Gives up"
-                        }
-                    }
-                }
-                tbody { @for (name, group) in &one.groups { (row(reader, one, name, group)) } }
-            } }
+            p {
+                (one.description)
+                @if waits && one.status.is_active() { ". " a href={ (job_path(&one.job)) "/placement" } { "Why are allocations waiting?" } }
+            }
+            (table(&heads, html! { @for (name, group) in one.groups.iter().take(ROWS) { (row(one, name, group, &allocs)) } }))
+            @for alloc in failed.take(MAX_FAILURES) { (summary::failure(reader, alloc)) }
         }
     }
 }
 
-fn row(reader: &Reader<'_>, one: &Deployment, name: &str, group: &DeploymentGroup) -> Markup {
+/// How an allocation counts for its deployment.
+fn health(alloc: &Alloc) -> (Mark, &'static str) {
+    match alloc.health.and_then(|health| health.healthy) {
+        Some(true) => (Mark::Ok, "healthy"),
+        Some(false) => (Mark::Bad, "unhealthy"),
+        None if crashed_task(alloc).is_some() => (Mark::Bad, "failing"),
+        None if alloc.is_terminal() => of_alloc(alloc),
+        None => (Mark::Busy, "not healthy yet"),
+    }
+}
+
+fn row(one: &Deployment, name: &str, group: &DeploymentGroup, allocs: &[&Arc<Alloc>]) -> Markup {
     let healthy = u64::from(group.healthy);
     let rest = u64::from(group.desired_total).saturating_sub(healthy + u64::from(group.unhealthy));
-    let left = group.require_progress_by.since(reader.now);
+    let marks = |wanted: &dyn Fn(&Alloc) -> bool, how: fn(&Alloc) -> (Mark, &'static str)| {
+        let mut chosen = allocs.iter().filter(|alloc| &*alloc.group == name && wanted(alloc));
+        html! {
+            @for alloc in chosen.by_ref().take(MAX_MARKS) {
+                @let title = format!("{} on {}: {}", alloc.name(), alloc.node_name, how(alloc).1);
+                a href={ "/ui/allocations/" (alloc.id) } title=(title) aria-label=(title) { (shape(how(alloc).0)) }
+            }
+            @if chosen.next().is_some() { "…" }
+        }
+    };
     html! {
         tr {
             td { (name) }
@@ -65,47 +113,74 @@ fn row(reader: &Reader<'_>, one: &Deployment, name: &str, group: &DeploymentGrou
             } }
             td .number { (group.placed) } td .number { (group.unhealthy) }
             td { @if group.desired_canaries == 0 { "–" } @else {
-                (group.placed_canaries.len()) " of " (group.desired_canaries) @if group.promoted { ", promoted" } @else {
-                    ", not promoted"
-                }
+                (group.placed_canaries.len()) " of " (group.desired_canaries) @if group.promoted { ", promoted" }
             } }
-            td { @if one.status.is_active() && !group.require_progress_by.is_never() && left.0 > 0 {
-                "without progress " (when(group.require_progress_by)) " (" (span(left)) ")"
-            } @else { "–" } }
+            td .marks { (marks(&|alloc| alloc.job.version < one.job_version && !alloc.is_terminal(), of_alloc)) }
+            td .marks { (marks(&|alloc| alloc.deployment == one.id, health)) }
+            td { @if one.status.is_active() { (when(group.require_progress_by)) } @else { "–" } }
         }
     }
 }
 
-/// Leads back to the newest version that was healthy, unless it is this one.
-fn way_back(state: &State, one: &Deployment) -> Markup {
+/// A mark for each allocation at the moment when its health was decided.
+fn timeline(one: &Deployment, allocs: &[&Arc<Alloc>]) -> Markup {
+    let decided = allocs.iter().filter_map(|alloc| {
+        Some((
+            alloc.health.filter(|health| health.healthy.is_some())?.time.max(one.create_time),
+            health(alloc).0,
+        ))
+    });
+    let marks: Vec<_> = decided.take(MAX_MARKS).collect();
+    let Some(end) = marks.iter().map(|(time, _)| *time).max() else { return html! {} };
+    let step = end.since(one.create_time).0 / 96 + 1;
+    html! {
+        div .timeline {
+            (clock(one.create_time))
+            svg role="img" aria-label="When allocations became healthy or unhealthy" {
+                line x2="100%" y1="50%" y2="50%" {}
+                @for (time, mark) in &marks {
+                    text class={ "mark " (mark.name()) } x={ (1 + time.since(one.create_time).0 / step) "%" } y="50%" { (mark.sign()) }
+                }
+            }
+            (clock(end))
+        }
+    }
+}
+
+/// Leads back to the newest stable version before this one.
+fn way_back(state: &State, reader: &Reader<'_>, one: &Deployment) -> Markup {
     let before =
         state.job_versions(&one.job).filter(|job| job.stable && !job.stop && job.version < one.job_version);
-    let is_done = one.status == DeploymentStatus::Successful;
+    let wanted =
+        one.status != DeploymentStatus::Successful && reader.may_change("revert-job", &one.job.namespace);
     html! {
-        @if let Some(job) = before.max_by_key(|job| job.version).filter(|_| !is_done) { (revert(&one.job, job.version)) }
+        @if let Some(job) = before.max_by_key(|job| job.version).filter(|_| wanted) { (job_actions::revert(&one.job, job.version)) }
     }
 }
 
-fn actions(one: &Deployment) -> Markup {
-    let id = one.id.to_string();
-    let act = |label: &'static str, verb: &str, body: serde_json::Value, confirm: String| {
-        let path = format!("/v1/deployment/{verb}/{id}");
-        button(&Action { label, method: "PUT", path, body: body.to_string(), confirm, ..Action::default() })
+fn actions(reader: &Reader<'_>, one: &Deployment) -> Markup {
+    let (id, version) = (one.id.to_string(), one.job_version);
+    let may = |verb| one.status.is_active() && reader.may_change(verb, &one.job.namespace);
+    let call = |label: &str, verb: &str| Action::post(label, format!("/v1/deployment/{verb}/{id}"));
+    let paused = one.status == DeploymentStatus::Paused;
+    let reverts = one.groups.values().any(|group| group.auto_revert);
+    let after = if reverts {
+        "The job reverts to its last stable version."
+    } else {
+        "Running allocations stay as they are."
     };
-    let whole = json!({ "DeploymentID": id });
-    let promotes =
-        format!("Promote the canaries of version {}? The old allocations are replaced.", one.job_version);
     html! {
-        @if one.requires_promotion() {
-            (act("Promote", "promote", json!({ "DeploymentID": id, "All": true }), promotes))
+        @if one.requires_promotion() && may("promote-deployment") {
+            (call("Promote", "promote")
+                .body(json!({ "DeploymentID": id, "All": true }))
+                .confirm(format!("Promote the canaries of version {version}? The old allocations are then replaced."))
+                .primary())
         }
-        @if one.status.is_active() {
-            @if one.status == DeploymentStatus::Paused {
-                (act("Go on", "pause", json!({ "DeploymentID": id, "Pause": false }), String::new()))
-            } @else {
-                (act("Pause", "pause", json!({ "DeploymentID": id, "Pause": true }), String::new()))
-            }
-            (act("Fail", "fail", whole, format!("Give up the release of version {}?", one.job_version)))
+        @if may("pause-deployment") {
+            (call(if paused { "Resume" } else { "Pause" }, "pause").body(json!({ "DeploymentID": id, "Pause": !paused })))
+        }
+        @if may("fail-deployment") {
+            (call("Fail", "fail").confirm(format!("Mark the release of version {version} as failed? {after}")).dangerous())
         }
     }
 }

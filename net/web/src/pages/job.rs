@@ -1,185 +1,132 @@
-//! A job: one sentence that says how it is, and a page for each of its parts.
-
-use std::sync::Arc;
+//! A job: one sentence that says how it is, and a tab for each of its parts.
 
 use api::view::ExplainView;
 use maud::{Markup, html};
 use model::{Job, JobKey, Timestamp};
 use state::State;
 
-use super::{Missing, deployments, evaluations, placement, summary, versions};
-use crate::condition::{condition, sentence};
+use super::{
+    Missing, deployments, dispatch, evaluations, exec, group, job_actions, placement, services, summary,
+    variables, versions,
+};
+use crate::condition::{condition, counts, sentence};
 use crate::frame::{Section, page};
 use crate::look::{
-    Action, Mark, Of, alloc_table, button, encode, job_link, job_path, newest_first, status, when,
+    Mark, Of, alloc_table, encode, heading, job_link, job_name, job_path, newest_first, status, tabs, when,
 };
 use crate::{Page, Question, Reader, Right};
 
-/// A part of a job's page, as the address names it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum JobView {
-    /// How it is, group by group.
-    Summary,
-    /// Its allocations.
-    Allocations,
-    /// Its deployments.
-    Deployments,
-    /// Its versions.
-    Versions,
-    /// Its evaluations.
-    Evaluations,
-    /// Its text.
-    Definition,
-    /// Why it is placed where it is, or not.
-    Placement,
-    /// One group.
-    Group(String),
+/// The tabs, by their part of the path.
+const TABS: [(&str, &str); 12] = [
+    ("", "Summary"),
+    ("placement", "Placement"),
+    ("allocations", "Allocations"),
+    ("deployments", "Deployments"),
+    ("versions", "Versions"),
+    ("definition", "Definition"),
+    ("evaluations", "Evaluations"),
+    ("services", "Services"),
+    ("variables", "Variables"),
+    ("actions", "Actions"),
+    ("exec", "Terminal"),
+    ("dispatch", "Dispatch"),
+];
+
+/// The path of a group's page. A group that is named like a tab needs a prefix.
+pub(super) fn group_path(key: &JobKey, group: &str) -> String {
+    let is_taken = group.contains('/') || TABS.iter().any(|(tab, _)| *tab == group);
+    format!("{}/{}{}", job_path(key), if is_taken { "groups/" } else { "" }, encode(group))
 }
 
-impl JobView {
-    /// Reads the part of an address behind the job.
-    #[must_use]
-    pub fn parse(text: &str) -> Self {
-        match text {
-            "" => Self::Summary,
-            "allocations" => Self::Allocations,
-            "deployments" => Self::Deployments,
-            "versions" => Self::Versions,
-            "evaluations" => Self::Evaluations,
-            "definition" => Self::Definition,
-            "placement" => Self::Placement,
-            group => Self::Group(group.to_owned()),
-        }
-    }
-
-    /// Tells whether the part says where the job's groups would go, which the scheduler has to be asked.
-    #[must_use]
-    pub fn explains(&self, state: &State, key: &JobKey) -> bool {
-        let queued = || {
-            state
-                .job_summary(key)
-                .is_some_and(|summary| summary.groups.values().any(|group| group.queued > 0))
-        };
-        match self {
-            Self::Placement => true,
-            Self::Summary => queued(),
-            Self::Allocations
-            | Self::Deployments
-            | Self::Versions
-            | Self::Evaluations
-            | Self::Definition
-            | Self::Group(_) => false,
-        }
-    }
+/// Tells whether the page says where the job's groups would go, for which the scheduler has to be asked.
+#[must_use]
+pub fn needs_explanation(state: &State, question: &Question, key: &JobKey) -> bool {
+    let view = question.view();
+    state
+        .job(key)
+        .is_some_and(|job| view == "placement" || (view.is_empty() && counts(state, job).queued > 0))
 }
 
 /// The page of a job. `explained` is what the scheduler says of its groups, where it was asked.
 ///
 /// # Errors
-/// The job or its group is not there.
+/// The job or its group does not exist.
 pub fn job(
     state: &State,
     reader: &Reader<'_>,
     question: &Question,
     key: &JobKey,
-    view: &JobView,
     explained: Option<&ExplainView>,
 ) -> Result<Page, Missing> {
     let job = state.job(key).ok_or(Missing("job"))?;
-    let allocs = || newest_first(state.allocs_of_job(key));
-    let body = match view {
-        JobView::Summary => summary::summary(state, reader, question, job, explained),
-        JobView::Allocations => alloc_table(reader, question, Of::Job, &allocs()),
-        JobView::Deployments => deployments::deployments(state, reader, question, job),
-        JobView::Versions => versions::versions(state, reader, question, key),
-        JobView::Evaluations => evaluations::evaluations(state, question, key),
-        JobView::Definition => versions::definition(state, reader, question, job),
-        JobView::Placement => placement::placement(reader, question, explained),
-        JobView::Group(name) => {
-            let group = job.group(name).ok_or(Missing("group"))?;
-            let allocs: Vec<_> = allocs().into_iter().filter(|alloc| *alloc.group == *group.name).collect();
-            html! {
-                h2 { "Group " (group.name) }
-                (summary::group_facts(group))
-                h3 { "Allocations" }
-                (alloc_table(reader, question, Of::Job, &allocs))
-            }
+    let (tab, rest) = question.view().split_once('/').unwrap_or((question.view(), ""));
+    // Nomad has a tab for the clients of a job; here the allocations name them.
+    let tab = if tab == "clients" && job.group(tab).is_none() { "allocations" } else { tab };
+    let body = match tab {
+        "" => summary::summary(state, reader, question, job, explained),
+        "placement" => placement::placement(reader, question, explained),
+        "allocations" => alloc_table(reader, question, Of::Job, &newest_first(state.allocs_of_job(key))),
+        "deployments" => deployments::deployments(state, reader, question, job),
+        "versions" => versions::versions(state, reader, question, key),
+        "definition" => versions::definition(state, question, job),
+        "evaluations" => evaluations::list(question, state.evals_of_job(key).collect(), false),
+        "services" => services::of_job(state, reader, question, key),
+        "variables" => variables::of_job(state, reader, question, job),
+        "actions" => exec::actions(state, reader, job),
+        "exec" => exec::choose(state, reader, question, job, rest),
+        "dispatch" => dispatch::dispatch(reader, job),
+        _ => {
+            let name = question.view().strip_prefix("groups/").unwrap_or(question.view());
+            group::group(state, reader, question, job, job.group(name).ok_or(Missing("group"))?)
         }
     };
-    let said =
-        matches!(view, JobView::Summary | JobView::Placement) && explained.is_some_and(placement::says_why);
-    let main = html! { (head(state, reader, job, said)) (tabs(key, view)) (body) };
+    let shown = TABS.into_iter().filter(|(path, _)| *path == tab || has_tab(reader, job, path));
+    let address = |path: &str| format!("{}/{path}", job_path(key)).trim_end_matches('/').to_owned();
+    let main = html! {
+        div #head {
+            (head(state, reader, job, explained.is_some_and(placement::says_why)))
+            (tabs("Parts of the job", shown.map(|(path, name)| (address(path), name, path == tab))))
+        }
+        (body)
+    };
     Ok(page(state, reader, Section::Jobs, &job.name, &main))
 }
 
+fn has_tab(reader: &Reader<'_>, job: &Job, tab: &str) -> bool {
+    let mut tasks = job.task_groups.iter().flat_map(|group| &group.tasks);
+    let runs_itself = !job.is_periodic() && !job.is_parameterized();
+    match tab {
+        "actions" => tasks.any(|task| !task.actions.is_empty()),
+        "exec" => runs_itself && reader.can("alloc-exec", &job.namespace),
+        "allocations" | "deployments" | "services" => runs_itself,
+        "dispatch" => false,
+        _ => true,
+    }
+}
+
 /// How the job is, what it is, and what can be done with it. What the page below says is not said twice.
-fn head(state: &State, reader: &Reader<'_>, job: &Arc<Job>, said: bool) -> Markup {
+fn head(state: &State, reader: &Reader<'_>, job: &Job, said: bool) -> Markup {
     let (mark, word) = condition(state, job, reader.now);
     let parent = JobKey::new(job.namespace.as_str(), job.parent_id.as_str());
     html! {
         p .path {
             a href="/ui/jobs" { "Jobs" } " / " @if !job.parent_id.is_empty() { (job_link(&parent, &job.parent_id)) " / " }
         }
-        div .title {
-            h1 { (job.name) }
-            (status(mark, word))
-            span .actions { (actions(reader, job)) }
-        }
+        (heading(&job.name, status(mark, word), job_actions::of_job(state, reader, job)))
         @if let Some(why) = sentence(state, job, mark, reader.now).filter(|_| !(said && mark == Mark::Wait)) {
             p .sentence { (why) }
         }
         p .facts {
             span { (job.job_type) }
+            @if let Some(periodic) = &job.periodic {
+                span { "schedule " code { (periodic.spec) (periodic.specs.join(", ")) } " " (periodic.time_zone) }
+            }
             span { "priority " (job.priority) }
             span { "namespace " (job.namespace) }
             span { "node pool " (job.node_pool) }
             span { "datacenters " (job.datacenters.join(", ")) }
-            @if reader.may(Right::ReadNodes) {
-                a href=(format!("/ui/topology?job={}", encode(&format!("{}@{}", job.id, job.namespace)))) { "on the map" }
-            }
             span { "version " (job.version) ", " (when(Timestamp(job.submit_time.unwrap_or(0)))) }
-        }
-    }
-}
-
-/// What a reader with the right may do with the job.
-fn actions(reader: &Reader<'_>, job: &Job) -> Markup {
-    if !reader.may(Right::SubmitJob(&job.namespace)) {
-        return html! {};
-    }
-    let call = |rest: &str| format!("/v1/job/{}{rest}namespace={}", encode(&job.id), encode(&job.namespace));
-    let place = format!("job {:?} of namespace {:?} in region {:?}", job.id, job.namespace, reader.region);
-    html! {
-        @if job.is_periodic() && !job.stop {
-            (button(&Action { label: "Launch now", method: "PUT", path: call("/periodic/force?"), ..Action::default() }))
-        }
-        @if job.stop {
-            button type="button" data-start=(call("?")) { "Start" }
-        } @else {
-            (button(&Action {
-                label: "Stop", method: "DELETE", path: call("?"),
-                confirm: format!("Stop {place}? All its allocations end."), ..Action::default()
-            }))
-        }
-    }
-}
-
-fn tabs(key: &JobKey, view: &JobView) -> Markup {
-    let path = job_path(key);
-    let all = [
-        ("", "Summary", JobView::Summary),
-        ("/placement", "Placement", JobView::Placement),
-        ("/allocations", "Allocations", JobView::Allocations),
-        ("/deployments", "Deployments", JobView::Deployments),
-        ("/versions", "Versions", JobView::Versions),
-        ("/evaluations", "Evaluations", JobView::Evaluations),
-        ("/definition", "Definition", JobView::Definition),
-    ];
-    html! {
-        nav .tabs aria-label="Parts of the job" {
-            @for (rest, name, tab) in &all {
-                a href=(format!("{path}{rest}")) aria-current=[(tab == view).then_some("page")] { (name) }
-            }
+            @if reader.may(Right::ReadNodes) { a href={ "/ui/topology?job=" (job_name(&job.key())) } { "Show on the map" } }
         }
     }
 }

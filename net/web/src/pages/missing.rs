@@ -18,15 +18,11 @@ pub fn missing(state: &State, reader: &Reader<'_>, what: Missing) -> Page {
         div .narrow {
             @if what.0 == "page" {
                 h1 { "There is no such page" }
-                p {
-                    "The address may belong to a part that this interface does not have yet. In a terminal, "
-                    code { "nomadctl help" } " lists what there is."
-                }
             } @else {
-                h1 { "This " (what.0) " is not here" }
-                p { "It may have ended and been forgotten, or belong to another region or namespace." }
+                h1 { "There is no such " (what.0) }
+                p { "It may have been garbage collected, belong to another region or namespace, or be hidden from your token." }
             }
-            p { "Search with the field above, or go " a href="/ui/jobs" { "to the jobs" } "." }
+            p { a href="/ui/search" { "Search" } " for it, or go " a href="/ui/jobs" { "to the jobs" } "." }
         }
     };
     page(state, reader, Section::None, "Not found", &main)

@@ -5,6 +5,7 @@ use api::words;
 use maud::{Markup, html};
 use model::JobKey;
 
+use super::suggestion;
 use crate::look::{Mark, encode, fill, job_path, shape};
 use crate::{Question, Reader};
 
@@ -14,17 +15,18 @@ pub(super) fn says_why(explained: &ExplainView) -> bool {
 }
 
 /// What the summary says of groups that wait: the reason and the smallest changes.
-pub(super) fn waiting(explained: &ExplainView, key: &JobKey) -> Markup {
+pub(super) fn waiting(reader: &Reader<'_>, explained: &ExplainView) -> Markup {
+    let key = &job_key(explained);
     let waiting = explained.groups.iter().filter(|group| group.queued > 0 && group.node_id.is_empty());
     html! {
         @for group in waiting {
-            section .attention aria-label=(format!("Why group {} waits", group.group)) {
+            section .card.wait aria-label=(format!("Why group {} waits", group.group)) {
                 h2 {
-                    (shape(Mark::Wait)) "Group " (group.group) " waits: " (group.live) " of " (wanted(explained, group)) " placed"
+                    (shape(Mark::Wait)) "Group " (group.group) " is waiting: " (group.live) " of " (wanted(explained, group)) " placed"
                 }
                 p { (words::nowhere(&explained.kind, group)) ". One allocation asks for " (words::ask(group)) "." }
                 (reasons(group))
-                (changes(group))
+                (changes(reader, key, group))
                 p {
                     a href=(format!("{}/placement?group={}", job_path(key), encode(&group.group))) {
                         "Every node with its reason"
@@ -60,12 +62,16 @@ pub(super) fn placement(reader: &Reader<'_>, question: &Question, explained: Opt
                     p { "It would preempt " (group.preempted.len()) " allocations of less priority there." }
                 }
                 (sieve(group))
-                (changes(group))
+                (changes(reader, &job_key(explained), group))
                 (nodes(reader, group))
             }
         }
         @if explained.groups_left_out > 0 { p .muted { (explained.groups_left_out) " more groups are not shown." } }
     }
+}
+
+fn job_key(explained: &ExplainView) -> JobKey {
+    JobKey::new(explained.namespace.as_str(), explained.job_id.as_str())
 }
 
 fn wanted(explained: &ExplainView, group: &GroupExplainedView) -> String {
@@ -85,26 +91,40 @@ fn reasons(group: &GroupExplainedView) -> Markup {
 /// How many nodes are left after each kind of rule.
 fn sieve(group: &GroupExplainedView) -> Markup {
     let metric = &group.metric;
-    let after_filters = metric.nodes_evaluated.saturating_sub(metric.nodes_filtered);
-    let fit = after_filters.saturating_sub(metric.nodes_exhausted);
+    let rules =
+        metric.constraint_filtered.iter().map(|(rule, nodes)| (format!("left after {}", rule.trim()), nodes));
+    let room = metric
+        .dimension_exhausted
+        .iter()
+        .map(|(dimension, nodes)| (format!("left after {dimension}"), nodes));
+    let steps = rules.chain(room).scan(metric.nodes_evaluated, |left, (text, nodes)| {
+        *left = left.saturating_sub(*nodes);
+        Some((*left, text))
+    });
     let pool = if metric.node_pool.is_empty() { "default" } else { &metric.node_pool };
     html! {
         ol .sieve {
-            li { b { (metric.nodes_in_pool) } " nodes ready in pool " (pool) }
-            li { b { (metric.nodes_evaluated) } " looked at" }
-            li { b { (after_filters) } " meet the constraints" }
-            li { b { (fit) } " have room" }
+            li { b { (metric.nodes_in_pool) } " ready in node pool " (pool) }
+            li { b { (metric.nodes_evaluated) } " in the job's datacenters" }
+            @for (left, text) in steps.take(crate::ROWS) { li .empty[left == 0] { b { (left) } " " (text) } }
         }
         (reasons(group))
     }
 }
 
 /// What would let the group be placed, the smallest change first.
-fn changes(group: &GroupExplainedView) -> Markup {
+fn changes(reader: &Reader<'_>, key: &JobKey, group: &GroupExplainedView) -> Markup {
     html! {
         @if group.node_id.is_empty() && !group.changes.is_empty() {
             h3 { "What would place it, smallest change first" }
-            ol .changes { @for change in &group.changes { li { (words::change_text(change, words::short_id)) } } }
+            ol .changes { @for change in &group.changes { li {
+                (words::change_text(change, words::short_id)) " "
+                @if let Some(address) = suggestion::address(key, &group.group, change) {
+                    @if reader.can("submit-job", &key.namespace) { a .button href=(address) { "Try" } }
+                } @else if !change.node_id.is_empty() && reader.may(crate::Right::ReadNodes) {
+                    a .button href={ "/ui/clients/" (encode(&change.node_id)) } { "Show" }
+                }
+            } } }
         } @else if group.node_id.is_empty() && group.metric.nodes_evaluated > 0 && group.live == 0 {
             p { "No single change would place it." }
         }
@@ -130,7 +150,7 @@ fn nodes(reader: &Reader<'_>, group: &GroupExplainedView) -> Markup {
         @if shown > 0 {
             div .scroll { table {
                 thead {
-                    tr { th { "Client" } th { "Takes it" } th { "CPU" } th { "Memory" } th { "Disk" } th .number { "Has" } }
+                    tr { th { "Client" } th { "Fits" } th { "CPU" } th { "Memory" } th { "Disk" } th .number { "Of this group" } }
                 }
                 tbody { @for one in &group.nodes { (row(reader, one)) } }
             } }
@@ -149,7 +169,7 @@ fn row(reader: &Reader<'_>, one: &NodeExplainedView) -> Markup {
     }
     let amount = |amount: &api::view::AmountView| fill(amount.used, amount.has);
     html! {
-        tr id=(format!("node-{}", one.node_id)) {
+        tr {
             td { (node((&one.node_id, &one.node_name), reader)) }
             td .main {
                 @if takes { (shape(Mark::Ok)) "yes" @if one.chosen { ", the best" } }

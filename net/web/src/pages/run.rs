@@ -3,11 +3,12 @@
 use api::view::PlanResponse;
 use api::words::{Detail, job_diff, why_lines};
 use maud::{Markup, html};
-use model::JobKey;
+use model::{Job, JobKey, VariableKey};
 use state::State;
 
+use super::{Missing, suggestion, variables, versions};
 use crate::frame::{Section, page};
-use crate::look::{Mark, shape};
+use crate::look::{Action, Mark, breadcrumb, diff, encode, field, job_path, shape, split_namespace};
 use crate::{Page, Question, Reader, Right};
 
 /// What a new job may begin with.
@@ -31,50 +32,100 @@ const EXAMPLE: &str = r#"job "example" {
 }
 "#;
 
-/// The editor, with the text of the job that the address names, if it names one.
-#[must_use]
-pub fn run(state: &State, reader: &Reader<'_>, question: &Question) -> Page {
-    let from = question.text("from");
-    let known = from.rsplit_once('@').map(|(id, namespace)| JobKey::new(namespace, id));
-    let known = known.filter(|key| reader.may(Right::ReadJob(&key.namespace)));
-    let source = known.as_ref().and_then(|key| super::versions::source(state, key, None));
-    let text = source.unwrap_or_else(|| EXAMPLE.to_owned());
-    let main = html! {
-        p .path { a href="/ui/jobs" { "Jobs" } " / " }
-        h1 { @if known.is_some() { "Change " (from) } @else { "Run a job" } }
-        p .muted {
-            "A job file as for " code { "nomadctl job run" } ", or a job in JSON. Nothing happens before you run it."
-        }
-        label for="source" { "Job file" }
-        textarea #source spellcheck="false" autocapitalize="off" autocomplete="off" wrap="off" maxlength="1000000" {
-            "\n" (text)
-        }
-        details #variables-of-job {
-            summary { "Values for its variables" }
-            textarea #values spellcheck="false" wrap="off"
-                aria-label="Values for its variables" placeholder="count = 3" maxlength="100000" {}
-        }
-        div .filter {
-            button #plan-job .first type="button" { "Plan" }
-            button #run-job type="button" disabled { "Run" }
-            span #run-state role="status" {}
-        }
-        ul #problems role="alert" {}
-        div #plan {}
+/// Variables below this path hold job templates, in the item `template`.
+const TEMPLATES: &str = "nomad/job-templates/";
+
+/// The editor: empty but for an example, or with the job (`from`, `version`, `try`) or `template` that the address names.
+///
+/// # Errors
+/// There is no such job that the reader may see.
+pub fn run(state: &State, reader: &Reader<'_>, question: &Question) -> Result<Page, Missing> {
+    let job = if question.text("from").is_empty() {
+        None
+    } else {
+        Some(named_job(state, reader, question).ok_or(Missing("job"))?)
     };
-    page(state, reader, Section::Jobs, "Run a job", &main)
+    let tried = job.and_then(|job| suggestion::apply(job, question));
+    let written = job.and_then(|job| versions::submission(state, job)).filter(|_| tried.is_none());
+    let json =
+        || tried.as_ref().or(job).map_or_else(|| EXAMPLE.to_owned(), |job| format!("{:#}", job.to_json()));
+    let text = written.map_or_else(json, |written| written.source.clone());
+    let values = written.map(|written| versions::variable_values(written)).unwrap_or_default();
+    let (template, namespace) = split_namespace(question.text("template"));
+    let template =
+        (!template.is_empty()).then(|| variables::api_path(&VariableKey::new(namespace, template)));
+    let title = job.map_or_else(|| "Run a job".to_owned(), |job| format!("Edit {}", job.id));
+    let main = html! {
+        @if let Some(job) = job { (breadcrumb(&job_path(&job.key()), &job.id)) } @else { (breadcrumb("/ui/jobs", "Jobs")) }
+        div #title .title { h1 { (title) } div .actions { (templates(state, reader, question)) } }
+        p .muted {
+            @if tried.is_some() { "This is the job as JSON, with the suggested change. Make the same change in your job file." }
+            @else if !question.text("try").is_empty() { "The suggested change could not be applied. Make it by hand." }
+            @else { "A job file in HCL or JSON. Nothing changes until you have seen the plan and run it." }
+        }
+        div #job-editor .columns data-widget="editor" data-namespace=(job.map_or(reader.home(), |job| &job.namespace))
+            data-template=[template] data-plan[tried.is_some()] data-address=(question.with("", "")) {
+            div {
+                div .numbered {
+                    pre aria-hidden="true" {}
+                    textarea #source aria-label="Job file" spellcheck="false" autocapitalize="off" wrap="off" { "\n" (text) }
+                }
+                details open[!values.is_empty()] {
+                    summary { "Variable values" }
+                    textarea #values rows="4" spellcheck="false" aria-label="Variable values" placeholder="count = 3" { (values) }
+                }
+            }
+            div {
+                div .filter { button #plan-job type="button" { "Plan" } button #run-job .primary type="button" disabled { "Run" } }
+                div #problems role="alert" {}
+                div #plan { p .none { "The plan shows what would change, and whether it fits." } }
+            }
+        }
+    };
+    Ok(page(state, reader, Section::Jobs, &title, &main))
+}
+
+fn named_job<'a>(state: &'a State, reader: &Reader<'_>, question: &Question) -> Option<&'a Job> {
+    let (id, namespace) = split_namespace(question.text("from"));
+    let key = JobKey::new(namespace, id);
+    let job = question
+        .text("version")
+        .parse()
+        .map_or(state.job(&key), |version| state.job_version(&key, version))?;
+    reader.may(Right::ReadJob(namespace)).then_some(job)
+}
+
+fn templates(state: &State, reader: &Reader<'_>, question: &Question) -> Markup {
+    let keys = state.variables().map(|variable| &variable.key);
+    let readable = keys.filter(|key| key.path.starts_with(TEMPLATES) && variables::may(reader, "read", key));
+    let all: Vec<_> = readable
+        .take(200)
+        .map(|key| (format!("{}@{}", key.path, key.namespace), &key.path[TEMPLATES.len()..]))
+        .collect();
+    let options = [("", "Start from a template")]
+        .into_iter()
+        .chain(all.iter().map(|(value, name)| (value.as_str(), *name)));
+    html! {
+        @if !all.is_empty() { form data-input="filter" { (field::choice("Template", "template", question.text("template"), options)) } }
+        @if reader.may(Right::Variable("write", reader.home(), TEMPLATES)) {
+            (Action::post("Save as template", format!("/v1/var/{TEMPLATES}{{Name}}?cas=0&namespace={}", encode(reader.home())))
+                .procedure("saveTemplate")
+                .confirm(format!("Templates are kept as variables below {TEMPLATES}."))
+                .fields(field::required("Name", "Name", "")))
+        }
+    }
 }
 
 /// What a plan says: what would not be placed and why, and every difference.
 #[must_use]
 pub fn plan(plan: &PlanResponse) -> String {
-    let tree = plan.diff.as_ref().map(|diff| job_diff(diff, Detail::Whole)).unwrap_or_default();
+    let tree = plan.diff.as_ref().map(|diff| job_diff(diff, Detail::Folded)).unwrap_or_default();
     let html = html! {
         @if plan.failed_tg_allocs.is_empty() {
-            p .sentence { (shape(Mark::Ok)) "All of it would be placed." }
+            p .card.ok { (shape(Mark::Ok)) "All allocations would be placed." }
         } @else {
-            section .attention {
-                h2 { (shape(Mark::Wait)) "Not all of it would be placed" }
+            section .card.wait {
+                h2 { (shape(Mark::Wait)) "Not all allocations would be placed" }
                 @for (group, metric) in &plan.failed_tg_allocs {
                     ul .reasons { @for line in why_lines(group, metric) { li { (line.trim()) } } }
                 }
@@ -83,18 +134,7 @@ pub fn plan(plan: &PlanResponse) -> String {
         @if !plan.warnings.trim().is_empty() { p .text { "Warnings: " (plan.warnings.trim()) } }
         @if !plan.next_periodic_launch.is_empty() { p { "It would be launched at " (plan.next_periodic_launch) "." } }
         h2 { "What would change" }
-        (tree_of(&tree))
+        (diff(&tree))
     };
     html.into_string()
-}
-
-/// The tree of differences, each line in the colour of its marker.
-fn tree_of(tree: &str) -> Markup {
-    let class = |line: &str| match line.trim_start() {
-        line if line.starts_with("+/-") => "edited",
-        line if line.starts_with("+ ") => "added",
-        line if line.starts_with("- ") => "deleted",
-        _ => "same",
-    };
-    html! { pre .source.diff tabindex="0" { @for line in tree.lines() { span class=(class(line)) { (line) "\n" } } } }
 }

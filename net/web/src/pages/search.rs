@@ -10,7 +10,7 @@ use state::State;
 
 use crate::condition::condition;
 use crate::frame::{Section, page};
-use crate::look::{encode, job_path, of_alloc, of_node, status};
+use crate::look::{field, job_path, of_alloc, of_node, status};
 use crate::{Page, Question, Reader, Right};
 
 /// Results of one kind.
@@ -37,11 +37,12 @@ pub fn search(state: &State, reader: &Reader<'_>, question: &Question) -> Page {
     let nothing = kinds.iter().all(|(_, found)| found.is_empty());
     let main = html! {
         h1 { "Search" }
+        form #filter .filter data-input="filter" { (field::search("Search", "q", question.text("q"))) }
         @if text.is_empty() { p .none { "Type a part of a name, or the beginning of an id, into the field above." } }
         @else if nothing {
             p .none { "Nothing has " b { (question.text("q")) } " in its name or at the beginning of its id." }
         }
-        div .results {
+        div .results.excerpt {
             @for (kind, found) in &kinds {
                 @if !found.is_empty() {
                     h2 { (kind) }
@@ -66,12 +67,17 @@ fn seen<'a>(state: &'a State, reader: &'a Reader<'_>) -> impl Iterator<Item = &'
     })
 }
 
-/// Those that begin with the text come first.
+/// Jobs whose id has the letters of the text in order. Those that begin with it come first.
 fn jobs(state: &State, reader: &Reader<'_>, text: &str) -> Vec<Result> {
-    let holds =
-        |job: &&Arc<Job>| job.id.to_lowercase().contains(text) || job.name.to_lowercase().contains(text);
+    let holds = |job: &&Arc<Job>| {
+        let mut letters = job.id.chars().flat_map(char::to_lowercase);
+        text.chars().all(|wanted| letters.any(|letter| letter == wanted))
+            || job.name.to_lowercase().contains(text)
+    };
     let mut found: Vec<&Arc<Job>> = seen(state, reader).filter(holds).collect();
-    found.sort_by_cached_key(|job| (!job.id.to_lowercase().starts_with(text), job.id.len(), job.key()));
+    found.sort_by_cached_key(|job| {
+        (job.id.to_lowercase().find(text).unwrap_or(usize::MAX), job.id.len(), job.key())
+    });
     let result = |job: &Arc<Job>| {
         let (mark, word) = condition(state, job, reader.now);
         let more = format!("{} in {}", job.job_type, job.namespace);
@@ -85,7 +91,7 @@ fn groups(state: &State, reader: &Reader<'_>, text: &str) -> Vec<Result> {
         let key: JobKey = job.key();
         let found = job.task_groups.iter().filter(|group| group.name.to_lowercase().contains(text));
         let result = |name: &str| Result {
-            href: format!("{}/{}", job_path(&key), encode(name)),
+            href: super::job::group_path(&key, name),
             name: name.to_owned(),
             more: format!("of job {}", key.id),
             how: html! {},

@@ -3,15 +3,18 @@
 use maud::html;
 use state::State;
 
+use super::{Missing, logs};
 use crate::frame::{Section, page};
-use crate::look::{Mark, status};
-use crate::{Page, Reader};
+use crate::look::{Mark, breadcrumb, encode, status};
+use crate::{Page, Question, Reader};
 
 /// A server of the region.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Server {
     /// Its name.
     pub name: String,
+    /// Its gossip tags.
+    pub tags: std::collections::BTreeMap<String, String>,
     /// Address for other agents.
     pub address: String,
     /// Address of its HTTP API.
@@ -24,32 +27,66 @@ pub struct Server {
     pub alive: bool,
 }
 
-/// The list of servers.
-#[must_use]
-pub fn servers(state: &State, reader: &Reader<'_>, servers: &[Server]) -> Page {
+/// The list of servers, or the one that the path names with its log.
+///
+/// # Errors
+/// There is no such server.
+pub fn servers(
+    state: &State,
+    reader: &Reader<'_>,
+    question: &Question,
+    servers: &[Server],
+) -> Result<Page, Missing> {
+    let name = question.view().trim_end_matches("/monitor");
+    if name.is_empty() {
+        return Ok(list(state, reader, servers));
+    }
+    let is_named =
+        |server: &&Server| server.name == name || format!("{}.{}", server.name, reader.region) == name;
+    let server = servers.iter().find(is_named).ok_or(Missing("server"))?;
+    let main = html! {
+        (breadcrumb("/ui/servers", "Servers"))
+        h1 { (server.name) }
+        p .facts { span { (role(server)) } span .id { (server.address) } }
+        dl .paired { @for (name, value) in &server.tags { dt { (name) } dd { (value) } } }
+        h2 { "Agent log" }
+        (logs::monitor(reader, question, &format!("server_id={}", encode(&server.name))))
+    };
+    Ok(page(state, reader, Section::Servers, &server.name, &main))
+}
+
+fn role(server: &Server) -> &'static str {
+    match (server.leader, server.voter) {
+        (true, _) => "leader",
+        (false, true) => "voter",
+        (false, false) => "non-voter",
+    }
+}
+
+fn list(state: &State, reader: &Reader<'_>, servers: &[Server]) -> Page {
     let voters = servers.iter().filter(|server| server.voter).count();
     let alive = servers.iter().filter(|server| server.voter && server.alive).count();
     let spare = alive.saturating_sub(voters / 2 + 1);
     let main = html! {
         div .title { h1 { "Servers" } span .muted { (servers.len()) " in region " (reader.region) } }
         @if !servers.iter().any(|server| server.leader) {
-            p .sentence { (status(Mark::Bad, "Nobody leads")) " – nothing can be changed until most voters answer." }
+            p .sentence { (status(Mark::Bad, "No leader")) " – nothing can be changed until a majority of voters is reachable." }
         } @else {
-            p { (alive) " of " (voters) " voters answer. " @match spare {
-                0 => "None may fail without stopping all changes.",
-                1 => "One may fail without harm.",
-                _ => { (spare) " may fail without harm." },
+            p { (alive) " of " (voters) " voters are alive. " @match spare {
+                0 => "If one fails, the region loses its quorum.",
+                1 => "One can fail without an outage.",
+                _ => { (spare) " can fail without an outage." },
             } }
         }
         div .scroll { table {
-            thead { tr { th { "Status" } th { "Server" } th { "Part" } th { "Address" } th { "HTTP API" } } }
+            thead { tr { th { "Status" } th { "Server" } th { "Role" } th { "Address" } th { "HTTP API" } } }
             tbody { @for server in servers {
                 tr id=(format!("server-{}", server.name)) {
                     td {
-                        @if server.alive { (status(Mark::Ok, "answers")) } @else { (status(Mark::Bad, "does not answer")) }
+                        @if server.alive { (status(Mark::Ok, "alive")) } @else { (status(Mark::Bad, "unreachable")) }
                     }
-                    td { (server.name) }
-                    td { @if server.leader { b { "leader" } } @else if server.voter { "voter" } @else { "does not vote" } }
+                    td { a href={ "/ui/servers/" (encode(&server.name)) } { (server.name) } }
+                    td { (role(server)) }
                     td .id { (server.address) } td .id { (server.http_address) }
                 }
             } }

@@ -1,6 +1,6 @@
-//! The map: every client as a cell, by datacenter, as dark as it is full.
+//! The map: every client as a cell that shows how full it is, grouped by datacenter, pool, class or metadata.
 //!
-//! Limits: [`CELLS`] cells. With more clients each cell stands for several, the fullest together.
+//! Limits: about [`CELLS`] cells; with more clients a cell stands for several that are alike. At most [`GROUPS`] groups.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,19 +9,21 @@ use maud::{Markup, html};
 use model::{JobKey, Node, NodeId};
 use state::State;
 
-use super::clients::Fullness;
+use super::clients::Totals;
 use crate::frame::{Section, page};
-use crate::look::{Mark, encode, fill, many, of_node, shape};
+use crate::look::{Mark, encode, field, heading, many, of_node, shape, table};
 use crate::{Page, Question, Reader, Right};
 
-/// Cells of the whole map.
 const CELLS: usize = 1_000;
+const GROUPS: usize = 100;
+/// Up to this many clients are drawn as tiles with their names.
+const NAMED: usize = 48;
 
 /// One client on the map.
 struct Place<'a> {
     node: &'a Arc<Node>,
     full: u64,
-    allocs: u32,
+    allocs: u64,
     /// Whether it runs the job that is looked for.
     has: bool,
 }
@@ -29,28 +31,83 @@ struct Place<'a> {
 /// The map of all clients.
 #[must_use]
 pub fn topology(state: &State, reader: &Reader<'_>, question: &Question) -> Page {
-    let job = question.text("job");
+    let (job, by) = (question.text("job"), question.text("by"));
     let with_job = running(state, reader, job);
-    let mut datacenters: BTreeMap<&str, Vec<Place<'_>>> = BTreeMap::new();
+    let mut groups: BTreeMap<&str, Vec<Place<'_>>> = BTreeMap::new();
     for node in state.nodes() {
-        let full = Fullness::of(state, node);
-        let place = Place { node, full: full.full(), allocs: full.allocs, has: with_job.contains(&node.id) };
-        datacenters.entry(&node.datacenter).or_default().push(place);
+        let totals = Totals::of(state, [node]);
+        let full = match question.text("colour") {
+            "cpu" => totals.cpu.percent(),
+            "memory" => totals.memory.percent(),
+            "disk" => totals.disk.percent(),
+            _ => totals.cpu.percent().max(totals.memory.percent()),
+        };
+        let place = Place { node, full, allocs: totals.allocs, has: with_job.contains(&node.id) };
+        groups.entry(group_of(node, by)).or_default().push(place);
     }
     let total = state.node_count();
     let each = total.div_ceil(CELLS).max(1);
     let main = html! {
-        div .title { h1 { "Map" } span .muted { (many(total as u64, "client")) } }
-        form .filter data-page="" {
-            input type="search" name="job" value=(job) placeholder="Where does a job run? Its id"
-                aria-label="Show where a job runs" autocomplete="off" maxlength="200";
-        }
-        @if !job.is_empty() { p { (many(with_job.len() as u64, "client")) " with " (job) ", framed below." } }
+        (heading("Map", html! { span .muted { (many(total as u64, "client")) } }, html! {}))
+        (controls(state, question))
+        @if !job.is_empty() { p { (job) " runs on " (many(with_job.len() as u64, "client")) ", framed below." } }
         (legend(each))
         @if total == 0 { p .none { "No client has joined." } }
-        @for (name, places) in &mut datacenters { (datacenter(name, places, each)) }
+        div .columns { @for (name, places) in groups.iter_mut().take(GROUPS) { (group(by, name, places, each, total <= NAMED)) } }
+        @if groups.len() > GROUPS { p .muted { "Only the first " (GROUPS) " of " (groups.len()) " groups are shown." } }
+        (table(&["Group", "#Clients", "#Unavailable", "#Allocations", "#CPU", "#Memory"], html! {
+            @for (name, places) in groups.iter().take(GROUPS) {
+                @let totals = Totals::of(state, places.iter().map(|place| place.node));
+                tr {
+                    td { a href=(list_address(by, name)) { (or_none(name)) } }
+                    td .number { (places.len()) }
+                    td .number { (places.iter().filter(|place| of_node(place.node).0 != Mark::Ok).count()) }
+                    td .number { (totals.allocs) }
+                    td .number { (totals.cpu.percent()) " %" } td .number { (totals.memory.percent()) " %" }
+                }
+            }
+        }))
     };
     page(state, reader, Section::Map, "Map", &main)
+}
+
+fn controls(state: &State, question: &Question) -> Markup {
+    let keys: BTreeSet<&str> = state.nodes().flat_map(|node| node.meta.keys()).map(|key| &**key).collect();
+    let keys: Vec<_> =
+        keys.into_iter().take(GROUPS).map(|key| (format!("meta.{key}"), format!("By meta.{key}"))).collect();
+    let groupings = [("", "By datacenter"), ("pool", "By node pool"), ("class", "By class")];
+    let groupings =
+        groupings.into_iter().chain(keys.iter().map(|(value, text)| (value.as_str(), text.as_str())));
+    let colours = [("", "CPU or memory"), ("cpu", "CPU"), ("memory", "Memory"), ("disk", "Disk")];
+    html! {
+        form #filter .filter data-input="filter" {
+            (field::search("Show where a job runs", "job", question.text("job")))
+            (field::choice("Group by", "by", question.text("by"), groupings))
+            (field::choice("Colour by", "colour", question.text("colour"), colours))
+        }
+    }
+}
+
+fn group_of<'a>(node: &'a Node, by: &str) -> &'a str {
+    match (by, by.strip_prefix("meta.")) {
+        (_, Some(key)) => node.meta.get(key).map_or("", |value| value),
+        ("pool", _) => &node.pool,
+        ("class", _) => &node.class,
+        _ => &node.datacenter,
+    }
+}
+
+/// The list of a group's clients.
+fn list_address(by: &str, name: &str) -> String {
+    match (by, by.strip_prefix("meta.")) {
+        (_, Some(key)) => format!("/ui/clients?meta={}", encode(&format!("{key}={name}"))),
+        ("pool" | "class", _) => format!("/ui/clients?{by}={}", encode(name)),
+        _ => format!("/ui/clients?datacenter={}", encode(name)),
+    }
+}
+
+fn or_none(name: &str) -> &str {
+    if name.is_empty() { "(none)" } else { name }
 }
 
 /// The clients that run a job of the namespaces that are shown.
@@ -79,7 +136,7 @@ fn legend(each: usize) -> Markup {
             @for (level, words) in ["empty", "up to 25 %", "up to 50 %", "up to 75 %", "up to 90 %", "full"].iter().enumerate() {
                 span { i class=(format!("cell l{level}")) aria-hidden="true" {} (words) }
             }
-            span { (shape(Mark::Bad)) "down" } span { (shape(Mark::Wait)) "takes nothing new" } span {
+            span { (shape(Mark::Bad)) "down" } span { (shape(Mark::Wait)) "ineligible" } span {
                 (shape(Mark::Busy)) "draining"
             }
             @if each > 1 { span { "each cell: " (each) " clients" } }
@@ -98,27 +155,24 @@ const fn level(full: u64) -> usize {
     }
 }
 
-fn datacenter(name: &str, places: &mut [Place<'_>], each: usize) -> Markup {
+fn group(by: &str, name: &str, places: &mut [Place<'_>], each: usize, named: bool) -> Markup {
     if each == 1 {
         places.sort_by(|a, b| (&a.node.name, a.node.id).cmp(&(&b.node.name, b.node.id)));
     } else {
         places.sort_by_key(|place| (of_node(place.node).0, std::cmp::Reverse(place.full), place.node.id));
     }
-    let allocs: u64 = places.iter().map(|place| u64::from(place.allocs)).sum();
-    let average = places.iter().map(|place| place.full).sum::<u64>() / places.len().max(1) as u64;
+    let list = list_address(by, name);
+    let alike = places.chunk_by(|one, next| of_node(one.node) == of_node(next.node));
     html! {
-        section {
-            h2 { a .plain href=(format!("/ui/clients?datacenter={}", encode(name))) { (name) } }
-            p .muted {
-                (many(places.len() as u64, "client")) ", " (many(allocs, "allocation")) ", " (fill(average, 100)) " full"
-            }
-            div .map { @for group in places.chunks(each) { (cell(name, group)) } }
+        section .map.named[named] {
+            h2 { (or_none(name)) }
+            @for some in alike.flat_map(|alike| alike.chunks(each)) { (cell(&list, some, named)) }
         }
     }
 }
 
-/// One client, or several that are alike.
-fn cell(datacenter: &str, group: &[Place<'_>]) -> Markup {
+/// One client, or several that are alike. Small cells are skipped by the keyboard, which has the table.
+fn cell(list: &str, group: &[Place<'_>], named: bool) -> Markup {
     let Some(first) = group.first() else { return html! {} };
     let (mark, word) = of_node(first.node);
     let full = group.iter().map(|place| place.full).sum::<u64>() / group.len() as u64;
@@ -128,12 +182,15 @@ fn cell(datacenter: &str, group: &[Place<'_>]) -> Markup {
             format!("{}: {word}, {full} % full, {}", first.node.name, many(first.allocs, "allocation"));
         (format!("/ui/clients/{}", first.node.id), title)
     } else {
-        let title = format!("{} clients, {full} % full: {} …", group.len(), first.node.name);
-        (format!("/ui/clients?datacenter={}&status={}&sort=full", encode(datacenter), encode(word)), title)
+        let title = format!("{} clients: {word}, {full} % full", group.len());
+        (format!("{list}&status={word}"), title)
     };
     html! {
-        a class=(format!("cell l{}{has}", level(full))) href=(href) title=(title) aria-label=(title) {
-            @if mark != Mark::Ok { (shape(mark)) }
+        a class=(format!("cell l{}{has}", level(full))) href=(href) title=(title) aria-label=(title) tabindex=[(!named).then_some(-1)] {
+            @if named {
+                b { (first.node.name) }
+                span { @if mark != Mark::Ok { (mark.sign()) " " (word) ", " } (full) " %, " (many(first.allocs, "allocation")) }
+            } @else if mark != Mark::Ok { (mark.sign()) }
         }
     }
 }

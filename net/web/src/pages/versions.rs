@@ -1,104 +1,135 @@
-//! The versions of a job, and the text that it was made from.
+//! The versions of a job with their differences, and the source of each.
 
 use std::sync::Arc;
 
+use api::words::{Detail, job_diff};
 use maud::{Markup, html};
 use model::{Job, JobKey, JobSubmission, Timestamp};
 use serde_json::json;
 use state::State;
 
-use crate::look::{Action, button, cut, encode, job_path, pager, when};
+use super::job_actions::revert;
+use crate::look::{Action, cut, diff, encode, field, job_api, job_name, job_path, pager, when};
 use crate::{Question, Reader, Right};
 
 /// Longest text of a job that is shown, in bytes.
 const MAX_TEXT: usize = 256 << 10;
 
-/// The newest version first.
+/// The newest version first, each compared with the one before it or with the one that the address names.
 pub(super) fn versions(state: &State, reader: &Reader<'_>, question: &Question, key: &JobKey) -> Markup {
     let mut all: Vec<&Arc<Job>> = state.job_versions(key).collect();
     all.sort_by_key(|job| std::cmp::Reverse(job.version));
     let newest = all.first().map_or(0, |job| job.version);
-    let may = reader.may(Right::SubmitJob(&key.namespace));
-    let definition = |version: u64| format!("{}/definition?version={version}", job_path(key));
+    let base = all.iter().find(|job| job.version.to_string() == question.text("against"));
     html! {
-        div .scroll { table {
-            thead {
-                tr {
-                    th .number { "Version" } th { "Submitted" } th { "Stable" } th { "Tag" } th { "Text" } @if may {
-                        th { "Go back" }
+        @if all.len() > 1 {
+            form #filter .filter data-input="filter" { select name="against" aria-label="Compare with" {
+                option value="" { "Compare with the previous version" }
+                @for job in &all {
+                    option value=(job.version) selected[base.is_some_and(|base| base.version == job.version)] {
+                        "Compare with version " (job.version)
                     }
                 }
-            }
-            tbody {
-                @for job in cut(&all, question) {
-                    tr id=(format!("version-{}", job.version)) {
-                        td .number { (job.version) }
-                        td { (when(Timestamp(job.submit_time.unwrap_or(0)))) }
-                        td { @if job.stop { "stopped" } @else if job.stable { "yes" } @else { "no" } }
-                        td { @if let Some(tag) = &job.version_tag { span title=(tag.description) { (tag.name) } } }
-                        td { a href=(definition(job.version)) { "Definition" } }
-                        @if may { td { @if job.version != newest && !job.stop { (revert(key, job.version)) } } }
-                    }
+            } }
+        }
+        @for job in cut(&all, question) {
+            section .card id={ "version-" (job.version) } {
+                div .title {
+                    h2 { a href={ (job_path(key)) "/definition?version=" (job.version) } { "Version " (job.version) } }
+                    @if job.version == newest { span .tag { "current" } }
+                    @if job.stop { span .tag { "stopped" } } @else if job.stable { span .tag { "stable" } }
+                    @if let Some(tag) = &job.version_tag { b .tag title=(tag.description) { (tag.name) } }
+                    span .muted { (when(Timestamp(job.submit_time.unwrap_or(0)))) (author(state, reader, job)) }
+                    div .actions { (actions(reader, job, newest)) }
                 }
+                @let old = base.or_else(|| all.iter().find(|old| old.version < job.version));
+                @if let Some(old) = old.filter(|old| old.version != job.version) { (difference(old, job)) }
             }
-        } }
+        }
         (pager(all.len(), question))
     }
 }
 
-/// Runs an earlier version again.
-pub(super) fn revert(key: &JobKey, version: u64) -> Markup {
-    button(&Action {
-        label: &format!("Go back to {version}"),
-        method: "PUT",
-        path: format!("/v1/job/{}/revert?namespace={}", encode(&key.id), encode(&key.namespace)),
-        body: json!({ "JobID": &*key.id, "JobVersion": version }).to_string(),
-        confirm: format!("Run version {version} of job {:?} again?", key.id),
-        ..Action::default()
-    })
+/// Names the token that registered a version, starting with " by". Only managers may know the names of tokens.
+pub(super) fn author(state: &State, reader: &Reader<'_>, job: &Job) -> String {
+    match state
+        .acl_token(&job.nomad_token_id)
+        .filter(|token| !token.name.is_empty() && reader.may(Right::Manage))
+    {
+        Some(token) => format!(" by {}", token.name),
+        None if job.nomad_token_id.is_empty() => String::new(),
+        None => format!(" by token {}", api::words::short_id(&job.nomad_token_id)),
+    }
 }
 
-/// The text that a version of a job was made from; the newest one's unless told otherwise, and its JSON where it has none.
-pub(super) fn source(state: &State, key: &JobKey, version: Option<u64>) -> Option<String> {
-    let newest = state.job(key)?;
-    let job = version.map_or(Some(newest), |version| state.job_version(key, version))?;
-    let written = written(state, job).map(|submission| submission.source.clone());
-    written.or_else(|| serde_json::to_string_pretty(&job.to_json()).ok())
+fn actions(reader: &Reader<'_>, job: &Job, newest: u64) -> Markup {
+    let key = job.key();
+    let tag_path = |name: &str| job_api(&key, &format!("/versions/{name}/tag"));
+    html! {
+        @if reader.may_change("tag-job-version", &job.namespace) {
+            @if let Some(tag) = &job.version_tag {
+                (Action::delete("Remove tag", tag_path(&encode(&tag.name))).confirm("Without its tag, the version may be garbage collected."))
+            } @else {
+                (Action::post("Tag", tag_path("{Name}"))
+                    .body(json!({ "Version": job.version }))
+                    .confirm("A tagged version is never garbage collected.")
+                    .fields(html! { (field::required("Name", "Name", "")) (field::optional("Description", "Description", "")) }))
+            }
+        }
+        @if reader.can("submit-job", &job.namespace) {
+            a .button href={ "/ui/jobs/run?from=" (job_name(&key)) "&version=" (job.version) } { "Clone and edit" }
+        }
+        @if job.version != newest && !job.stop && reader.may_change("revert-job", &job.namespace) { (revert(&key, job.version)) }
+    }
 }
 
-fn written<'a>(state: &'a State, job: &Job) -> Option<&'a Arc<JobSubmission>> {
-    // The stop of a job makes a version without a text of its own.
+/// What changed between two versions, as `job history -p` prints it.
+pub(super) fn difference(old: &Job, new: &Job) -> Markup {
+    let changes = serde_json::to_vec(&model::diff::job_diff(Some(old), Some(new), None));
+    match changes.and_then(|json| serde_json::from_slice(&json)) {
+        Ok(changes) => diff(&job_diff(&changes, Detail::Folded)),
+        Err(error) => html! { p .error { "The versions cannot be compared: " (error) } },
+    }
+}
+
+/// The source that a version was registered with.
+pub(super) fn submission<'a>(state: &'a State, job: &Job) -> Option<&'a Arc<JobSubmission>> {
+    // Stopping a job creates a version without a source of its own.
     let before = || state.submission(&job.key(), job.version.checked_sub(1)?).filter(|_| job.stop);
     state.submission(&job.key(), job.version).or_else(before)
 }
 
-/// The text of a version, and the way to change it.
-pub(super) fn definition(state: &State, reader: &Reader<'_>, question: &Question, job: &Arc<Job>) -> Markup {
-    let key = job.key();
+/// The values of a submission's variables, as the text of a variables file.
+pub(super) fn variable_values(submission: &JobSubmission) -> String {
+    let flags = submission.variable_flags.iter().map(|(name, value)| {
+        let quoted = json!(value).to_string().replace("${", "$${").replace("%{", "%%{");
+        format!("{name} = {}\n", if value.starts_with(['[', '{']) { value } else { &quoted })
+    });
+    flags.chain([submission.variables.clone()]).collect()
+}
+
+/// The source of a version, or its JSON.
+pub(super) fn definition(state: &State, question: &Question, job: &Job) -> Markup {
     let version = question.text("version").parse().unwrap_or(job.version);
-    let asked = (version != job.version).then_some(version);
-    let Some(text) = source(state, &key, asked) else {
-        return html! { p .none { "There is no version " (version) " any more." } };
+    let earlier = || state.job_version(&job.key(), version).map(|job| &**job);
+    let Some(job) = Some(job).filter(|job| job.version == version).or_else(earlier) else {
+        return html! { p .none { "Version " (version) " does not exist." } };
     };
-    let meant = state.job_version(&key, version).unwrap_or(job);
-    let is_written = written(state, meant).is_some();
+    let written = submission(state, job);
+    let shown = written.filter(|_| question.text("as") != "json");
+    let text = shown.map_or_else(|| format!("{:#}", job.to_json()), |shown| shown.source.clone());
     let end = text.floor_char_boundary(MAX_TEXT);
     html! {
-        div .title {
-            p .muted {
-                "Version " (version) @if is_written { ", as it was written" } @else {
-                    ", as JSON: it was registered without a text"
-                }
-            }
-            @if reader.may(Right::SubmitJob(&key.namespace)) {
-                span .actions {
-                    a .button href=(format!("/ui/jobs/run?from={}", encode(&format!("{}@{}", key.id, key.namespace)))) {
-                        "Change"
-                    }
-                }
-            }
+        form #filter .filter data-input="filter" {
+            b { "Version " (version) }
+            @if written.is_some() { (field::choice("Format", "as", question.text("as"), [("", "Source"), ("json", "Full JSON")])) }
+            @else { span .muted { "Shown as JSON, because it was registered without its source." } }
         }
         pre .source tabindex="0" { (text[..end]) }
         @if end < text.len() { p .muted { "The rest of its " (text.len()) " bytes is not shown." } }
+        @if let Some(values) = shown.map(|shown| variable_values(shown)).filter(|values| !values.is_empty()) {
+            h2 { "Variable values" }
+            pre .source { (values) }
+        }
     }
 }

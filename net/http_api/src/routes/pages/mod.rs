@@ -1,0 +1,114 @@
+//! `/v1/ui/…`: the pages of the web interface, as HTML in JSON, so that no browser shows one by itself.
+//!
+//! Each page is a row here: what a token must allow, which tables it is made of, and the function that renders it.
+
+mod cache;
+mod follow;
+mod render;
+
+use std::sync::Arc;
+
+use serde_json::json;
+use state::{State, Table};
+use web::{Missing, Page, Question, Reader};
+
+use super::job_writes;
+use crate::answer::ReplyBody;
+use crate::authorize::{Capability, Scope};
+use crate::cluster::Cluster;
+use crate::route::{Filter, Method, Reach, handler};
+use crate::{ApiError, Call, Reply, Route};
+
+/// How a page is made.
+#[derive(Clone, Copy)]
+enum Source {
+    /// From the state alone; it always exists.
+    List(fn(&State, &Reader<'_>, &Question) -> Page),
+    /// From the state alone; the address may name something that does not exist.
+    Lookup(fn(&State, &Reader<'_>, &Question) -> Result<Page, Missing>),
+    Job,
+    Allocation,
+    Client,
+    Servers,
+    WhatIf,
+}
+
+const LIST: &[Capability] = &[Capability::Namespace("list-jobs")];
+const READ: &[Capability] = &[Capability::Namespace("read-job")];
+const SUBMIT: &[Capability] = &[Capability::Namespace("submit-job")];
+const PLAN: &[Capability] = &[Capability::Namespace("submit-job"), Capability::Namespace("plan-job")];
+const VOLUMES: &[Capability] =
+    &[Capability::Namespace("host-volume-read"), Capability::Namespace("csi-list-volume")];
+const NODES: &[Capability] = &[Capability::NodeRead];
+const ANY: &[Capability] = &[Capability::AnyToken];
+
+const WORK: &[Table] =
+    &[Table::Jobs, Table::JobSummaries, Table::Allocs, Table::Deployments, Table::Evals, Table::Nodes];
+const FLEET: &[Table] = &[Table::Nodes, Table::Allocs];
+const ACCESS: &[Table] = &[Table::AclTokens, Table::AclRoles, Table::AclPolicies, Table::AclAuthMethods];
+const ALL: &[Table] = &Table::ALL;
+
+/// The pages, each with the capability that its data needs elsewhere in the API.
+pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
+    use Scope::{Cluster, Namespace, Object, Open};
+    use Source::{List, Lookup};
+    let cache = Arc::new(cache::Cache::default());
+    let page = |path, capability, scope, tables: &'static [Table], source: Source| {
+        let cache = Arc::clone(&cache);
+        let handler = handler(move |call| follow::follow::<C>(call, Arc::clone(&cache), tables, source));
+        Route {
+            method: Method::Get,
+            path,
+            capability,
+            scope,
+            filter: Filter::None,
+            reach: Reach::Region,
+            handler,
+        }
+    };
+    let sign_in = List(|state, reader, question| web::sign_in(state, reader, question.text("why")));
+    vec![
+        page("/v1/ui/overview", LIST, Namespace, WORK, List(|state, reader, _| web::overview(state, reader))),
+        page("/v1/ui/jobs", LIST, Namespace, WORK, List(web::jobs)),
+        page("/v1/ui/job/*id", READ, Namespace, ALL, Source::Job),
+        page("/v1/ui/allocation/:id", READ, Object, &[Table::Allocs, Table::Services], Source::Allocation),
+        page("/v1/ui/services", READ, Namespace, &[Table::Allocs, Table::Services], Lookup(web::services)),
+        page("/v1/ui/evaluations", READ, Namespace, WORK, Lookup(web::evaluations)),
+        page("/v1/ui/activity", READ, Namespace, WORK, List(web::activity)),
+        page("/v1/ui/variables", ANY, Open, &[Table::Variables], Lookup(web::variables)),
+        page("/v1/ui/storage", VOLUMES, Namespace, ALL, Lookup(web::storage)),
+        page("/v1/ui/clients", NODES, Cluster, FLEET, List(web::clients)),
+        page("/v1/ui/client/:id", NODES, Cluster, FLEET, Source::Client),
+        page("/v1/ui/servers", NODES, Cluster, &[], Source::Servers),
+        page("/v1/ui/topology", NODES, Cluster, FLEET, List(web::topology)),
+        page("/v1/ui/whatif", &[Capability::OperatorRead], Cluster, WORK, Source::WhatIf),
+        page("/v1/ui/quotas", &[Capability::QuotaRead], Cluster, ALL, List(web::quotas)),
+        page(
+            "/v1/ui/administration",
+            &[Capability::Management],
+            Cluster,
+            ACCESS,
+            Lookup(web::administration),
+        ),
+        page("/v1/ui/search", ANY, Open, WORK, List(web::search)),
+        page("/v1/ui/run", SUBMIT, Namespace, &[Table::Jobs, Table::Variables], Lookup(web::run)),
+        Route {
+            scope: Object,
+            ..Route::of_cluster(Method::Write, "/v1/ui/plan/*id", PLAN, Reach::Leader, handler(plan::<C>))
+        },
+        page("/v1/ui/settings", ANY, Open, ACCESS, sign_in),
+        page("/v1/ui/sign-in", &[], Open, ACCESS, sign_in),
+        page("/v1/ui/:other", ANY, Open, &[], Lookup(|_, _, _| Err(Missing("page")))),
+    ]
+}
+
+/// `PUT /v1/ui/plan/:id`: what `/v1/job/:id/plan` says, for people.
+async fn plan<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+    let reply = job_writes::plan(call).await?;
+    // The job belongs to another region, which has answered already.
+    let ReplyBody::Json(answer) = &reply.body else { return Ok(reply) };
+    let plan: web::PlanResponse =
+        serde_json::from_slice(answer).map_err(|error| ApiError::internal(error.to_string()))?;
+    let shown = Reply::json(&json!({ "html": web::plan(&plan), "index": plan.job_modify_index }))?;
+    Ok(Reply { meta: reply.meta, ..shown })
+}

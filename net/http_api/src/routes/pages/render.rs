@@ -1,0 +1,140 @@
+//! Rendering of a page: gathers what its function needs besides the state, and runs it with the caller's rights.
+//!
+//! Limits: pages are rendered beside the runtime, [`AT_ONCE`] at a time.
+
+use serde_json::json;
+use state::{Snapshot, State};
+use tokio::sync::Semaphore;
+use web::{Missing, Page, Question, Reader, Right};
+
+use super::Source;
+use super::cache::Address;
+use crate::answer::Compressed;
+use crate::authorize::{Capability, On};
+use crate::cluster::{Cluster, ServerInfo};
+use crate::routes::explain;
+use crate::routes::members::member;
+use crate::routes::reading::job_key;
+use crate::what_if::DraftNamespace;
+use crate::{ApiError, Authorized, Call, views};
+
+const AT_ONCE: usize = 2;
+
+static RUNNING: Semaphore = Semaphore::const_new(AT_ONCE);
+
+type Draw = Box<dyn FnOnce(&State, &Reader<'_>, &Question) -> Result<Page, Missing> + Send>;
+
+/// Returns the hash of the page and the body of its response.
+pub(super) async fn render<C: Cluster>(
+    call: &Call<C>,
+    state: &Snapshot,
+    address: &Address,
+    source: Source,
+) -> Result<(String, Compressed), ApiError> {
+    let draw = prepare(call, state, &address.question, source).await?;
+    let (backend, authorized) = (call.backend.clone(), call.authorized.clone());
+    let (state, address) = (state.clone(), address.clone());
+    let permit = RUNNING.acquire().await;
+    let work = tokio::task::spawn_blocking(move || {
+        let _permit = permit;
+        let reader = Reader {
+            may: &|right| allows(&authorized, right),
+            account: &address.account,
+            region: backend.region(),
+            regions: &backend.regions(),
+            settings: &backend.agent().config["UI"],
+            namespace: &address.namespace,
+            now: backend.now(),
+            words: views::event_words,
+        };
+        let page = draw(&state, &reader, &address.question)
+            .unwrap_or_else(|what| web::missing(&state, &reader, what));
+        let hash = web::fingerprint(&(&*web::BUILD, &page.html));
+        let body = json!({ "build": *web::BUILD, "hash": hash, "title": page.title, "html": page.html });
+        (hash, Compressed::new(body.to_string().as_bytes()))
+    });
+    work.await.map_err(|_| ApiError::internal("the page could not be rendered"))
+}
+
+async fn prepare<C: Cluster>(
+    call: &Call<C>,
+    state: &Snapshot,
+    question: &Question,
+    source: Source,
+) -> Result<Draw, ApiError> {
+    Ok(match source {
+        Source::List(page) => Box::new(move |state, reader, question| Ok(page(state, reader, question))),
+        Source::Lookup(page) => Box::new(page),
+        Source::Job => {
+            let key = job_key(call);
+            let asks = web::needs_explanation(state, question, &key);
+            let explained = if asks { explain::for_page(call, state, &key).await? } else { None };
+            Box::new(move |state, reader, question| {
+                web::job(state, reader, question, &key, explained.as_ref())
+            })
+        }
+        Source::Allocation => {
+            let id = call.param("id").parse().map_err(|_| Missing("allocation"));
+            Box::new(move |state, reader, question| web::allocation(state, reader, question, id?))
+        }
+        Source::Client => {
+            let id = call.param("id").parse().map_err(|_| Missing("client"));
+            Box::new(move |state, reader, question| web::client(state, reader, question, id?))
+        }
+        Source::Servers => {
+            let servers: Vec<_> =
+                call.backend.servers().into_iter().map(|one| server(&*call.backend, one)).collect();
+            Box::new(move |state, reader, question| web::servers(state, reader, question, &servers))
+        }
+        Source::WhatIf => {
+            let answer = simulate(call, state, question).await?;
+            Box::new(move |state, reader, question| Ok(web::what_if(state, reader, question, answer)))
+        }
+    })
+}
+
+/// Answers the question in the address. What is wrong with the question is shown on the page.
+async fn simulate<C: Cluster>(
+    call: &Call<C>,
+    state: &Snapshot,
+    question: &Question,
+) -> Result<Option<Result<web::WhatIfView, String>>, ApiError> {
+    let Some((body, name)) = web::hypothesis(question) else { return Ok(None) };
+    match explain::simulate(call, state.clone(), &body, DraftNamespace { name, given: true }).await {
+        Ok(answer) => Ok(Some(serde_json::from_value(answer).map_err(|error| error.to_string()))),
+        Err(error) if error.status() == http::StatusCode::TOO_MANY_REQUESTS => Err(error),
+        Err(error) => Ok(Some(Err(error.text().to_owned()))),
+    }
+}
+
+fn server(cluster: &impl Cluster, server: ServerInfo) -> web::Server {
+    let ServerInfo { name, address, http_address, leader, voter, alive, .. } = server;
+    let members = cluster.members();
+    let found =
+        members.iter().find(|one| *one.profile.name == *name && *one.profile.region == *cluster.region());
+    let tags = found.map(|one| member(one, cluster.agent().version)["Tags"].take());
+    let tags = tags.and_then(|tags| serde_json::from_value(tags).ok()).unwrap_or_default();
+    // A leader is alive, however busy it is.
+    web::Server { name, tags, address, http_address, leader, voter, alive: alive || leader }
+}
+
+/// A reader may do what the same token may do in the rest of the API.
+fn allows(authorized: &Authorized, right: Right<'_>) -> bool {
+    let (capability, on) = match right {
+        Right::ListJobs(namespace) => (Capability::Namespace("list-jobs"), On::Namespace(namespace)),
+        Right::ReadJob(namespace) => (Capability::Namespace("read-job"), On::Namespace(namespace)),
+        Right::Capability(name, namespace) => (Capability::Namespace(name), On::Namespace(namespace)),
+        Right::SeeNamespace(namespace) => (Capability::AnyToken, On::Namespace(namespace)),
+        Right::Variable(name, namespace, path) => {
+            (Capability::Variables(name), On::Variables { namespace, path })
+        }
+        Right::ReadNodes => (Capability::NodeRead, On::Cluster),
+        Right::WriteNodes => (Capability::NodeWrite, On::Cluster),
+        Right::ReadAgents => (Capability::AgentRead, On::Cluster),
+        Right::Simulate => (Capability::OperatorRead, On::Cluster),
+        Right::ReadPlugins => (Capability::Plugin("read"), On::Cluster),
+        Right::ReadQuotas => (Capability::QuotaRead, On::Cluster),
+        Right::Manage => (Capability::Management, On::Cluster),
+    };
+    authorized.allows(capability, on)
+}

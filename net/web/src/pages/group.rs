@@ -1,0 +1,70 @@
+//! A task group: its tasks, volumes, allocations and scaling events.
+
+use maud::{Markup, html};
+use model::{GroupAsk, Job, Task, TaskGroup};
+use state::State;
+
+use super::job_actions::scale;
+use crate::look::{Of, alloc_table, clock, newest_first, table};
+use crate::{Question, Reader};
+
+pub(super) fn group(
+    state: &State,
+    reader: &Reader<'_>,
+    question: &Question,
+    job: &Job,
+    group: &TaskGroup,
+) -> Markup {
+    let key = job.key();
+    let allocs = newest_first(state.allocs_of_job(&key).filter(|alloc| *alloc.group == *group.name));
+    let events = state.job_record(&key).and_then(|record| record.scaling.get(group.name.as_str()));
+    html! {
+        div .title {
+            h2 { "Group " (group.name) }
+            span .muted { (group.count) " × " (reserved(group)) }
+            div .actions { @if let Some(action) = scale(reader, job, group) { (action) } }
+        }
+        (table(&["Task", "Driver", "#CPU", "#Memory", "Lifecycle"], html! { @for task in &group.tasks {
+            @let resources = task.resources.clone().unwrap_or_default();
+            tr {
+                td { (task.name) } td { (task.driver) }
+                td .number { @if resources.cores > 0 { (resources.cores) " cores" } @else { (resources.cpu) " MHz" } }
+                td .number { (resources.memory_mb) " MiB" }
+                td { (lifecycle(task)) }
+            }
+        } }))
+        @if !group.volumes.is_empty() {
+            h2 { "Volumes" }
+            (table(&["Volume", "Type", "Source", "Access"], html! { @for (name, volume) in &group.volumes { tr {
+                td { (name) } td { (volume.volume_type) } td { (volume.source) }
+                td { @if volume.read_only { "read only" } @else { "read and write" } }
+            } } }))
+        }
+        h2 { "Allocations" }
+        (alloc_table(reader, question, Of::Job, &allocs))
+        @if let Some(events) = events {
+            h2 { "Scaling events" }
+            (table(&["Time", "Count", "Message"], html! { @for event in events { tr {
+                td { (clock(event.time)) }
+                td { (event.previous_count) @if let Some(count) = event.count { " → " (count) } }
+                td .text { @if event.error { "Error: " } (event.message) }
+            } } }))
+        }
+    }
+}
+
+/// When a task runs, relative to the others of its group.
+pub(super) fn lifecycle(task: &Task) -> String {
+    match &task.lifecycle {
+        Some(cycle) if cycle.sidecar => format!("{} sidecar", cycle.hook),
+        Some(cycle) => format!("{} task", cycle.hook),
+        None => "main task".to_owned(),
+    }
+}
+
+/// The resources that one allocation of a group reserves.
+pub(super) fn reserved(group: &TaskGroup) -> String {
+    let ask = GroupAsk::of(group);
+    let cpu = if ask.cores > 0 { format!("{} cores", ask.cores) } else { format!("{} MHz", ask.cpu_mhz) };
+    format!("{cpu}, {} MiB memory, {} MiB disk", ask.memory_mb, ask.disk_mb)
+}

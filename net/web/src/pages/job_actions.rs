@@ -1,0 +1,99 @@
+//! Actions on jobs: for one job on its page, and for the selected rows of a list.
+
+use maud::{Markup, html};
+use model::{ClientStatus, Job, JobKey, TaskGroup};
+use serde_json::json;
+use state::State;
+
+use crate::look::{Action, encode, field, job_api, job_name, job_path};
+use crate::{Reader, Right};
+
+const ONE_BY_ONE: &str =
+    "Allocations restart one by one while this dialog stays open; it stops at the first that fails.";
+
+pub(super) fn of_job(state: &State, reader: &Reader<'_>, job: &Job) -> Markup {
+    let (key, namespace) = (job.key(), job.namespace.as_str());
+    let name = format!("job {:?} in namespace {namespace:?}, region {:?}", job.id, reader.region);
+    let has = |status| {
+        state
+            .allocs_of_job(&key)
+            .any(|alloc| alloc.client == status && alloc.next.is_none() && !alloc.desired.is_terminal())
+    };
+    // The scheduler replaces nothing in a release that has failed.
+    let is_given_up =
+        state.latest_deployment(&key).is_some_and(|one| one.status == model::DeploymentStatus::Failed);
+    let may_force =
+        reader.can("dispatch-job", namespace) || reader.may_change("force-periodic-job", namespace);
+    html! {
+        @if reader.can("submit-job", namespace) { a .button href={ "/ui/jobs/run?from=" (job_name(&key)) } { "Edit" } }
+        @if job.stop {
+            @if reader.may_change("register-job", namespace) {
+                (Action::post("Start", job_api(&key, "")).procedure("start").primary())
+            }
+            @if reader.may_change("purge-job", namespace) {
+                (Action::delete("Purge", job_api(&key, "") + "&purge=true")
+                    .confirm(format!("Purge {name}? Its versions and history are deleted for good."))
+                    .then("/ui/jobs"))
+            }
+        } @else {
+            @if job.is_periodic() && may_force { (Action::post("Launch now", job_api(&key, "/periodic/force")).primary()) }
+            @if job.is_parameterized() && reader.can("dispatch-job", namespace) {
+                a .button href={ (job_path(&key)) "/dispatch" } { "Dispatch …" }
+            }
+            @if has(ClientStatus::Failed) && !is_given_up && reader.may_change("evaluate-job", namespace) {
+                (Action::post("Retry failed", job_api(&key, "/evaluate"))
+                    .body(json!({ "JobID": job.id, "EvalOptions": { "ForceReschedule": true } }))
+                    .confirm(format!("Reschedule the failed allocations of {name} now?")))
+            }
+            @if has(ClientStatus::Running) && reader.can("alloc-lifecycle", namespace) {
+                (Action::post("Restart", job_api(&key, "/allocations"))
+                    .procedure("restart")
+                    .confirm(format!("Restart {name}? {ONE_BY_ONE}")))
+            }
+            @if reader.may_change("deregister-job", namespace) {
+                (Action::delete("Stop", job_api(&key, "")).confirm(format!("Stop {name}? All its allocations end.")))
+            }
+        }
+    }
+}
+
+pub(super) fn of_selection(state: &State, reader: &Reader<'_>) -> Markup {
+    const JOB: &str = "/v1/job/{id}?namespace={namespace}";
+    let jobs = format!("the selected jobs in region {:?}", reader.region);
+    html! {
+        @if reader.can_somewhere(state, "alloc-lifecycle") {
+            (Action::post("Restart", JOB.replace('?', "/allocations?"))
+                .procedure("restart")
+                .confirm(format!("Restart {jobs}? {ONE_BY_ONE}"))
+                .for_selection("job restart -namespace {namespace} {id}"))
+        }
+        @if reader.can_somewhere(state, "submit-job") {
+            (Action::post("Start", JOB)
+                .procedure("start")
+                .confirm(format!("Start {jobs}?"))
+                .for_selection("job start -namespace {namespace} {id}"))
+            (Action::delete("Stop", JOB)
+                .confirm(format!("Stop {jobs}? All their allocations end."))
+                .for_selection("job stop -namespace {namespace} {id}"))
+        }
+    }
+}
+
+/// Changes the count of a group, after showing what would follow.
+pub(super) fn scale(reader: &Reader<'_>, job: &Job, group: &TaskGroup) -> Option<Action> {
+    let key = job.key();
+    let query = format!("ask=scale&job={}&group={}&count={{Count}}", job_name(&key), encode(&group.name));
+    let action = Action::post("Scale", job_api(&key, "/scale"))
+        .body(json!({ "Target": { "Job": job.id, "Group": group.name }, "Message": "scaled in the web interface" }))
+        .confirm(format!("Group {:?} of job {:?} has a count of {}.", group.name, job.id, group.count))
+        .fields(field::count("New count", "Count", group.count))
+        .preview(reader.may(Right::Simulate), &query);
+    (reader.may_change("scale-job", &job.namespace) && !job.stop && !job.kind().is_system()).then_some(action)
+}
+
+/// Runs an earlier version again.
+pub(super) fn revert(key: &JobKey, version: u64) -> Action {
+    Action::post(&format!("Go back to version {version}"), job_api(key, "/revert"))
+        .body(json!({ "JobID": &*key.id, "JobVersion": version }))
+        .confirm(format!("Run version {version} of job {:?} again?", key.id))
+}

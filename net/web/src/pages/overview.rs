@@ -1,0 +1,69 @@
+//! The overview: what is wrong, how much room is left, and the same for the other regions.
+//!
+//! Limits: [`MAX_PROBLEMS`] jobs and as many clients are named.
+
+use maud::{Markup, html};
+use state::State;
+
+use super::activity;
+use super::clients::Totals;
+use super::jobs::{self, Row};
+use crate::frame::{Section, page};
+use crate::look::{Mark, bar, encode, figure, heading, node_link, of_node, shape, status, table};
+use crate::{Page, Reader, Right};
+
+const MAX_PROBLEMS: usize = 10;
+
+/// The first page.
+#[must_use]
+pub fn overview(state: &State, reader: &Reader<'_>) -> Page {
+    let jobs = jobs::visible(state, reader, false);
+    let troubled = &jobs[..jobs.partition_point(|row| row.mark < Mark::Ok)];
+    let sees_nodes = reader.may(Right::ReadNodes);
+    let mut nodes: Vec<_> = state.nodes().filter(|node| sees_nodes && of_node(node).0 != Mark::Ok).collect();
+    nodes.sort_by_key(|node| (of_node(node).0, node.name.clone()));
+    let main = html! {
+        (heading("Overview", html! { span .muted { "region " (reader.region) } }, jobs::run_button(state, reader)))
+        div .figures.excerpt { (job_figure(&jobs)) @if sees_nodes { (client_figures(state)) } }
+        @if jobs.is_empty() { (jobs::first_steps()) }
+        @else if troubled.is_empty() && nodes.is_empty() { p .card.ok { (shape(Mark::Ok)) "Nothing needs attention." } }
+        @if !troubled.is_empty() {
+            h2 { "Jobs that need attention" }
+            (table(&["Status", "Job", "Running"], html! { @for row in troubled.iter().take(MAX_PROBLEMS) { tr {
+                td { (status(row.mark, row.word)) } td .main { (jobs::name(state, reader, row)) } td { (jobs::running(state, row.job)) }
+            } } }))
+            @if troubled.len() > MAX_PROBLEMS { p { a href="/ui/jobs" { "Show all " (troubled.len()) } } }
+        }
+        @if !nodes.is_empty() {
+            h2 { "Clients that take no allocations" }
+            (table(&["Status", "Client", "Datacenter"], html! { @for node in nodes.iter().take(MAX_PROBLEMS) { tr {
+                td { (status(of_node(node).0, of_node(node).1)) } td .main { (node_link(node.id, &node.name, true)) } td { (node.datacenter) }
+            } } }))
+            @if nodes.len() > MAX_PROBLEMS { p { a href="/ui/clients" { "Show all " (nodes.len()) } } }
+        }
+        @for region in reader.regions.iter().filter(|region| *region != reader.region) {
+            h2 { a href={ "/ui/?region=" (encode(region)) } { "Region " (region) } }
+            div id={ "region-" (region) } data-widget="region"
+                data-source={ "/v1/ui/overview?region=" (encode(region)) "&namespace=" (encode(reader.namespace)) } {}
+        }
+        (activity::recent(state, reader))
+    };
+    page(state, reader, Section::Overview, "Overview", &main)
+}
+
+/// A count with a bar of its statuses.
+fn tally(name: &str, marks: &[Mark], problem: &str) -> Markup {
+    let parts = Mark::ALL.map(|mark| (mark, marks.iter().filter(|one| **one == mark).count() as u64));
+    let problems = marks.iter().filter(|mark| **mark < Mark::Ok).count();
+    figure(name, &marks.len().to_string(), html! { (bar(&parts)) (problems) " " (problem) })
+}
+
+fn job_figure(jobs: &[Row<'_>]) -> Markup {
+    tally("Jobs", &jobs.iter().map(|row| row.mark).collect::<Vec<_>>(), "to look at")
+}
+
+fn client_figures(state: &State) -> Markup {
+    let marks: Vec<Mark> = state.nodes().map(|node| of_node(node).0).collect();
+    let ready = Totals::of(state, state.nodes().filter(|node| of_node(node).0 == Mark::Ok));
+    html! { (tally("Clients", &marks, "unavailable")) (ready.figures()) }
+}

@@ -1,0 +1,143 @@
+//! Simulations: what would move and what would find no room if clients or counts changed. The question is the address.
+
+use api::view::{AmountView, MoveView, NamedNode, UnplacedView, WhatIfView};
+use api::words;
+use maud::{Markup, Render, html};
+use model::JobKey;
+use serde_json::{Value, json};
+use state::State;
+
+use crate::frame::{Section, page};
+use crate::look::{List, Mark, field, fill, heading, job_link, shape, split_namespace, table, tabs};
+use crate::{Page, Question, Reader};
+
+const KINDS: [(&str, &str); 4] =
+    [("drain", "Drain clients"), ("lose", "Lose clients"), ("add", "Add clients"), ("scale", "Scale a job")];
+/// Groups without room that are explained.
+const MAX_UNPLACED: usize = 20;
+
+fn kind(question: &Question) -> &'static str {
+    KINDS.into_iter().map(|(kind, _)| kind).find(|kind| *kind == question.text("ask")).unwrap_or("drain")
+}
+
+/// The body for `/v1/whatif` that the address means, with its namespace; none while the form is incomplete.
+#[must_use]
+pub fn hypothesis(question: &Question) -> Option<(Value, &str)> {
+    let given = |name: &str| Some(question.text(name).trim()).filter(|text| !text.is_empty());
+    let count = || given("count")?.parse::<i64>().ok();
+    let (job, namespace) = split_namespace(question.text("job"));
+    let body = match kind(question) {
+        "add" => json!({ "Add": { "Count": count()?, "Like": given("like")? } }),
+        "scale" => json!({ "Scale": { "JobID": job, "Group": question.text("group"), "Count": count()? } }),
+        "lose" => json!({ "Lose": selector(given("lose")?) }),
+        _ => json!({ "Drain": selector(given("drain")?) }),
+    };
+    Some((body, namespace))
+}
+
+/// Reads names of clients and `key=value` terms.
+fn selector(text: &str) -> Value {
+    let (mut selector, mut nodes) = (json!({}), Vec::new());
+    for term in text.split([',', ' ']).filter(|term| !term.is_empty()) {
+        match term.split_once('=') {
+            None => nodes.push(term),
+            Some(("datacenter", value)) => selector["Datacenter"] = value.into(),
+            Some(("pool", value)) => selector["NodePool"] = value.into(),
+            Some(("class", value)) => selector["NodeClass"] = value.into(),
+            Some((key, value)) => selector["Meta"][key.trim_start_matches("meta.")] = value.into(),
+        }
+    }
+    selector["Nodes"] = nodes.into();
+    selector
+}
+
+/// The form, and the answer to its [`hypothesis`] or the reason why there is none.
+#[must_use]
+pub fn what_if(
+    state: &State,
+    reader: &Reader<'_>,
+    question: &Question,
+    answer: Option<Result<WhatIfView, String>>,
+) -> Page {
+    let kind = kind(question);
+    let text = |label: &str, name: &str| field::required(label, name, question.text(name));
+    let count = field::count("Count", "count", question.text("count").parse().unwrap_or(1));
+    let kinds = KINDS.map(|(one, name)| (format!("?ask={one}"), name, one == kind));
+    let run =
+        reader.can_somewhere(state, "submit-job").then(|| ("/ui/jobs/run".to_owned(), "Plan a job", false));
+    let main = html! {
+        (heading("What if", html! { span .muted { "A simulation on a copy of the state. It changes nothing." } }, html! {}))
+        (tabs("Questions", kinds.into_iter().chain(run)))
+        form .fields.row id={ "ask-" (kind) } data-submit="filter" {
+            @match kind {
+                "add" => { (count) (text("Like this client", "like")) }
+                "scale" => { (text("Job, or job@namespace", "job")) (field::optional("Group", "group", question.text("group"))) (count) }
+                _ => { (text("Client names, or datacenter=…, pool=…, class=…, meta.rack=…", kind)) }
+            }
+            button .primary { "Simulate" }
+        }
+        @match &answer {
+            None => {}
+            Some(Err(error)) => { p .excerpt.error { (error) } }
+            Some(Ok(view)) => {
+                div .excerpt { (outcome(view)) }
+                @if !view.moves.is_empty() { h2 { "Allocations" } (moves(question, &view.moves)) }
+            }
+        }
+    };
+    page(state, reader, Section::WhatIf, "What if", &main)
+}
+
+fn outcome(view: &WhatIfView) -> Markup {
+    let fits = view.unplaced.iter().all(|group| group.queued <= group.queued_before);
+    let mark = if fits { Mark::Ok } else { Mark::Wait };
+    let row = |name: &str, before: &AmountView, after: &AmountView| {
+        html! { tr { td { (name) } td { (fill(before.used, before.has)) } td { (fill(after.used, after.has)) } } }
+    };
+    let (before, after) = (&view.before, &view.after);
+    html! {
+        section class={ "card " (mark.name()) } {
+            h2 { (shape(mark)) @if fits { "There is enough room" } @else { "There is not enough room" } }
+            p .text { (words::what_if_summary(view)) }
+            @for group in view.unplaced.iter().take(MAX_UNPLACED) { (unplaced(group)) }
+            @if !view.awaits_promotion.is_empty() { p { "Waiting for promotion: " (view.awaits_promotion.join(", ")) } }
+        }
+        (table(&["Reserved", "Before", "After"], html! {
+            (row("CPU", &before.cpu, &after.cpu)) (row("Memory", &before.memory, &after.memory)) (row("Disk", &before.disk, &after.disk))
+            tr { td { "Ready clients" } td { (before.nodes_ready) } td { (after.nodes_ready) } }
+        }))
+    }
+}
+
+fn unplaced(group: &UnplacedView) -> Markup {
+    html! {
+        p {
+            (job_link(&JobKey::new(group.namespace.as_str(), group.job_id.as_str()), &group.job_id)) " › " (group.task_group) ": "
+            (group.queued) " would wait"
+            @if let Some(miss) = group.why.as_ref().and_then(|why| why.metric.nearest_miss.first()) {
+                span .why { (words::near_reason(miss)) }
+            }
+        }
+    }
+}
+
+fn moves(question: &Question, moves: &[MoveView]) -> Markup {
+    fn name(node: Option<&NamedNode>) -> &str {
+        node.map_or("–", |node| &node.name)
+    }
+    let job =
+        |one: &MoveView| job_link(&JobKey::new(one.namespace.as_str(), one.job_id.as_str()), &one.job_id);
+    let id = |one: &MoveView| {
+        format!("{}-{}-{}-{}-{}", one.alloc_id, one.job_id, one.task_group, one.index, name(one.to.as_ref()))
+    };
+    List::new(question, "allocations", moves, id)
+        .column("Job", |one| &one.job_id, job)
+        .column(
+            "Group",
+            |one| &one.task_group,
+            |one| html! { (one.task_group) "[" (one.index) "]" @if one.preempted { ", preempted" } },
+        )
+        .text("From", |one| name(one.from.as_ref()))
+        .text("To", |one| name(one.to.as_ref()))
+        .render()
+}

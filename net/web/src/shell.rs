@@ -1,0 +1,91 @@
+//! The shell: the document that loads the script, with the dialogs that all pages share.
+//!
+//! Limits: it holds nothing of the cluster, so another site that opens it learns nothing.
+
+use maud::{DOCTYPE, Markup, html};
+
+use crate::BUILD;
+
+/// Keyboard shortcuts: default keys, an entry of `commands` in `keys.js` or a section, description.
+const KEYS: [(&str, &str, &str); 15] = [
+    ("/", "filter", "Filter or search"),
+    ("j", "next", "Next row"),
+    ("k", "previous", "Previous row"),
+    ("x", "select", "Select row"),
+    ("l", "logs", "Logs"),
+    ("p", "pause", "Pause log"),
+    ("u", "up", "One level up"),
+    ("?", "settings", "This list"),
+    ("g o", "overview", "Overview"),
+    ("g j", "jobs", "Jobs"),
+    ("g c", "clients", "Clients"),
+    ("g t", "topology", "Map"),
+    ("g s", "servers", "Servers"),
+    ("g v", "variables", "Variables"),
+    ("g e", "evaluations", "Evaluations"),
+];
+
+/// The document for a path below `/ui/`.
+///
+/// Files are named relative to it, so that it works below any prefix of a proxy. A proxy may have decoded `%2F`, which
+/// makes the path look deeper than it is in the browser; hence it goes up one level at most, and files are served at any depth.
+#[must_use]
+pub fn shell(path: &str) -> String {
+    let up = if path.trim_start_matches("/ui/").contains('/') { "../" } else { "" };
+    let file = |extension: &str| format!("{up}files/nomadctl-{}.{extension}", *BUILD);
+    let page = html! {
+        (DOCTYPE)
+        html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                title { "nomadctl" }
+                link rel="icon" href=(file("svg"));
+                link rel="stylesheet" href=(file("css"));
+                script type="module" src=(file("js")) {}
+            }
+            body {
+                div #page { noscript { "This page needs JavaScript." } }
+                div #announcement .unseen role="status" {}
+                (dialogs())
+            }
+        }
+    };
+    page.into_string()
+}
+
+fn dialogs() -> Markup {
+    let close = html! { div .buttons { button type="button" data-click="close" { "Close" } } };
+    html! {
+        dialog #message aria-label="Message" { p .text {} (close) }
+        dialog #palette aria-label="Jump to" closedby="any" {
+            input data-input="suggest" aria-label="Jump to" placeholder="Job, client, allocation or action" maxlength="200";
+            div .results {}
+        }
+        dialog #settings aria-label="Settings" data-input="saveSettings" closedby="any" {
+            h2 { "Settings" }
+            div .keys {
+                label { "Theme" select name="theme" { option { "system" } option { "light" } option { "dark" } } }
+                label { "Rows" select name="density" { option { "compact" } option { "comfortable" } } }
+                label { "Shortcuts" select name="keys" { option { "on" } option { "off" } } }
+                @for (keys, command, text) in KEYS { label { (text) input name=(command) value=(keys); } }
+            }
+            p .muted { "Ctrl K jumps to anything. Enter opens a row." }
+            (close)
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn files_are_named_relative_to_the_page_and_nothing_is_inline() {
+        assert!(shell("/ui/jobs").contains("src=\"files/nomadctl-"));
+        let deep = shell("/ui/jobs/a/b@default");
+        assert!(
+            deep.contains("src=\"../files/nomadctl-") && !deep.contains("http") && !deep.contains("style=")
+        );
+    }
+}
