@@ -2,7 +2,8 @@
 //!
 //! Limits: lives for one command.
 
-use std::sync::Arc;
+use std::process::{Command, Stdio};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use api::{Client, ClientConfig, LeaderlessReads};
@@ -26,6 +27,8 @@ pub(crate) struct Context<'a> {
     pub args: &'a [String],
     /// Whether answers came from a server that knows no leader.
     pub leaderless: &'a Arc<LeaderlessReads>,
+    /// The address of the web interface, from `-ui` until a page of it has been named.
+    pub wanted_ui: &'a Mutex<Option<String>>,
 }
 
 impl Context<'_> {
@@ -33,10 +36,7 @@ impl Context<'_> {
     pub(crate) fn client(&self, global: &GlobalArgs) -> Result<Client, CommandError> {
         let config = global.client_config(self.env)?;
         if global.open_ui {
-            self.ui.warn(&format!(
-                "The web interface is at {}/ui/; 'ui' opens the page of an id.",
-                config.address
-            ));
+            *self.wanted_ui.lock().unwrap_or_else(PoisonError::into_inner) = Some(config.address.to_string());
         }
         GlobalArgs::connect(ClientConfig { leaderless: Some(Arc::clone(self.leaderless)), ..config })
     }
@@ -78,13 +78,37 @@ impl Context<'_> {
         ));
     }
 
-    /// Points to the page of the web UI, when `NOMAD_CLI_SHOW_HINTS` asks for it.
+    /// Points to a page of the web interface when `NOMAD_CLI_SHOW_HINTS` asks for it; `-ui` opens it as well.
     pub(crate) fn web_hint(&self, client: &Client, what: &str, path: &str) {
-        // Variables and evaluations have no pages yet.
-        let is_there = !["variables", "evaluations"].iter().any(|start| path.starts_with(start));
-        if is_there && self.env.switch("NOMAD_CLI_SHOW_HINTS") == Some(true) {
-            let address = &client.config().address;
-            self.ui.warn(&format!("\n\n==> View {what} in the Web UI: {address}/ui/{path}"));
+        let page = format!("{}/ui/{path}", client.config().address);
+        let is_wanted = self.take_wanted_ui().is_some();
+        if is_wanted || self.env.switch("NOMAD_CLI_SHOW_HINTS") == Some(true) {
+            self.ui.warn(&format!("\n\n==> View {what} in the Web UI: {page}"));
+        }
+        if is_wanted {
+            self.open_in_browser(&page);
+        }
+    }
+
+    /// Returns the address that `-ui` asked for, once.
+    pub(crate) fn take_wanted_ui(&self) -> Option<String> {
+        self.wanted_ui.lock().unwrap_or_else(PoisonError::into_inner).take()
+    }
+
+    /// Has the desktop open an address, if there is one.
+    pub(crate) fn open_in_browser(&self, address: &str) {
+        let desktop = ["DISPLAY", "WAYLAND_DISPLAY"].iter().any(|name| self.env.get(name).is_some());
+        if !desktop || !self.ui.is_terminal() || !address.starts_with("http") {
+            return;
+        }
+        let opened = Command::new("xdg-open")
+            .arg(address)
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .stderr(Stdio::null())
+            .spawn();
+        if opened.is_err() {
+            self.ui.warn("No program that opens addresses was found: xdg-open is missing.");
         }
     }
 }

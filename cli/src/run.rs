@@ -246,8 +246,12 @@ fn execute(invocation: &Invocation, ui: &Ui, cli: Cli) -> i32 {
         clock: &invocation.clock,
         args: &invocation.args,
         leaderless: &leaderless,
+        wanted_ui: &std::sync::Mutex::default(),
     };
     let outcome = dispatch(cli, &context);
+    if let Some(address) = context.take_wanted_ui() {
+        ui.warn(&format!("The web interface is at {address}/ui/; 'ui' opens the page of an id."));
+    }
     if let Some(ms) = leaderless.oldest_ms() {
         let heard = if ms >= NEVER_MS {
             "has not heard from a leader since it was started".to_owned()

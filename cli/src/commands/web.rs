@@ -1,7 +1,5 @@
 //! `ui`: the web interface, at the page of a thing.
 
-use std::process::{Command, Stdio};
-
 use api::Query;
 
 use super::status::the_one;
@@ -47,26 +45,16 @@ impl UiArgs {
         let made = client.acl().one_time_secret().await;
         let secret = made.map_err(|error| CommandError::request("creating a one-time token", &error))?;
         let start = if place.is_empty() { "/ui/" } else { "" };
-        let address = format!("{address}{start}?ott={secret}");
+        let separator = if place.contains('?') { '&' } else { '?' };
+        let address = format!("{address}{start}{separator}ott={secret}");
         context.ui.print(&format!("URL for web UI, good for one use: {address}"));
         self.open(context, &address);
         Ok(Exit::OK)
     }
 
-    /// Has the desktop open an address, if there is one.
     fn open(&self, context: &Context<'_>, address: &str) {
-        let desktop = ["DISPLAY", "WAYLAND_DISPLAY"].iter().any(|name| context.env.get(name).is_some());
-        if self.show_url || !desktop || !context.ui.is_terminal() || !address.starts_with("http") {
-            return;
-        }
-        let opened = Command::new("xdg-open")
-            .arg(address)
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .spawn();
-        if opened.is_err() {
-            context.ui.warn("No program that opens addresses was found: xdg-open is missing.");
+        if !self.show_url {
+            context.open_in_browser(address);
         }
     }
 }
@@ -79,13 +67,10 @@ async fn page(client: &api::Client, id: &str) -> Result<String, CommandError> {
     Ok(match the_one(&found.value, id)? {
         Some(("allocs", id)) => format!("/ui/allocations/{id}"),
         Some(("nodes", id)) => format!("/ui/clients/{id}"),
-        Some(("evals", id)) => {
-            let eval = client.evals().info(&id, Query::default()).await.map_err(failed)?.value;
-            format!("{}/evaluations", job(&eval.namespace, &eval.job_id))
-        }
+        Some(("evals", id)) => format!("/ui/evaluations?currentEval={id}"),
         Some(("deployment", id)) => {
             let deployment = client.deployments().info(&id, Query::default()).await.map_err(failed)?.value;
-            format!("{}/deployments", job(&deployment.namespace, &deployment.job_id))
+            format!("{}/deployments?id={id}", job(&deployment.namespace, &deployment.job_id))
         }
         Some((_, id)) => job(client.config().namespace.as_deref().unwrap_or("default"), &id),
         None => return Err(CommandError::failed(format!("No matches found for id {id:?}"))),
