@@ -18,13 +18,14 @@ const SEEDS: &str = "1..20";
 /// A part with its name.
 type Part = (&'static str, fn() -> Result<()>);
 
-const PARTS: [Part; 17] = [
+const PARTS: [Part; 18] = [
     ("scheduler", || properties("scheduler")),
     ("jobspec", || properties("jobspec")),
     ("lives", || lives("lives_of", "NOMADCTL_LIVES", "2000")),
     ("kills", || lives("killed_agents", "NOMADCTL_KILLS", "100")),
     ("released", released::released),
     ("cgroup2", || cgroup2::cgroup2(&[])),
+    ("web", || stage("web interface", tests("binary", "web_").env("NOMADCTL_WEB_FULL", "1"))),
     ("plants", || sim::sim(&["--plants", "all"])),
     ("simulation-1", || simulation("1..600")),
     ("simulation-2", || simulation("601..1200")),

@@ -17,9 +17,12 @@ pub(crate) enum Install {
 }
 
 /// What the tests of the drivers and of the real binary use, as (program, Debian package).
-const NEEDED: [(&str, &str); 9] = [
+const NEEDED: [(&str, &str); 12] = [
     ("python3", "python3"),
     ("curl", "curl"),
+    ("chromium", "chromium"),
+    ("chromedriver", "chromium-driver"),
+    ("nginx", "nginx"),
     ("git", "git"),
     ("java", "default-jre-headless"),
     ("strace", "strace"),

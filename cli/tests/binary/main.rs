@@ -50,6 +50,7 @@ mod sessions;
 mod states;
 mod trust;
 mod upgrade;
+mod web;
 mod wires;
 mod work_dir;
 
@@ -119,6 +120,7 @@ fn main() -> std::process::ExitCode {
         ("ten_thousand_idle_clients_hold_up_nobody", crowds::idle_clients_hold_up_nobody),
         ("no_acknowledged_write_is_lost_at_a_killed_system_call", crash::killed_at_system_calls),
     ];
+    let tests = [tests, web::TESTS].concat();
     if std::env::args().any(|arg| arg == "--list") {
         tests.iter().for_each(|(name, _)| println!("{name}: test"));
         return std::process::ExitCode::SUCCESS;

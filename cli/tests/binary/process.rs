@@ -183,6 +183,7 @@ pub(crate) fn is_alive(pid: u32) -> bool {
 }
 
 /// Tries until there is an answer.
+#[track_caller]
 pub(crate) fn eventually<T>(limit: Duration, mut ask: impl FnMut() -> Option<T>) -> T {
     let deadline = Instant::now() + limit;
     loop {

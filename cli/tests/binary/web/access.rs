@@ -1,0 +1,230 @@
+//! Signing in and out, rights, and the privacy of the token.
+
+use serde_json::{Value, json};
+
+use super::browser::{Browser, ENTER, ESCAPE, TAB};
+use super::provider::Provider;
+use super::site::{Site, TICKING, http, text};
+use super::timed;
+
+pub(super) fn rights() {
+    let site = Site::with_acls();
+    let alloc = site.deploy("web", TICKING, "", "");
+    let node = text(&site.get("/v1/nodes")[0]["ID"]);
+    let reader =
+        site.post("/v1/acl/token", json!({ "Name": "reader", "Type": "client", "Policies": ["readers"] }));
+    let browser = Browser::start(site.address());
+    assert_eq!(browser.open("jobs"), "Sign in");
+    browser.screenshots("sign-in");
+    browser.sign_in(&text(&reader["SecretID"]));
+    for path in [
+        "jobs",
+        "jobs/web",
+        "jobs/web/versions",
+        "clients",
+        &format!("clients/{node}"),
+        &format!("allocations/{alloc}"),
+    ] {
+        assert_ne!(browser.open(path), "Sign in");
+        assert_eq!(browser.eval("$$('main :is(button, .primary, .pick)').length"), 0, "{path}");
+    }
+    let by_hand = format!(
+        "fetch('/v1/job/web', {{ method: 'DELETE', headers: {{ 'X-Nomad-Token': {} }} }})",
+        reader["SecretID"]
+    );
+    assert_eq!(browser.eval(&format!("{by_hand}.then((response) => response.status)")), 403);
+    browser.open("administration");
+    browser.see("does not allow this");
+    browser.open(&format!("allocations/{alloc}/server/logs"));
+    browser.see("tick 1");
+    site.cli(&format!("acl token delete {}", text(&reader["AccessorID"])));
+    timed("deleted token noticed", 2_000.0, || browser.see("no longer valid"));
+    // A request is listed once it has ended.
+    browser.until(
+        "performance.getEntries().some((one) => one.name.includes('follow=true')) && !sessionStorage.length",
+    );
+    browser.assert_clean(&["403 (Forbidden)"]);
+}
+
+pub(super) fn token_is_private() {
+    let (site, other) = (Site::with_acls(), Provider::start());
+    let alloc = site.deploy("web", TICKING, "", "");
+    let browser = Browser::start(site.address());
+    browser.sign_in(&site.token);
+    let first = browser.another("tab");
+    let accessor = text(&site.get("/v1/acl/token/self")["AccessorID"]);
+    for path in [
+        "settings/tokens",
+        &format!("administration/tokens/{accessor}"),
+        &format!("allocations/{alloc}/server/exec"),
+    ] {
+        browser.open(path);
+        browser.see("Sign out");
+        assert!(
+            !text(&browser.eval("document.documentElement.outerHTML + JSON.stringify(localStorage)"))
+                .contains(&site.token)
+        );
+    }
+    super::tasks::connect(&browser);
+    assert_eq!(browser.command("cookie", Value::Null), json!([]));
+    // A new tab may ask once before another has given it the token.
+    let urls = browser.assert_clean(&["403 (Forbidden)"]);
+    assert!(!urls.is_empty() && urls.iter().all(|url| !url.contains(&site.token)));
+    browser.click("Sign out");
+    browser.command("window", first);
+    browser.until("$('#token') && !sessionStorage.length && !localStorage.length");
+    browser.click("Stay signed in on this computer");
+    browser.fill("#token", &site.token);
+    browser.keys(ENTER);
+    browser.until(&format!("Object.values(localStorage).includes('{}')", site.token));
+    browser.assert_clean(&["403 (Forbidden)"]);
+
+    // Without ACLs, only the origin stands between another page and the cluster.
+    let open = Site::small();
+    browser.visit(&other.url);
+    assert_eq!(browser.eval("localStorage.length + sessionStorage.length"), 0);
+    for target in [&site, &open] {
+        let address = target.address();
+        assert_eq!(
+            browser.eval(&format!("fetch('{address}/v1/ui/jobs').then(() => 'read', () => 'refused')")),
+            "refused"
+        );
+        browser.eval(&format!("fetch('{address}/v1/namespace', {{ method: 'POST', mode: 'no-cors', body: '{{\"Name\":\"x\"}}' }}).catch(String)"));
+        assert_eq!(target.get("/v1/namespaces").as_array().unwrap().len(), 1);
+    }
+    assert!(!can_frame(&browser, &open));
+    browser.assert_clean(&[&other.url, open.address(), "/v1/ui/jobs", "/v1/namespace"]);
+}
+
+/// Tells whether the current page can show the interface in a frame.
+pub(super) fn can_frame(browser: &Browser, site: &Site) -> bool {
+    let frame = format!(
+        "Object.assign(document.createElement('iframe'), {{ src: '{}/ui/', onload: () => done() }})",
+        site.address()
+    );
+    browser.eval(&format!("new Promise((done) => document.body.append({frame}))"));
+    browser.command("frame", json!({ "id": 0 }));
+    browser.eval("$('#page') !== null") == true
+}
+
+pub(super) fn other_sign_ins() {
+    let (site, provider) = (Site::with_acls(), Provider::start());
+    for kind in ["OIDC", "JWT"] {
+        let config = json!({
+            "OIDCDiscoveryURL": provider.url, "OIDCClientID": "nomad", "OIDCClientSecret": "secret", "BoundAudiences": ["nomad"],
+            "OIDCDisableUserInfo": true, "SigningAlgs": ["ES256"], "AllowedRedirectURIs": [format!("{}/ui/settings/tokens", site.address())],
+        });
+        let method = json!({ "Name": kind, "Type": kind, "TokenLocality": "local", "MaxTokenTTL": "1h", "Config": config });
+        site.post("/v1/acl/auth-method", method);
+        site.post(
+            "/v1/acl/binding-rule",
+            json!({ "AuthMethod": kind, "BindType": "policy", "BindName": "readers" }),
+        );
+    }
+    let browser = Browser::start(site.address());
+    browser.open("clients");
+    browser.click("Sign in with OIDC");
+    browser.see("OIDC-OIDC");
+    assert_eq!(browser.eval("location.pathname + location.search"), "/ui/clients");
+    browser.click("Sign out");
+    browser.fill("#token", &provider.jwt(""));
+    browser.keys(format!("{TAB}J"));
+    browser.click("Sign in");
+    browser.see("JWT-JWT");
+
+    let printed = site.cli("ui -authenticate -show-url");
+    let once = printed.rsplit_once("/ui/").unwrap().1.trim();
+    browser.open(once);
+    browser.see("Bootstrap Token");
+    assert_eq!(browser.eval("location.search"), "");
+    browser.click("Sign out");
+    browser.until("$('#token')");
+    assert_eq!(browser.open(once), "Sign in");
+    browser.see("The sign-in failed");
+    browser.assert_clean(&["403 (Forbidden)", "/onetime/exchange", &provider.url]);
+}
+
+/// Presses Tab until an element has the focus, which must be visible all the way.
+fn tab_to(browser: &Browser, selector: &str) {
+    for _ in 0..40 {
+        browser.keys(TAB);
+        assert_ne!(browser.eval("$(':focus') && getComputedStyle($(':focus')).outlineStyle"), "none");
+        if browser.eval(&format!("document.activeElement.matches('{selector}')")) == true {
+            return;
+        }
+    }
+    panic!("Tab does not lead to {selector}");
+}
+
+pub(super) fn keyboard() {
+    let site = Site::with_acls();
+    let alloc = site.deploy("jugs", TICKING, "", "");
+    let browser = Browser::start(site.address());
+    let press = |keys: &str, heading: &str| {
+        browser.keys(keys);
+        browser.until(&format!("$('h1').textContent === '{heading}'"));
+    };
+    browser.open("settings/tokens");
+    tab_to(&browser, "#token");
+    press(&format!("{}\n", site.token), "Overview");
+    press("gj", "Jobs");
+    // Each of these letters is part of a shortcut.
+    browser.keys("/jugs");
+    browser.until("location.href.endsWith('/ui/jobs?q=jugs')");
+    press(&format!("{ESCAPE}j\n"), "jugs");
+    press("l", "jugs.app[0]");
+    browser.see("tick 1");
+    browser.control('k');
+    browser.screenshots("palette");
+    browser.keys("restart\n");
+    browser.see("Restart the running tasks");
+    tab_to(&browser, "[type=submit]");
+    browser.keys(ENTER);
+    site.await_value(&format!("/v1/allocation/{alloc}"), "/TaskStates/server/Restarts", 1);
+    browser.until("!$('dialog[open]')");
+    press("u", "jugs");
+    browser.keys("?");
+    browser.see("One level up");
+    browser.screenshots("settings");
+    tab_to(&browser, "[name=clients]");
+    press(&format!("n{ESCAPE}n"), "Clients");
+    browser.keys("?");
+    tab_to(&browser, "[name=keys]");
+    browser.keys(format!("of{ESCAPE}gj"));
+    assert_eq!(browser.eval("!$('dialog[open]') && location.pathname"), "/ui/clients");
+    browser.assert_clean(&[]);
+}
+
+pub(super) fn administration() {
+    let site = Site::with_acls();
+    let browser = Browser::start(site.address());
+    browser.sign_in(&site.token);
+    let kinds: [(&str, &[(&str, &str)]); 4] = [
+        ("namespaces", &[]),
+        ("policies", &[("Rules", "namespace \"team\" { policy = \"read\" }")]),
+        ("roles", &[("Policies", "team, readers")]),
+        ("tokens", &[("Roles", "team"), ("ExpirationTTL", "8h")]),
+    ];
+    for (kind, fields) in kinds {
+        browser.open(&format!("administration/{kind}/new"));
+        for (name, value) in fields.iter().chain(&[("Name", "team")]) {
+            browser.fill(&format!("[name={name}]"), value);
+        }
+        browser.keys(ENTER);
+        browser.click("team");
+        browser.click("Save");
+        browser.click("team");
+    }
+    browser.see("Namespace team");
+    browser.screenshots("token");
+    let secret = String::from_utf8(browser.downloaded("team.token")).unwrap();
+    let list = || http("GET", &format!("{}/v1/jobs?namespace=team", site.address()), &secret, &Value::Null);
+    assert_eq!(list(), Ok(json!([])));
+    browser.confirm("Delete");
+    assert!(list().is_err());
+    browser.open("administration/policies/new");
+    browser.fill("[name=Name]", "readers");
+    browser.click("Save");
+    browser.see("already exists");
+    browser.assert_clean(&[]);
+}

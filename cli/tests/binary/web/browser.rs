@@ -1,0 +1,275 @@
+//! Chromium, driven over WebDriver. It can reach loopback only.
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use base64::Engine as _;
+use serde_json::{Value, json};
+
+use super::site::{http, text};
+use crate::cluster::{SETTLE, free_port};
+use crate::process::{Running, eventually};
+use crate::work_dir::WorkDir;
+
+pub(super) const TAB: char = '\u{e004}';
+pub(super) const ENTER: char = '\u{e007}';
+pub(super) const ESCAPE: char = '\u{e00c}';
+const CONTROL: char = '\u{e009}';
+
+const FLAGS: [&str; 9] = [
+    "--headless",
+    "--disable-background-networking",
+    "--disable-component-update",
+    "--disable-dev-shm-usage",
+    "--disable-gpu",
+    // Parts of the browser's own window, which cost more than the pages under test.
+    "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,PreloadTopChromeWebUI,InitialWebUI",
+    "--no-proxy-server",
+    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+    "--window-size=1280,900",
+];
+/// What the scripts of tests may use.
+const PRELUDE: &str =
+    "const $ = (s) => document.querySelector(s), $$ = (s) => [...document.querySelectorAll(s)];";
+
+pub(super) struct Browser {
+    driver: Running,
+    session: String,
+    /// The address of the agent, with the prefix of a proxy.
+    base: String,
+    dir: WorkDir,
+}
+
+impl Browser {
+    pub(super) fn start(base: &str) -> Self {
+        let (dir, port) = (WorkDir::new("browser"), free_port());
+        let mut driver =
+            Running::start_group(Path::new("chromedriver"), dir.path(), &[&format!("--port={port}")]);
+        driver.await_line("started successfully", SETTLE);
+        let profile = format!("--user-data-dir={}/profile", dir.path().display());
+        let as_root = rustix::process::geteuid().is_root().then_some("--no-sandbox");
+        let args: Vec<&str> = FLAGS.into_iter().chain([profile.as_str()]).chain(as_root).collect();
+        let preferences = json!({
+            "download.default_directory": dir.path(), "session.restore_on_startup": 4, "session.startup_urls": ["about:blank"],
+        });
+        let wanted = json!({ "capabilities": { "alwaysMatch": {
+            "goog:chromeOptions": { "args": args, "prefs": preferences },
+            "goog:loggingPrefs": { "browser": "SEVERE", "performance": "ALL" },
+        } } });
+        let sessions = format!("http://127.0.0.1:{port}/session");
+        let id = text(&http("POST", &sessions, "", &wanted).unwrap()["value"]["sessionId"]);
+        Self { driver, session: format!("{sessions}/{id}"), base: base.to_owned(), dir }
+    }
+
+    fn try_command(&self, path: &str, body: &Value) -> Result<Value, String> {
+        let method = if body.is_null() { "GET" } else { "POST" };
+        http(method, &format!("{}/{path}", self.session), "", body).map(|mut answer| answer["value"].take())
+    }
+
+    pub(super) fn command(&self, path: &str, body: Value) -> Value {
+        self.try_command(path, &body).unwrap()
+    }
+
+    pub(super) fn devtools(&self, command: &str, parameters: Value) -> Value {
+        self.command("goog/cdp/execute", json!({ "cmd": command, "params": parameters }))
+    }
+
+    /// Opens a path below `/ui/`, and waits for its heading.
+    #[track_caller]
+    pub(super) fn open(&self, path: &str) -> String {
+        self.visit(&format!("{}/ui/{path}", self.base));
+        text(&self.until("$('h1').textContent"))
+    }
+
+    pub(super) fn visit(&self, url: &str) {
+        self.command("url", json!({ "url": url }));
+    }
+
+    /// Opens a `tab` or a `window`, goes there, and returns the handle of the one before.
+    pub(super) fn another(&self, kind: &str) -> Value {
+        let before = self.command("window", Value::Null);
+        self.command("window", self.command("window/new", json!({ "type": kind })));
+        json!({ "handle": before })
+    }
+
+    fn try_eval(&self, expression: &str) -> Result<Value, String> {
+        self.try_command(
+            "execute/sync",
+            &json!({ "script": format!("{PRELUDE} return ({expression}\n);"), "args": [] }),
+        )
+    }
+
+    #[track_caller]
+    pub(super) fn eval(&self, expression: &str) -> Value {
+        self.try_eval(expression).unwrap()
+    }
+
+    #[track_caller]
+    fn retry(&self, what: &str, attempt: impl Fn() -> Result<Value, String>) -> Value {
+        let deadline = Instant::now() + SETTLE;
+        loop {
+            match attempt() {
+                Ok(value) => return value,
+                Err(_) if Instant::now() < deadline => std::thread::sleep(Duration::from_millis(20)),
+                Err(error) => {
+                    let page = self.eval("location.href + ' ' + document.body.innerText.replace(/^(.{1500}).+(.{900})$/s, '$1…$2')");
+                    panic!("{what}: {error:.300}\n{page}\n{:?}", self.log("browser"));
+                }
+            }
+        }
+    }
+
+    /// Waits until an expression is truthy, and returns its value.
+    #[track_caller]
+    pub(super) fn until(&self, expression: &str) -> Value {
+        self.retry(expression, || self.truthy(expression))
+    }
+
+    fn truthy(&self, expression: &str) -> Result<Value, String> {
+        Some(self.try_eval(&format!("({expression}) || null"))?)
+            .filter(|value| !value.is_null())
+            .ok_or_else(|| "no".to_owned())
+    }
+
+    /// Waits until a text is visible.
+    #[track_caller]
+    pub(super) fn see(&self, text: &str) {
+        self.until(&format!("document.body.innerText.includes({})", json!(text)));
+    }
+
+    #[track_caller]
+    fn on_element(&self, expression: &str, action: &str, body: Value) {
+        self.retry(expression, || {
+            let element = self.truthy(expression)?;
+            let id = text(element.as_object().unwrap().values().next().unwrap());
+            self.try_command(&format!("element/{id}/{action}"), &body)
+        });
+    }
+
+    /// Clicks the control with a name, in the open dialog if there is one.
+    #[track_caller]
+    pub(super) fn click(&self, name: &str) {
+        let controls = "($('dialog[open]') ? ['dialog[open]'] : ['main', 'body']).flatMap((s) => $$(s + ' :is(a, button, input, label)'))";
+        let is_it = format!(
+            "c.checkVisibility() && !c.disabled && (c.ariaLabel ?? c.textContent.trim()) === {}",
+            json!(name)
+        );
+        self.on_element(&format!("{controls}.find((c) => {is_it})"), "click", json!({}));
+    }
+
+    /// Clicks the button of the open dialog, and waits until the change is made.
+    #[track_caller]
+    pub(super) fn submit(&self) {
+        self.on_element("$('dialog[open] [type=submit]')", "click", json!({}));
+        self.until("!$('dialog[open]')");
+    }
+
+    #[track_caller]
+    pub(super) fn confirm(&self, name: &str) {
+        self.click(name);
+        self.submit();
+    }
+
+    /// Replaces the text of a field.
+    #[track_caller]
+    pub(super) fn fill(&self, selector: &str, text: &str) {
+        self.on_element(
+            &format!("$$({}).findLast((field) => field.checkVisibility())", json!(selector)),
+            "click",
+            json!({}),
+        );
+        self.control('a');
+        self.devtools("Input.insertText", json!({ "text": text }));
+    }
+
+    fn press(&self, strokes: impl IntoIterator<Item = (&'static str, char)>) {
+        let actions: Vec<Value> =
+            strokes.into_iter().map(|(kind, key)| json!({ "type": kind, "value": key })).collect();
+        self.command(
+            "actions",
+            json!({ "actions": [{ "type": "key", "id": "keyboard", "actions": actions }] }),
+        );
+    }
+
+    /// Types; a line break is the Enter key.
+    pub(super) fn keys(&self, keys: impl ToString) {
+        let keys = keys.to_string().replace('\n', &ENTER.to_string());
+        self.press(keys.chars().flat_map(|key| [("keyDown", key), ("keyUp", key)]));
+    }
+
+    pub(super) fn control(&self, key: char) {
+        self.press([("keyDown", CONTROL), ("keyDown", key), ("keyUp", key), ("keyUp", CONTROL)]);
+    }
+
+    pub(super) fn sign_in(&self, token: &str) {
+        self.open("settings/tokens");
+        self.fill("#token", token);
+        self.keys(ENTER);
+        self.see("Sign out");
+    }
+
+    pub(super) fn resize(&self, width: u32, height: u32, zoom: u32) {
+        let metrics = json!({ "width": width / zoom, "height": height / zoom, "deviceScaleFactor": zoom, "mobile": false });
+        self.devtools("Emulation.setDeviceMetricsOverride", metrics);
+    }
+
+    /// The roles and names that a screen reader is given.
+    pub(super) fn accessibility_tree(&self) -> Vec<[String; 2]> {
+        let tree = self.devtools("Accessibility.getFullAXTree", json!({}));
+        let nodes = tree["nodes"].as_array().unwrap().iter().filter(|node| node["ignored"] == false);
+        nodes
+            .map(|node| {
+                ["role", "name"].map(|key| node[key]["value"].as_str().unwrap_or_default().to_owned())
+            })
+            .collect()
+    }
+
+    /// Takes pictures in light and dark, if they are wanted.
+    pub(super) fn screenshots(&self, name: &str) {
+        let Some(dir) = std::env::var_os("NOMADCTL_SCREENSHOTS") else { return };
+        std::fs::create_dir_all(&dir).unwrap();
+        for scheme in ["dark", "light"] {
+            self.devtools(
+                "Emulation.setEmulatedMedia",
+                json!({ "features": [{ "name": "prefers-color-scheme", "value": scheme }] }),
+            );
+            let picture =
+                base64::prelude::BASE64_STANDARD.decode(text(&self.command("screenshot", Value::Null)));
+            std::fs::write(Path::new(&dir).join(format!("{name}-{scheme}.png")), picture.unwrap()).unwrap();
+        }
+    }
+
+    pub(super) fn downloaded(&self, name: &str) -> Vec<u8> {
+        eventually(SETTLE, || {
+            std::fs::read(self.dir.path().join(name)).ok().filter(|bytes| !bytes.is_empty())
+        })
+    }
+
+    fn log(&self, kind: &str) -> Vec<String> {
+        let entries = self.command("se/log", json!({ "type": kind }));
+        entries.as_array().unwrap().iter().map(|entry| text(&entry["message"])).collect()
+    }
+
+    /// Asserts that there was no error and no foreign request since the last call, except those that contain an expected
+    /// text. Returns the addresses of all requests.
+    #[track_caller]
+    pub(super) fn assert_clean(&self, expected: &[&str]) -> Vec<String> {
+        let events =
+            self.log("performance").into_iter().map(|event| serde_json::from_str::<Value>(&event).unwrap());
+        let url = |event: Value| event["message"]["params"]["request"]["url"].as_str().map(str::to_owned);
+        let urls: Vec<String> = events.filter_map(url).filter(|url| url.starts_with("http")).collect();
+        let mut problems = self.log("browser");
+        problems.extend(urls.iter().filter(|url| !url.starts_with(&format!("{}/", self.base))).cloned());
+        problems.retain(|problem| !expected.iter().any(|text| problem.contains(text)));
+        assert!(problems.is_empty(), "{problems:#?}");
+        urls
+    }
+}
+
+impl Drop for Browser {
+    fn drop(&mut self) {
+        // If the browser does not close by itself, it is killed with its driver.
+        let _ = http("DELETE", &self.session, "", &Value::Null);
+        self.driver.kill_group();
+    }
+}

@@ -1,0 +1,221 @@
+//! Changes made in the browser, checked against the API and the command line.
+
+use serde_json::json;
+
+use super::browser::Browser;
+use super::site::{CRASHING, NO_RETRIES, Site, TICKING, TOO_LARGE, job, parameterized, text};
+use super::timed;
+use crate::cluster::SETTLE;
+use crate::process::eventually;
+
+pub(super) fn suggestion() {
+    let site = Site::small();
+    site.run(&job("render", TICKING, "", TOO_LARGE));
+    site.run(&job("picky", TICKING, "constraint {\n attribute = \"${meta.rack}\"\n value = \"r9\"\n}", ""));
+    let browser = Browser::start(site.address());
+    for id in ["render", "picky"] {
+        browser.open(&format!("jobs/{id}@default/placement"));
+        browser.until("$('.reasons').innerText.includes('client-0')");
+        browser.click("Try");
+        browser.see("All allocations would be placed.");
+        assert_eq!(site.get(&format!("/v1/job/{id}"))["Version"], 0);
+    }
+    browser.screenshots("plan");
+    browser.click("Run");
+    site.cluster.await_running("picky", 1);
+    browser.assert_clean(&[]);
+}
+
+pub(super) fn drain() {
+    let site = Site::dev("-servers 1 -clients 2");
+    site.deploy(
+        "web",
+        TICKING,
+        "count = 4\nmigrate {\n max_parallel = 4\n min_healthy_time = \"100ms\"\n}",
+        "",
+    );
+    let before = site.cluster.running("web");
+    let (node, name) = (text(&before[0]["NodeID"]), text(&before[0]["NodeName"]));
+    let predicted = site.cli(&format!("whatif drain {node}"));
+    let browser = Browser::start(site.address());
+    browser.open("clients");
+    browser.click(&format!("Select {name}"));
+    browser.click("Drain");
+    browser.see(predicted.lines().next().unwrap());
+    browser.screenshots("drain");
+    browser.submit();
+    let after = eventually(SETTLE, || {
+        Some(site.cluster.running("web"))
+            .filter(|all| all.len() == 4 && all.iter().all(|one| one["NodeID"] != node))
+    });
+    for old in before {
+        let has_moved = after.iter().all(|one| one["ID"] != old["ID"]);
+        assert_eq!(has_moved, predicted.contains(&text(&old["ID"])[..8]), "{predicted}");
+    }
+    browser.open(&format!("clients/{node}/details"));
+    browser.click("Mark eligible");
+    browser.see("Mark ineligible");
+    browser.click("Set metadata");
+    browser.fill("[name=Key]", "rack");
+    browser.fill("[name=Value]", "r7");
+    browser.submit();
+    browser.open("whatif?ask=lose&lose=meta.rack%3Dr7");
+    browser.see("No allocation would change");
+    browser.assert_clean(&[]);
+}
+
+/// Waits for a version's deployment to have a status, and for the page to show the numbers of `deployment status`.
+fn await_release(site: &Site, browser: &Browser, version: u64, status: &str) {
+    site.await_value("/v1/job/web/deployment", "/JobVersion", version);
+    let id = text(&site.await_value("/v1/job/web/deployment", "/Status", status)["ID"]);
+    browser.until(&format!("/version {version}.*{status}/s.test($('#release .title').innerText)"));
+    eventually(SETTLE, || {
+        let printed: serde_json::Value =
+            serde_json::from_str(&site.cli(&format!("deployment status -json {id}"))).unwrap();
+        let [healthy, desired, placed, unhealthy] =
+            ["HealthyAllocs", "DesiredTotal", "PlacedAllocs", "UnhealthyAllocs"]
+                .map(|key| &printed["TaskGroups"]["app"][key]);
+        let shown = browser.eval("$$('#release td').slice(1, 4).map((cell) => cell.textContent).join()");
+        (shown == format!("{healthy} of {desired},{placed},{unhealthy}")).then_some(())
+    });
+}
+
+pub(super) fn release() {
+    let site = Site::small();
+    let group = |healthy: &str| {
+        format!("count = 2\nupdate {{\n canary = 1\n min_healthy_time = {healthy:?}\n}}\n{NO_RETRIES}")
+    };
+    site.deploy("web", TICKING, &group("100ms"), "");
+    let browser = Browser::start(site.address());
+    browser.open("jobs/web@default/deployments");
+    await_release(&site, &browser, 0, "successful");
+    site.run(&job("web", CRASHING, &group("1m"), ""));
+    timed("failure shown", 2_000.0, || {
+        browser.see("exited with 3");
+        browser.until("$('.tail').textContent.endsWith('address already in use')");
+    });
+    await_release(&site, &browser, 1, "failed");
+    browser.screenshots("release");
+    browser.confirm("Go back to version 0");
+    await_release(&site, &browser, 2, "successful");
+
+    site.run(&job("web", "exec sleep 900", &group("100ms"), ""));
+    await_release(&site, &browser, 3, "running");
+    browser.see("1 of 2");
+    browser.confirm("Promote");
+    await_release(&site, &browser, 3, "successful");
+
+    site.run(&job("web", "exec sleep 901", &group("100ms"), ""));
+    browser.click("Pause");
+    await_release(&site, &browser, 4, "paused");
+    browser.click("Resume");
+    await_release(&site, &browser, 4, "running");
+    browser.confirm("Fail");
+    await_release(&site, &browser, 4, "failed");
+    browser.see("release failed");
+
+    browser.click("Versions");
+    browser.see(r#""exec sleep 900" => "exec sleep 901""#);
+    browser.click("Tag");
+    browser.fill("[name=Name]", "broken");
+    browser.submit();
+    site.await_value("/v1/job/web/versions", "/Versions/0/VersionTag/Name", "broken");
+    browser.screenshots("versions");
+    browser.assert_clean(&[]);
+}
+
+pub(super) fn jobs() {
+    let site = Site::small();
+    site.cli("namespace apply team");
+    let browser = Browser::start(site.address());
+    browser.open("jobs/run?namespace=team");
+    browser.fill("#source", &job("web", TICKING, "cuont = 1", ""));
+    browser.click("Plan");
+    browser.until("/Line 6.*count/s.test($('#problems').innerText)");
+    browser.screenshots("problems");
+    browser.assert_clean(&["/v1/jobs/parse"]);
+    let source = job("web", TICKING, "", "");
+    browser.fill("#source", &source);
+    browser.click("Save as template");
+    browser.fill("[name=Name]", "ticker");
+    browser.submit();
+    browser.open("jobs/run?namespace=team&template=nomad/job-templates/ticker@team");
+    browser.until("$('#source').value.includes('tick')");
+    browser.click("Plan");
+    browser.click("Run");
+    site.await_value("/v1/job/web/deployment?namespace=team", "/Status", "successful");
+    browser.confirm("Stop");
+    site.await_value("/v1/job/web/allocations?namespace=team", "/0/ClientStatus", "complete");
+    browser.click("Start");
+    site.await_value("/v1/job/web/submission?namespace=team&version=2", "/Source", source);
+    site.await_value("/v1/job/web/deployment?namespace=team", "/JobVersion", 2);
+    site.await_value("/v1/job/web/deployment?namespace=team", "/Status", "successful");
+    browser.click("Scale");
+    browser.fill("[name=Count]", "2");
+    browser.see("would start");
+    browser.submit();
+    site.await_value("/v1/job/web/deployment?namespace=team", "/TaskGroups/app/HealthyAllocs", 2);
+
+    browser.click("Jobs");
+    browser.click("Select web");
+    browser.click("Restart");
+    browser.see("nomadctl job restart -region global -namespace team web");
+    browser.submit();
+    let allocs = site.get("/v1/job/web/allocations?namespace=team");
+    assert_eq!(
+        allocs.as_array().unwrap().iter().filter(|one| one["TaskStates"]["server"]["Restarts"] == 1).count(),
+        2
+    );
+    browser.see("1 running");
+    browser.click("web");
+    browser.confirm("Stop");
+    browser.confirm("Purge");
+    browser.see("There are no jobs yet.");
+
+    site.run(&parameterized());
+    browser.open("jobs/report@default/dispatch");
+    browser.fill("[name='Meta.customer']", "Ada");
+    browser.fill("[name=Payload]", "Grüße");
+    browser.eval("$('#dispatch form').requestSubmit()");
+    browser.until("$('#rows').innerText.includes('complete')");
+    browser.click("Logs");
+    browser.see("Grüße for Ada");
+
+    let head = "type = \"batch\"\nperiodic {\n crons = [\"@yearly\"]";
+    site.run(&job("nightly", CRASHING, NO_RETRIES, "").replace(super::site::UPDATE, head));
+    browser.open("jobs/nightly");
+    browser.click("Launch now");
+    browser.click(&text(&browser.until("$('#rows td a').textContent")));
+    browser.confirm("Retry failed");
+    browser.until("$$('#rows tbody tr').length === 2");
+    browser.assert_clean(&[]);
+}
+
+pub(super) fn variables() {
+    let site = Site::small();
+    let browser = Browser::start(site.address());
+    browser.open("variables");
+    browser.click("New variable");
+    browser.fill("[name=Path]", "app/db");
+    browser.fill(".item input", "password");
+    browser.fill(".item textarea", "two\nlines");
+    browser.click("Create");
+    browser.until("$('h1').textContent === 'app/db' && $('.item textarea').value");
+    assert_eq!(site.get("/v1/var/app/db")["Items"], json!({ "password": "two\nlines" }));
+    site.cli("var put -force app/db password=theirs");
+    browser.click("Save");
+    browser.see("changed by someone else");
+    browser.assert_clean(&["409"]);
+
+    browser.open("variables/var/app/db@default/edit");
+    browser.until("$('.item textarea').value === 'theirs'");
+    browser.click("JSON");
+    browser.fill("[name=Items]", r#"{"user": "me"}"#);
+    browser.click("Save");
+    site.await_value("/v1/var/app/db", "/Items", json!({ "user": "me" }));
+    browser.click("db");
+    browser.until("$('.item input').value === 'user'");
+    browser.confirm("Delete");
+    browser.see("There are no variables.");
+    browser.assert_clean(&[]);
+}

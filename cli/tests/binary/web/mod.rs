@@ -1,0 +1,67 @@
+//! The web interface in Chromium, against the real binary.
+//!
+//! Every test ends with the same check: no console error, no policy violation, no request to another origin.
+//! Times are printed; with `NOMADCTL_WEB_FULL` they must meet their goals, at the largest sizes.
+//! `NOMADCTL_SCREENSHOTS` names a directory for pictures of every page.
+
+mod access;
+mod browser;
+mod changes;
+mod layout;
+mod live;
+mod load;
+mod provider;
+mod proxy;
+mod site;
+mod tasks;
+
+use std::time::Instant;
+
+pub(crate) const TESTS: &[crate::Test] = &[
+    ("web_pages_open_by_address_link_and_reload", layout::pages_open),
+    ("web_pages_are_accessible_and_fit_every_screen", layout::pages_fit),
+    ("web_times_are_local_and_by_the_servers_clock", layout::times_are_local),
+    ("web_rows_appear_without_disturbing_the_reader", live::rows_appear),
+    ("web_tabs_do_not_use_up_connections", live::many_tabs),
+    ("web_pages_outlive_the_leader", live::leader_is_killed),
+    ("web_first_page_is_small", load::first_page),
+    ("web_list_of_many_jobs_is_bounded", load::many_jobs),
+    ("web_map_of_many_nodes_is_bounded", load::many_nodes),
+    ("web_followers_cost_little", load::followers),
+    ("web_suggestion_leads_to_a_plan_that_fits", changes::suggestion),
+    ("web_drain_does_what_its_dialog_said", changes::drain),
+    ("web_release_is_taken_back_promoted_and_failed", changes::release),
+    ("web_jobs_are_run_scaled_stopped_and_dispatched", changes::jobs),
+    ("web_variables_are_edited_without_lost_updates", changes::variables),
+    ("web_large_log_is_read_searched_and_saved", tasks::large_log),
+    ("web_shows_what_only_clients_know", tasks::client_data),
+    ("web_foreign_text_stays_text", tasks::foreign_text),
+    ("web_terminal_and_actions_work_in_another_region", tasks::terminal),
+    ("web_tokens_decide_what_is_shown", access::rights),
+    ("web_token_stays_with_its_origin", access::token_is_private),
+    ("web_sign_in_by_oidc_jwt_and_one_time_token", access::other_sign_ins),
+    ("web_keyboard_is_enough", access::keyboard),
+    ("web_access_is_administered", access::administration),
+    ("web_works_behind_nginx_below_a_prefix", proxy::below_a_prefix),
+    ("web_settings_of_the_agent_take_effect", proxy::settings),
+];
+
+fn is_full() -> bool {
+    std::env::var_os("NOMADCTL_WEB_FULL").is_some()
+}
+
+/// Prints a figure that depends on the machine, and holds it to its goal in the full mode.
+fn figure(what: &str, value: f64, goal: f64) {
+    figures(&[(what, value, goal)]);
+}
+
+fn figures(all: &[(&str, f64, f64)]) {
+    all.iter().for_each(|(what, value, goal)| println!("    {what}: {value:.1} (goal {goal})"));
+    assert!(!is_full() || all.iter().all(|(_, value, goal)| value <= goal), "a goal was missed");
+}
+
+fn timed(what: &str, goal_ms: f64, work: impl FnOnce()) {
+    let start = Instant::now();
+    work();
+    figure(&format!("{what}, ms"), start.elapsed().as_secs_f64() * 1e3, goal_ms);
+}

@@ -1,0 +1,101 @@
+//! The interface as operators set it up: behind nginx, and with the `ui` block of the configuration.
+
+use std::path::Path;
+
+use serde_json::Value;
+
+use super::access::can_frame;
+use super::browser::Browser;
+use super::provider::Provider;
+use super::site::{Site, TICKING};
+use crate::cluster::{SETTLE, free_port};
+use crate::process::{Running, eventually};
+
+/// The location of the manual. The page of servers seems to come from another build.
+const NGINX: &str = r#"
+daemon off; master_process off; pid nginx.pid; events {}
+http {
+  access_log off;
+  client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t;
+  server {
+    listen LISTEN;
+    location /ops/nomad/ {
+      proxy_pass AGENT/;
+      proxy_http_version 1.1;
+      proxy_set_header Host $http_host;
+      proxy_set_header Upgrade $http_upgrade;
+      proxy_set_header Connection $http_connection;
+    }
+    location /ops/nomad/v1/ui/servers {
+      proxy_pass AGENT/v1/ui/servers;
+      proxy_set_header Accept-Encoding "";
+      sub_filter_types application/json;
+      sub_filter '"build":"' '"build":"other';
+    }
+    location /defaults/ { proxy_pass AGENT/; }
+  }
+}"#;
+
+pub(super) fn below_a_prefix() {
+    let (site, listen) = (Site::small(), format!("127.0.0.1:{}", free_port()));
+    let dir = &site.cluster.dir;
+    dir.write("nginx.conf", &NGINX.replace("LISTEN", &listen).replace("AGENT", site.address()));
+    let args = ["-p", dir.path().to_str().unwrap(), "-c", "nginx.conf", "-e", "stderr"];
+    let _nginx = Running::start_program(Path::new("nginx"), dir.path(), &args);
+    eventually(SETTLE, || std::net::TcpStream::connect(&listen).ok());
+    let browser = Browser::start(&format!("http://{listen}/ops/nomad"));
+    for prefix in ["defaults", "ops/nomad"] {
+        browser.visit(&format!("http://{listen}/{prefix}/ui/jobs"));
+        browser.see("live");
+        let id = format!("web/{prefix}");
+        site.deploy(&id, TICKING, "", "");
+        browser.click(&id);
+        browser.command("refresh", serde_json::json!({}));
+        browser.click("Logs");
+        let ticks = browser.until("$('.log').textContent.match(/tick/g).length");
+        browser.until(&format!("$('.log').textContent.includes('tick ' + ({ticks} + 1))"));
+    }
+    browser.click("Terminal");
+    super::tasks::connect(&browser);
+    browser.assert_clean(&["/defaults/"]);
+
+    browser.click("Servers");
+    browser.until(
+        "performance.getEntriesByType('navigation')[0].name.endsWith('/servers') && $('#live').textContent",
+    );
+    browser.click("Overview");
+    browser.see("Recent activity");
+    assert_eq!(browser.assert_clean(&[]).iter().filter(|url| url.ends_with("/nomad/ui/servers")).count(), 1);
+}
+
+pub(super) fn settings() {
+    let portal = Provider::start();
+    let site = Site::agent(&format!(
+        r#"ui {{
+          label {{ text = "Production" background_color = "red" text_color = "white" }}
+          vault {{ ui_url = "{0}/vault" }}
+          content_security_policy {{ frame_ancestors = ["{0}"] }}
+        }}"#,
+        portal.url
+    ));
+    let browser = Browser::start(site.address());
+    browser.open("");
+    browser.see("Vault ↗");
+    assert_eq!(
+        browser.eval("$('.label').textContent + getComputedStyle($('.label')).backgroundColor"),
+        "Productionrgb(255, 0, 0)"
+    );
+    browser.visit(&portal.url);
+    assert!(can_frame(&browser, &site));
+    browser.assert_clean(&[&portal.url]);
+
+    let wrong =
+        site.cluster.dir.write("wrong.hcl", "ui {\n content_security_policy { img_src = [\"a; b\"] }\n}");
+    let refused = site.cluster.nomadctl(&["config", "validate", wrong.to_str().unwrap()]);
+    assert!(
+        refused.stderr.contains("wrong.hcl:2: \"ui.content_security_policy.img_src\" must be"),
+        "{refused:?}"
+    );
+    let off = Site::agent("ui { enabled = false }");
+    assert!(off.api("GET", "/ui/", &Value::Null).unwrap_err().contains("switched off"));
+}
