@@ -297,13 +297,12 @@ impl Client {
         }
     }
 
-    /// Sends a signal, such as `SIGHUP`, to one task or to all that run. Any other word stands for SIGINT, as it does
-    /// for Nomad's drivers.
+    /// Sends a signal, such as `SIGHUP`, to one task or to all that run. Each task's driver interprets the name; if
+    /// one refuses it, no task is signalled.
     ///
     /// # Errors
     /// No such task, or none that runs; what the driver says.
     pub async fn signal(&self, alloc: AllocId, task: Option<&str>, signal: &str) -> Result<(), ControlError> {
-        let signal: Signal = signal.parse().unwrap_or(Signal::INTERRUPT);
         let seen = self.shared.seen(alloc).ok_or_else(|| ControlError::UnknownAlloc(alloc.to_string()))?;
         if let Some(task) = task
             && !seen.tasks.iter().any(|(name, _)| **name == *task)
@@ -320,9 +319,17 @@ impl Client {
         if running.is_empty() {
             return Err(ControlError::NotRunning);
         }
-        for name in running {
+        let parse = |name: &Name| {
+            let task = seen.context.as_ref().and_then(|context| context.task(name));
+            let driver = task.and_then(|task| self.shared.drivers.get(&task.driver));
+            let parsed = driver.ok_or(ControlError::NotRunning)?.parse_signal(signal);
+            parsed.map_err(|error| ControlError::Driver(error.to_string()))
+        };
+        let signals: Vec<Signal> = running.iter().map(parse).collect::<Result<_, _>>()?;
+        for (name, signal) in running.into_iter().zip(signals) {
             self.shared.drivers.signal(alloc, &name, signal).await.map_err(ControlError::Driver)?;
-            let kind = TaskEventKind::Signaling { signal: Name::from(signal.name()), reason: Name::from("") };
+            let kind =
+                TaskEventKind::Signaling { signal: Name::from(signal.to_string()), reason: Name::from("") };
             let event = Event::Task { task: name, event: lifecycle::task::Event::Note(kind) };
             self.send(Message::Alloc { id: alloc, event }).await?;
         }

@@ -82,7 +82,7 @@ pub(crate) fn body(parts: &Parts<'_>) -> Result<ContainerCreateBody, StartError>
         healthcheck: unchecked.then_some(none),
         exposed_ports: Some(exposed),
         labels: Some(labels(parts)),
-        stop_signal: task.kill_signal.map(|signal| signal.name().to_owned()),
+        stop_signal: task.kill_signal.map(|signal| signal.to_string()),
         host_config: Some(host),
         networking_config,
         ..ContainerCreateBody::default()

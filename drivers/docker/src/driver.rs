@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use driver::config::ConfigErrors;
-use driver::signal::Signal;
+use driver::signal::{Signal, UnknownSignal};
 use driver::{
     BoxFuture, Capabilities, ConfigMap, Driver, ExecRequest, ExecSession, ExitResult, Fingerprint,
     FsIsolation, Health, RecoverError, StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId,
@@ -145,6 +145,10 @@ impl Driver for Docker {
 
     fn stop<'a>(&'a self, id: &'a TaskId, request: StopRequest) -> BoxFuture<'a, Result<(), TaskError>> {
         Box::pin(self.tasks.stop(id, request))
+    }
+
+    fn parse_signal(&self, name: &str) -> Result<Signal, UnknownSignal> {
+        Signal::parse_with_real_time(name)
     }
 
     fn signal<'a>(&'a self, id: &'a TaskId, signal: Signal) -> BoxFuture<'a, Result<(), TaskError>> {

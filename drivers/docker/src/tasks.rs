@@ -397,7 +397,7 @@ pub(crate) async fn remove_container(connection: &Connection, container: &str) -
 }
 
 async fn kill(connection: &Connection, container: &str, signal: Signal) -> Result<(), Error> {
-    let options = KillContainerOptions { signal: signal.name().to_owned() };
+    let options = KillContainerOptions { signal: signal.to_string() };
     connection.api.kill_container(container, Some(options)).await
 }
 
@@ -411,7 +411,7 @@ async fn stop(connection: Connection, record: Record, request: StopRequest) -> R
     let other = signal.filter(|signal| Some(signal.number()) != record.stop_signal);
     let mut options = StopContainerOptions { t: i32::try_from(seconds).ok(), signal: None };
     match other {
-        Some(signal) if connection.stops_by_signal() => options.signal = Some(signal.name().to_owned()),
+        Some(signal) if connection.stops_by_signal() => options.signal = Some(signal.to_string()),
         // An older daemon adds the container's own signal.
         Some(signal) => kill(&connection, &record.container, signal).await?,
         None => {}

@@ -5,12 +5,13 @@ use std::path::PathBuf;
 use std::pin::Pin;
 use std::time::Duration;
 
+use crate::TaskStats;
 use crate::config::ConfigErrors;
+use crate::signal::{Signal, UnknownSignal};
 use crate::{
     ConfigMap, ExecRequest, ExecSession, ExitResult, Fingerprint, RecoverError, StartError, TaskConfig,
     TaskError, TaskHandle, TaskId,
 };
-use crate::{TaskStats, signal::Signal};
 
 /// A boxed future: the trait is used as `dyn Driver`.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
@@ -140,6 +141,16 @@ pub trait Driver: Send + Sync {
     /// # Errors
     /// [`TaskError::NotFound`], or why the request could not be made.
     fn stop<'a>(&'a self, id: &'a TaskId, request: StopRequest) -> BoxFuture<'a, Result<(), TaskError>>;
+
+    /// Parses the name of a signal that a user wants to send. By default an unknown name means SIGINT, as it does for
+    /// Nomad's process drivers, but real-time signals are refused.
+    ///
+    /// # Errors
+    /// The driver refuses the name.
+    fn parse_signal(&self, name: &str) -> Result<Signal, UnknownSignal> {
+        name.parse()
+            .or_else(|unknown| if name.starts_with("SIGRTM") { Err(unknown) } else { Ok(Signal::INTERRUPT) })
+    }
 
     /// Sends a signal to a task's first process.
     ///

@@ -39,6 +39,10 @@ const NAMES: [(&str, i32); 32] = [
     ("SIGSYS", 31),
 ];
 
+/// The range of real-time signals, as glibc and container engines number them.
+const RTMIN: i32 = 34;
+const RTMAX: i32 = 64;
+
 /// A signal that can be sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Signal(i32);
@@ -66,11 +70,27 @@ impl Signal {
         self.0
     }
 
-    /// Returns its name, `SIGTERM` for example.
-    #[must_use]
-    pub fn name(self) -> &'static str {
-        NAMES.iter().find(|(_, number)| *number == self.0).map_or("SIGNULL", |(name, _)| name)
+    /// Parses a name or number like `from_str`, and also accepts real-time signals such as `SIGRTMIN+3`.
+    ///
+    /// # Errors
+    /// The text is not a signal.
+    pub fn parse_with_real_time(text: &str) -> Result<Self, UnknownSignal> {
+        text.parse().or_else(|unknown| real_time(text).map(Self).ok_or(unknown))
     }
+}
+
+fn real_time(text: &str) -> Option<i32> {
+    let upper = text.to_ascii_uppercase();
+    let name = upper.strip_prefix("SIG").unwrap_or(&upper);
+    let offset = |digits: &str| digits.parse::<u8>().ok().map(i32::from);
+    let number = match name.split_at_checked(6) {
+        Some(("RTMIN+", digits)) => RTMIN + offset(digits)?,
+        Some(("RTMAX-", digits)) => RTMAX - offset(digits)?,
+        _ if name == "RTMIN" => RTMIN,
+        _ if name == "RTMAX" => RTMAX,
+        _ => text.parse().ok()?,
+    };
+    (RTMIN..=RTMAX).contains(&number).then_some(number)
 }
 
 /// Returns the names that a node announces as `os.signals`: those that job files may ask for.
@@ -103,7 +123,16 @@ impl FromStr for Signal {
 
 impl fmt::Display for Signal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
+        if let Some((name, _)) = NAMES.iter().find(|(_, number)| *number == self.0) {
+            return f.write_str(name);
+        }
+        // Counted from the nearer end: container engines know only these names.
+        match (self.0 - RTMIN, RTMAX - self.0) {
+            (0, _) => f.write_str("SIGRTMIN"),
+            (_, 0) => f.write_str("SIGRTMAX"),
+            (above, below) if above <= below => write!(f, "SIGRTMIN+{above}"),
+            (_, below) => write!(f, "SIGRTMAX-{below}"),
+        }
     }
 }
 
@@ -120,6 +149,19 @@ mod tests {
             assert_eq!(text.parse::<Signal>(), Err(UnknownSignal(text.to_owned())));
         }
         assert_eq!(Signal::INTERRUPT.to_string(), "SIGINT");
+    }
+
+    #[test]
+    fn real_time_signals_are_counted_from_either_end() {
+        let name = |text| Signal::parse_with_real_time(text).map(|signal| signal.to_string());
+        for text in ["SIGHUP", "SIGRTMIN", "SIGRTMIN+15", "SIGRTMAX-14", "SIGRTMAX"] {
+            assert_eq!(name(text).as_deref(), Ok(text));
+        }
+        assert_eq!(name("37").as_deref(), Ok("SIGRTMIN+3"));
+        assert_eq!(name("rtmin+29").as_deref(), Ok("SIGRTMAX-1"));
+        for text in ["SIGRTMIN+31", "SIGRTMIN-1", "SIGRTMAX+1", "SIGRTMIN+", "33", "65", "INVALID-SIGNAL"] {
+            assert_eq!(name(text), Err(UnknownSignal(text.to_owned())));
+        }
     }
 
     #[test]

@@ -36,7 +36,7 @@ pub(crate) struct SignalArgs {
     task: Option<String>,
 }
 
-/// The signals of Linux. Agents take any other word for SIGINT, which ends most tasks.
+/// The signals of Linux. Process drivers take any other word for SIGINT, which ends most tasks.
 const SIGNALS: [&str; 31] = [
     "SIGHUP",
     "SIGINT",
@@ -73,7 +73,8 @@ const SIGNALS: [&str; 31] = [
 
 impl SignalArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
-        if !SIGNALS.contains(&self.signal.as_str()) {
+        // The task's driver checks real-time signals.
+        if !SIGNALS.contains(&self.signal.as_str()) && !self.signal.starts_with("SIGRTM") {
             let near = nearest_name(&self.signal, SIGNALS);
             let near = near.map(|near| format!(" Did you mean {near:?}?")).unwrap_or_default();
             return Err(CommandError::failed(format!("There is no signal {:?}.{near}", self.signal)));

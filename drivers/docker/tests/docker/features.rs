@@ -19,6 +19,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("output_is_whole_over_ten_restarts_of_the_agent", output),
     ("an_image_can_come_as_a_file_of_the_task", load),
     ("what_an_earlier_agent_forgot_is_swept", sweep),
+    ("real_time_signals_arrive_and_unknown_names_are_refused", signals),
     ("five_lives_leave_nothing", leaks),
     ("a_daemon_that_goes_away_and_comes_back_is_noticed", away),
 ];
@@ -66,6 +67,24 @@ fn world() {
         );
         assert_eq!(std::fs::read_to_string(task.dirs.shared.join("shared")).expect("file"), "x\n");
         assert_eq!(std::fs::read_to_string(task.dirs.local.join("own")).expect("file"), "y\n");
+    });
+}
+
+fn signals() {
+    let Some(host) = host() else { return };
+    on_runtime(async {
+        let driver = host.driver();
+        assert!(driver.parse_signal("INVALID-SIGNAL").is_err());
+        let task = host.shell("trap 'exit 3' 37; echo ready; while :; do sleep 0.05; done");
+        driver.start(task.clone()).await.expect("start");
+        let start = Instant::now();
+        while stdout(&task).is_empty() {
+            assert!(start.elapsed() < DEADLINE, "not ready");
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+        driver.signal(&task.id, driver.parse_signal("SIGRTMIN+3").expect("signal")).await.expect("sent");
+        assert_eq!(driver.wait(&task.id).await.expect("exit").exit_code, 3);
+        driver.destroy(&task.id).await.expect("destroy");
     });
 }
 
