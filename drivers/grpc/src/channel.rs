@@ -1,0 +1,178 @@
+//! A connection to a gRPC server.
+
+use std::fs::File;
+use std::io;
+use std::os::fd::AsRawFd;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use h2::client::SendRequest;
+use http::Request;
+use prost::Message;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::{TcpStream, UnixStream};
+use tokio::task::JoinHandle;
+
+use crate::{Code, Receiver, Sender, Status};
+
+/// Longest path that fits into the address of a Unix socket.
+const MAX_SOCKET_PATH: usize = 107;
+/// Largest block of headers or trailers.
+const MAX_HEADERS: u32 = 64 << 10;
+/// Unread bytes of all calls together. Each call has 64 KiB, so a few slow readers do not hold up the rest.
+const CONNECTION_WINDOW: u32 = 16 << 20;
+/// Largest value of the header `grpc-timeout`.
+const MAX_TIMEOUT_MILLIS: u128 = 99_999_999;
+
+/// One connection that carries any number of calls. It closes when its last clone and its last call are dropped.
+///
+/// Methods are named by their path, such as `/grpc.health.v1.Health/Check`.
+#[derive(Clone, Debug)]
+pub struct Channel {
+    requests: SendRequest<Bytes>,
+    origin: Arc<str>,
+    connection: Arc<Connection>,
+}
+
+/// The task that reads and writes the socket.
+#[derive(Debug)]
+pub(crate) struct Connection(JoinHandle<Result<(), h2::Error>>);
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}
+
+impl Channel {
+    /// Connects to a Unix socket, however deep its directory is.
+    ///
+    /// # Errors
+    /// [`Code::Unavailable`] if nobody listens.
+    pub async fn unix(path: &Path) -> Result<Channel, Status> {
+        let stream = connect_unix(path).await.map_err(|error| unreachable(path.display(), &error))?;
+        Channel::over(stream, "http://localhost").await
+    }
+
+    /// Connects to `host:port` without TLS.
+    ///
+    /// # Errors
+    /// [`Code::Unavailable`] if nobody listens.
+    pub async fn tcp(address: &str) -> Result<Channel, Status> {
+        let stream = TcpStream::connect(address).await.map_err(|error| unreachable(address, &error))?;
+        stream.set_nodelay(true).map_err(|error| unreachable(address, &error))?;
+        Channel::over(stream, &format!("http://{address}")).await
+    }
+
+    /// Uses a stream that is already connected to `origin`, such as `https://db:443`.
+    ///
+    /// # Errors
+    /// [`Code::Unavailable`] if the stream is broken.
+    pub async fn over<S>(stream: S, origin: &str) -> Result<Channel, Status>
+    where
+        S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    {
+        let (requests, connection) = h2::client::Builder::new()
+            .enable_push(false)
+            .max_header_list_size(MAX_HEADERS)
+            .initial_connection_window_size(CONNECTION_WINDOW)
+            .handshake(stream)
+            .await?;
+        let connection = Arc::new(Connection(tokio::spawn(connection)));
+        Ok(Channel { requests, origin: origin.into(), connection })
+    }
+
+    /// Whether the connection has ended, so that every further call fails.
+    pub fn is_closed(&self) -> bool {
+        self.connection.0.is_finished()
+    }
+
+    /// Sends one message and receives one. The server is told the timeout.
+    ///
+    /// # Errors
+    /// The server's status, or one for a broken connection, a malformed response or the timeout.
+    pub async fn unary<Q: Message, R: Message + Default>(
+        &self,
+        method: &str,
+        request: &Q,
+        timeout: Duration,
+    ) -> Result<R, Status> {
+        let call = async {
+            let (sender, mut receiver) = self.open(method, Some(timeout)).await?;
+            sender.send_only(request).await;
+            match (receiver.next().await?, receiver.next().await?) {
+                (Some(response), None) => Ok(response),
+                _ => Err(Status::new(Code::Internal, "expected exactly one response")),
+            }
+        };
+        let late = |_| Status::new(Code::DeadlineExceeded, format!("no response within {timeout:?}"));
+        tokio::time::timeout(timeout, call).await.map_err(late)?
+    }
+
+    /// Sends one message and receives a stream, without a deadline.
+    ///
+    /// # Errors
+    /// The connection is broken. The server's status comes from [`Receiver::next`].
+    pub async fn server_stream<Q: Message, R: Message + Default>(
+        &self,
+        method: &str,
+        request: &Q,
+    ) -> Result<Receiver<R>, Status> {
+        let (sender, receiver) = self.open(method, None).await?;
+        sender.send_only(request).await;
+        Ok(receiver)
+    }
+
+    /// Starts a call that streams in both directions, without a deadline.
+    ///
+    /// # Errors
+    /// The connection is broken. The server's status comes from [`Receiver::next`].
+    pub async fn bidi_stream<Q: Message, R: Message + Default>(
+        &self,
+        method: &str,
+    ) -> Result<(Sender<Q>, Receiver<R>), Status> {
+        self.open(method, None).await
+    }
+
+    async fn open<Q: Message, R: Message + Default>(
+        &self,
+        method: &str,
+        timeout: Option<Duration>,
+    ) -> Result<(Sender<Q>, Receiver<R>), Status> {
+        let request = self.request(method, timeout)?;
+        let (response, body) = self.requests.clone().ready().await?.send_request(request, false)?;
+        Ok((
+            Sender::new(body, Arc::clone(&self.connection)),
+            Receiver::new(response, Arc::clone(&self.connection)),
+        ))
+    }
+
+    fn request(&self, method: &str, timeout: Option<Duration>) -> Result<Request<()>, Status> {
+        let mut request = Request::post(format!("{}{method}", self.origin))
+            .header("content-type", "application/grpc")
+            .header("te", "trailers");
+        if let Some(timeout) = timeout {
+            // Rounded up, so that the server does not cancel the call before it times out here.
+            let millis = (timeout.as_millis() + 1).min(MAX_TIMEOUT_MILLIS);
+            request = request.header("grpc-timeout", format!("{millis}m"));
+        }
+        request.body(()).map_err(|error| Status::new(Code::InvalidArgument, error.to_string()))
+    }
+}
+
+async fn connect_unix(path: &Path) -> io::Result<UnixStream> {
+    match (path.parent(), path.file_name()) {
+        (Some(directory), Some(name)) if path.as_os_str().len() > MAX_SOCKET_PATH => {
+            let directory = File::open(directory)?;
+            UnixStream::connect(Path::new(&format!("/proc/self/fd/{}", directory.as_raw_fd())).join(name))
+                .await
+        }
+        _ => UnixStream::connect(path).await,
+    }
+}
+
+fn unreachable(address: impl std::fmt::Display, error: &io::Error) -> Status {
+    Status::new(Code::Unavailable, format!("cannot connect to {address}: {error}"))
+}
