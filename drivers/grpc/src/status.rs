@@ -1,5 +1,7 @@
 //! Status codes of failed calls.
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD_NO_PAD;
 use http::HeaderMap;
 use percent_encoding::percent_decode;
 
@@ -69,12 +71,14 @@ pub struct Status {
     pub code: Code,
     /// The explanation, from the server or from this client.
     pub message: String,
+    /// An encoded `google.rpc.Status` with details; empty if the server sent none.
+    pub details: Vec<u8>,
 }
 
 impl Status {
     /// Creates a status.
     pub fn new(code: Code, message: impl Into<String>) -> Status {
-        Status { code, message: message.into() }
+        Status { code, message: message.into(), details: Vec::new() }
     }
 
     /// Reads the outcome of a call from its headers or trailers, if they have one.
@@ -85,7 +89,10 @@ impl Status {
         }
         let code = Code::ALL.into_iter().find(|code| Some(*code as u8) == number).unwrap_or(Code::Unknown);
         let message = headers.get("grpc-message").map(|value| value.as_bytes()).unwrap_or_default();
-        Some(Err(Status::new(code, percent_decode(message).decode_utf8_lossy())))
+        let details = headers.get("grpc-status-details-bin").and_then(|value| value.to_str().ok());
+        let details =
+            STANDARD_NO_PAD.decode(details.unwrap_or_default().trim_end_matches('=')).unwrap_or_default();
+        Some(Err(Status { details, ..Status::new(code, percent_decode(message).decode_utf8_lossy()) }))
     }
 }
 
