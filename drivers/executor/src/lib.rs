@@ -9,7 +9,9 @@
 
 #![forbid(unsafe_code)]
 
+mod collector;
 mod commands;
+mod cri_log;
 mod envelope;
 mod first;
 pub mod link;
@@ -28,6 +30,7 @@ mod usage;
 use std::ffi::OsString;
 use std::path::PathBuf;
 
+pub use collector::{Collector, Pipes};
 pub use logs::RotatingFiles;
 pub use protocol::{Command, CommandExit, ProtocolError, Request, Response};
 pub use spec::{CgroupPlan, Isolation, LaunchSpec, LogSpec};
@@ -54,6 +57,7 @@ pub fn main(args: impl Iterator<Item = OsString>) -> i32 {
     let rest: Vec<OsString> = args.skip(2).collect();
     match rest.as_slice() {
         [state_dir] => start::run(&PathBuf::from(state_dir)),
+        [mode, args @ ..] if mode == collector::MODE => collector::run(args).map_or(2, |()| 0),
         _ => 2,
     }
 }
