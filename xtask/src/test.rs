@@ -17,7 +17,7 @@ pub(crate) enum Install {
 }
 
 /// What the tests of the drivers and of the real binary use, as (program, Debian package).
-const NEEDED: [(&str, &str); 12] = [
+const NEEDED: [(&str, &str); 13] = [
     ("python3", "python3"),
     ("curl", "curl"),
     ("chromium", "chromium"),
@@ -27,6 +27,7 @@ const NEEDED: [(&str, &str); 12] = [
     ("java", "default-jre-headless"),
     ("strace", "strace"),
     ("dockerd", "docker.io"),
+    ("podman", "podman"),
     ("busybox", "busybox-static"),
     ("qemu-system-x86_64", "qemu-system-x86"),
     ("nft", "nftables"),

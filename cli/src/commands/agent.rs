@@ -53,6 +53,10 @@ pub(crate) struct AgentArgs {
     #[arg(long, value_name = "dir")]
     data_dir: Option<PathBuf>,
 
+    /// Directory of driver and device plugins
+    #[arg(long, value_name = "dir")]
+    plugin_dir: Option<PathBuf>,
+
     /// Servers that found the cluster together
     #[arg(long, value_name = "count")]
     bootstrap_expect: Option<usize>,
@@ -208,6 +212,7 @@ impl AgentArgs {
         set(&mut config.server.encrypt, &self.encrypt);
         let client = &mut config.client;
         for (dir, given) in [
+            (&mut config.plugin_dir, &self.plugin_dir),
             (&mut client.state_dir, &self.state_dir),
             (&mut client.alloc_dir, &self.alloc_dir),
             (&mut client.host_volumes_dir, &self.host_volumes_dir),

@@ -7,8 +7,7 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command};
 
 /// Those with a value.
-const VALUES: [&str; 19] = [
-    "plugin-dir",
+const VALUES: [&str; 18] = [
     "consul-client-service-name",
     "consul-client-http-check-name",
     "consul-client-failures-before-critical",
@@ -54,8 +53,7 @@ fn reason(name: &str) -> &'static str {
     match name.split_once('-') {
         Some(("vault", _)) => "Vault is not asked for anything",
         Some(("consul", _)) => "Consul hears of the services of tasks, not of agents",
-        Some(("dev", _)) => "there is no service mesh",
-        Some(_) | None => "drivers are part of this program",
+        Some(_) | None => "there is no service mesh",
     }
 }
 

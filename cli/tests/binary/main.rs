@@ -34,6 +34,7 @@ mod launches;
 mod main_job;
 mod moving;
 mod open;
+mod plugins;
 mod process;
 mod python_nomad;
 mod recorded;
@@ -69,6 +70,7 @@ fn main() -> std::process::ExitCode {
         ("a_drain_moves_everything_at_its_deadline", drains::all_leave_at_the_deadline),
         ("a_full_disk_passes", full_disk::a_node_goes_on_once_there_is_room),
         ("a_bridge_beside_dockerd_reaches_others_and_sees_them", bridges::others_are_reached_and_seen),
+        ("the_manuals_podman_and_plugin_jobs_outlive_their_agent", plugins::examples_outlive_the_agent),
         ("four_jobs_of_nine_megabytes_run_on_one_node", large_jobs::run_on_one_node),
         ("a_periodic_job_is_launched_at_every_tick", launches::a_cron_of_seconds),
         ("a_parameterized_job_runs_once_for_each_dispatch", launches::a_dispatch),

@@ -14,7 +14,7 @@ pub mod qemu;
 pub mod raw_exec;
 
 pub use exec::{Exec, ExecOptions, ExecSettings};
-pub use executed::sweep_executors;
+pub use executed::{limits as task_limits, sweep_executors};
 pub use java::java;
 pub use mock::{Mock, MockOptions};
 pub use qemu::{Qemu, QemuOptions, QemuSettings};

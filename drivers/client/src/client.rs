@@ -377,6 +377,9 @@ impl Client {
         let _ = tokio::time::timeout(LAST_WORDS, last_words).await;
         let _ = self.shared.db.synced().await;
         loops.tasks.shutdown().await;
+        if let Some(plugins) = self.shared.drivers.plugins() {
+            plugins.shutdown().await;
+        }
         self.shared.close_sockets();
         if mode == ShutdownMode::Leave && !self.shared.is_simulated() {
             self.clean_up().await;

@@ -6,10 +6,12 @@ use std::time::Duration;
 
 use builtin::{ExecSettings, MockOptions, QemuSettings, RawExecSettings};
 use docker::DockerSettings;
+use docker::podman::PodmanSettings;
 use executor::link::Program;
 use fingerprint::gpu::GpuSettings;
 use lifecycle::gc::GcOptions;
 use model::{HostNetwork, HostVolume, PortRange, Reserved};
+use plugin::PluginConfig;
 
 use crate::{ConsulSettings, NetworkSettings, SimNode};
 
@@ -241,6 +243,12 @@ pub struct DriverSettings {
     pub java: Option<ExecSettings>,
     /// `docker`, where a daemon answers; `None` switches it off.
     pub docker: Option<DockerSettings>,
+    /// `podman`, where its service answers; `None` switches it off.
+    pub podman: Option<PodmanSettings>,
+    /// Driver and device plugins that are separate programs.
+    pub external: Vec<PluginConfig>,
+    /// The drivers that may be used. Plugins reveal their names only when they run.
+    pub filter: DriverFilter,
     /// `qemu`, where it is installed; `None` switches it off.
     pub qemu: Option<QemuSettings>,
     /// What of the host is in the root of an isolated task, host path to path in the root; empty is the default.
@@ -257,12 +265,33 @@ pub struct DriverSettings {
     pub left_out: BTreeMap<String, String>,
 }
 
+/// The allowlist and denylist of drivers.
+#[derive(Clone, Debug, Default)]
+pub struct DriverFilter {
+    /// `None` allows all.
+    pub allowed: Option<Vec<String>>,
+    /// Wins over `allowed`.
+    pub denied: Vec<String>,
+}
+
+impl DriverFilter {
+    /// Whether a driver may be used.
+    #[must_use]
+    pub fn allows(&self, driver: &str) -> bool {
+        let listed = |names: &Vec<String>| names.iter().any(|name| name == driver);
+        !listed(&self.denied) && self.allowed.as_ref().is_none_or(listed)
+    }
+}
+
 impl Default for DriverSettings {
     fn default() -> Self {
         Self {
             exec: Some(ExecSettings::default()),
             java: Some(ExecSettings::default()),
             docker: Some(DockerSettings::default()),
+            podman: Some(PodmanSettings::default()),
+            external: Vec::new(),
+            filter: DriverFilter::default(),
             qemu: Some(QemuSettings::default()),
             chroot_env: BTreeMap::new(),
             denied_environment: Vec::new(),

@@ -1,4 +1,4 @@
-//! Devices that tasks get for themselves: GPUs.
+//! Devices that tasks get for themselves: GPUs, and whatever device plugins offer.
 //!
 //! The node announces what is there; the scheduler gives instances to tasks by their ids; here those become variables
 //! and device files. One that disappears stays announced as unhealthy, since a task may still hold it.
@@ -6,10 +6,11 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use driver::FsIsolation;
+use driver::{Device, FsIsolation, StartError, TaskConfig};
 use fingerprint::Sources;
 use fingerprint::gpu::{Gpu, GpuSettings, GpuUsage, Gpus, groups};
 use model::{Assigned, AssignedDevice, Name, Node, NodeDevice};
+use plugin::{DeviceStats, Plugins};
 
 use crate::Config;
 use crate::shared::Shared;
@@ -50,10 +51,18 @@ impl Devices {
     }
 
     /// Keeps what was found. Returns what the node is to announce, if it announces something else.
-    fn learn(&self, found: Vec<Gpu>, node: &Node) -> Option<Vec<NodeDevice>> {
+    fn learn(&self, found: Vec<Gpu>, plugins: Option<&Plugins>, node: &Node) -> Option<Vec<NodeDevice>> {
         let mut known = self.lock();
         *known = merged(std::mem::take(&mut *known), found);
-        Some(groups(&known)).filter(|devices| *devices != node.resources.devices)
+        let mut devices = groups(&known);
+        let key = |group: &NodeDevice| [&group.vendor, &group.device_type, &group.name].map(Name::clone);
+        for group in plugins.map(Plugins::devices).unwrap_or_default() {
+            // A group that is announced twice would be given away twice.
+            if !devices.iter().any(|other| key(other) == key(&group)) {
+                devices.push(group);
+            }
+        }
+        Some(devices).filter(|devices| *devices != node.resources.devices)
     }
 
     /// Looks at what is there. Takes milliseconds, and some seconds where a driver sleeps.
@@ -63,9 +72,9 @@ impl Devices {
     }
 
     /// Describes the devices of a node that is being set up.
-    pub(crate) async fn describe(&self, node: &mut Node) {
+    pub(crate) async fn describe(&self, plugins: Option<&Plugins>, node: &mut Node) {
         let found = self.find().await.unwrap_or_default();
-        if let Some(devices) = self.learn(found, node) {
+        if let Some(devices) = self.learn(found, plugins, node) {
             node.resources.devices = devices;
         }
     }
@@ -82,7 +91,9 @@ impl Devices {
         }
         let known = self.lock();
         let mut files = Vec::new();
-        for id in of_task(assigned, task).flat_map(|device| &device.ids) {
+        for id in
+            of_task(assigned, task).filter(|device| is_gpu(&known, device)).flat_map(|device| &device.ids)
+        {
             let gpu = known.iter().find(|gpu| gpu.id == **id);
             let gpu =
                 gpu.filter(|gpu| gpu.trouble.is_empty()).ok_or_else(|| DeviceError::Gone(Name::clone(id)))?;
@@ -125,14 +136,60 @@ impl Devices {
 /// Looks again and again, and tells the servers what has changed.
 pub(crate) async fn run(shared: Arc<Shared>) {
     let settings = [&shared.config.nvidia, &shared.config.amd];
-    let Some(every) = settings.iter().filter(|one| one.enabled).map(|one| one.every).min() else { return };
+    let every = settings.iter().filter(|one| one.enabled).map(|one| one.every).min();
+    let mut plugins = shared.drivers.plugin_changes();
     loop {
-        tokio::time::sleep(every).await;
+        tokio::select! {
+            () = tokio::time::sleep(every.unwrap_or_default()), if every.is_some() => {}
+            Ok(()) = plugins.changed() => {}
+            else => return,
+        }
         let found = shared.devices.find().await.unwrap_or_default();
-        if let Some(devices) = shared.devices.learn(found, &shared.node()) {
+        if let Some(devices) = shared.devices.learn(found, shared.drivers.plugins(), &shared.node()) {
             shared.change_node(|node| node.resources.devices = devices);
         }
     }
+}
+
+/// Adds to a task what it needs to use its devices. Those of plugins are reserved first.
+pub(crate) async fn attach(
+    shared: &Shared,
+    assigned: &Assigned,
+    mut task: TaskConfig,
+    isolation: FsIsolation,
+) -> Result<TaskConfig, StartError> {
+    let files = shared.devices.files(assigned, &task.id.task, isolation);
+    let files = files.map_err(|error| StartError::Fatal(error.to_string()))?;
+    task.devices.extend(files.iter().map(|file| Device::at(file)));
+    let Some(plugins) = shared.drivers.plugins() else { return Ok(task) };
+    let wanted: Vec<_> =
+        of_task(assigned, &task.id.task).filter(|device| !is_gpu(&shared.devices.lock(), device)).collect();
+    for device in wanted {
+        let reserved = plugins.reserve(device).await?;
+        task.env.extend(reserved.env);
+        if isolation != FsIsolation::None {
+            task.mounts.extend(reserved.mounts);
+            task.devices.extend(reserved.devices);
+        }
+    }
+    Ok(task)
+}
+
+/// Returns the statistics of a task's devices that come from plugins.
+pub(crate) fn plugin_stats(shared: &Shared, assigned: &Assigned, task: &str) -> Vec<DeviceStats> {
+    let mut all = shared.drivers.plugins().map(Plugins::device_stats).unwrap_or_default();
+    all.retain(|stats| {
+        let mut own = of_task(assigned, task)
+            .filter(|own| stats.group == [&*own.vendor, &*own.device_type, &*own.name]);
+        own.any(|own| own.ids.iter().any(|id| **id == stats.id))
+    });
+    all
+}
+
+/// Whether devices belong to a group of GPUs that the client found by itself.
+fn is_gpu(known: &[Gpu], device: &AssignedDevice) -> bool {
+    &*device.device_type == "gpu"
+        && known.iter().any(|gpu| gpu.vendor.name() == &*device.vendor && gpu.model == *device.name)
 }
 
 /// Returns the variables by which the libraries of a task's GPUs, and runtimes of containers, know which are its own.
@@ -218,7 +275,7 @@ mod tests {
         let devices = Devices::new(&Config::new("/none".into(), "/none".into()));
         let node = Node::new(model::NodeId(1), model::SecretId(1), "n");
         let both = vec![gpu("GPU-1", &["/dev/nvidiactl", "/dev/nvidia0"]), gpu("MIG-2", &[])];
-        assert_eq!(devices.learn(both, &node).expect("changed")[0].instances.len(), 2);
+        assert_eq!(devices.learn(both, None, &node).expect("changed")[0].instances.len(), 2);
         let files = |id: &str, isolation| {
             let found = devices.files(&assigned("t", "nvidia", &[id]), "t", isolation);
             found.map(|files| files.join(" ")).unwrap_or_else(|error| error.to_string())
@@ -228,7 +285,7 @@ mod tests {
         assert_eq!(files("MIG-2", FsIsolation::Image), "");
         assert!(files("MIG-2", FsIsolation::Chroot).contains("only containers can use"));
 
-        let left = devices.learn(vec![gpu("MIG-2", &[])], &node).expect("changed");
+        let left = devices.learn(vec![gpu("MIG-2", &[])], None, &node).expect("changed");
         let health: Vec<bool> = left[0].instances.iter().map(|instance| instance.healthy).collect();
         assert_eq!(health, [true, false]);
         assert_eq!(files("GPU-1", FsIsolation::Chroot), "device GPU-1 is not on this node any more");

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use builtin::{Exec, ExecOptions, ExecSettings, Mock, MockOptions, Qemu, QemuOptions, QemuSettings};
 use builtin::{RawExec, RawExecOptions, RawExecSettings, exec, java, mock, qemu, raw_exec};
+use docker::podman::{self, Podman, PodmanSettings};
 use docker::{Docker, DockerSettings};
 use driver::config::{ConfigErrors, DriverKeys};
 use driver::{ConfigMap, Driver};
@@ -18,6 +19,8 @@ use crate::{Config, DriverSettings};
 pub enum Offered {
     /// Unless it is switched off; the node reports that then.
     Always,
+    /// If it is detected or has a `plugin` block.
+    WhenFound,
     /// If it is switched on.
     OnRequest,
     /// If it is switched on, for tests.
@@ -39,7 +42,7 @@ pub struct DriverRow {
 }
 
 /// Every driver of this program.
-pub static DRIVERS: [DriverRow; 6] = [
+pub static DRIVERS: [DriverRow; 7] = [
     DriverRow {
         keys: docker::KEYS,
         offered: Offered::Always,
@@ -72,6 +75,19 @@ pub static DRIVERS: [DriverRow; 6] = [
         },
         switch_off: |settings| settings.java = None,
         make: |config| Some(Arc::new(java::java(exec_options(config, config.drivers.java.as_ref()?)))),
+    },
+    DriverRow {
+        keys: podman::KEYS,
+        offered: Offered::WhenFound,
+        configure: |settings, block| {
+            settings.podman = Some(PodmanSettings::decode(block)?);
+            Ok(())
+        },
+        switch_off: |settings| settings.podman = None,
+        make: |config| {
+            let settings = config.drivers.podman.clone()?;
+            Some(Arc::new(Podman::new(settings, &podman_dir(&config.state_dir), &config.executor)))
+        },
     },
     DriverRow {
         keys: qemu::KEYS,
@@ -119,6 +135,16 @@ pub(crate) fn executors_dir(state_dir: &Path) -> PathBuf {
 /// Returns the directory in which containers are remembered.
 pub(crate) fn docker_dir(state_dir: &Path) -> PathBuf {
     state_dir.join("docker")
+}
+
+/// Returns the directory in which Podman's containers are remembered.
+pub(crate) fn podman_dir(state_dir: &Path) -> PathBuf {
+    state_dir.join("podman")
+}
+
+/// Returns the directory for the state of external plugins.
+pub(crate) fn external_dir(state_dir: &Path) -> PathBuf {
+    state_dir.join("external")
 }
 
 fn raw_exec_options(config: &Config) -> RawExecOptions {

@@ -10,20 +10,28 @@ use driver::{
     Driver, ExecRequest, ExecSession, Fingerprint, Health, TaskError, TaskHandle, TaskId, TaskStats,
 };
 use model::{AllocId, DriverInfo, Name};
+use plugin::Plugins;
+use tokio::sync::watch;
 
 use crate::driver_table::{DRIVERS, Offered, executors_dir};
-use crate::{Config, clock};
+use crate::{Config, DriverFilter, clock};
 
 /// Drivers that simulated nodes claim to have; all of them are the mock driver.
 const SIMULATED: [&str; 3] = ["mock_driver", "exec", "docker"];
 
 /// The drivers of this node.
+#[derive(Default)]
 pub(crate) struct Drivers {
     by_name: BTreeMap<&'static str, Arc<dyn Driver>>,
     /// Where executors keep their state; `None` on a simulated node, which has none.
     executors: Option<PathBuf>,
     /// What is configured and cannot be had, with the reason.
     left_out: BTreeMap<String, String>,
+    /// A driver that the node does not list unless it is detected.
+    optional: Option<&'static str>,
+    /// External plugins; `None` until they are launched, and on a simulated node.
+    plugins: Option<Arc<Plugins>>,
+    filter: DriverFilter,
 }
 
 impl Drivers {
@@ -32,19 +40,58 @@ impl Drivers {
         if config.sim.is_some() {
             let mock: Arc<dyn Driver> = Arc::new(Mock::new(MockOptions::default()));
             let by_name = SIMULATED.map(|name| (name, Arc::clone(&mock))).into();
-            return Self { by_name, executors: None, left_out: BTreeMap::new() };
+            return Self { by_name, ..Self::default() };
         }
         let made = DRIVERS.iter().filter_map(|row| Some((row.keys.driver, (row.make)(config)?)));
         let left_out = config.drivers.left_out.clone();
         for (name, why) in &left_out {
             tracing::warn!("the plugin {name} is left out: {why}");
         }
-        Self { by_name: made.collect(), executors: Some(executors_dir(&config.state_dir)), left_out }
+        let unasked = config.drivers.podman.as_ref().is_some_and(|podman| !podman.configured);
+        Self {
+            by_name: made.collect(),
+            executors: Some(executors_dir(&config.state_dir)),
+            left_out,
+            optional: unasked.then_some(docker::podman::KEYS.driver),
+            plugins: None,
+            filter: config.drivers.filter.clone(),
+        }
+    }
+
+    /// Adds the drivers of external plugins.
+    pub(crate) fn add_plugins(&mut self, plugins: Arc<Plugins>) {
+        for driver in plugins.drivers().iter().filter(|driver| is_built_in(driver.name())) {
+            tracing::warn!(driver = driver.name(), "a plugin is not used, because its driver is built in");
+        }
+        self.plugins = Some(plugins);
+    }
+
+    /// Returns the external plugins.
+    pub(crate) fn plugins(&self) -> Option<&Plugins> {
+        self.plugins.as_deref()
+    }
+
+    /// Watches for changes of external plugins, including any since they were launched.
+    pub(crate) fn plugin_changes(&self) -> watch::Receiver<()> {
+        self.plugins().map_or_else(|| watch::channel(()).1, Plugins::changes)
+    }
+
+    fn external(&self) -> Vec<Arc<dyn Driver>> {
+        let mut drivers = self.plugins().map(Plugins::drivers).unwrap_or_default();
+        drivers.retain(|driver| !is_built_in(driver.name()) && self.filter.allows(driver.name()));
+        drivers
+    }
+
+    fn all(&self) -> Vec<Arc<dyn Driver>> {
+        self.by_name.values().cloned().chain(self.external()).collect()
     }
 
     /// Returns the driver of that name.
     pub(crate) fn get(&self, name: &str) -> Option<Arc<dyn Driver>> {
-        self.by_name.get(name).cloned()
+        self.by_name
+            .get(name)
+            .cloned()
+            .or_else(|| self.external().into_iter().find(|driver| driver.name() == name))
     }
 
     /// Returns what the drivers say about themselves, absent ones included.
@@ -59,24 +106,40 @@ impl Drivers {
             if driver.name() != *name {
                 fingerprint = Fingerprint::healthy(name);
             }
-            found.insert(Name::from(*name), info(&fingerprint, now));
+            if fingerprint.health != Health::Undetected || self.optional != Some(name) {
+                found.insert(Name::from(*name), info(&fingerprint, now));
+            }
         }
         let left_out = self.left_out.iter();
         found.extend(
             left_out.map(|(name, why)| (Name::from(name.as_str()), info(&Fingerprint::undetected(why), now))),
         );
+        found.extend(self.fingerprint_plugins().await);
+        found
+    }
+
+    /// Returns the state of external drivers, and of plugins that provide nothing.
+    pub(crate) async fn fingerprint_plugins(&self) -> BTreeMap<Name, DriverInfo> {
+        let now = clock::now();
+        let unusable = self.plugins().map(Plugins::unusable).unwrap_or_default().into_iter();
+        let mut found: BTreeMap<_, _> = unusable
+            .map(|(name, why)| (Name::from(name), info(&Fingerprint::undetected(&why), now)))
+            .collect();
+        for driver in self.external() {
+            found.insert(Name::from(driver.name()), info(&driver.fingerprint().await, now));
+        }
         found
     }
 
     /// Looks for a task of a driver that an earlier agent started and of which nothing was recorded.
     pub(crate) fn find(&self, driver: &str, id: &TaskId) -> Option<TaskHandle> {
-        self.by_name.get(driver)?.find(id)
+        self.get(driver)?.find(id)
     }
 
     /// Sends a signal to a task, whichever driver holds it.
     pub(crate) async fn signal(&self, alloc: AllocId, task: &str, signal: Signal) -> Result<(), String> {
         let id = TaskId { alloc: alloc.to_string(), task: task.to_owned() };
-        for driver in self.by_name.values() {
+        for driver in self.all() {
             match driver.signal(&id, signal).await {
                 Err(TaskError::NotFound(_)) => {}
                 other => return other.map_err(|error| error.to_string()),
@@ -87,7 +150,7 @@ impl Drivers {
 
     /// Runs a command in a task, whichever driver holds it.
     pub(crate) async fn exec(&self, id: &TaskId, request: &ExecRequest) -> Result<ExecSession, TaskError> {
-        for driver in self.by_name.values() {
+        for driver in self.all() {
             match driver.exec(id, request.clone()).await {
                 Err(TaskError::NotFound(_)) => {}
                 other => return other,
@@ -103,7 +166,7 @@ impl Drivers {
         alloc: AllocId,
         hostname: Option<&str>,
     ) -> Result<Option<PathBuf>, String> {
-        for driver in names.into_iter().filter_map(|name| self.by_name.get(name)) {
+        for driver in names.into_iter().filter_map(|name| self.get(name)) {
             let made =
                 driver.make_network(&alloc.to_string(), hostname).await.map_err(|error| error.to_string())?;
             if made.is_some() {
@@ -115,7 +178,7 @@ impl Drivers {
 
     /// Has the drivers remove the networks that they made for an allocation.
     pub(crate) async fn remove_network(&self, alloc: AllocId) {
-        for driver in self.by_name.values() {
+        for driver in self.all() {
             if let Err(error) = driver.remove_network(&alloc.to_string()).await {
                 tracing::warn!(%alloc, driver = driver.name(), %error, "a network was not removed");
             }
@@ -124,7 +187,7 @@ impl Drivers {
 
     /// Returns what a task uses, whichever driver holds it; `None` when it does not run.
     pub(crate) async fn stats(&self, id: &TaskId) -> Option<TaskStats> {
-        for driver in self.by_name.values() {
+        for driver in self.all() {
             match driver.stats(id).await {
                 Err(TaskError::NotFound(_)) => {}
                 other => return other.ok(),
@@ -136,7 +199,7 @@ impl Drivers {
     /// Kills every task of allocations that `keep` does not want.
     pub(crate) async fn sweep(&self, keep: impl Fn(AllocId) -> bool + Send + Sync + 'static) {
         let keep = Arc::new(move |alloc: &str| alloc.parse().is_ok_and(&keep));
-        for driver in self.by_name.values() {
+        for driver in self.all() {
             driver.remove_leftovers(&*keep).await;
         }
         let Some(executors) = self.executors.clone() else { return };
@@ -152,6 +215,11 @@ impl Drivers {
             Err(error) => tracing::warn!(%error, "cannot list the executors"),
         }
     }
+}
+
+/// Whether a driver is part of this program.
+pub(crate) fn is_built_in(name: &str) -> bool {
+    DRIVERS.iter().any(|row| row.keys.driver == name)
 }
 
 fn info(fingerprint: &Fingerprint, now: model::Timestamp) -> DriverInfo {

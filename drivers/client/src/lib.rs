@@ -20,6 +20,7 @@ mod devices;
 mod driver_table;
 mod drivers;
 mod engine;
+mod external;
 mod foreign;
 mod gc;
 mod identity;
@@ -45,8 +46,11 @@ pub use alloc_dir::FileEntry;
 pub use artifact::Limits as ArtifactLimits;
 pub use builtin::{ExecSettings, QemuSettings, RawExecSettings};
 pub use client::{Client, LocalAlloc, ShutdownMode};
-pub use config::{AddressFamily, ArtifactSettings, Config, DriverSettings, TemplateSettings, Withheld};
+pub use config::{
+    AddressFamily, ArtifactSettings, Config, DriverFilter, DriverSettings, TemplateSettings, Withheld,
+};
 pub use docker::DockerSettings;
+pub use docker::podman::PodmanSettings;
 pub use driver::config::ConfigErrors;
 pub use driver::{BoxFuture, ExecExit, ExecRequest, ExecSession, TerminalSize};
 pub use driver_table::{DRIVERS, DriverRow, Offered};
@@ -59,6 +63,7 @@ pub use node::host::COMPATIBLE_WITH;
 pub use node::host_networks::parse as parse_network;
 pub use node::metadata::Metadata;
 pub use node::sim::SimNode;
+pub use plugin::{DeviceStats, PluginConfig, find_program as find_plugin};
 pub use server_link::{DataAnswer, DataRequest, LinkError, Registered, Registration, ServerLink};
 pub use services::{CheckResult, CheckStatus, ConsulSettings};
 pub use start::StartError;

@@ -21,7 +21,7 @@ use crate::shared::{Parts, Shared};
 use crate::state_db::{StateDb, StateError};
 use crate::sweep::{Roots, sweep_leftovers};
 use crate::volumes::Volumes;
-use crate::{Config, ServerLink, gc, session};
+use crate::{Config, ServerLink, external, gc, session};
 
 /// Why a client cannot start.
 #[derive(Debug, thiserror::Error)]
@@ -64,7 +64,7 @@ struct Opened {
 
 /// Starts a client.
 pub(crate) async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, StartError> {
-    let drivers = Drivers::new(&config);
+    let mut drivers = Drivers::new(&config);
     let (opened, mut node) = match config.sim {
         Some(sim) => {
             let identity = Identity::simulated(&config.region, sim.index);
@@ -82,7 +82,10 @@ pub(crate) async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<C
     let networks = Networks::read(&config.state_dir, &opened.db);
     let devices = Devices::new(&config);
     if config.sim.is_none() {
-        devices.describe(&mut node).await;
+        drivers.add_plugins(external::start(&config, &node).await);
+        node.drivers.extend(drivers.fingerprint_plugins().await);
+        node.attributes.extend(node::host::of_drivers(&node.drivers));
+        devices.describe(drivers.plugins(), &mut node).await;
         volumes.describe(&config, &mut node).await;
         Networks::describe(&config.network, &mut node).await;
     }
@@ -112,6 +115,7 @@ pub(crate) async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<C
         tasks.spawn(node::refresh::run(Arc::clone(&shared)));
         tasks.spawn(node::room::run(Arc::clone(&shared), inbox.clone()));
         tasks.spawn(devices::run(Arc::clone(&shared)));
+        tasks.spawn(external::record_events(Arc::clone(&shared), inbox.clone()));
         tasks.spawn(network::run(Arc::clone(&shared)));
         tasks.spawn(consul::run(Arc::clone(&shared), inbox.clone()));
         tasks.spawn(gc::run(inbox.clone(), shared.config.gc.interval.to_duration()));

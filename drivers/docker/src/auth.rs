@@ -58,7 +58,10 @@ pub(crate) async fn credentials(
     settings: &DockerSettings,
     config: &Config,
 ) -> Result<Option<DockerCredentials>, String> {
-    if let Some(auth) = config.block("auth") {
+    if let Some(auth) = config.block("auth")
+        // Podman's block may only say whether to verify TLS.
+        && (auth.bool("tls_verify").is_none() || auth.text("username").is_some())
+    {
         let own = |key: &str| auth.text(key).filter(|text| !text.is_empty());
         return Ok(Some(DockerCredentials {
             username: own("username"),

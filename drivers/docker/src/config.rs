@@ -135,7 +135,12 @@ impl Config {
     /// # Errors
     /// Every mistake, each with its place.
     pub(crate) fn decode(config: &ConfigMap) -> Result<Self, ConfigErrors> {
-        let decoded = decode(FIELDS, config)?;
+        Self::decode_by(FIELDS, config)
+    }
+
+    /// Checks a block against a driver's table. Keys that Docker and Podman share mean the same to both.
+    pub(crate) fn decode_by(fields: &'static [Field], config: &ConfigMap) -> Result<Self, ConfigErrors> {
+        let decoded = decode(fields, config)?;
         let mut errors = Vec::new();
         let mut wrong =
             |key: &str, message: String| errors.push(ConfigError::new(format!("config.{key}"), message));

@@ -60,6 +60,8 @@ pub(crate) fn body(parts: &Parts<'_>) -> Result<ContainerCreateBody, StartError>
         cgroup_parent: cgroup_parent(task, connection),
         binds: Some(mounts::binds(settings, config, task)?),
         mounts: Some(mounts::mounts(settings, config, task)?),
+        shm_size: config.int("shm_size").filter(|size| *size > 0),
+        devices: Some(limits::devices(config, task)),
         log_config: Some(log_config(settings, config)),
         ..HostConfig::default()
     };
@@ -90,13 +92,13 @@ pub(crate) fn body(parts: &Parts<'_>) -> Result<ContainerCreateBody, StartError>
 }
 
 /// Returns what runs; `None` leaves it to the image.
-fn command(config: &Config) -> Option<Vec<String>> {
+pub(crate) fn command(config: &Config) -> Option<Vec<String>> {
     let words = config.filled("command").into_iter().chain(config.text_list("args").unwrap_or_default());
     Some(words.collect::<Vec<_>>()).filter(|words| !words.is_empty())
 }
 
 /// Returns the control group below which the daemon makes the container's.
-fn cgroup_parent(task: &TaskConfig, connection: &Connection) -> Option<String> {
+pub(crate) fn cgroup_parent(task: &TaskConfig, connection: &Connection) -> Option<String> {
     let parent = task.cgroup_parent.as_ref()?;
     if connection.uses_systemd() {
         return own_slice(parent);
@@ -119,7 +121,7 @@ fn log_config(settings: &DockerSettings, config: &Config) -> HostConfigLogConfig
     HostConfigLogConfig { typ: Some(logging.kind), config: Some(logging.config.into_iter().collect()) }
 }
 
-fn labels(parts: &Parts<'_>) -> HashMap<String, String> {
+pub(crate) fn labels(parts: &Parts<'_>) -> HashMap<String, String> {
     let task = parts.task;
     let wanted =
         |name: &str| parts.settings.extra_labels.iter().any(|pattern| matches_wildcard(pattern, name));

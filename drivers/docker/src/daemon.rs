@@ -4,24 +4,28 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bollard::errors::Error;
-use bollard::models::SystemInfo;
+use bollard::models::{ContainerState, SystemInfo};
 use bollard::{ClientVersion, Docker};
 use executor::chain;
 
 use crate::dialect::translate;
+use crate::podman::Libpod;
 
 /// How long the daemon may take to begin an answer.
 const ANSWER: Duration = Duration::from_secs(60);
 /// How long it may take to say who it is.
 const HELLO: Duration = Duration::from_secs(5);
+/// Podman starts on demand, and asks the package manager for versions before it answers.
+const PODMAN_HELLO: Duration = Duration::from_secs(20);
 const SOCKET: &str = "unix:///var/run/docker.sock";
 /// The first version in which a request to stop can name its signal.
 const STOP_SIGNAL: ClientVersion = ClientVersion { major_version: 1, minor_version: 42 };
 
 /// The daemon cannot be talked to.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("cannot reach the Docker daemon at {endpoint}: {reason}")]
+#[error("cannot reach {daemon} at {endpoint}: {reason}")]
 pub(crate) struct Unreachable {
+    daemon: &'static str,
     endpoint: String,
     reason: String,
 }
@@ -30,7 +34,14 @@ pub(crate) struct Unreachable {
 #[derive(Debug)]
 pub(crate) struct Daemon {
     endpoint: String,
+    engine: Engine,
     connection: Mutex<Option<Connection>>,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Engine {
+    Docker,
+    Podman { timeout: Duration },
 }
 
 /// A daemon that has answered.
@@ -40,13 +51,25 @@ pub(crate) struct Connection {
     pub(crate) api: Docker,
     /// What it said of itself when it first answered.
     pub(crate) info: Arc<SystemInfo>,
+    /// Podman's own API; `None` for Docker.
+    pub(crate) libpod: Option<Libpod>,
 }
 
 impl Daemon {
     pub(crate) fn new(endpoint: Option<&str>) -> Self {
         let from_env = || std::env::var("DOCKER_HOST").ok().filter(|host| !host.is_empty());
         let endpoint = endpoint.map(str::to_owned).or_else(from_env).unwrap_or_else(|| SOCKET.to_owned());
-        Self { endpoint, connection: Mutex::new(None) }
+        Self { endpoint, engine: Engine::Docker, connection: Mutex::new(None) }
+    }
+
+    /// Returns a Podman service whose requests may take up to `timeout`.
+    pub(crate) fn podman(endpoint: &str, timeout: Duration) -> Self {
+        Self { engine: Engine::Podman { timeout }, ..Self::new(Some(endpoint)) }
+    }
+
+    /// Whether the daemon has ever answered.
+    pub(crate) fn has_answered(&self) -> bool {
+        self.lock().is_some()
     }
 
     /// Returns where the daemon listens.
@@ -70,22 +93,29 @@ impl Daemon {
 
     /// Asks the daemon who it is, whether or not it has answered before.
     pub(crate) async fn greet(&self) -> Result<Connection, Unreachable> {
+        let (daemon, patience) = match self.engine {
+            Engine::Docker => ("the Docker daemon", HELLO),
+            Engine::Podman { .. } => ("Podman", PODMAN_HELLO),
+        };
         let hello = async {
+            if let Engine::Podman { timeout } = self.engine {
+                return Libpod::connect(&self.endpoint, timeout).await;
+            }
             let api =
                 Docker::connect_with_host(&self.endpoint)?.with_timeout(ANSWER).negotiate_version().await?;
             let version = api.client_version();
             let api = api.with_request_modifier(move |request| translate(request, version));
             let info = Arc::new(api.info().await?);
-            Ok::<_, Error>(Connection { api, info })
+            Ok::<_, Error>(Connection { api, info, libpod: None })
         };
-        let unreachable = |reason| Unreachable { endpoint: self.endpoint.clone(), reason };
-        match tokio::time::timeout(HELLO, hello).await {
+        let unreachable = |reason| Unreachable { daemon, endpoint: self.endpoint.clone(), reason };
+        match tokio::time::timeout(patience, hello).await {
             Ok(Ok(connection)) => {
                 *self.lock() = Some(connection.clone());
                 Ok(connection)
             }
             Ok(Err(error)) => Err(unreachable(reason(&error))),
-            Err(_) => Err(unreachable(format!("no answer within {}s", HELLO.as_secs()))),
+            Err(_) => Err(unreachable(format!("no answer within {}s", patience.as_secs()))),
         }
     }
 
@@ -95,6 +125,14 @@ impl Daemon {
 }
 
 impl Connection {
+    /// Returns the state of a container.
+    pub(crate) async fn state(&self, container: &str) -> Result<ContainerState, Error> {
+        match &self.libpod {
+            Some(libpod) => libpod.state(container).await,
+            None => Ok(self.api.inspect_container(container, None).await?.state.unwrap_or_default()),
+        }
+    }
+
     /// Whether a request to stop can say by which signal.
     pub(crate) fn stops_by_signal(&self) -> bool {
         self.api.client_version() >= STOP_SIGNAL
@@ -131,6 +169,13 @@ pub(crate) fn is_missing(error: &Error) -> bool {
 /// Returns the status of the daemon's answer, if it has answered.
 pub(crate) fn status(error: &Error) -> Option<u16> {
     match error {
+        // Podman reports conflicts as internal errors.
+        Error::DockerResponseServerError { status_code: 500, message }
+            if message.ends_with("container state improper")
+                || message.contains("that name is already in use") =>
+        {
+            Some(409)
+        }
         Error::DockerResponseServerError { status_code, .. } => Some(*status_code),
         _ => None,
     }

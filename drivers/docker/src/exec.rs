@@ -73,6 +73,10 @@ pub(crate) async fn start(place: Place, request: ExecRequest) -> Result<ExecSess
     let pid = match running(&place.connection, &created.id).await {
         Ok(pid) => pid,
         Err(Some(reason)) => return Err(failed(reason)),
+        Err(None) if place.connection.libpod.is_some() => {
+            from = unless_refused(from).await.map_err(failed)?;
+            0
+        }
         Err(None) => return Err(failed(first_words(&mut from).await)),
     };
     let killer = Killer(place.local.then(|| own_process(pid, &place.container)).flatten());
@@ -125,11 +129,27 @@ async fn running(connection: &Connection, exec: &str) -> Result<i32, Option<Stri
             ExecInspectResponse { pid: Some(pid), .. } if pid > 0 => {
                 return Ok(i32::try_from(pid).unwrap_or(0));
             }
+            // Podman shows an exit code of 0 before the start.
+            ExecInspectResponse { can_remove: Some(false), .. } if connection.libpod.is_some() => {
+                tokio::time::sleep(SOON).await;
+            }
             ExecInspectResponse { running: Some(false), exit_code: Some(_), .. } => return Err(None),
             _ => tokio::time::sleep(SOON).await,
         }
     }
     Err(Some("the daemon does not start the command".to_owned()))
+}
+
+/// Podman forgets the pid of a command that has ended, so only the output tells a short one from one that never started.
+async fn unless_refused(mut output: Output) -> Result<Output, String> {
+    let Ok(first) = tokio::time::timeout(Duration::from_secs(10), output.next()).await else {
+        return Ok(output);
+    };
+    let Some(Ok(first)) = first else { return Ok(Box::pin(futures::stream::empty())) };
+    match first.to_string().strip_prefix("Error: ") {
+        Some(reason) if reason.contains("OCI ") => Err(reason.trim().to_owned()),
+        _ => Ok(Box::pin(futures::stream::iter([Ok(first)]).chain(output))),
+    }
 }
 
 async fn first_words(output: &mut Output) -> String {
@@ -157,8 +177,8 @@ async fn exit(place: &Place, exec: &str) -> Result<ExecExit, TaskError> {
             return Ok(ExecExit { exit_code, signal });
         }
         // Whoever was killed may have been killed with everything else.
-        let found = api.inspect_container(&place.container, None).await;
-        let runs = found.is_ok_and(|found| found.state.is_some_and(|state| state.running == Some(true)));
+        let found = place.connection.state(&place.container).await;
+        let runs = found.is_ok_and(|state| state.running == Some(true));
         if !runs {
             return Err(TaskError::NotRunning(place.task.clone()));
         }

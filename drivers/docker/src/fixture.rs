@@ -35,9 +35,7 @@ impl TestDaemon {
     /// When it does not come up.
     #[must_use]
     pub fn start() -> Option<Self> {
-        let path = std::env::var_os("PATH")?;
-        let installed = std::env::split_paths(&path).any(|dir| dir.join("dockerd").is_file());
-        if !installed || !Path::new(BUSYBOX).is_file() || sandbox::user::current().uid != 0 {
+        if !can_run("dockerd") {
             return None;
         }
         let mut daemon = Self { dir: tempfile::tempdir().expect("directory"), process: None };
@@ -145,16 +143,29 @@ impl TestDaemon {
 impl Drop for TestDaemon {
     fn drop(&mut self) {
         self.stop();
-        let root = self.dir.path().display().to_string();
-        let mounts = fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
-        for mount in mounts.lines().rev().filter_map(|line| line.split(' ').nth(4)) {
-            if mount.starts_with(&root) {
-                let _ = Command::new("umount").args(["--lazy", mount]).status();
-            }
+        clean_up(self.dir.path(), &self.group());
+    }
+}
+
+/// Whether a container engine and busybox are installed, and this process may run them.
+pub(crate) fn can_run(program: &str) -> bool {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let installed = std::env::split_paths(&path).any(|dir| dir.join(program).is_file());
+    installed && Path::new(BUSYBOX).is_file() && sandbox::user::current().uid == 0
+}
+
+/// Removes the mounts and the cgroup that an engine leaves.
+pub(crate) fn clean_up(dir: &Path, group: &str) {
+    let root = dir.display().to_string();
+    let mounts = fs::read_to_string("/proc/self/mountinfo").unwrap_or_default();
+    for mount in mounts.lines().rev().filter_map(|line| line.split(' ').nth(4)) {
+        if mount.starts_with(&root) {
+            let _ = Command::new("umount").args(["--lazy", mount]).status();
         }
-        for hierarchy in fs::read_dir("/sys/fs/cgroup").into_iter().flatten().flatten() {
-            let _ = fs::remove_dir(hierarchy.path().join(self.group()));
-        }
+    }
+    for hierarchy in fs::read_dir("/sys/fs/cgroup").into_iter().flatten().flatten() {
+        let _ = fs::remove_dir(hierarchy.path().join(group).join("conmon"));
+        let _ = fs::remove_dir(hierarchy.path().join(group));
     }
 }
 

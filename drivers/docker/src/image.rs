@@ -67,7 +67,7 @@ impl Images {
         let id = match local {
             Some(id) => id,
             None => {
-                self.pull(connection, settings, config).await?;
+                self.pull(connection, settings, config, Vec::new()).await?;
                 let found = self.find(connection, config).await?;
                 found
                     .ok_or_else(|| StartError::Recoverable(format!("image {} is gone again", config.image)))?
@@ -85,11 +85,12 @@ impl Images {
         }
     }
 
-    async fn pull(
+    pub(crate) async fn pull(
         &self,
         connection: &Connection,
         settings: &DockerSettings,
         config: &Config,
+        parameters: Vec<(&'static str, String)>,
     ) -> Result<(), StartError> {
         let credentials = match auth::credentials(settings, config).await {
             Ok(credentials) => credentials,
@@ -104,6 +105,7 @@ impl Images {
         let pull = Pull {
             image: config.image.clone(),
             credentials,
+            parameters,
             timeout: config.duration("image_pull_timeout").unwrap_or(settings.pull_timeout),
             activity: settings.pull_activity_timeout,
         };
@@ -157,8 +159,8 @@ async fn remove_later(daemon: Arc<Daemon>, used: Arc<Mutex<Used>>, image: String
     }
 }
 
-/// Loads an archive of images from the task's directory.
-async fn load(connection: &Connection, local: &Path, archive: &str) -> Result<(), StartError> {
+/// Loads an archive of images from below a directory, and returns the daemon's last message.
+pub(crate) async fn load(connection: &Connection, local: &Path, archive: &str) -> Result<String, StartError> {
     let failed = |reason: String| StartError::Fatal(format!("cannot load {archive:?}: {reason}"));
     // The file may have been put there by anybody who can write to the allocation.
     let file = Root::open(local).and_then(|root| root.open_file(Path::new(archive), Links::Inside));
@@ -170,5 +172,6 @@ async fn load(connection: &Connection, local: &Path, archive: &str) -> Result<()
     });
     let options = ImportImageOptions { quiet: true, ..ImportImageOptions::default() };
     let news = connection.api.import_image_stream(options, chunks.boxed(), None);
-    news.try_for_each(|_| async { Ok(()) }).await.map_err(|error| failed(reason(&error)))
+    let last = news.try_fold(String::new(), |last, news| async { Ok(news.stream.unwrap_or(last)) });
+    last.await.map_err(|error| failed(reason(&error)))
 }

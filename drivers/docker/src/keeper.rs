@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use bollard::query_parameters::WaitContainerOptions;
 use driver::ExitResult;
+use executor::Collector;
 use futures::StreamExt;
 use tokio::sync::watch;
 
@@ -24,6 +25,8 @@ pub(crate) struct Kept {
     pub(crate) container: String,
     /// Whether this driver sent it a signal.
     pub(crate) signalled: Arc<AtomicBool>,
+    /// The collector of its output, if it has one.
+    pub(crate) collector: Option<Collector>,
 }
 
 /// Stays with a container to its end; the result is told when all its output is written.
@@ -45,7 +48,16 @@ pub(crate) async fn keep(
         }
     };
     let (exit, ()) = tokio::join!(wait, copy);
+    finish_logs(kept.collector).await;
     end.send_replace(Some(exit));
+}
+
+/// Waits until a collector has written everything and exited.
+pub(crate) async fn finish_logs(collector: Option<Collector>) {
+    if let Some(collector) = collector {
+        // Fails only when the runtime shuts down.
+        let _ = tokio::task::spawn_blocking(move || collector.finish()).await;
+    }
 }
 
 async fn wait(daemon: &Daemon, kept: &Kept) -> ExitResult {
@@ -69,12 +81,9 @@ async fn wait(daemon: &Daemon, kept: &Kept) -> ExitResult {
 /// Returns how a container ended; `None` while it runs, and while nobody can tell.
 async fn look(daemon: &Daemon, kept: &Kept) -> Option<ExitResult> {
     let connection = daemon.connect().await.ok()?;
-    match connection.api.inspect_container(&kept.container, None).await {
-        Ok(found) => {
-            let state = found.state?;
-            (state.running != Some(true) && state.finished_at.is_some())
-                .then(|| exit_result(&state, kept.signalled.load(Ordering::Relaxed), now_ns()))
-        }
+    match connection.state(&kept.container).await {
+        Ok(state) => (state.running != Some(true) && state.finished_at.is_some())
+            .then(|| exit_result(&state, kept.signalled.load(Ordering::Relaxed), now_ns())),
         Err(error) if is_missing(&error) => Some(ExitResult {
             err: Some("somebody removed the container".to_owned()),
             finished_ns: now_ns(),

@@ -106,6 +106,11 @@ async fn reap(
 /// Blocks; to be called outside of a runtime's own threads or on one for blocking.
 #[must_use]
 pub fn remove_leftovers(state_dir: &Path) -> Vec<String> {
+    remove_recorded(state_dir, |endpoint| Daemon::new(Some(endpoint)))
+}
+
+/// As [`remove_leftovers`], for any kind of daemon.
+pub(crate) fn remove_recorded(state_dir: &Path, daemon_at: fn(&str) -> Daemon) -> Vec<String> {
     let records = Records::new(state_dir.to_path_buf());
     let left = records.all();
     if left.is_empty() {
@@ -117,7 +122,7 @@ pub fn remove_leftovers(state_dir: &Path) -> Vec<String> {
         let failed = runtime.block_on(async {
             let mut failed = Vec::new();
             for record in &left {
-                if let Err(reason) = remove_left(record).await {
+                if let Err(reason) = remove_left(record, daemon_at).await {
                     failed.push(format!("container of task {}: {reason}", record.task));
                 } else if let Err(error) = records.remove(&record.task) {
                     failed.push(format!("record of task {}: {error}", record.task));
@@ -132,8 +137,8 @@ pub fn remove_leftovers(state_dir: &Path) -> Vec<String> {
     done.unwrap_or_else(|_| Err(vec!["removing containers panicked".to_owned()])).err().unwrap_or_default()
 }
 
-async fn remove_left(record: &Record) -> Result<(), String> {
-    let daemon = Daemon::new(Some(&record.endpoint));
+pub(crate) async fn remove_left(record: &Record, daemon_at: fn(&str) -> Daemon) -> Result<(), String> {
+    let daemon = daemon_at(&record.endpoint);
     let connection: Connection = daemon.connect().await.map_err(|error| error.to_string())?;
     tokio::time::timeout(Duration::from_secs(30), remove(&connection, record))
         .await

@@ -1,4 +1,5 @@
-//! `docker`: a task is a container of a Docker daemon, or of anything else that speaks its API.
+//! `docker`: a task is a container of a Docker daemon, or of anything else that speaks its API. The driver in
+//! [`podman`] shares most of this code.
 //!
 //! The daemon owns the containers: they outlive the agent, and so do the limits and timeouts that it was given. What the
 //! driver has to remember of a task is one small file (`record.rs`). Output goes through the daemon's log and from there
@@ -23,6 +24,7 @@ mod fingerprint;
 pub mod fixture;
 mod image;
 mod keeper;
+mod launch;
 mod leftovers;
 mod limits;
 mod logs;
@@ -31,6 +33,7 @@ mod mounts;
 mod names;
 mod network;
 mod pause;
+pub mod podman;
 mod position;
 mod pull;
 mod record;

@@ -17,7 +17,7 @@ const MOST_SHARES: u64 = 262_144;
 /// Set by the client when a task got instances of a GPU.
 const GPUS: &str = "NVIDIA_VISIBLE_DEVICES";
 
-/// Sets memory, CPU, processes and devices.
+/// Sets memory, CPU and processes.
 ///
 /// # Errors
 /// [`StartError::Fatal`] for a limit that cannot be worked out here.
@@ -44,13 +44,17 @@ pub(crate) fn set(
     let positive = |number: i64| Some(number).filter(|number| *number > 0);
     host.pids_limit = config.int("pids_limit").and_then(positive).or_else(|| positive(settings.pids_limit));
     host.oom_score_adj = config.int("oom_score_adj").or(Some(settings.oom_score_adj));
-    host.shm_size = config.int("shm_size").and_then(positive);
     let ulimit = |(name, (soft, hard)): (&String, &(i64, i64))| ResourcesUlimits {
         name: Some(name.clone()),
         soft: Some(*soft),
         hard: Some(*hard),
     };
     host.ulimits = Some(config.ulimits.iter().map(ulimit).collect());
+    Ok(())
+}
+
+/// Returns the devices that a task asks for, and those reserved for it.
+pub(crate) fn devices(config: &Config, task: &TaskConfig) -> Vec<DeviceMapping> {
     let device = |device: driver::config::Decoded| {
         let path = device.text("host_path");
         let given = |key: &str| device.text(key).filter(|text| !text.is_empty());
@@ -61,13 +65,12 @@ pub(crate) fn set(
         }
     };
     let own = task.devices.iter().map(|file| DeviceMapping {
-        path_in_container: Some(file.clone()),
-        path_on_host: Some(file.clone()),
-        cgroup_permissions: Some("rwm".to_owned()),
+        path_in_container: Some(file.task_path.clone()),
+        path_on_host: Some(file.host_path.clone()),
+        cgroup_permissions: Some(file.permissions.clone()),
     });
     let asked = config.blocks("devices").unwrap_or_default().into_iter().map(device);
-    host.devices = Some(asked.chain(own).collect());
-    Ok(())
+    asked.chain(own).collect()
 }
 
 /// What a task asks for is kept for it; what it may grow to is the limit. It never swaps.
@@ -141,7 +144,7 @@ pub(crate) fn allow(
 }
 
 /// Returns the default, what is asked for and allowed, without what is dropped.
-fn capabilities(settings: &DockerSettings, config: &Config) -> Result<CapabilitySet, StartError> {
+pub(crate) fn capabilities(settings: &DockerSettings, config: &Config) -> Result<CapabilitySet, StartError> {
     let set = |key: &str| {
         let names = config.text_list(key).unwrap_or_default();
         CapabilitySet::parse(&names).map_err(|error| StartError::Fatal(format!("{key}: {error}")))

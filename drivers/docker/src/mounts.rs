@@ -17,7 +17,7 @@ use sandbox::beneath::{Links, Root};
 use crate::config::Config;
 use crate::settings::DockerSettings;
 
-const DISABLED: &str = "volumes are not enabled on this node";
+pub(crate) const DISABLED: &str = "volumes are not enabled on this node";
 
 /// Returns the task's directories and what `volumes` says, in the daemon's short form.
 ///
@@ -144,7 +144,11 @@ fn volume_options(settings: &DockerSettings, options: &Decoded) -> Result<MountV
 }
 
 /// Returns a path of the host that may be mounted; a relative one starts at the task's directory.
-fn host_path(settings: &DockerSettings, task: &TaskConfig, source: &str) -> Result<String, StartError> {
+pub(crate) fn host_path(
+    settings: &DockerSettings,
+    task: &TaskConfig,
+    source: &str,
+) -> Result<String, StartError> {
     let path = plain(&task.dirs.task.join(source));
     if let Ok(inner) = path.strip_prefix(&task.dirs.alloc) {
         let made = make_below(&task.dirs.alloc, inner);
@@ -156,7 +160,7 @@ fn host_path(settings: &DockerSettings, task: &TaskConfig, source: &str) -> Resu
 }
 
 /// Returns a path without `.` and `..`.
-fn plain(path: &Path) -> PathBuf {
+pub(crate) fn plain(path: &Path) -> PathBuf {
     let mut plain = PathBuf::new();
     for component in path.components() {
         match component {

@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use bollard::models::{
     ContainerInspectResponse, EndpointIpamConfig, EndpointSettings, HostConfig, NetworkingConfig, PortBinding,
 };
-use driver::{StartError, TaskConfig};
+use driver::{StartError, TaskConfig, TaskPort};
 
 use crate::config::Config;
 use crate::container::IPV6_LABEL;
@@ -102,11 +102,15 @@ fn endpoint(config: &Config, mode: &str) -> Result<Option<EndpointSettings>, Sta
     }))
 }
 
-fn ports(config: &Config, task: &TaskConfig) -> Result<Ports, StartError> {
+/// Returns the group's ports that lead into the container, each with its number inside.
+pub(crate) fn published<'a>(
+    config: &Config,
+    task: &'a TaskConfig,
+) -> Result<Vec<(&'a TaskPort, u16)>, StartError> {
     let labels = config.text_list("ports").unwrap_or_default();
     let named = labels.into_iter().map(|label| (label, None));
     let mapped = config.port_map.iter().map(|(label, inner)| (label.clone(), Some(*inner)));
-    let mut ports = Ports::new();
+    let mut ports = Vec::new();
     for (label, inner) in named.chain(mapped) {
         let Some(port) = task.ports.iter().find(|port| port.label == label) else {
             let known: Vec<&str> = task.ports.iter().map(|port| port.label.as_str()).collect();
@@ -115,7 +119,14 @@ fn ports(config: &Config, task: &TaskConfig) -> Result<Ports, StartError> {
                 "port {label:?} not found; the group's network has {known}"
             )));
         };
-        let inner = inner.unwrap_or(if port.to > 0 { port.to } else { port.value });
+        ports.push((port, inner.unwrap_or(if port.to > 0 { port.to } else { port.value })));
+    }
+    Ok(ports)
+}
+
+fn ports(config: &Config, task: &TaskConfig) -> Result<Ports, StartError> {
+    let mut ports = Ports::new();
+    for (port, inner) in published(config, task)? {
         for protocol in ["tcp", "udp"] {
             ports.entry(format!("{inner}/{protocol}")).or_default().push(PortBinding {
                 host_ip: Some(port.host_ip.clone()),

@@ -110,6 +110,7 @@ fn record(endpoint: &str, alloc: &str) -> Record {
         image: format!("{IMAGE}:{TAG}"),
         stop_signal: None,
         logs: None,
+        collector: None,
         positions: crate::position::Positions::default(),
     }
 }

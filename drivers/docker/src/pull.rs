@@ -26,6 +26,8 @@ pub(crate) struct Pull {
     pub(crate) image: String,
     /// Part of what is the same: nobody gets an image by the password of another.
     pub(crate) credentials: Option<DockerCredentials>,
+    /// Further query parameters, for Podman.
+    pub(crate) parameters: Vec<(&'static str, String)>,
     pub(crate) timeout: Duration,
     /// Longest silence.
     pub(crate) activity: Duration,
@@ -61,8 +63,17 @@ impl Pulls {
 }
 
 async fn fetch(connection: Connection, pull: Pull) -> Result<(), PullError> {
-    let Pull { image, credentials, timeout, activity } = pull;
+    let Pull { image, credentials, timeout, activity, .. } = pull.clone();
     let failed = |reason: String, is_final| PullError { image: image.clone(), reason, is_final };
+    let refused = |error| {
+        let reason = reason(&error);
+        let unknown = ["not found", "manifest unknown", "access denied", "did not resolve to an alias"];
+        let is_final = status(&error) == Some(404) || unknown.iter().any(|text| reason.contains(text));
+        failed(reason, is_final)
+    };
+    if let Some(libpod) = &connection.libpod {
+        return libpod.pull(&pull).await.map_err(refused);
+    }
     let options = CreateImageOptions { from_image: Some(image.clone()), ..CreateImageOptions::default() };
     let mut news = Box::pin(connection.api.create_image(Some(options), None, credentials));
     let all = async {
@@ -70,13 +81,7 @@ async fn fetch(connection: Connection, pull: Pull) -> Result<(), PullError> {
             match tokio::time::timeout(activity, news.next()).await {
                 Ok(None) => return Ok(()),
                 Ok(Some(Ok(_))) => {}
-                Ok(Some(Err(error))) => {
-                    let reason = reason(&error);
-                    let unknown = ["not found", "manifest unknown", "access denied"];
-                    let is_final =
-                        status(&error) == Some(404) || unknown.iter().any(|text| reason.contains(text));
-                    return Err(failed(reason, is_final));
-                }
+                Ok(Some(Err(error))) => return Err(refused(error)),
                 Err(_) => return Err(failed(format!("no progress for {}s", activity.as_secs()), false)),
             }
         }

@@ -8,6 +8,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use driver::{LogConfig, TaskId};
+use executor::Collector;
 use serde::{Deserialize, Serialize};
 
 use crate::position::Positions;
@@ -32,6 +33,9 @@ pub(crate) struct Record {
     pub(crate) logs: Option<LogFiles>,
     /// How much of its output is in the files.
     pub(crate) positions: Positions,
+    /// The process that writes its log files, where they are not copied from the daemon's log.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) collector: Option<Collector>,
 }
 
 /// The log files of a task.

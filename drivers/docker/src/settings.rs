@@ -32,7 +32,8 @@ pub(crate) const FIELDS: &[Field] = &[
     Field::optional("infra_image_pull_timeout", Kind::Duration),
     Field::optional("windows_allow_insecure_container_admin", Kind::Bool),
 ];
-const AUTH: &[Field] = &[Field::optional("config", Kind::Text), Field::optional("helper", Kind::Text)];
+pub(crate) const AUTH: &[Field] =
+    &[Field::optional("config", Kind::Text), Field::optional("helper", Kind::Text)];
 const TLS: &[Field] = &[
     Field::optional("cert", Kind::Text),
     Field::optional("key", Kind::Text),
@@ -56,7 +57,7 @@ const DANGLING: &[Field] = &[
     Field::optional("period", Kind::Duration),
     Field::optional("creation_grace", Kind::Duration),
 ];
-const VOLUMES: &[Field] =
+pub(crate) const VOLUMES: &[Field] =
     &[Field::optional("enabled", Kind::Bool), Field::optional("selinuxlabel", Kind::Text)];
 const MODES: &[Field] = &[
     Field::optional("pid", Kind::TextList),
@@ -185,7 +186,7 @@ impl DockerSettings {
     }
 
     /// Takes the values that need no check.
-    fn simple(&mut self, decoded: &Decoded) {
+    pub(crate) fn simple(&mut self, decoded: &Decoded) {
         let text = |block: &Decoded, key: &str| block.text(key).filter(|text| !text.is_empty());
         self.endpoint = text(decoded, "endpoint");
         if let Some(auth) = decoded.block("auth") {

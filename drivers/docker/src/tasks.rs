@@ -7,9 +7,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use bollard::errors::Error;
-use bollard::models::ContainerCreateBody;
 use bollard::query_parameters::{
-    CreateContainerOptions, KillContainerOptions, RemoveContainerOptions, StatsOptions, StopContainerOptions,
+    KillContainerOptions, RemoveContainerOptions, StatsOptions, StopContainerOptions,
 };
 use driver::signal::Signal;
 use driver::{
@@ -17,18 +16,20 @@ use driver::{
     TaskHandle, TaskId, TaskStats,
 };
 use executor::chain;
+use executor::link::Program;
 use futures::StreamExt;
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 
 use crate::config::Config;
-use crate::container::{self, Parts, TASK_LABEL};
+use crate::container::{self, Parts};
 use crate::daemon::{Connection, Daemon, is_missing, reason, status};
 use crate::exec::{self, Place};
 use crate::exit::now_ns;
 use crate::image::Images;
 use crate::keeper::Kept;
-use crate::logs::{self, Copier};
+use crate::launch::{Blueprint, Launch};
+use crate::logs::Copier;
 use crate::record::{LogFiles, Record, Records};
 use crate::settings::DockerSettings;
 use crate::{keeper, network, stats};
@@ -38,15 +39,17 @@ const ASKED: Duration = Duration::from_millis(250);
 /// How much longer than its timeout a stop may take.
 const MARGIN: Duration = Duration::from_secs(60);
 /// Pause before a name is tried again that another container has.
-const AGAIN: Duration = Duration::from_millis(500);
+pub(crate) const AGAIN: Duration = Duration::from_millis(500);
 
 /// Containers by task.
 pub(crate) struct Tasks {
-    name: &'static str,
+    pub(crate) name: &'static str,
     settings: DockerSettings,
-    daemon: Arc<Daemon>,
-    images: Images,
-    records: Records,
+    pub(crate) daemon: Arc<Daemon>,
+    pub(crate) images: Images,
+    pub(crate) records: Records,
+    /// The program that collects logs.
+    pub(crate) executor: Program,
     held: Mutex<BTreeMap<TaskId, Arc<Held>>>,
     /// Requests to stop that the daemon has not answered yet.
     stops: Mutex<JoinSet<()>>,
@@ -77,7 +80,16 @@ impl Tasks {
     ) -> Self {
         let delay = settings.remove_images.then_some(settings.image_delay);
         let images = Images::new(Arc::clone(&daemon), delay);
-        Self { name, settings, daemon, images, records, held: Mutex::default(), stops: Mutex::default() }
+        Self {
+            name,
+            settings,
+            daemon,
+            images,
+            records,
+            executor: Program::current(),
+            held: Mutex::default(),
+            stops: Mutex::default(),
+        }
     }
 
     /// Returns a handle of a container that an earlier agent made, by its record.
@@ -91,14 +103,23 @@ impl Tasks {
         self.lock().keys().any(|id| id.to_string() == task)
     }
 
+    /// As [`Tasks::holds`], by id.
+    pub(crate) fn is_held(&self, id: &TaskId) -> bool {
+        self.lock().contains_key(id)
+    }
+
+    /// Connects to the daemon in order to start a task, which must not be held yet.
+    pub(crate) async fn connect_for(&self, id: &TaskId) -> Result<Connection, StartError> {
+        if self.is_held(id) {
+            return Err(StartError::Fatal(format!("task {id} is already started")));
+        }
+        self.daemon.connect().await.map_err(|error| StartError::Recoverable(error.to_string()))
+    }
+
     /// Makes and starts a container, and stays with it.
     pub(crate) async fn start(&self, task: TaskConfig) -> Result<TaskHandle, StartError> {
         let config = Config::decode(&task.config)?;
-        if self.get(&task.id).is_ok() {
-            return Err(StartError::Fatal(format!("task {} is already started", task.id)));
-        }
-        let connection =
-            self.daemon.connect().await.map_err(|error| StartError::Recoverable(error.to_string()))?;
+        let connection = self.connect_for(&task.id).await?;
         let image = self.images.acquire(&connection, &self.settings, &config, &task).await?;
         let started = self.run(&connection, &config, &task, &image).await;
         if started.is_err() {
@@ -117,48 +138,8 @@ impl Tasks {
         let agent = self.agent();
         let parts = Parts { settings: &self.settings, config, task, connection, image, agent: &agent };
         let body = container::body(&parts)?;
-        let on_disk =
-            |error: std::io::Error| StartError::Recoverable(format!("cannot keep a record: {error}"));
         let logs = LogFiles::of(&task.logs).filter(|_| self.settings.collect_logs);
-        let positions = logs.as_ref().map(|files| logs::start_of(files, &task.id.task)).transpose();
-        let mut record = Record {
-            task: task.id.clone(),
-            endpoint: self.daemon.endpoint().to_owned(),
-            container: container::name(&task.id),
-            image: image.to_owned(),
-            stop_signal: task.kill_signal.map(Signal::number),
-            logs,
-            positions: positions.map_err(on_disk)?.unwrap_or_default(),
-        };
-        self.records.put(&record).map_err(on_disk)?;
-        let attempts = config.int("container_exists_attempts").unwrap_or(self.settings.exists_attempts);
-        let started = async {
-            record.container = create(connection, &record, &body, attempts).await?;
-            self.records.put(&record).map_err(on_disk)?;
-            let started_ns = now_ns();
-            let options = None::<bollard::query_parameters::StartContainerOptions>;
-            connection
-                .api
-                .start_container(&record.container, options)
-                .await
-                .map_err(|error| start_error(&error))?;
-            TaskHandle::new(self.name, task.id.clone(), started_ns, &record)
-                .map_err(|error| StartError::Fatal(error.to_string()))
-        };
-        match started.await {
-            Ok(handle) => {
-                self.hold(record);
-                Ok(handle)
-            }
-            Err(error) => {
-                if let Err(left) = remove(connection, &record).await {
-                    tracing::warn!(task = %task.id, reason = left, "a container that did not start is left");
-                } else if let Err(error) = self.records.remove(&task.id) {
-                    tracing::warn!(task = %task.id, error = chain(&error), "a record is left");
-                }
-                Err(error)
-            }
-        }
+        self.launch(&parts, Launch { blueprint: Blueprint::Docker(&body), logs, collector: None }).await
     }
 
     /// Takes over the container of a handle. A daemon that does not answer may still run it: then it is held, too.
@@ -169,19 +150,22 @@ impl Tasks {
         let record = newest.unwrap_or(first);
         let lost = |reason: &str| RecoverError::Lost { id: handle.id.clone(), reason: reason.to_owned() };
         if let Ok(connection) = self.daemon.connect().await {
-            match connection.api.inspect_container(&record.container, None).await {
-                Ok(found) => {
-                    let started = found.state.and_then(|state| state.started_at);
-                    if started.as_deref().and_then(crate::exit::nanoseconds).is_none() {
-                        let removed = remove(&connection, &record).await;
-                        return Err(lost(
-                            &removed.err().unwrap_or_else(|| "its container never started".to_owned()),
-                        ));
+            match connection.state(&record.container).await {
+                Ok(state) => {
+                    let trouble = match state.started_at.as_deref().and_then(crate::exit::nanoseconds) {
+                        None => Some("its container never started".to_owned()),
+                        Some(_) => state.error.filter(|_| connection.libpod.is_some()),
+                    };
+                    if let Some(trouble) = trouble {
+                        return Err(lost(&remove(&connection, &record).await.err().unwrap_or(trouble)));
                     }
                 }
                 Err(error) if is_missing(&error) => return Err(lost("its container is gone")),
                 Err(_) => {}
             }
+        }
+        if let Err(error) = self.collect_logs(&record) {
+            tracing::warn!(task = %record.task, %error, "cannot collect logs");
         }
         self.images.hold(&record.image, &handle.id);
         self.hold(record);
@@ -275,7 +259,7 @@ impl Tasks {
         } else {
             match kill(&connection, &record.container, Signal::KILL).await {
                 Err(error) if !is_over(&error) => return Err(failed(id, reason(&error))),
-                _ => {}
+                _ => keeper::finish_logs(record.collector.clone()).await,
             }
         }
         self.images.release(&record.image, id);
@@ -287,7 +271,7 @@ impl Tasks {
         self.records.dir().to_string_lossy().into_owned()
     }
 
-    fn hold(&self, record: Record) {
+    pub(crate) fn hold(&self, record: Record) {
         let (told, end) = watch::channel(None);
         let opened = Copier::open(Arc::clone(&self.daemon), self.records.clone(), &record);
         let output = opened.unwrap_or_else(|error| {
@@ -295,7 +279,11 @@ impl Tasks {
             None
         });
         let signalled = Arc::new(AtomicBool::new(false));
-        let kept = Kept { container: record.container.clone(), signalled: Arc::clone(&signalled) };
+        let kept = Kept {
+            container: record.container.clone(),
+            signalled: Arc::clone(&signalled),
+            collector: record.collector.clone(),
+        };
         let mut keeper = JoinSet::new();
         keeper.spawn(keeper::keep(Arc::clone(&self.daemon), kept, output, told));
         let id = record.task.clone();
@@ -334,58 +322,22 @@ fn is_over(error: &Error) -> bool {
     is_missing(error) || status(error) == Some(409)
 }
 
-/// What is about the task itself fails again; what is about the host's moment may pass.
-fn start_error(error: &Error) -> StartError {
-    let reason = reason(error);
-    let own = ["not found", "no such file or directory", "permission denied", "not a directory"];
-    if status(error) == Some(400) || own.iter().any(|text| reason.contains(text)) {
-        StartError::Fatal(reason)
-    } else {
-        StartError::Recoverable(reason)
-    }
-}
-
-/// Makes a container; removes one of the same task that is in the way.
-async fn create(
-    connection: &Connection,
-    record: &Record,
-    body: &ContainerCreateBody,
-    attempts: i64,
-) -> Result<String, StartError> {
-    let name = &record.container;
-    for left in (0..=attempts).rev() {
-        let options =
-            CreateContainerOptions { name: Some(name.clone()), ..CreateContainerOptions::default() };
-        match connection.api.create_container(Some(options), body.clone()).await {
-            Ok(created) => return Ok(created.id),
-            Err(error) if status(&error) == Some(409) && left > 0 => {
-                if let Ok(found) = connection.api.inspect_container(name, None).await {
-                    let labels = found.config.and_then(|config| config.labels).unwrap_or_default();
-                    if labels.get(TASK_LABEL) != Some(&record.task.to_string()) {
-                        return Err(StartError::Fatal(format!("another container is called {name}")));
-                    }
-                    remove(connection, record).await.map_err(StartError::Recoverable)?;
-                } else {
-                    // On its way out.
-                    tokio::time::sleep(AGAIN).await;
-                }
-            }
-            Err(error) => return Err(start_error(&error)),
-        }
-    }
-    Err(StartError::Recoverable(format!("a container is called {name} already")))
-}
-
 /// Kills and removes a container with its nameless volumes; one that is gone is fine.
 pub(crate) async fn remove(connection: &Connection, record: &Record) -> Result<(), String> {
-    remove_container(connection, &record.container).await
+    remove_container(connection, &record.container).await?;
+    keeper::finish_logs(record.collector.clone()).await;
+    Ok(())
 }
 
 /// As [`remove`], by id or name.
 pub(crate) async fn remove_container(connection: &Connection, container: &str) -> Result<(), String> {
     for _ in 0..20 {
         let options = RemoveContainerOptions { force: true, v: true, ..RemoveContainerOptions::default() };
-        match connection.api.remove_container(container, Some(options)).await {
+        let removed = match &connection.libpod {
+            Some(libpod) => libpod.remove(container).await,
+            None => connection.api.remove_container(container, Some(options)).await,
+        };
+        match removed {
             Ok(()) => return Ok(()),
             Err(error) if is_missing(&error) => return Ok(()),
             // Somebody else removes it already.

@@ -16,14 +16,14 @@ use crate::config::Config;
 use crate::container::{Parts, body, name, own_slice};
 use crate::daemon::Connection;
 
-fn block(value: Value) -> ConfigMap {
+pub(crate) fn block(value: Value) -> ConfigMap {
     match value {
         Value::Object(map) => map,
         other => panic!("{other} is no block"),
     }
 }
 
-fn task(dir: &Path, config: Value) -> TaskConfig {
+pub(crate) fn task(dir: &Path, config: Value) -> TaskConfig {
     let at = |name: &str| dir.join(name);
     let port = |label: &str, value, to| TaskPort {
         label: label.to_owned(),
@@ -59,7 +59,7 @@ fn task(dir: &Path, config: Value) -> TaskConfig {
             propagation: Propagation::HostToTask,
             selinux_label: "z".to_owned(),
         }],
-        devices: vec!["/dev/nvidia0".to_owned()],
+        devices: vec![driver::Device::at("/dev/nvidia0")],
         network: None,
     }
 }
@@ -82,7 +82,7 @@ fn made_in(network: Option<TaskNetwork>, settings: Value, config: Value) -> Resu
         runtimes: Some([("runc".to_owned(), Default::default())].into()),
         ..SystemInfo::default()
     };
-    let connection = Connection { api, info: Arc::new(info) };
+    let connection = Connection { api, info: Arc::new(info), libpod: None };
     let parts = Parts {
         settings: &settings,
         config: &config,

@@ -53,7 +53,7 @@ pub struct StopRequest {
 /// at any time and from any task of the runtime; dropping a future abandons the call, never the task.
 pub trait Driver: Send + Sync {
     /// Returns the name that job files use.
-    fn name(&self) -> &'static str;
+    fn name(&self) -> &str;
 
     /// Returns what the driver can do.
     fn capabilities(&self) -> Capabilities;

@@ -36,7 +36,7 @@ pub enum HandleError {
         /// The driver that made it.
         found: String,
         /// The driver that was asked.
-        expected: &'static str,
+        expected: String,
     },
     /// The driver's state cannot be encoded or decoded.
     #[error("unreadable state in task handle of {id}")]
@@ -54,7 +54,7 @@ impl TaskHandle {
     /// # Errors
     /// When the state cannot be written as JSON.
     pub fn new(
-        driver: &'static str,
+        driver: &str,
         id: TaskId,
         started_ns: u64,
         state: &impl Serialize,
@@ -68,12 +68,12 @@ impl TaskHandle {
     ///
     /// # Errors
     /// When the handle is another driver's or another build's.
-    pub fn state<T: DeserializeOwned>(&self, driver: &'static str) -> Result<T, HandleError> {
+    pub fn state<T: DeserializeOwned>(&self, driver: &str) -> Result<T, HandleError> {
         if self.version != VERSION {
             return Err(HandleError::Version { found: self.version });
         }
         if self.driver != driver {
-            return Err(HandleError::Driver { found: self.driver.clone(), expected: driver });
+            return Err(HandleError::Driver { found: self.driver.clone(), expected: driver.to_owned() });
         }
         T::deserialize(&self.state).map_err(|source| HandleError::State { id: self.id.clone(), source })
     }

@@ -55,7 +55,7 @@ pub struct TaskConfig {
     pub mounts: Vec<Mount>,
     /// Files below `/dev` of the host that lead to devices of its own. Drivers whose tasks see all of the host need not
     /// look at them.
-    pub devices: Vec<String>,
+    pub devices: Vec<Device>,
     /// The network that it joins; `None` is the host's as it is.
     pub network: Option<TaskNetwork>,
 }
@@ -71,6 +71,25 @@ pub struct TaskNetwork {
     pub hosts: Option<PathBuf>,
     /// File that stands in the place of `/etc/resolv.conf`.
     pub resolv_conf: Option<PathBuf>,
+}
+
+/// A device file of the host in a task.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Device {
+    /// Its path on the host.
+    pub host_path: String,
+    /// Its path in the task.
+    pub task_path: String,
+    /// What the task may do with it: letters of `rwm`.
+    pub permissions: String,
+}
+
+impl Device {
+    /// Returns a device with full access and the same path on both sides.
+    #[must_use]
+    pub fn at(path: &str) -> Self {
+        Self { host_path: path.to_owned(), task_path: path.to_owned(), permissions: "rwm".to_owned() }
+    }
 }
 
 /// A volume of the host in a task.

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use client::{DRIVERS, DriverSettings, RawExecSettings};
+use client::{DRIVERS, DriverFilter, DriverSettings, RawExecSettings};
 use serde_json::{Map, Value};
 
 /// Names that change nothing, since what they ask for is so anyway: nothing but this host is asked about itself.
@@ -96,15 +96,14 @@ pub(crate) fn apply(options: &BTreeMap<String, String>, settings: &mut DriverSet
     if options.get("driver.raw_exec.enable").is_some_and(|on| on == "1" || on == "true") {
         settings.raw_exec.get_or_insert_with(RawExecSettings::default);
     }
-    let allowed: Option<Vec<String>> = list("driver.allowlist", "driver.whitelist");
-    let denied: Vec<String> = list("driver.denylist", "driver.blacklist").unwrap_or_default();
-    let off = |driver: &str| {
-        let named = |names: &Vec<String>| names.iter().any(|name| name == driver);
-        named(&denied) || allowed.as_ref().is_some_and(|allowed| !named(allowed))
+    let filter = DriverFilter {
+        allowed: list("driver.allowlist", "driver.whitelist"),
+        denied: list("driver.denylist", "driver.blacklist").unwrap_or_default(),
     };
-    for row in DRIVERS.iter().filter(|row| off(row.keys.driver)) {
+    for row in DRIVERS.iter().filter(|row| !filter.allows(row.keys.driver)) {
         (row.switch_off)(settings);
     }
+    settings.filter = filter;
     settings.denied_environment = list("env.denylist", "env.blacklist").unwrap_or_default();
     if let Some(users) = list("user.denylist", "user.blacklist") {
         settings.denied_users = users;

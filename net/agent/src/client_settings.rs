@@ -5,8 +5,8 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::Path;
 
 use client::{
-    AddressFamily, Config, ConsulSettings, DRIVERS, DriverSettings, GpuSettings, NetworkSettings, Offered,
-    Withheld,
+    AddressFamily, Config, ConsulSettings, DRIVERS, DriverSettings, GpuSettings, NetworkSettings,
+    PluginConfig, Withheld,
 };
 use model::{HostNetwork, HostVolume, PortRange, Reserved};
 use serde_json::Value;
@@ -265,8 +265,8 @@ fn numbers(text: &str) -> Option<Vec<u16>> {
     Some(numbers)
 }
 
-/// The settings of the drivers. A driver whose block is wrong is left out with the reason, and so is a plugin that is a
-/// program of its own: what concerns one driver keeps nobody from starting.
+/// The settings of the drivers. A driver whose block is wrong is left out with the reason, and so is a plugin without a
+/// program: what concerns one driver keeps nobody from starting.
 fn drivers(config: &AgentConfig) -> DriverSettings {
     let mut settings = DriverSettings::default();
     let mut plugins = config.plugins.clone();
@@ -281,8 +281,8 @@ fn drivers(config: &AgentConfig) -> DriverSettings {
     }
     let mut wrong = Vec::new();
     for (name, plugin) in plugins.iter().filter(|(name, _)| gpu_plugin(name).is_none()) {
-        if let Err(why) = set_driver(name, plugin, &mut settings) {
-            wrong.push((name, why));
+        if let Err(why) = set_driver(config, name, plugin, &mut settings) {
+            wrong.push((driver_name(name), why));
         }
     }
     client_options::apply(&config.client.options, &mut settings);
@@ -292,18 +292,35 @@ fn drivers(config: &AgentConfig) -> DriverSettings {
     settings
 }
 
-/// Sets one driver as its block says.
-fn set_driver(name: &str, plugin: &Value, settings: &mut DriverSettings) -> Result<(), String> {
-    let block = plugin.as_object().ok_or("config is not a block")?;
-    let Some(row) = DRIVERS.iter().find(|row| row.keys.driver == name) else {
-        let known = DRIVERS.iter().filter(|row| row.offered != Offered::ForTests).map(|row| row.keys.driver);
-        let known: Vec<&str> = known.collect();
-        return Err(format!(
-            "it is not part of this program, as {}, nvidia and amd are; plugins that are programs of their own are not run",
-            known.join(", ")
-        ));
-    };
-    (row.configure)(settings, block).map_err(|errors| errors.to_string())
+/// Returns the name of the driver that a `plugin` block is for: its label, except for Podman's plugin.
+fn driver_name(label: &str) -> &str {
+    if label == "nomad-driver-podman" { "podman" } else { label }
+}
+
+/// Whether a `plugin` block configures a part of this program.
+pub(crate) fn is_built_in(label: &str) -> bool {
+    gpu_plugin(label).is_some() || DRIVERS.iter().any(|row| row.keys.driver == driver_name(label))
+}
+
+/// Configures a built-in driver as its block says, or else adds the program of that name.
+fn set_driver(
+    config: &AgentConfig,
+    label: &str,
+    plugin: &Value,
+    settings: &mut DriverSettings,
+) -> Result<(), String> {
+    let (name, block) = (driver_name(label), plugin.as_object().ok_or("config is not a block")?);
+    if name != label && config.plugins.contains_key(name) {
+        return Err(format!("plugin {label:?} and plugin {name:?} configure the same driver; keep one"));
+    }
+    if let Some(row) = DRIVERS.iter().find(|row| row.keys.driver == name) {
+        return (row.configure)(settings, block).map_err(|errors| errors.to_string());
+    }
+    let dir = config.plugin_dir.clone().or_else(|| Some(config.data_dir.as_ref()?.join("plugins")));
+    let path = client::find_plugin(&dir.ok_or("it is not built in, and there is no plugin_dir")?, name)?;
+    let args = config.plugin_args.get(name).cloned().unwrap_or_default();
+    settings.external.push(PluginConfig { name: name.to_owned(), path, args, config: block.clone() });
+    Ok(())
 }
 
 /// Switches a driver off, and says why.
@@ -452,9 +469,9 @@ mod tests {
         let (there, why) = check("docker", serde_json::json!({"volumes": {"enable": true}}));
         assert_eq!(there, (true, false, false));
         assert_eq!(why, "config.volumes.enable: unknown key \"enable\", did you mean \"enabled\"?");
-        let (there, why) = check("podman", serde_json::json!({}));
+        let (there, why) = check("lxc", serde_json::json!({}));
         assert_eq!(there, (true, true, false));
-        assert!(why.starts_with("it is not part of this program"), "{why}");
+        assert!(why.starts_with("it is not built in"), "{why}");
         let exec = self::check(serde_json::json!({}), &[("etc", "/etc")]);
         assert!(exec.exec.is_none() && exec.java.is_none() && exec.docker.is_some());
         assert_eq!(exec.left_out["java"], "client.chroot_env: \"etc\" is not a path below \"/\"");

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use client::{AllocStats, CheckResult, DiskStats, GpuUsage, HostStats, Reading, TaskUsage, UsageOfTask};
+use client::{
+    AllocStats, CheckResult, DeviceStats, DiskStats, GpuUsage, HostStats, Reading, TaskUsage, UsageOfTask,
+};
 use serde_json::{Map, Value, json};
 
 /// A host's figures.
@@ -26,7 +28,7 @@ pub(crate) fn host(stats: &HostStats) -> Value {
     json!({
         "AllocDirStats": disk(&stats.alloc_dir), "CPU": cpus,
         "CPUTicksConsumed": stats.cpus.iter().map(|core| core.ticks).sum::<f64>(),
-        "DeviceStats": devices(&stats.devices, stats.at.0),
+        "DeviceStats": devices(&stats.devices, &stats.plugin_devices, stats.at.0),
         "DiskStats": stats.disks.iter().map(disk).collect::<Vec<_>>(),
         "Memory": {
             "Available": stats.memory.available, "Free": stats.memory.free, "Total": stats.memory.total,
@@ -41,7 +43,10 @@ pub(crate) fn alloc(stats: &AllocStats) -> Value {
     let tasks: Map<String, Value> =
         stats.tasks.iter().map(|(name, task)| (name.to_string(), of_task(task))).collect();
     let all: Vec<GpuUsage> = stats.tasks.values().flat_map(|task| task.devices.iter().cloned()).collect();
-    json!({ "ResourceUsage": usage(&stats.total, &all, stats.at.0), "Tasks": tasks, "Timestamp": stats.at.0 })
+    let others: Vec<DeviceStats> =
+        stats.tasks.values().flat_map(|task| task.plugin_devices.clone()).collect();
+    let total = usage(&stats.total, devices(&all, &others, stats.at.0));
+    json!({ "ResourceUsage": total, "Tasks": tasks, "Timestamp": stats.at.0 })
 }
 
 fn of_task(task: &UsageOfTask) -> Value {
@@ -49,26 +54,26 @@ fn of_task(task: &UsageOfTask) -> Value {
     let process = |(pid, usage): (&i32, &TaskUsage)| (pid.to_string(), of_process(usage));
     let pids: Map<String, Value> = task.processes.iter().map(process).collect();
     let pids = Some(pids).filter(|pids| !pids.is_empty());
-    json!({ "Pids": pids, "ResourceUsage": usage(&task.usage, &task.devices, at), "Timestamp": at })
+    let devices = devices(&task.devices, &task.plugin_devices, at);
+    json!({ "Pids": pids, "ResourceUsage": usage(&task.usage, devices), "Timestamp": at })
 }
 
 /// A process has fewer figures than its task.
 fn of_process(process: &TaskUsage) -> Value {
-    let mut shown = usage(process, &[], 0);
+    let mut shown = usage(process, Value::Null);
     shown["CpuStats"]["Measured"] = json!(["System Mode", "User Mode", "Percent"]);
     shown["MemoryStats"]["Measured"] = json!(["RSS", "Swap"]);
-    shown["DeviceStats"] = Value::Null;
     shown
 }
 
-fn usage(usage: &TaskUsage, gpus: &[GpuUsage], at: i64) -> Value {
+fn usage(usage: &TaskUsage, devices: Value) -> Value {
     json!({
         "CpuStats": {
             "Measured": ["Percent", "System Mode", "User Mode", "Total Ticks"], "Percent": usage.cpu_percent,
             "SystemMode": usage.system_percent, "ThrottledPeriods": usage.throttled_periods,
             "ThrottledTime": usage.throttled_ns, "TotalTicks": usage.cpu_ticks, "UserMode": usage.user_percent,
         },
-        "DeviceStats": devices(gpus, at),
+        "DeviceStats": devices,
         "MemoryStats": {
             "Cache": usage.cache, "KernelMaxUsage": 0, "KernelUsage": 0, "MappedFile": 0,
             "MaxUsage": usage.max_usage, "Measured": ["RSS", "Cache", "Swap", "Usage", "Max Usage"],
@@ -77,9 +82,9 @@ fn usage(usage: &TaskUsage, gpus: &[GpuUsage], at: i64) -> Value {
     })
 }
 
-/// GPUs by what they are, each with its figures; nothing when there are none.
-fn devices(gpus: &[GpuUsage], at: i64) -> Value {
-    let mut groups: BTreeMap<(&str, &str), Map<String, Value>> = BTreeMap::new();
+/// Devices by what they are, each with its figures; nothing when there are none.
+fn devices(gpus: &[GpuUsage], others: &[DeviceStats], at: i64) -> Value {
+    let mut groups: BTreeMap<[&str; 3], Map<String, Value>> = BTreeMap::new();
     for gpu in gpus {
         let stats: Map<String, Value> =
             gpu.readings.iter().map(|one| (one.name.to_owned(), reading(one))).collect();
@@ -87,9 +92,13 @@ fn devices(gpus: &[GpuUsage], at: i64) -> Value {
             "Stats": { "Attributes": stats, "Nested": null }, "Summary": gpu.readings.first().map(reading),
             "Timestamp": model::Timestamp(at).to_string(),
         });
-        groups.entry((gpu.vendor.name(), &gpu.model)).or_default().insert(gpu.id.clone(), instance);
+        groups.entry([gpu.vendor.name(), "gpu", &gpu.model]).or_default().insert(gpu.id.clone(), instance);
     }
-    let group = |((vendor, name), instances)| json!({ "InstanceStats": instances, "Name": name, "Type": "gpu", "Vendor": vendor });
+    for device in others {
+        let group = groups.entry(device.group.each_ref().map(String::as_str)).or_default();
+        group.insert(device.id.clone(), device.stats.clone());
+    }
+    let group = |([vendor, kind, name], instances): ([&str; 3], _)| json!({ "InstanceStats": instances, "Name": name, "Type": kind, "Vendor": vendor });
     let groups: Vec<Value> = groups.into_iter().map(group).collect();
     if groups.is_empty() { Value::Null } else { groups.into() }
 }

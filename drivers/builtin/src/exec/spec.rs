@@ -25,7 +25,7 @@ pub(super) fn of(
     let plan = Plan {
         root: text(&task.dirs.task),
         binds: binds(options, task),
-        devices: task.devices.clone(),
+        devices: task.devices.iter().map(|device| device.host_path.clone()).collect(),
         hidden: options.hidden.iter().filter_map(|path| hidden(options, path)).collect(),
         pid: config.pid_mode.unwrap_or(settings.default_pid_mode),
         ipc: config.ipc_mode.unwrap_or(settings.default_ipc_mode),
@@ -86,7 +86,14 @@ fn hidden(options: &ExecOptions, path: &Path) -> Option<String> {
 
 /// Returns what a task may open: the usual devices and its own.
 fn devices(task: &TaskConfig) -> Result<Vec<CharDevice>, StartError> {
-    let own = task.devices.iter().map(|file| {
+    let own = task.devices.iter().map(|device| {
+        let file = &device.host_path;
+        if device.task_path != *file || !['r', 'w'].iter().all(|letter| device.permissions.contains(*letter))
+        {
+            let text =
+                format!("cannot use device {file}: only container drivers can rename or restrict a device");
+            return Err(StartError::Fatal(text));
+        }
         CharDevice::of_file(Path::new(file))
             .map_err(|error| StartError::Fatal(format!("cannot use device {file}: {error}")))
     });

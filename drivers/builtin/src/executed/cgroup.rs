@@ -11,7 +11,8 @@ pub(crate) fn own_group(task: &TaskConfig, limits: Limits, required: bool) -> Op
 }
 
 /// Returns what a task may use, as its job says.
-pub(crate) fn limits(task: &TaskConfig) -> Limits {
+#[must_use]
+pub fn limits(task: &TaskConfig) -> Limits {
     let resources = &task.resources;
     let some = |number: u64| (number > 0).then_some(number);
     Limits {

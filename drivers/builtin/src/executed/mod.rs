@@ -10,7 +10,8 @@ mod runnable;
 mod tasks;
 mod user;
 
-pub(crate) use cgroup::{limits, own_group};
+pub use cgroup::limits;
+pub(crate) use cgroup::own_group;
 pub(crate) use runnable::make_runnable;
 pub use tasks::sweep_executors;
 pub(crate) use tasks::{Tasks, logs, network, text};

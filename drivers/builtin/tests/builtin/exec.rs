@@ -128,14 +128,14 @@ fn opens_its_own_devices() {
     on_runtime(async {
         let script = "head -c 1 /dev/zero >/dev/null; ls /dev/kmsg 2>&1 && : >/dev/kmsg && echo opened";
         let mut task = TaskConfig { user: Some("root".to_owned()), ..host.shell(script) };
-        task.devices = vec!["/dev/kmsg".to_owned()];
+        task.devices = vec![driver::Device::at("/dev/kmsg")];
         assert_eq!(output_of(&driver, task).await, "/dev/kmsg\nopened\n");
         // Without it there is no such file, and one that the task makes leads nowhere.
         let script =
             "ls /dev/kmsg 2>/dev/null; mknod /local/own c 1 11 && (: >/local/own) 2>/dev/null || echo closed";
         let task = TaskConfig { user: Some("root".to_owned()), ..host.shell(script) };
         assert_eq!(output_of(&driver, task).await, "closed\n");
-        let task = TaskConfig { devices: vec!["/dev/no-such".to_owned()], ..host.shell("true") };
+        let task = TaskConfig { devices: vec![driver::Device::at("/dev/no-such")], ..host.shell("true") };
         let error = driver.start(task).await.expect_err("error").to_string();
         assert!(error.starts_with("cannot use device /dev/no-such: "), "{error}");
     });

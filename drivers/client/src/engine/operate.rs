@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use driver::signal::Signal;
-use driver::{Driver, StopRequest, TaskConfig, TaskId};
+use driver::{Driver, StopRequest, TaskId};
 use executor::chain;
 use lifecycle::alloc::Event;
 use lifecycle::task::{self, Exit, Step};
@@ -15,7 +15,7 @@ use crate::setup;
 use crate::shared::Shared;
 use crate::task::{AllocContext, resolve, unsupported_in_group};
 use crate::templates::Notes;
-use crate::{migrate, network, services};
+use crate::{devices, migrate, network, services};
 
 /// The allocation that another one replaces.
 pub(super) enum Previous {
@@ -110,9 +110,9 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, task: &N
         Err(error) => return failed(error.to_string(), false),
     };
     let isolation = driver.capabilities().fs_isolation;
-    let config = match shared.devices.files(&context.assigned, task, isolation) {
-        Ok(devices) => TaskConfig { devices, ..config },
-        Err(error) => return failed(error.to_string(), false),
+    let config = match devices::attach(shared, &context.assigned, config, isolation).await {
+        Ok(config) => config,
+        Err(error) => return failed(error.to_string(), error.is_recoverable()),
     };
     let id = config.id.clone();
     match driver.start(config).await {

@@ -68,7 +68,7 @@ pub(crate) fn node(
 }
 
 /// Returns the attributes that drivers add to a node: that they are there, and what else they say of themselves.
-pub(super) fn of_drivers(drivers: &BTreeMap<Name, DriverInfo>) -> impl Iterator<Item = (Name, Name)> {
+pub(crate) fn of_drivers(drivers: &BTreeMap<Name, DriverInfo>) -> impl Iterator<Item = (Name, Name)> {
     drivers.iter().filter(|(_, info)| info.detected).flat_map(|(driver, info)| {
         let own = Name::from(format!("driver.{driver}"));
         let others = info.attributes.iter().filter(|(key, _)| **key != own);

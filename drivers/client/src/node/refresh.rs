@@ -17,15 +17,17 @@ const FULL: &str = "storage.full";
 /// Events that wait for a server; older ones go.
 const MAX_EVENTS: usize = 16;
 
-/// Asks the drivers every half a minute, and when the node has run out of room or has some again, for ever.
+/// Asks the drivers every half a minute, when a plugin changes, and when the node has run out of room or has some again, for ever.
 pub(crate) async fn run(shared: Arc<Shared>) {
     let mut shortage = shared.shortage.subscribe();
+    let mut plugins = shared.drivers.plugin_changes();
     let mut told = None;
     let mut untold: Vec<NodeEvent> = Vec::new();
     loop {
         tokio::select! {
             () = tokio::time::sleep(EVERY) => {}
             Ok(()) = shortage.changed() => {}
+            Ok(()) = plugins.changed() => {}
         }
         let why = shortage.borrow_and_update().clone();
         let found = shared.drivers.fingerprint().await;

@@ -89,7 +89,9 @@ pub(crate) fn notes(place: &Place<'_>) -> BTreeMap<Name, String> {
     let network =
         place.network.clone().or_else(|| (mode == "bridge" || mode.starts_with("cni/")).then(later));
     // Containers get theirs when they start.
-    let contained = tasks.iter().filter(|task| task.driver == "docker");
+    let contained = tasks.iter().filter(|task| {
+        matches!(&*task.driver, "docker" | "podman") || !crate::drivers::is_built_in(&task.driver)
+    });
     let addresses =
         contained.map(|task| (Name::from(task.name.as_str()), IpAddr::from([0, 0, 0, 0]))).collect();
     each(&Place { network, addresses, ..*place }, |owned| {

@@ -34,6 +34,8 @@ pub struct UsageOfTask {
     pub processes: BTreeMap<i32, TaskUsage>,
     /// Its GPUs.
     pub devices: Vec<GpuUsage>,
+    /// Devices of plugins.
+    pub plugin_devices: Vec<plugin::DeviceStats>,
     /// When they were read.
     pub at: Timestamp,
 }
@@ -114,8 +116,15 @@ pub(crate) async fn alloc(shared: &Shared, alloc: AllocId, task: Option<&str>) -
             Some(context) => shared.devices.usage_of(&context.assigned, &name).await,
             None => Vec::new(),
         };
+        let of_plugins = seen
+            .context
+            .as_ref()
+            .map(|context| crate::devices::plugin_stats(shared, &context.assigned, &name));
         let processes = by_process(&now, before.as_ref(), f64::from(mhz));
-        stats.tasks.insert(name, UsageOfTask { usage, processes, devices, at });
+        stats.tasks.insert(
+            name,
+            UsageOfTask { usage, processes, devices, plugin_devices: of_plugins.unwrap_or_default(), at },
+        );
     }
     Some(stats)
 }

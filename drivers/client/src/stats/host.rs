@@ -26,6 +26,8 @@ pub struct HostStats {
     pub disks: Vec<DiskStats>,
     /// GPUs.
     pub devices: Vec<GpuUsage>,
+    /// Devices of plugins.
+    pub plugin_devices: Vec<plugin::DeviceStats>,
     /// Seconds since the host was started.
     pub uptime_s: u64,
     /// When it was read.
@@ -99,6 +101,7 @@ pub(crate) fn host(shared: &Shared) -> HostStats {
         alloc_dir,
         disks,
         devices: shared.devices.usage(),
+        plugin_devices: shared.drivers.plugins().map(plugin::Plugins::device_stats).unwrap_or_default(),
         uptime_s: read("/proc/uptime").split('.').next().and_then(|text| text.parse().ok()).unwrap_or(0),
         at,
     }

@@ -16,7 +16,7 @@ use crate::devices::variables;
 type Env = BTreeMap<String, String>;
 
 /// Variables of the agent that no task gets to see.
-const DENIED: [&str; 17] = [
+pub(crate) const DENIED_ENVIRONMENT: [&str; 17] = [
     "CONSUL_TOKEN",
     "CONSUL_HTTP_TOKEN",
     "CONSUL_HTTP_TOKEN_FILE",
@@ -66,7 +66,8 @@ pub(super) fn environment(inputs: &Inputs<'_>) -> Env {
     }
     metadata(inputs.alloc, inputs.group, inputs.task, (inputs.node, inputs.region), &mut env);
     if inputs.isolation != FsIsolation::Image {
-        for (key, value) in inputs.host.iter().filter(|(key, _)| !DENIED.contains(&key.as_str())) {
+        for (key, value) in inputs.host.iter().filter(|(key, _)| !DENIED_ENVIRONMENT.contains(&key.as_str()))
+        {
             env.entry(key.clone()).or_insert_with(|| value.clone());
         }
     }

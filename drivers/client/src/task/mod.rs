@@ -8,7 +8,7 @@ mod resolve;
 mod unsupported;
 
 pub(crate) use context::AllocContext;
-pub(crate) use env::service_environment;
+pub(crate) use env::{DENIED_ENVIRONMENT, service_environment};
 pub(crate) use interpolate::{NO_SECRETS, Scope};
 pub(crate) use long_metadata::note_of_long_metadata;
 pub(crate) use resolve::{ResolveError, Scene, resolve};

@@ -35,7 +35,7 @@ pub(crate) enum ResolveError {
     },
     /// The driver's tasks see the host's files as they are.
     #[error("driver {0} cannot mount volumes: its tasks have no root of their own")]
-    NoRoot(&'static str),
+    NoRoot(String),
     /// The `config` block is no block.
     #[error("the config of the task is not a block")]
     Config,
@@ -208,7 +208,7 @@ fn mounts(
     driver: &dyn Driver,
 ) -> Result<Vec<Mount>, ResolveError> {
     if !task.volume_mounts.is_empty() && driver.capabilities().fs_isolation == FsIsolation::None {
-        return Err(ResolveError::NoRoot(driver.name()));
+        return Err(ResolveError::NoRoot(driver.name().to_owned()));
     }
     let asked = alloc.task_group().map(|group| &group.volumes);
     let mount = |mount: &VolumeMount| {

@@ -102,6 +102,7 @@ pub(crate) fn config(dir: &Path) -> Config {
     config.drivers.raw_exec = Some(RawExecSettings::default());
     // Whatever daemon the machine has is not the tests'.
     config.drivers.docker = None;
+    config.drivers.podman = None;
     config.network_interface = Some("lo".to_owned());
     // Whatever else fills the disk of the machine that tests run on.
     config.gc.disk_percent = 101;

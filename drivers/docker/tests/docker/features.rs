@@ -4,8 +4,8 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use docker::fixture::IMAGE;
-use driver::conformance::Fixture;
-use driver::{Driver, Health, StartError, StopRequest, TaskConfig, TaskNetwork, TaskPort};
+use driver::conformance::{Fixture, run_to_end, stdout};
+use driver::{Driver, Health, StartError, StopRequest, TaskNetwork, TaskPort};
 use serde_json::json;
 
 use crate::DAEMON;
@@ -25,20 +25,6 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
 ];
 
 const DEADLINE: Duration = Duration::from_secs(30);
-
-fn stdout(task: &TaskConfig) -> String {
-    std::fs::read_to_string(task.logs.dir.join("web 1.stdout.0")).expect("log")
-}
-
-/// Runs a task to its end; returns what it printed.
-async fn printed(driver: &dyn Driver, task: TaskConfig) -> String {
-    let handle = driver.start(task.clone()).await.unwrap_or_else(|error| panic!("{error:?}"));
-    let exit = driver.wait(&handle.id).await.expect("exit");
-    let text = stdout(&task);
-    assert!(exit.is_success(), "{exit:?}: {text}");
-    driver.destroy(&handle.id).await.expect("destroy");
-    text
-}
 
 fn world() {
     let Some(host) = host() else { return };
@@ -60,7 +46,7 @@ fn world() {
         std::fs::write(task.dirs.local.join("data/inner"), "").expect("file");
         task.user = Some("web".to_owned());
         task.env.insert("A".to_owned(), "b c".to_owned());
-        let text = printed(&*host.driver(), task.clone()).await;
+        let text = run_to_end(&*host.driver(), task.clone()).await;
         assert_eq!(
             text,
             "1234\n/etc\nb c\nbox\ninner\n67108864\nCapBnd:\t00000000a00405fb\n99\n700\n02:00:00:00:00:07\n"
@@ -135,7 +121,7 @@ fn joined() {
             ..TaskNetwork::default()
         });
         let names = "nameserver 10.0.0.1\n127.0.0.1 localhost\n10.0.0.7 db\n";
-        assert_eq!(printed(&*driver, task).await, format!("{link}\nfront\n{names}"));
+        assert_eq!(run_to_end(&*driver, task).await, format!("{link}\nfront\n{names}"));
         for _ in 0..2 {
             driver.remove_network(&alloc).await.expect("removal");
         }
@@ -175,7 +161,7 @@ fn load() {
     on_runtime(async {
         let task = host.config(json!({ "command": "echo", "args": ["loaded"], "load": "image.tar" }));
         std::fs::write(task.dirs.local.join("image.tar"), docker::fixture::image()).expect("file");
-        assert_eq!(printed(&*host.driver(), task).await, "loaded\n");
+        assert_eq!(run_to_end(&*host.driver(), task).await, "loaded\n");
         let task = host.config(json!({ "image": IMAGE, "load": "../../../secret.tar" }));
         match host.driver().start(task).await {
             Err(StartError::Fatal(text)) => {
@@ -231,7 +217,7 @@ fn leaks() {
     let Some(host) = host() else { return };
     on_runtime(async {
         let driver = host.driver();
-        printed(&*driver, host.shell("true")).await;
+        run_to_end(&*driver, host.shell("true")).await;
         let before = counts(&host);
         for life in 0..5 {
             let task = host.shell(if life == 0 { "exit 0" } else { "setsid sleep 60 & sleep 60" });

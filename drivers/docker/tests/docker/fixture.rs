@@ -3,19 +3,13 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use docker::fixture::{IMAGE, TestDaemon};
 use docker::{Docker, DockerSettings};
-use driver::conformance::{Fixture, Script};
-use driver::signal::Signal;
-use driver::{Driver, LogConfig, Resources, TaskConfig, TaskDirs, TaskId};
+use driver::conformance::{self, Fixture, Script};
+use driver::{Driver, TaskConfig};
 use serde_json::{Value, json};
 use tempfile::TempDir;
-
-/// Starts processes, also outside the session, and prints their pids.
-const FAMILY: &str = "setsid sleep 60 & echo $!; (setsid sh -c 'echo $$; exec sleep 60' &); \
-                      sleep 60 & echo $!; sleep 0.1; echo family; wait";
 
 pub(crate) struct Host {
     pub(crate) dir: TempDir,
@@ -61,56 +55,14 @@ impl Host {
     }
 
     pub(crate) fn config(&self, config: Value) -> TaskConfig {
-        static NEXT: AtomicU64 = AtomicU64::new(0);
-        let Value::Object(mut config) = config else { panic!("no block") };
-        config.entry("image").or_insert_with(|| json!(IMAGE));
-        let alloc = format!("alloc-{}", NEXT.fetch_add(1, Ordering::Relaxed));
-        let root = self.dir.path().join(&alloc);
-        let at = |name: &str| -> PathBuf {
-            std::fs::create_dir_all(root.join(name)).expect("directory");
-            root.join(name)
-        };
-        TaskConfig {
-            id: TaskId { alloc, task: "web 1".to_owned() },
-            config,
-            env: BTreeMap::new(),
-            user: None,
-            resources: Resources { cpu_mhz: 100, core_mhz: 1_000, memory_mb: 64, ..Resources::default() },
-            dirs: TaskDirs {
-                alloc: root.clone(),
-                shared: at("alloc"),
-                task: at("web"),
-                local: at("web/local"),
-                secrets: at("web/secrets"),
-            },
-            logs: LogConfig { disabled: false, dir: at("alloc/logs"), max_files: 10, max_file_size_mb: 1 },
-            kill_signal: Some(Signal::INTERRUPT),
-            ports: Vec::new(),
-            labels: BTreeMap::new(),
-            cgroup_parent: Some(self.group.clone()),
-            mounts: Vec::new(),
-            devices: Vec::new(),
-            network: None,
-        }
+        let mut task = conformance::task(self.dir.path(), &self.group, config);
+        task.config.entry("image").or_insert_with(|| json!(IMAGE));
+        "web 1".clone_into(&mut task.id.task);
+        task
     }
 
     pub(crate) fn shell(&self, script: &str) -> TaskConfig {
         self.config(json!({ "command": "sh", "args": ["-c", script] }))
-    }
-
-    /// Returns the pids of a task's container, as the host has them, by those that it has itself.
-    fn pids(&self, task: &TaskConfig) -> BTreeMap<i32, i32> {
-        let id = self.container(task).expect("a container");
-        let processes = std::fs::read_dir("/proc").expect("proc").flatten();
-        let pids = processes.filter_map(|entry| entry.file_name().to_str()?.parse::<i32>().ok());
-        let inner = |pid: i32| -> Option<(i32, i32)> {
-            let groups = std::fs::read_to_string(format!("/proc/{pid}/cgroup")).ok()?;
-            let status = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
-            let line = status.lines().find_map(|line| line.strip_prefix("NSpid:"))?;
-            let own = line.split_whitespace().last()?.parse().ok()?;
-            groups.contains(&id).then_some((own, pid))
-        };
-        pids.filter_map(inner).collect()
     }
 
     /// Returns the id of a task's container, as the daemon has it on disk.
@@ -129,16 +81,10 @@ impl Fixture for Host {
     }
 
     fn task(&self, script: &Script) -> Option<TaskConfig> {
-        Some(match script {
-            Script::Exit(code) => self.shell(&format!("exit {code}")),
-            Script::Run => self.shell("exec sleep 60"),
-            Script::Graceful => self.shell("trap 'exit 0' INT; echo ready; while :; do sleep 0.01; done"),
-            Script::Stubborn => self.shell("trap '' INT TERM; echo ready; while :; do sleep 0.01; done"),
-            Script::Family => self.shell(FAMILY),
-            Script::Print(out, err) => self.shell(&format!("echo {out}; echo {err} >&2")),
-            Script::Hog => self.shell("head -c 200000000 /dev/zero | tail"),
-            Script::Missing => self.config(json!({ "command": "no-such-program" })),
-            Script::BadConfig => self.config(json!({ "no_such_key": 1 })),
+        Some(match script.shell() {
+            Some(text) => self.shell(&text),
+            None if *script == Script::Missing => self.config(json!({ "command": "no-such-program" })),
+            None => self.config(json!({ "no_such_key": 1 })),
         })
     }
 
@@ -147,8 +93,7 @@ impl Fixture for Host {
     }
 
     fn host_pids(&self, task: &TaskConfig, pids: &[i32]) -> Vec<i32> {
-        let by_inner = self.pids(task);
-        pids.iter().filter_map(|pid| by_inner.get(pid).copied()).collect()
+        host_pids(&self.container(task).expect("a container"), pids)
     }
 
     fn leftovers(&self, task: &TaskConfig) -> Vec<String> {
@@ -162,4 +107,19 @@ impl Fixture for Host {
         }
         left
     }
+}
+
+/// Returns the host's pids of processes that a container knows by `own`.
+pub(crate) fn host_pids(container: &str, own: &[i32]) -> Vec<i32> {
+    let processes = std::fs::read_dir("/proc").expect("proc").flatten();
+    let pids = processes.filter_map(|entry| entry.file_name().to_str()?.parse::<i32>().ok());
+    let inner = |pid: i32| -> Option<(i32, i32)> {
+        let groups = std::fs::read_to_string(format!("/proc/{pid}/cgroup")).ok()?;
+        let status = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
+        let line = status.lines().find_map(|line| line.strip_prefix("NSpid:"))?;
+        let own = line.split_whitespace().last()?.parse().ok()?;
+        groups.contains(container).then_some((own, pid))
+    };
+    let by_inner: BTreeMap<i32, i32> = pids.filter_map(inner).collect();
+    own.iter().filter_map(|pid| by_inner.get(pid).copied()).collect()
 }

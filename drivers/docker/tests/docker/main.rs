@@ -2,6 +2,7 @@
 
 mod features;
 mod fixture;
+mod podman;
 mod registry;
 mod suite;
 
@@ -14,6 +15,9 @@ use libtest_mimic::{Arguments, Trial};
 static DAEMON: Mutex<Option<TestDaemon>> = Mutex::new(None);
 
 fn main() {
+    if executor::is_executor(std::env::args_os()) {
+        std::process::exit(executor::main(std::env::args_os()));
+    }
     if let [_, mode, log] = std::env::args().collect::<Vec<_>>().as_slice()
         && mode == registry::MODE
     {
@@ -34,7 +38,11 @@ fn main() {
     };
     let conclusion = libtest_mimic::run(
         &arguments,
-        [suite::TESTS, registry::TESTS, features::TESTS].into_iter().flatten().map(trial).collect(),
+        [suite::TESTS, registry::TESTS, features::TESTS, podman::TESTS]
+            .into_iter()
+            .flatten()
+            .map(trial)
+            .collect(),
     );
     drop(DAEMON.lock().unwrap_or_else(std::sync::PoisonError::into_inner).take());
     conclusion.exit();

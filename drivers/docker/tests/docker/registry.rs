@@ -25,9 +25,9 @@ pub(crate) const TESTS: &[(&str, fn())] =
 pub(crate) const MODE: &str = "registry";
 
 const ADDRESS: &str = "127.0.0.1:5000";
-const IMAGE: &str = "127.0.0.1:5000/app:1";
+pub(crate) const IMAGE: &str = "127.0.0.1:5000/app:1";
 /// A name and a password whose plain base64 has a character that the one of addresses lacks.
-const LOGIN: &str = "webbb:a?b>c~d";
+pub(crate) const LOGIN: &str = "webbb:a?b>c~d";
 const DEADLINE: Duration = Duration::from_secs(60);
 
 /// Serves until it is killed.
@@ -64,6 +64,10 @@ pub(crate) fn serve(log: &str) {
 
 fn answer(mut stream: TcpStream, log: &str, find: impl Fn(&str) -> Option<Vec<u8>>) -> std::io::Result<()> {
     let mut reader = BufReader::new(stream.try_clone()?);
+    // Clients try TLS first.
+    if !reader.fill_buf()?.first().is_some_and(u8::is_ascii_uppercase) {
+        return stream.write_all(b"HTTP/1.1 400 Bad Request\r\n\r\n");
+    }
     loop {
         let mut lines = Vec::new();
         loop {
@@ -109,7 +113,7 @@ fn answer(mut stream: TcpStream, log: &str, find: impl Fn(&str) -> Option<Vec<u8
     }
 }
 
-struct Registry(Child);
+pub(crate) struct Registry(pub(crate) Child);
 
 impl Registry {
     fn start(log: &std::path::Path) -> Self {

@@ -46,7 +46,8 @@ fn block(path: &str, fields: &'static [Field], config: &ConfigMap, errors: &mut 
     for (key, value) in config {
         let place = format!("{path}.{key}");
         let Some(field) = fields.iter().find(|field| field.name == key) else {
-            errors.push(ConfigError::new(place, unknown(key, fields)));
+            let known: Vec<&str> = fields.iter().map(|field| field.name).collect();
+            errors.push(ConfigError::new(place, unknown_key(key, &known)));
             continue;
         };
         if !value.is_null()
@@ -63,13 +64,12 @@ fn block(path: &str, fields: &'static [Field], config: &ConfigMap, errors: &mut 
     decoded
 }
 
-fn unknown(key: &str, fields: &[Field]) -> String {
-    match nearest_name(key, fields.iter().map(|field| field.name)) {
+/// Describes an unknown key, with the nearest known one or else all of them.
+#[must_use]
+pub fn unknown_key(key: &str, known: &[&str]) -> String {
+    match nearest_name(key, known.iter().copied()) {
         Some(meant) => format!("unknown key {key:?}, did you mean {meant:?}?"),
-        None => {
-            let known: Vec<&str> = fields.iter().map(|field| field.name).collect();
-            format!("unknown key {key:?}; known are {}", known.join(", "))
-        }
+        None => format!("unknown key {key:?}; known are {}", known.join(", ")),
     }
 }
 
@@ -147,7 +147,8 @@ fn text_map(
 }
 
 /// Returns the objects of a value: itself, or the blocks that HCL made a list of.
-fn objects(value: &Value) -> Option<Vec<&ConfigMap>> {
+#[must_use]
+pub fn objects(value: &Value) -> Option<Vec<&ConfigMap>> {
     match value {
         Value::Object(object) => Some(vec![object]),
         Value::Array(items) => items.iter().map(Value::as_object).collect(),
@@ -155,7 +156,9 @@ fn objects(value: &Value) -> Option<Vec<&ConfigMap>> {
     }
 }
 
-fn text(value: &Value) -> Option<String> {
+/// Converts a value to text as HCL does.
+#[must_use]
+pub fn text(value: &Value) -> Option<String> {
     match value {
         Value::String(text) => Some(text.clone()),
         Value::Number(number) => Some(number.to_string()),
@@ -164,7 +167,9 @@ fn text(value: &Value) -> Option<String> {
     }
 }
 
-fn boolean(value: &Value) -> Option<bool> {
+/// Converts a value to a boolean as HCL does.
+#[must_use]
+pub fn boolean(value: &Value) -> Option<bool> {
     match value {
         Value::Bool(boolean) => Some(*boolean),
         Value::String(text) => text.parse().ok(),
@@ -189,7 +194,9 @@ fn span(value: &Value) -> Option<Duration> {
     }
 }
 
-fn found(value: &Value) -> String {
+/// Describes a value for an error message.
+#[must_use]
+pub fn found(value: &Value) -> String {
     match value {
         Value::Null => "null".to_owned(),
         Value::Bool(boolean) => format!("{boolean}"),

@@ -7,6 +7,6 @@ mod decode;
 mod error;
 mod field;
 
-pub use decode::{Decoded, decode};
+pub use decode::{Decoded, boolean, decode, found, objects, text, unknown_key};
 pub use error::{ConfigError, ConfigErrors};
 pub use field::{DriverKeys, Field, Kind};

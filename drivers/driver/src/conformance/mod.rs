@@ -5,10 +5,12 @@
 
 mod cases;
 mod fixture;
+mod tasks;
 
 use std::path::PathBuf;
 
 pub use fixture::{Fixture, Script};
+pub use tasks::{eventually, run_to_end, stdout, task};
 
 /// The program under which tasks run: the one that `NOMADCTL_BINARY` names, else the test itself.
 ///

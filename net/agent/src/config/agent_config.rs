@@ -66,6 +66,10 @@ pub struct AgentConfig {
     pub acl: AclSection,
     /// Settings of drivers by name.
     pub plugins: BTreeMap<String, serde_json::Value>,
+    /// Arguments of external plugins.
+    pub plugin_args: BTreeMap<String, Vec<String>>,
+    /// Directory of external plugins; `<data_dir>/plugins` without one.
+    pub plugin_dir: Option<PathBuf>,
     /// Connections of one address to the HTTP API; 0 for no cap.
     pub http_max_conns_per_client: usize,
     /// Connections of one address to the port for agents; 0 for no cap.
@@ -112,6 +116,8 @@ impl Default for AgentConfig {
             tls: TlsSection::default(),
             acl: AclSection::default(),
             plugins: BTreeMap::new(),
+            plugin_args: BTreeMap::new(),
+            plugin_dir: None,
             http_max_conns_per_client: 100,
             rpc_max_conns_per_client: 100,
             https_handshake_timeout: Nanos::from_secs(5),

@@ -11,8 +11,9 @@ use super::section::Section;
 use super::{
     AclSection, AgentConfig, ClientSection, ConfigError, DrainSection, HostNetworkSection, NetworkSection,
     ServerSection, TlsSection, audit_section, consul_section, files, join_section, log_section,
-    server_limits, telemetry_section, unheeded,
+    server_limits, telemetry_section,
 };
+use crate::client_settings::is_built_in;
 
 const PORT: &str = "a port from 0 to 65535";
 const COUNT: &str = "a whole number";
@@ -74,17 +75,23 @@ pub(super) fn apply(mut root: Section<'_>, config: &mut AgentConfig) -> Result<(
     root.block("consul", |block| consul_section::read(block, &mut config.consul))?;
     let sealed_by = &mut config.server.limits.sealed_by;
     root.named("keyring", |provider, block| keyring(provider, block, sealed_by))?;
-    root.named("plugin", |name, block| {
-        if block.texts("args")?.is_some_and(|args| !args.is_empty()) {
-            block.note("args", unheeded::PLUGINS);
-        }
-        let known = config.plugins.entry(name.to_owned()).or_insert_with(|| serde_json::json!({}));
-        if let Some(settings) = block.json("config") {
-            merge(known, settings);
-        }
-        Ok(())
-    })?;
+    path(&mut root, "plugin_dir", &mut config.plugin_dir)?;
+    root.named("plugin", |name, block| plugin(name, block, config))?;
     config.notes.extend(root.finish()?);
+    Ok(())
+}
+
+fn plugin(name: &str, block: &mut Section<'_>, config: &mut AgentConfig) -> Result<(), ConfigError> {
+    match block.texts("args")? {
+        Some(args) if !is_built_in(name) => drop(config.plugin_args.insert(name.to_owned(), args)),
+        Some(args) if !args.is_empty() => block.note("args", "this plugin is built in"),
+        Some(_) | None => {}
+    }
+    let known = config.plugins.entry(name.to_owned()).or_insert_with(|| serde_json::json!({}));
+    // Built-in drivers take the last of several blocks; Podman has one for each socket.
+    if let Some(settings) = block.json("config", &|key| key == "socket" || !is_built_in(name)) {
+        merge(known, settings);
+    }
     Ok(())
 }
 

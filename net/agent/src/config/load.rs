@@ -209,6 +209,19 @@ mod tests {
     }
 
     #[test]
+    fn plugins_keep_their_arguments_and_repeated_blocks() {
+        let text = r#"plugin "nomad-driver-podman" { config { socket { name = "a" } socket { name = "b" } } }
+            plugin "usb" { args = ["-v"] config { rule { id = 1 } rule { id = 2 } rule { id = 3 } } }"#;
+        let config = check(text).unwrap();
+        assert_eq!(
+            config.plugins["nomad-driver-podman"]["socket"],
+            serde_json::json!([{"name": "a"}, {"name": "b"}])
+        );
+        assert_eq!(config.plugins["usb"]["rule"], serde_json::json!([{"id": 1}, {"id": 2}, {"id": 3}]));
+        assert_eq!(config.plugin_args["usb"], ["-v"]);
+    }
+
+    #[test]
     fn json_is_read_too() {
         let config = check(r#"{"server": {"enabled": true}, "client": [{"enabled": true}]}"#).unwrap();
         assert!(config.server.enabled);

@@ -257,8 +257,13 @@ impl<'a> Section<'a> {
     }
 
     /// Takes a free-form block as JSON.
-    pub(super) fn json(&mut self, key: &'static str) -> Option<serde_json::Value> {
-        self.take(key).pop().map(|item| unwrapped(item.value.to_json()))
+    /// Blocks that occur several times become a list if their key `repeats`.
+    pub(super) fn json(
+        &mut self,
+        key: &'static str,
+        repeats: &dyn Fn(&str) -> bool,
+    ) -> Option<serde_json::Value> {
+        self.take(key).pop().map(|item| unwrapped(to_json(&item.value, repeats)))
     }
 
     /// Says that a value which was taken has no effect.
@@ -318,6 +323,20 @@ fn bodies(value: &Value) -> Option<Vec<&[Item]>> {
 
 fn object(value: &Value) -> Option<&[Item]> {
     if let Value::Object(items) = value { Some(items) } else { None }
+}
+
+fn to_json(value: &Value, repeats: &dyn Fn(&str) -> bool) -> serde_json::Value {
+    let Value::Object(items) = value else { return value.to_json() };
+    let mut fields = serde_json::Map::new();
+    for item in items {
+        let value = to_json(&item.value, repeats);
+        match fields.get_mut(&item.key).filter(|_| value.is_object() && repeats(&item.key)) {
+            Some(serde_json::Value::Array(blocks)) => blocks.push(value),
+            Some(first) => *first = vec![first.take(), value].into(),
+            None => drop(fields.insert(item.key.clone(), value)),
+        }
+    }
+    fields.into()
 }
 
 /// Settings without the lists that JSON may put around their blocks.

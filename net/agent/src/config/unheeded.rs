@@ -19,8 +19,7 @@ pub enum Effect {
 const LOG: &str = "the log of the servers is of another kind, without such a setting";
 const CONNECTION: &str = "signs of life are packets of a connection, which cost a server next to nothing";
 const EDITION: &str = "it belongs to Nomad Enterprise";
-pub(super) const PLUGINS: &str =
-    "drivers are part of this program; plugins that are programs of their own are not run";
+const PLUGIN_PORTS: &str = "plugins are reached through Unix sockets";
 const PUSH: &str = "figures are fetched from /v1/metrics, nobody is sent any";
 const META: &str = "figures of allocations name their job, group and task, by which its metadata is found";
 const GETTERS: &str = "artifacts come by http, git and s3";
@@ -29,7 +28,6 @@ const CONSUL: &str = "only services of jobs are registered with Consul";
 
 /// Keys with their blocks, and what becomes of them. A block stands for all that is in it.
 pub const KEYS: &[(&str, Effect)] = &[
-    ("plugin_dir", Nothing(PLUGINS)),
     ("disable_update_check", Holds("there is no update check")),
     ("disable_anonymous_signature", Holds("there is no update check")),
     ("advertise.serf", Holds("others are told the address of rpc, at which all is spoken")),
@@ -58,12 +56,12 @@ pub const KEYS: &[(&str, Effect)] = &[
     ("server.csi_volume_claim_gc_threshold", Nothing("claims end with their allocations")),
     ("server.csi_plugin_gc_threshold", Nothing("plugins are forgotten with their last allocation")),
     ("client.alloc_mounts_dir", Nothing("the roots of isolated tasks are never seen by the host")),
-    ("client.common_plugin_dir", Nothing(PLUGINS)),
+    ("client.common_plugin_dir", Nothing("secret provider plugins are not run")),
     ("client.fingerprint", Nothing("what a host has is looked up at once and never asked of others")),
     ("client.users", Nothing("no driver here takes users from a range")),
     ("client.cpu_disable_dmidecode", Holds("dmidecode is not run")),
-    ("client.client_min_port", Nothing(PLUGINS)),
-    ("client.client_max_port", Nothing(PLUGINS)),
+    ("client.client_min_port", Nothing(PLUGIN_PORTS)),
+    ("client.client_max_port", Nothing(PLUGIN_PORTS)),
     ("client.no_host_uuid", Holds("the id of a node is random")),
     ("client.log_file", Nothing("an agent writes one log: see log_file")),
     ("client.artifact.gcs_timeout", Nothing(GETTERS)),

@@ -226,6 +226,9 @@ impl Stage {
             docker.volumes = true;
             docker.remove_images = false;
         }
+        if let Some(podman) = &mut client.drivers.podman {
+            podman.containers.volumes = true;
+        }
         client.ephemeral = !self.persist;
         // A laptop's disk is often nearly full; ended tasks should keep their logs all the same.
         client.gc.disk_percent = FULL_DISK;

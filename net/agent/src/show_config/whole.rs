@@ -142,8 +142,8 @@ fn settings(config: &AgentConfig, dev: bool) -> Value {
         "LogRotateDuration": log.rotate_duration.to_string(),
         "LogRotateMaxFiles": log.rotate_max_files,
         "NodeName": config.name,
-        "PluginDir": "",
-        "Plugins": config.plugins.iter().map(plugin).collect::<Vec<_>>(),
+        "PluginDir": config.plugin_dir.clone().unwrap_or_default(),
+        "Plugins": config.plugins.iter().map(|block| plugin(config, block)).collect::<Vec<_>>(),
         "Region": config.region,
         "SyslogFacility": log.syslog_facility,
         "Vaults": [],
@@ -179,8 +179,8 @@ fn tls(config: &AgentConfig) -> Value {
     })
 }
 
-fn plugin((name, config): (&String, &Value)) -> Value {
-    json!({ "Args": null, "Config": config, "Name": name })
+fn plugin(agent: &AgentConfig, (name, config): (&String, &Value)) -> Value {
+    json!({ "Args": agent.plugin_args.get(name), "Config": config, "Name": name })
 }
 
 fn telemetry(config: &AgentConfig) -> Value {

@@ -1,0 +1,147 @@
+//! Creating and starting a container. Its record is written first, and nothing is left if a step fails.
+
+use bollard::errors::Error;
+use bollard::models::ContainerCreateBody;
+use bollard::query_parameters::CreateContainerOptions;
+use driver::signal::Signal;
+use driver::{StartError, TaskHandle};
+use executor::{Collector, chain};
+
+use crate::container::{self, Parts, TASK_LABEL};
+use crate::daemon::{Connection, reason, status};
+use crate::exit::now_ns;
+use crate::logs;
+use crate::podman::Libpod;
+use crate::record::{LogFiles, Record};
+use crate::tasks::{AGAIN, Tasks, remove, remove_container};
+
+/// The request that creates a container.
+pub(crate) enum Blueprint<'a> {
+    Docker(&'a ContainerCreateBody),
+    Podman(&'a Libpod, serde_json::Value),
+}
+
+/// A container to start, and the route of its output.
+pub(crate) struct Launch<'a> {
+    pub(crate) blueprint: Blueprint<'a>,
+    /// The files that the daemon's log is copied to.
+    pub(crate) logs: Option<LogFiles>,
+    pub(crate) collector: Option<Collector>,
+}
+
+impl Tasks {
+    /// Creates and starts a container, and holds it.
+    pub(crate) async fn launch(
+        &self,
+        parts: &Parts<'_>,
+        launch: Launch<'_>,
+    ) -> Result<TaskHandle, StartError> {
+        let Parts { settings, config, task, connection, image, .. } = *parts;
+        let Launch { blueprint, logs, collector } = launch;
+        let on_disk =
+            |error: std::io::Error| StartError::Recoverable(format!("cannot keep a record: {error}"));
+        let positions = logs.as_ref().map(|files| logs::start_of(files, &task.id.task)).transpose();
+        let mut record = Record {
+            task: task.id.clone(),
+            endpoint: self.daemon.endpoint().to_owned(),
+            container: container::name(&task.id),
+            image: image.to_owned(),
+            stop_signal: task.kill_signal.map(Signal::number),
+            logs,
+            collector,
+            positions: positions.map_err(on_disk)?.unwrap_or_default(),
+        };
+        self.records.put(&record).map_err(on_disk)?;
+        let attempts = config.int("container_exists_attempts").unwrap_or(settings.exists_attempts);
+        let started = async {
+            self.collect_logs(&record)
+                .map_err(|error| StartError::Recoverable(format!("cannot collect logs: {error}")))?;
+            record.container = create(connection, &record, &blueprint, attempts).await?;
+            self.records.put(&record).map_err(on_disk)?;
+            let started_ns = now_ns();
+            let options = None::<bollard::query_parameters::StartContainerOptions>;
+            connection
+                .api
+                .start_container(&record.container, options)
+                .await
+                .map_err(|error| start_error(&error))?;
+            TaskHandle::new(self.name, task.id.clone(), started_ns, &record)
+                .map_err(|error| StartError::Fatal(error.to_string()))
+        };
+        match started.await {
+            Ok(handle) => {
+                self.hold(record);
+                Ok(handle)
+            }
+            Err(error) => {
+                if let Err(left) = remove(connection, &record).await {
+                    tracing::warn!(task = %task.id, reason = left, "a container that did not start is left");
+                } else if let Err(error) = self.records.remove(&task.id) {
+                    tracing::warn!(task = %task.id, error = chain(&error), "a record is left");
+                }
+                Err(error)
+            }
+        }
+    }
+
+    /// Starts the log collector of a container, unless it has none or it is running.
+    pub(crate) fn collect_logs(&self, record: &Record) -> std::io::Result<()> {
+        if let Some(collector) = &record.collector
+            && let Some(command) = collector.prepare(&self.executor)?
+        {
+            // The runtime reaps it.
+            tokio::process::Command::from(command).spawn()?;
+        }
+        Ok(())
+    }
+}
+
+/// What is about the task itself fails again; what is about the host's moment may pass.
+fn start_error(error: &Error) -> StartError {
+    let reason = reason(error);
+    let own = ["not found", "no such file or directory", "permission denied", "not a directory"];
+    if status(error) == Some(400) || own.iter().any(|text| reason.contains(text)) {
+        StartError::Fatal(reason)
+    } else {
+        StartError::Recoverable(reason)
+    }
+}
+
+/// Makes a container; removes one of the same task that is in the way.
+async fn create(
+    connection: &Connection,
+    record: &Record,
+    blueprint: &Blueprint<'_>,
+    attempts: i64,
+) -> Result<String, StartError> {
+    let name = &record.container;
+    for left in (0..=attempts).rev() {
+        let options =
+            CreateContainerOptions { name: Some(name.clone()), ..CreateContainerOptions::default() };
+        let created = match blueprint {
+            Blueprint::Docker(body) => connection
+                .api
+                .create_container(Some(options), (*body).clone())
+                .await
+                .map(|created| created.id),
+            Blueprint::Podman(libpod, spec) => libpod.create(spec).await,
+        };
+        match created {
+            Ok(id) => return Ok(id),
+            Err(error) if status(&error) == Some(409) && left > 0 => {
+                if let Ok(found) = connection.api.inspect_container(name, None).await {
+                    let labels = found.config.and_then(|config| config.labels).unwrap_or_default();
+                    if labels.get(TASK_LABEL) != Some(&record.task.to_string()) {
+                        return Err(StartError::Fatal(format!("another container is called {name}")));
+                    }
+                    remove_container(connection, name).await.map_err(StartError::Recoverable)?;
+                } else {
+                    // On its way out.
+                    tokio::time::sleep(AGAIN).await;
+                }
+            }
+            Err(error) => return Err(start_error(&error)),
+        }
+    }
+    Err(StartError::Recoverable(format!("a container is called {name} already")))
+}

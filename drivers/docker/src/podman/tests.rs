@@ -1,0 +1,112 @@
+//! Tests of settings and specs, without a service.
+
+use std::mem::discriminant;
+use std::sync::Arc;
+
+use driver::config::Field;
+use serde_json::{Value, json};
+
+use super::{Libpod, PodmanSettings, config, spec};
+use crate::container::Parts;
+use crate::daemon::Connection;
+use crate::tests::{block, task};
+
+fn settings(config: Value) -> Result<PodmanSettings, String> {
+    PodmanSettings::decode(&block(config)).map_err(|errors| errors.to_string())
+}
+
+fn spec_of(podman: &PodmanSettings, libpod: &Libpod, mut config: Value) -> Result<Value, String> {
+    let dir = tempfile::tempdir().expect("directory");
+    config["image"] = "app".into();
+    let task = &task(dir.path(), config);
+    let config = &config::decode(&task.config).map_err(|errors| errors.to_string())?;
+    // No request is made.
+    let api =
+        bollard::Docker::connect_with_unix(&dir.path().to_string_lossy(), 1, bollard::API_DEFAULT_VERSION);
+    let connection = &Connection { api: api.expect("client"), info: Arc::default(), libpod: None };
+    let parts = Parts { settings: &podman.containers, config, task, connection, image: "id", agent: "a" };
+    spec::spec(&parts, podman, libpod).map_err(|error| error.to_string())
+}
+
+#[test]
+fn sockets_are_normalized_and_the_default_comes_first() {
+    let (app, default) =
+        (json!({ "name": "app", "socket_path": "unix://run/a" }), json!({ "socket_path": "/run/b" }));
+    let sockets = settings(json!({ "socket": [app, default] })).expect("settings").sockets;
+    assert_eq!(json!(sockets), json!([["default", "unix:///run/b"], ["app", "unix:///run/a"]]));
+    for (config, message) in [
+        (json!({ "socket": [app, app] }), "config.socket[1]: another socket is named \"app\""),
+        (
+            json!({ "socket": app, "socket_path": "/a" }),
+            "config.socket_path: cannot be combined with socket blocks",
+        ),
+        (json!({ "socket_path": "ssh://a" }), "config.socket_path: expected unix:///PATH, found \"ssh://a\""),
+    ] {
+        assert_eq!(settings(config), Err(message.to_owned()));
+    }
+}
+
+#[test]
+fn access_to_the_host_needs_a_plugin_block() {
+    let configured = settings(json!({})).expect("settings");
+    for config in [
+        json!({ "privileged": true }),
+        json!({ "cap_add": ["SYS_ADMIN"] }),
+        json!({ "cap_add": ["ALL"] }),
+        json!({ "devices": ["/dev/fuse"] }),
+        json!({ "ipc_mode": "host" }),
+        json!({ "volumes": ["/srv:/srv"] }),
+        json!({ "init_path": "/srv/init" }),
+    ] {
+        assert!(spec_of(&PodmanSettings::default(), &Libpod::default(), config.clone()).is_err(), "{config}");
+        spec_of(&configured, &Libpod::default(), config).expect("allowed");
+    }
+}
+
+#[test]
+fn mistakes_name_their_key() {
+    for (config, start) in [
+        (json!({ "memory_swap": "1x" }), "config.memory_swap: expected a size"),
+        (json!({ "shm_size": "99999999999g" }), "config.shm_size: expected a size"),
+        (json!({ "static_ips": ["db"] }), "config.static_ips: expected an IP address"),
+        (json!({ "logging": { "driver": "gelf" } }), "config.logging.driver: expected one of"),
+        (json!({ "security_opt": ["safe"] }), "config.security_opt: unknown option"),
+        (json!({ "userns": "auto:size=big" }), "config.userns: invalid option"),
+        (json!({ "network_mode": "host", "ipv4_address": "10.0.0.1" }), "static addresses need network_mode"),
+    ] {
+        let error = spec_of(&PodmanSettings::default(), &Libpod::default(), config).expect_err(start);
+        assert!(error.starts_with(start), "{error}");
+    }
+}
+
+#[test]
+fn rootless_containers_have_limits_only_with_cgroups_v2() {
+    for (cgroup_v2, limit) in [(true, json!(256 << 20)), (false, Value::Null)] {
+        let libpod = Libpod { rootless: true, cgroup_v2, ..Libpod::default() };
+        let spec = spec_of(&PodmanSettings::default(), &libpod, json!({})).expect("spec");
+        assert_eq!(spec["resource_limits"]["memory"]["limit"], limit);
+        assert!(spec["cgroup_parent"].is_null() && spec["netns"].is_null());
+    }
+}
+
+/// Code shared with Docker would panic on a key that has another kind here.
+#[test]
+fn only_keys_that_are_read_separately_differ_from_dockers() {
+    let differs = |ours: &&Field| {
+        let mut same_name = crate::KEYS.task.iter().filter(|theirs| theirs.name == ours.name);
+        same_name.any(|theirs| discriminant(&theirs.kind) != discriminant(&ours.kind))
+    };
+    let names: Vec<&str> = config::FIELDS.iter().filter(differs).map(|field| field.name).collect();
+    assert_eq!(names, ["devices", "shm_size"]);
+    let config = json!({ "devices": ["/dev/fuse"], "shm_size": "1k" });
+    let spec = spec_of(&settings(json!({})).expect("settings"), &Libpod::default(), config).expect("spec");
+    assert_eq!((&spec["devices"][0]["path"], &spec["shm_size"]), (&json!("/dev/fuse"), &json!(1024)));
+}
+
+#[test]
+fn memory_options_override_the_defaults() {
+    let config = json!({ "memory_reservation": "32m", "memory_swap": "1G", "memory_swappiness": 10 });
+    let spec = spec_of(&PodmanSettings::default(), &Libpod::default(), config).expect("spec");
+    let expected = json!({ "limit": 256 << 20, "reservation": 32 << 20, "swap": 1 << 30, "swappiness": 10 });
+    assert_eq!(spec["resource_limits"]["memory"], expected);
+}

@@ -1,0 +1,52 @@
+//! The plugins to run, and what they are told about the node.
+
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+
+use driver::ConfigMap;
+use executor::link::Program;
+use model::Core;
+
+/// A `plugin` block with its program.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PluginConfig {
+    /// Label of the block.
+    pub name: String,
+    /// The program.
+    pub path: PathBuf,
+    /// Its arguments.
+    pub args: Vec<String>,
+    /// The `config` block.
+    pub config: ConfigMap,
+}
+
+/// The node that plugins run on.
+#[derive(Clone, Debug)]
+pub struct Host {
+    /// Directory for their sockets and for the records of their tasks.
+    pub state_dir: PathBuf,
+    /// The program that collects logs.
+    pub executor: Program,
+    /// The node's cores.
+    pub cores: Vec<Core>,
+    /// The node's CPU in MHz.
+    pub cpu_mhz: u32,
+    /// Variables of the agent that plugins do not inherit.
+    pub denied_environment: Vec<String>,
+}
+
+/// Finds the executable whose file name, with or without its extension, is `name`.
+///
+/// # Errors
+/// A message for the operator.
+pub fn find_program(dir: &Path, name: &str) -> Result<PathBuf, String> {
+    let paths = std::fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
+    let named = |path: &PathBuf| [path.file_name(), path.file_stem()].contains(&Some(name.as_ref()));
+    let found = paths.filter(|path| named(path) && path.is_file()).min();
+    let path = found
+        .ok_or_else(|| format!("it is not built in, and {} has no program of that name", dir.display()))?;
+    match path.metadata() {
+        Ok(file) if file.permissions().mode() & 0o111 != 0 => Ok(path),
+        _ => Err(format!("{} is not executable", path.display())),
+    }
+}

@@ -1,0 +1,311 @@
+//! The driver that a plugin provides, and the tasks that it holds.
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use driver::config::ConfigErrors;
+use driver::signal::{Signal, UnknownSignal};
+use driver::{
+    BoxFuture, Capabilities, ConfigMap, Driver, ExecRequest, ExecSession, ExitResult, Fingerprint,
+    FsIsolation, HandleError, Health, RecoverError, StartError, StopRequest, TaskConfig, TaskError,
+    TaskHandle, TaskId, TaskStats,
+};
+use executor::now_ns;
+use prost::Message;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::{timeout, timeout_at};
+
+use super::keeper::{State, keep};
+use super::record::{Record, Stop};
+use super::start::{RESTART, collect_logs, start};
+use super::{destroy, exec, network, stats};
+use crate::proto::driver::{self as proto, IdAndValue};
+use crate::session::Session;
+use crate::supervisor::Plugin;
+use crate::{lock, schema};
+
+/// How long after the agent's start the recovery of tasks is still waited for. It then continues in the background.
+const RECOVERY: Duration = Duration::from_secs(6);
+/// How long the first statistics of a task are waited for.
+const FIRST_STATS: Duration = Duration::from_secs(3);
+
+pub(crate) struct ExternalDriver {
+    name: String,
+    plugin: Arc<Plugin>,
+    /// Used while the plugin is down.
+    capabilities: proto::Capabilities,
+    held: Mutex<BTreeMap<TaskId, Held>>,
+}
+
+struct Held {
+    state: watch::Sender<State>,
+    last_stats: TaskStats,
+    keeper: JoinSet<()>,
+}
+
+pub(super) fn failed(id: &TaskId, reason: impl ToString) -> TaskError {
+    TaskError::Failed { id: id.clone(), reason: reason.to_string() }
+}
+
+/// Newer kinds, such as "unveil", leave the task with the host's paths.
+pub(super) fn fs_isolation(capabilities: &proto::Capabilities) -> FsIsolation {
+    match capabilities.fs_isolation {
+        1 => FsIsolation::Chroot,
+        2 => FsIsolation::Image,
+        _ => FsIsolation::None,
+    }
+}
+
+impl ExternalDriver {
+    pub(crate) fn new(plugin: &Arc<Plugin>, name: &str, capabilities: proto::Capabilities) -> Self {
+        Self { name: name.to_owned(), plugin: Arc::clone(plugin), capabilities, held: Mutex::default() }
+    }
+
+    /// Returns the driver of an earlier agent's tasks, so that they are kept even if the plugin does not come up.
+    pub(crate) fn restore(plugin: &Arc<Plugin>) -> Option<Self> {
+        let records = Record::all(&plugin.dir);
+        lock(&plugin.context.users).extend(records.iter().filter_map(|record| record.dynamic_user));
+        let record = records.iter().find(|record| !record.discarded)?;
+        Some(Self::new(plugin, &record.driver, Message::decode(&*record.capabilities).ok()?))
+    }
+
+    pub(crate) fn belongs_to(&self, plugin: &Arc<Plugin>) -> bool {
+        Arc::ptr_eq(&self.plugin, plugin)
+    }
+
+    fn offered(&self) -> proto::Capabilities {
+        self.plugin
+            .session()
+            .map_or_else(|| self.capabilities.clone(), |session| session.capabilities.clone())
+    }
+
+    fn handle(&self, record: &Record) -> Result<TaskHandle, HandleError> {
+        TaskHandle::new(&self.name, record.task.clone(), record.started_ns, &record.run)
+    }
+
+    fn hold(&self, record: Record, session: Option<Arc<Session>>) -> watch::Receiver<State> {
+        let (id, running) = (record.task.clone(), record.exit.is_none());
+        let (state, receiver) = watch::channel(State { record, session, usage: None });
+        let keeper = running.then(|| keep(Arc::clone(&self.plugin), state.clone())).into_iter().collect();
+        let last_stats = TaskStats { at_ns: now_ns(), ..TaskStats::default() };
+        lock(&self.held).insert(id, Held { state, last_stats, keeper });
+        receiver
+    }
+
+    fn with_held<T>(&self, id: &TaskId, work: impl FnOnce(&mut Held) -> T) -> Result<T, TaskError> {
+        lock(&self.held).get_mut(id).map(work).ok_or_else(|| TaskError::NotFound(id.clone()))
+    }
+
+    fn watch(&self, id: &TaskId) -> Result<watch::Receiver<State>, TaskError> {
+        self.with_held(id, |held| held.state.subscribe())
+    }
+
+    /// Waits for a part of the state of a running task.
+    async fn running<T>(
+        &self,
+        id: &TaskId,
+        patience: Duration,
+        part: fn(&State) -> Option<T>,
+    ) -> Result<T, TaskError> {
+        let mut state = self.watch(id)?;
+        let _ =
+            timeout(patience, state.wait_for(|state| state.record.exit.is_some() || part(state).is_some()))
+                .await;
+        let state = state.borrow();
+        if state.record.exit.is_some() {
+            return Err(TaskError::NotRunning(id.clone()));
+        }
+        part(&state).ok_or_else(|| failed(id, format!("plugin {} does not answer", self.plugin.config.name)))
+    }
+
+    /// Holds a recorded task. Returns why it is lost, if that is known in time.
+    async fn take_over(&self, id: &TaskId) -> Option<String> {
+        let record =
+            Record::get(&self.plugin.dir, id).filter(|record| record.handle.is_some() && !record.discarded);
+        let Some(record) = record else { return Some("its start was not recorded".to_owned()) };
+        if record.exit.is_none()
+            && let Err(error) = collect_logs(&self.plugin, &record)
+        {
+            tracing::warn!(task = %id, %error, "cannot collect logs");
+        }
+        let mut state = self.hold(record, None);
+        self.plugin.session()?;
+        let settled = state.wait_for(|state| state.session.is_some() || state.record.exit.is_some());
+        timeout_at(self.plugin.context.started + RECOVERY, settled).await.ok()?.ok()?.record.exit.clone()?.err
+    }
+}
+
+impl Driver for ExternalDriver {
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn capabilities(&self) -> Capabilities {
+        let offered = self.offered();
+        Capabilities {
+            send_signals: offered.send_signals,
+            exec: offered.exec,
+            fs_isolation: fs_isolation(&offered),
+        }
+    }
+
+    fn fingerprint(&self) -> BoxFuture<'_, Fingerprint> {
+        let found = self.plugin.status.borrow().fingerprint.clone();
+        let down =
+            || Fingerprint { health: Health::Unhealthy, ..Fingerprint::undetected(&self.plugin.trouble()) };
+        Box::pin(std::future::ready(found.unwrap_or_else(down)))
+    }
+
+    /// While the plugin is down there is no schema; the start checks the block in any case.
+    fn validate(&self, config: &ConfigMap) -> Result<(), ConfigErrors> {
+        self.plugin
+            .session()
+            .map_or(Ok(()), |session| schema::encode(session.task_schema.as_ref(), config).map(drop))
+    }
+
+    fn start(&self, task: TaskConfig) -> BoxFuture<'_, Result<TaskHandle, StartError>> {
+        Box::pin(async move {
+            if self.watch(&task.id).is_ok() {
+                return Err(StartError::Fatal(format!("task {} is already started", task.id)));
+            }
+            let (record, session) = start(&self.plugin, &task).await?;
+            let handle = self.handle(&record).map_err(|error| StartError::Fatal(error.to_string()));
+            self.hold(record, Some(session));
+            handle
+        })
+    }
+
+    fn find(&self, id: &TaskId) -> Option<TaskHandle> {
+        self.handle(&Record::get(&self.plugin.dir, id).filter(|record| !record.discarded)?).ok()
+    }
+
+    fn remove_leftovers<'a>(&'a self, keep: &'a (dyn Fn(&str) -> bool + Send + Sync)) -> BoxFuture<'a, ()> {
+        Box::pin(async move {
+            for Record { task, .. } in Record::all(&self.plugin.dir) {
+                if !keep(&task.alloc) && self.watch(&task).is_err() {
+                    match self.destroy(&task).await {
+                        Ok(()) => tracing::info!(%task, "ended a task that the servers have forgotten"),
+                        Err(error) => tracing::warn!(%error, "cannot end a forgotten task"),
+                    }
+                }
+            }
+        })
+    }
+
+    fn recover<'a>(&'a self, handle: &'a TaskHandle) -> BoxFuture<'a, Result<(), RecoverError>> {
+        Box::pin(async move {
+            // The record is never older than the handle, which is only checked.
+            handle.state::<String>(&self.name)?;
+            let Some(reason) = self.take_over(&handle.id).await else { return Ok(()) };
+            // If the plugin is down, its next process finishes this.
+            let _ = self.destroy(&handle.id).await;
+            Err(RecoverError::Lost { id: handle.id.clone(), reason })
+        })
+    }
+
+    fn wait<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<ExitResult, TaskError>> {
+        Box::pin(async move {
+            let mut state = self.watch(id)?;
+            let ended = state.wait_for(|state| state.record.exit.is_some()).await;
+            ended
+                .ok()
+                .and_then(|state| state.record.exit.clone())
+                .ok_or_else(|| TaskError::NotFound(id.clone()))
+        })
+    }
+
+    fn address<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<IpAddr>> {
+        Box::pin(async move { self.watch(id).ok()?.borrow().record.address })
+    }
+
+    fn make_network<'a>(
+        &'a self,
+        alloc: &'a str,
+        hostname: Option<&'a str>,
+    ) -> BoxFuture<'a, Result<Option<PathBuf>, StartError>> {
+        Box::pin(async move {
+            if !self.offered().must_create_network {
+                return Ok(None);
+            }
+            network::create(&self.plugin, alloc, hostname).await.map(Some)
+        })
+    }
+
+    fn remove_network<'a>(&'a self, alloc: &'a str) -> BoxFuture<'a, Result<(), StartError>> {
+        Box::pin(network::destroy(&self.plugin, alloc))
+    }
+
+    fn stop<'a>(&'a self, id: &'a TaskId, request: StopRequest) -> BoxFuture<'a, Result<(), TaskError>> {
+        let signal = request.signal.map(|signal| signal.to_string()).unwrap_or_default();
+        let deadline_ns =
+            now_ns().saturating_add(u64::try_from(request.timeout.as_nanos()).unwrap_or(u64::MAX));
+        let note = move |State { record, .. }: &mut State| {
+            if record.stop.as_ref().is_none_or(|earlier| deadline_ns < earlier.deadline_ns) {
+                record.stop = Some(Stop { signal, deadline_ns });
+                record.update(&self.plugin.dir);
+            }
+        };
+        Box::pin(async move { self.with_held(id, |held| held.state.send_modify(note)) })
+    }
+
+    fn parse_signal(&self, name: &str) -> Result<Signal, UnknownSignal> {
+        name.parse()
+    }
+
+    fn signal<'a>(&'a self, id: &'a TaskId, signal: Signal) -> BoxFuture<'a, Result<(), TaskError>> {
+        Box::pin(async move {
+            let (session, run) = self
+                .running(id, RESTART, |state| Some((state.session.clone()?, state.record.run.clone())))
+                .await?;
+            if !session.capabilities.send_signals {
+                return Err(failed(id, format!("driver {} cannot send signals", self.name)));
+            }
+            let request = IdAndValue { id: run, value: signal.to_string().into() };
+            session.service.call("SignalTask", &request).await.map_err(|status| failed(id, status.message))
+        })
+    }
+
+    fn stats<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<TaskStats, TaskError>> {
+        Box::pin(async move {
+            let patience = if self.plugin.session().is_some() { FIRST_STATS } else { Duration::ZERO };
+            let usage = self.running(id, patience, |state| state.usage.clone()).await?;
+            self.with_held(id, |held| {
+                held.last_stats = stats::advance(&held.last_stats, usage, now_ns());
+                held.last_stats.clone()
+            })
+        })
+    }
+
+    fn exec<'a>(
+        &'a self,
+        id: &'a TaskId,
+        request: ExecRequest,
+    ) -> BoxFuture<'a, Result<ExecSession, TaskError>> {
+        Box::pin(async move {
+            let session = self.running(id, RESTART, |state| state.session.clone()).await?;
+            if !session.capabilities.exec {
+                return Err(failed(id, format!("driver {} cannot run commands in a task", self.name)));
+            }
+            if request.command.is_empty() {
+                return Err(failed(id, "no command to run"));
+            }
+            exec::start(&session.service, self.watch(id)?, request).await
+        })
+    }
+
+    fn destroy<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<(), TaskError>> {
+        Box::pin(async move {
+            let held = lock(&self.held).remove(id);
+            if let Some(mut held) = held {
+                // Otherwise the keeper could write the record again.
+                held.keeper.shutdown().await;
+            }
+            let Some(record) = Record::get(&self.plugin.dir, id) else { return Ok(()) };
+            destroy::destroy(&self.plugin, record).await.map_err(|reason| failed(id, reason))
+        })
+    }
+}

@@ -1,0 +1,101 @@
+//! The record of a task: one file, written before the plugin hears of the task and removed after it has forgotten it.
+
+use std::fs;
+use std::io;
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use driver::{ExitResult, TaskId};
+use executor::{Collector, chain};
+use sandbox::cgroup::{Group, GroupName, Hierarchies};
+use serde::{Deserialize, Serialize};
+
+const EXTENSION: &str = "task";
+/// How long the processes of a cgroup may take to die.
+const KILL: Duration = Duration::from_secs(10);
+
+/// One run of a task.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Record {
+    pub(crate) task: TaskId,
+    /// The id that the plugin knows this run by.
+    pub(crate) run: String,
+    /// The driver's name and encoded capabilities, for an agent whose plugin does not come up.
+    pub(crate) driver: String,
+    pub(crate) capabilities: Vec<u8>,
+    pub(crate) started_ns: u64,
+    /// The plugin's handle; `None` until the task has started.
+    pub(crate) handle: Option<Vec<u8>>,
+    pub(crate) address: Option<IpAddr>,
+    pub(crate) cgroup: Option<String>,
+    pub(crate) collector: Option<Collector>,
+    pub(crate) dynamic_user: Option<u32>,
+    pub(crate) stop: Option<Stop>,
+    pub(crate) exit: Option<ExitResult>,
+    /// The client is done with the task, but the plugin has yet to destroy it.
+    pub(crate) discarded: bool,
+}
+
+/// A request to stop, which is repeated to every new process of the plugin.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Stop {
+    pub(crate) signal: String,
+    pub(crate) deadline_ns: u64,
+}
+
+impl Record {
+    pub(crate) fn path(dir: &Path, task: &TaskId) -> PathBuf {
+        dir.join(format!("{}.{EXTENSION}", task.plain_name()))
+    }
+
+    pub(crate) fn get(dir: &Path, task: &TaskId) -> Option<Self> {
+        Self::read(&Self::path(dir, task))
+    }
+
+    pub(crate) fn all(dir: &Path) -> Vec<Self> {
+        let paths = fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
+        paths
+            .filter(|path| path.extension() == Some(EXTENSION.as_ref()))
+            .filter_map(|path| Self::read(&path))
+            .collect()
+    }
+
+    fn read(path: &Path) -> Option<Self> {
+        serde_json::from_slice(&fs::read(path).ok()?).ok()
+    }
+
+    pub(crate) fn save(&self, dir: &Path) -> io::Result<()> {
+        let path = Self::path(dir, &self.task);
+        fs::write(path.with_extension("new"), serde_json::to_vec(self)?)?;
+        fs::rename(path.with_extension("new"), path)
+    }
+
+    /// Saves a change that must take effect even if the disk is full.
+    pub(crate) fn update(&self, dir: &Path) {
+        if let Err(error) = self.save(dir) {
+            tracing::warn!(task = %self.task, %error, "cannot update the record of a task");
+        }
+    }
+
+    /// Kills what is in the task's cgroup, removes it, and finishes the logs. Blocks.
+    pub(crate) fn release(&self) {
+        let open = |name| Group::open(&Hierarchies::detect().ok()?, &GroupName::new(name).ok()?).ok();
+        if let Some(Err(error)) = self.cgroup.as_deref().and_then(open).map(|group| group.destroy(KILL)) {
+            tracing::warn!(task = %self.task, error = chain(&error), "cannot remove the cgroup of a task");
+        }
+        self.finish_logs();
+    }
+
+    /// Waits until all output is in the log files. Blocks.
+    pub(crate) fn finish_logs(&self) {
+        self.collector.iter().for_each(Collector::finish);
+    }
+
+    /// Runs one of the blocking methods.
+    pub(crate) async fn unblock(&self, work: fn(&Self)) {
+        let record = self.clone();
+        // Fails only when the runtime shuts down.
+        let _ = tokio::task::spawn_blocking(move || work(&record)).await;
+    }
+}
