@@ -38,8 +38,10 @@ function followLog(place, { url, stream, label, tail = TAIL_BYTES }, polled, sig
     if (isPaused()) return;
     const response = await request(`${url}&follow=${!polled && !isCrowded()}&origin=end&offset=${tail}`, { signal });
     say(place, "Following the end. New lines appear as they are written.");
+    let received = 0;
     for await (const { Data = "", File, Offset, FileEvent } of frames(response)) {
-      if (isPaused()) return;
+      // Starting over now and then skips what a flood writes faster than it can be shown.
+      if (isPaused() || (received += Data.length) > MAX_CHARACTERS / 2) return;
       if (FileEvent) ends.delete(File);
       const bytes = fromBase64(Data);
       const known = (ends.get(File) ?? 0) - (Offset ?? bytes.length) + bytes.length;
