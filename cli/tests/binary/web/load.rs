@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::browser::Browser;
 use super::site::{Site, client, register_mock};
-use super::{figure, figures, is_full};
+use super::{figure, is_full};
 use crate::cluster::SETTLE;
 use crate::process::eventually;
 
@@ -181,12 +181,10 @@ pub(super) fn followers() {
     let followed = placement_time(&site, "job", jobs);
     more.await_pages(2 * count);
     println!("    {jobs} jobs placed in {alone:.2} s without readers, {followed:.2} s with them");
-    figures(&[
-        ("commit to visible, 95th percentile, ms", delays[18], 150.0),
-        ("1,000 idle pages, % of a core", (idle - quiet) * 1e3 / count as f64, 5.0),
-        ("placement slowed by readers, %", (followed / alone - 1.0) * 100.0, 5.0),
-        ("memory for each open page, KiB", (after - before) / count as f64, 32.0),
-    ]);
+    figure("commit to visible, 95th percentile, ms", delays[18], 150.0);
+    figure("1,000 idle pages, % of a core", (idle - quiet) * 1e3 / count as f64, 5.0);
+    figure("placement slowed by readers, %", (followed / alone - 1.0) * 100.0, 5.0);
+    figure("memory for each open page, KiB", (after - before) / count as f64, 32.0);
 }
 
 /// Percent of a core that the cluster uses over a while.

@@ -15,6 +15,7 @@ mod proxy;
 mod site;
 mod tasks;
 
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Instant;
 
 pub(crate) const TESTS: &[crate::Test] = &[
@@ -50,14 +51,16 @@ fn is_full() -> bool {
     std::env::var_os("NOMADCTL_WEB_FULL").is_some()
 }
 
-/// Prints a figure that depends on the machine, and holds it to its goal in the full mode.
+static MISSED_GOAL: AtomicBool = AtomicBool::new(false);
+
+/// Prints a figure that depends on the machine. In the full mode, one above its goal fails the test at its end.
 fn figure(what: &str, value: f64, goal: f64) {
-    figures(&[(what, value, goal)]);
+    println!("    {what}: {value:.1} (goal {goal})");
+    MISSED_GOAL.fetch_or(is_full() && value > goal, Relaxed);
 }
 
-fn figures(all: &[(&str, f64, f64)]) {
-    all.iter().for_each(|(what, value, goal)| println!("    {what}: {value:.1} (goal {goal})"));
-    assert!(!is_full() || all.iter().all(|(_, value, goal)| value <= goal), "a goal was missed");
+fn assert_goals() {
+    assert!(!MISSED_GOAL.swap(false, Relaxed) || std::thread::panicking(), "a figure is above its goal");
 }
 
 fn timed(what: &str, goal_ms: f64, work: impl FnOnce()) {

@@ -81,7 +81,8 @@ pub(super) fn register_mock(address: &str, token: &str, id: &str, count: usize) 
     });
     let group = json!({ "Name": "g", "Count": count, "Tasks": [task], "Update": { "MaxParallel": 0 } });
     let body = json!({ "Job": { "ID": id, "TaskGroups": [group] } });
-    http("POST", &format!("{address}/v1/jobs"), token, &body).unwrap();
+    // An overloaded server asks its callers to try again.
+    eventually(SETTLE, || http("POST", &format!("{address}/v1/jobs"), token, &body).ok());
 }
 
 pub(super) struct Site {
@@ -185,6 +186,7 @@ impl Drop for Site {
         // A dev cluster that is asked to end stops its tasks and removes its directory.
         run(Command::new("kill").args(["-TERM", &self.cluster.process.pid().to_string()]));
         self.cluster.process.ends_within(SETTLE);
+        super::assert_goals();
     }
 }
 
