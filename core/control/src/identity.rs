@@ -115,7 +115,7 @@ pub fn claims(alloc: &Alloc, wanted: &Wanted<'_>, signer: Signer<'_>) -> Result<
 }
 
 /// Who a job is: a child of a periodic or parameterized one is its parent.
-fn name_of(job: &Job) -> &str {
+pub(crate) fn name_of(job: &Job) -> &str {
     if job.parent_id.is_empty() { &job.id } else { &job.parent_id }
 }
 
@@ -125,8 +125,8 @@ fn identity_of(alloc: &Alloc, wanted: &Wanted<'_>) -> Option<Identity> {
     let task = if wanted.task.is_empty() { None } else { Some(group.task(wanted.task)?) };
     if !wanted.service.is_empty() {
         let services = task.map_or(&group.services, |task| &task.services);
-        let service = services.iter().find(|service| service.name == wanted.service)?;
-        return service.identity.clone().filter(|identity| identity.name == wanted.identity);
+        let named = services.iter().filter(|service| service.name == wanted.service);
+        return named.filter_map(|service| service.identity.clone()).find(|one| one.name == wanted.identity);
     }
     let task = task?;
     let named = task.identity.iter().chain(&task.identities).find(|one| one.name == wanted.identity);

@@ -32,6 +32,7 @@ mod leader_call;
 pub mod levels;
 pub mod lines;
 pub mod locks;
+pub mod login_claims;
 pub mod notice;
 pub mod plan_apply;
 pub mod plan_queue;

@@ -108,8 +108,9 @@ fn job(value: &Value, namespace: DraftNamespace<'_>, region: &str) -> Result<mod
         draft.namespace = Some(namespace.name.to_owned());
     }
     let job = draft.admit(region);
-    // A question may be asked with any priority.
-    let limits = JobLimits { max_priority: JobLimits::HIGHEST_PRIORITY, ..JobLimits::default() };
+    // A question may be asked with any priority, and about jobs that use Vault.
+    let limits =
+        JobLimits { max_priority: JobLimits::HIGHEST_PRIORITY, refuse_vault: false, ..JobLimits::default() };
     match job.validate_within(&limits).error_text() {
         Some(text) => Err(ApiError::bad_request(text)),
         None => Ok(job),

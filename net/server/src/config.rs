@@ -54,6 +54,8 @@ pub struct ServerConfig {
     pub scheduler: SchedulerConfig,
     /// URL under which others find the keys that check identities; none if they are not published.
     pub oidc_issuer: Option<String>,
+    /// Settings for the identities with which workloads log in to Vault and Consul.
+    pub integrations: model::Integrations,
     /// How new clients are introduced.
     pub introductions: IntroductionRules,
     /// Stretches heartbeats and elections; 1 leaves them as they are.

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use control::identity::{self, IdentityError, Signer, Wanted, Workload};
+use control::login_claims::Subject;
 use keyring::{KeyringError, TokenError, key_of_token, verify_token};
 use model::link::MAX_IDENTITIES;
 use model::{AllocId, IdentityName, NodeId, RootKeyId, Secret, SignedIdentity};
@@ -21,6 +22,7 @@ pub(crate) struct SignsAs {
     pub(crate) region: String,
     /// URL under which others find the keys; none if they are not published.
     pub(crate) issuer: Option<String>,
+    integrations: model::Integrations,
 }
 
 /// Why an identity is not signed.
@@ -64,7 +66,11 @@ impl Local {
                 id: random(),
             };
             let wanted = Wanted { task: &name.task, service: &name.service, identity: &name.identity };
-            let claims = identity::claims(alloc, &wanted, signer)?;
+            let mut claims = identity::claims(alloc, &wanted, signer)?;
+            if let Some(node) = state.node(node) {
+                Subject { alloc, node, wanted: &wanted }
+                    .add_claims(&self.signs_as.integrations, &mut claims.claims);
+            }
             // What expires is signed by the newest key, since it is signed again and again.
             let key = if claims.expires.is_never() { key } else { self.active_key(&state)? };
             let token = Secret::new(self.keyring.sign(key, &claims.claims)?);
@@ -114,6 +120,10 @@ pub(crate) async fn sign(
 }
 
 /// Who signs, for [`Local`].
-pub(crate) fn signs_as(region: &str, issuer: Option<&str>) -> Arc<SignsAs> {
-    Arc::new(SignsAs { region: region.to_owned(), issuer: issuer.map(str::to_owned) })
+pub(crate) fn signs_as(config: &crate::ServerConfig) -> Arc<SignsAs> {
+    Arc::new(SignsAs {
+        region: config.region.clone(),
+        issuer: config.oidc_issuer.clone(),
+        integrations: config.integrations.clone(),
+    })
 }

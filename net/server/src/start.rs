@@ -90,7 +90,7 @@ impl Server {
             clients: Arc::clone(&clients),
             keyring: Arc::new(Keyring::open(&config.data_dir.join("keyring"))?),
             authority: AuthorityDesk::default(),
-            signs_as: signs_as(&config.region, config.oidc_issuer.as_deref()),
+            signs_as: signs_as(&config),
             introductions: Arc::new(config.introductions),
             this: introduction(&config, &consensus),
             book,

@@ -6,7 +6,7 @@
 //! A task goes through those that it needs, each time it starts; artifacts are fetched once in the life of an allocation,
 //! whatever agent runs it. A step that was cut off by the end of an agent is done again from its beginning.
 
-use model::{Job, Task};
+use model::{CONSUL_IDENTITY, Job, Task};
 
 /// A step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -15,6 +15,8 @@ pub enum Step {
     Directory,
     /// Tokens with which it says who it is; waits for a server.
     Identities,
+    /// Logins to Vault and Consul; waits until they answer.
+    Tokens,
     /// The payload of the dispatch, as a file.
     Payload,
     /// Variables that only it may read; waits until they are there.
@@ -33,6 +35,7 @@ impl Step {
         let steps = [
             (Self::Directory, true),
             (Self::Identities, identities),
+            (Self::Tokens, task.vault.is_some() || task.has_identity(CONSUL_IDENTITY)),
             (Self::Payload, payload),
             (Self::Secrets, !task.secrets.is_empty()),
             (Self::Artifacts, !task.artifacts.is_empty()),
@@ -44,6 +47,6 @@ impl Step {
     /// Whether a stop ends it at once. The others are short, and must not go on beside what cleans up.
     #[must_use]
     pub const fn may_be_interrupted(self) -> bool {
-        matches!(self, Self::Identities | Self::Secrets | Self::Artifacts | Self::Templates)
+        matches!(self, Self::Identities | Self::Tokens | Self::Secrets | Self::Artifacts | Self::Templates)
     }
 }

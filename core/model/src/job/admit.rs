@@ -137,7 +137,7 @@ fn admit_service(service: &mut Service, namespace: &str) {
 }
 
 /// Adds what signals, services and identities need of a node, unless the job says so already.
-fn imply_constraints(group: &mut TaskGroup) {
+pub(super) fn imply_constraints(group: &mut TaskGroup) {
     let services: Vec<&Service> =
         group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services)).collect();
     let mut implied = Vec::new();
@@ -182,7 +182,7 @@ fn signals(group: &TaskGroup) -> BTreeSet<&str> {
     signals
 }
 
-fn constraint(ltarget: &str, operand: &str, rtarget: &str) -> Constraint {
+pub(super) fn constraint(ltarget: &str, operand: &str, rtarget: &str) -> Constraint {
     Constraint { ltarget: ltarget.to_owned(), operand: operand.to_owned(), rtarget: rtarget.to_owned() }
 }
 

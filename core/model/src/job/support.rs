@@ -71,7 +71,6 @@ impl Task {
     pub fn unsupported(&self) -> Vec<String> {
         let networks = self.resources.iter().flat_map(|resources| &resources.networks);
         let blocks = [
-            ("vault", self.vault.is_some()),
             ("csi_plugin", self.csi_plugin.is_some()),
             ("schedule", self.schedule.is_some()),
             ("connect", self.services.iter().any(|service| service.connect.is_some())),
@@ -99,16 +98,17 @@ impl SecretBlock {
         self.config.as_ref()?.entries()?.get("namespace")?.as_str().filter(|name| !name.is_empty())
     }
 
+    /// The secrets engine of Vault that it names.
+    #[must_use]
+    pub fn engine(&self) -> Option<&str> {
+        self.config.as_ref()?.entries()?.get("engine")?.as_str()
+    }
+
     fn unsupported(&self) -> Option<String> {
         let name = &self.name;
-        if self.provider != "nomad" {
-            let provider = &self.provider;
-            return Some(format!(
-                "secret {name:?} wants provider {provider:?}: others than \"nomad\" are not supported yet"
-            ));
-        }
+        let known = if self.provider == "vault" { "engine" } else { "namespace" };
         let keys = self.config.iter().filter_map(|config| config.entries()).flat_map(|config| config.keys());
-        let mut others = keys.filter(|key| *key != "namespace");
+        let mut others = keys.filter(|key| *key != known);
         others.next().map(|key| format!("secret {name:?}: config.{key} is not supported yet"))
     }
 }
@@ -148,7 +148,7 @@ mod tests {
         };
         task.secrets.push(secret("nomad", serde_json::json!({ "namespace": "x" })));
         assert_eq!((task.unsupported().len(), task.secrets[0].namespace()), (0, Some("x")));
-        task.secrets = vec![secret("vault", serde_json::json!({}))];
+        task.secrets = vec![secret("vault", serde_json::json!({ "engine": "kv", "x": 1 }))];
         let mut group = TaskGroup { name: "g".to_owned(), tasks: vec![task], ..TaskGroup::default() };
         assert_eq!(group.unsupported(), Vec::<String>::new());
         group.services.push(Service { cluster: "west".to_owned(), ..Service::default() });
@@ -158,7 +158,7 @@ mod tests {
         let wanted = [
             "group \"g\": Consul clusters other than \"default\" are not supported yet",
             "group \"g\": namespaces and partitions of Consul are not supported yet",
-            "group \"g\" task \"t\": secret \"s\" wants provider \"vault\": others than \"nomad\" are not supported yet",
+            "group \"g\" task \"t\": secret \"s\": config.x is not supported yet",
         ];
         assert_eq!(texts, wanted);
     }

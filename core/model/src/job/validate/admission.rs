@@ -2,17 +2,17 @@
 
 use std::collections::BTreeSet;
 
-use super::Problems;
-use crate::{Job, Task, TaskGroup};
+use super::{JobLimits, Problems};
+use crate::{Job, Task, TaskGroup, VAULT_IDENTITY};
 
 /// Checks the job as a whole.
-pub(super) fn check(job: &Job, refuse_vault: bool, problems: &mut Problems) {
+pub(super) fn check(job: &Job, limits: &JobLimits, problems: &mut Problems) {
     for group in &job.task_groups {
         connect(group, problems);
     }
     let tasks = || job.task_groups.iter().flat_map(|group| &group.tasks);
-    if refuse_vault {
-        vault(job, problems);
+    if limits.refuse_vault {
+        vault(job, limits.integrations.vault, problems);
     }
     problems.add_if(job.multiregion.is_some(), || "Multiregion jobs are unlicensed.".to_owned());
     let scheduled = |task: &Task| task.schedule.is_some();
@@ -21,14 +21,25 @@ pub(super) fn check(job: &Job, refuse_vault: bool, problems: &mut Problems) {
     });
 }
 
-/// Names every Vault that tasks ask for.
-fn vault(job: &Job, problems: &mut Problems) {
+/// Names every Vault that tasks ask for and cannot log in to.
+fn vault(job: &Job, enabled: bool, problems: &mut Problems) {
     let cluster = |task: &Task| {
         let name = task.vault.as_ref()?.cluster.as_str();
         Some(if name.is_empty() { "default" } else { name }.to_owned())
     };
     let tasks = job.task_groups.iter().flat_map(|group| &group.tasks);
+    let anonymous = |task: &Task| task.vault.is_some() && !task.has_identity(VAULT_IDENTITY);
+    problems.add_if(enabled && tasks.clone().any(anonymous), || {
+        format!(
+            "a vault block needs an identity named {VAULT_IDENTITY:?}: add one to the task, or vault.default_identity \
+             to the servers' configuration{}",
+            places(job, anonymous)
+        )
+    });
     for vault in tasks.filter_map(cluster).collect::<BTreeSet<_>>() {
+        if enabled && vault == "default" {
+            continue;
+        }
         let places = places(job, |task| cluster(task).as_ref() == Some(&vault));
         problems.add(format!("Vault {vault:?} not enabled but used in the job{places}"));
     }

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use super::{Problems, identity, periodic, sources};
+use super::{JobLimits, Problems, identity, periodic, sources};
 use crate::{Job, Nanos, Sharing, Task, TaskGroup};
 
-/// Everything doubtful about a job, one sentence each; `oversubscribes` says that `memory_max` counts.
-pub(super) fn of(job: &Job, oversubscribes: bool) -> Vec<String> {
+/// Everything doubtful about a job, one sentence each.
+pub(super) fn of(job: &Job, limits: &JobLimits) -> Vec<String> {
     let mut warnings = Vec::new();
     if job.periodic.as_ref().is_some_and(|periodic| !periodic.spec.is_empty()) {
         warnings
@@ -14,15 +14,20 @@ pub(super) fn of(job: &Job, oversubscribes: bool) -> Vec<String> {
     }
     warnings.extend(job.periodic.iter().flat_map(periodic::doubts));
     auto_promote(job, &mut warnings);
-    consul(job, &mut warnings);
+    if !limits.integrations.consul {
+        consul(job, &mut warnings);
+    }
     for group in &job.task_groups {
         ignored(job, group, &mut warnings);
         deprecated(group, &mut warnings);
-        if !oversubscribes {
+        if !limits.memory_oversubscription {
             memory(group, &mut warnings);
         }
         services(group, &mut warnings);
-        sources::doubts(group, &mut warnings);
+        sources::doubts(group, limits.integrations.consul, &mut warnings);
+        if limits.integrations.vault || !limits.refuse_vault {
+            vault_policies(group, &mut warnings);
+        }
     }
     warnings
 }
@@ -58,6 +63,17 @@ fn consul(job: &Job, warnings: &mut Vec<String>) {
             "services {}{more} ask for Consul, which is not configured: they are registered with provider \"nomad\"",
             listed.join(", ")
         )),
+    }
+}
+
+fn vault_policies(group: &TaskGroup, warnings: &mut Vec<String>) {
+    let has_policies = |task: &&Task| task.vault.as_ref().is_some_and(|vault| !vault.policies.is_empty());
+    for task in group.tasks.iter().filter(has_policies) {
+        warnings.push(format!(
+            "group {:?} task {:?}: vault.policies is ignored, because tokens get their policies from roles: \
+             set vault.role to a role that has them",
+            group.name, task.name
+        ));
     }
 }
 

@@ -16,6 +16,15 @@ pub(super) fn check(task: &Task, problems: &mut Problems) {
         }
         problems.add_if(!names.insert(name), || format!("Identity {name:?} is defined more than once"));
     }
+    if let Some(vault) = &task.vault {
+        let mode = vault.change_mode.as_str();
+        problems.add_if(!["", "noop", "signal", "restart"].contains(&mode), || {
+            format!("vault.change_mode must be one of noop, signal, restart; got {mode:?}")
+        });
+        problems.add_if(mode == "signal" && vault.change_signal.is_empty(), || {
+            "vault.change_signal must be specified when using change_mode=\"signal\"".to_owned()
+        });
+    }
 }
 
 fn check_one(identity: &Identity) -> Problems {
@@ -85,6 +94,10 @@ pub(super) fn check_secrets(task: &Task, problems: &mut Problems) {
         problems.add_if(secret.path.is_empty(), || format!("secret {name:?} must have a path"));
         problems.add_if(secret.provider == "vault" && task.vault.is_none(), || {
             format!("secret {name:?} has provider \"vault\" but its task has no vault block")
+        });
+        let engine = secret.engine().filter(|_| secret.provider == "vault");
+        problems.add_if(engine.is_some_and(|engine| !["kv", "kv_v2"].contains(&engine)), || {
+            format!("secret {name:?}: config.engine must be \"kv\" or \"kv_v2\"")
         });
         let plugin = !["", "nomad", "vault"].contains(&secret.provider.as_str());
         problems.add_if(plugin && secret.config.is_some(), || {

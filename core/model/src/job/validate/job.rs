@@ -21,8 +21,10 @@ pub struct JobLimits {
     pub max_source_bytes: usize,
     /// Whether tasks may use more memory than they reserve.
     pub memory_oversubscription: bool,
-    /// Whether tasks with a vault block are refused. Where no server is asked, nobody knows whether it has Vault.
+    /// Whether vault blocks need an enabled Vault. Where no server is asked, nobody knows whether it has Vault.
     pub refuse_vault: bool,
+    /// The server's settings for Vault and Consul.
+    pub integrations: crate::Integrations,
 }
 
 impl JobLimits {
@@ -39,6 +41,7 @@ impl Default for JobLimits {
             max_source_bytes: 1_000_000,
             memory_oversubscription: false,
             refuse_vault: true,
+            integrations: crate::Integrations::default(),
         }
     }
 }
@@ -59,7 +62,7 @@ impl Job {
         if !problems.is_empty() {
             return report;
         }
-        admission::check(self, limits.refuse_vault, problems);
+        admission::check(self, limits, problems);
         identity(self, problems);
         let kind: Option<JobKind> = self.job_type.parse().ok();
         problems.add_if(kind.is_none(), || format!("Invalid job type: {:?}", self.job_type));
@@ -76,7 +79,7 @@ impl Job {
         problems.add_if(!(1..=limits.max_priority).contains(&self.priority), || {
             format!("job priority must be between [1, {}]", limits.max_priority)
         });
-        report.warnings = doubts::of(self, limits.memory_oversubscription);
+        report.warnings = doubts::of(self, limits);
         report
     }
 }

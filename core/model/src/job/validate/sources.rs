@@ -1,4 +1,4 @@
-//! Sources of templates that do not exist here: whoever registers the job hears of it, not only whoever reads why its
+//! Sources of templates that are not set up: whoever registers the job hears of it, not only whoever reads why its
 //! task did not start.
 //!
 //! Limits: looks at templates that the job holds; those in files are read where the task runs.
@@ -14,9 +14,9 @@ const CONSUL: [&str; 19] = [
     "connect",
     "datacenters",
     "exportedServices",
+    "importedServices",
     "key",
     "keyExists",
-    "keyExistsGet",
     "keyOrDefault",
     "ls",
     "node",
@@ -32,18 +32,25 @@ const CONSUL: [&str; 19] = [
 /// Functions of templates that read Vault.
 const VAULT: [&str; 3] = ["pkiCert", "secret", "secrets"];
 
-/// Names templates that read what no client has.
-pub(super) fn doubts(group: &TaskGroup, warnings: &mut Vec<String>) {
+/// Names templates that read Consul where none is configured, or Vault without a token.
+pub(super) fn doubts(group: &TaskGroup, has_consul: bool, warnings: &mut Vec<String>) {
     for task in &group.tasks {
         for template in &task.templates {
             let called = called(template);
-            for (source, functions) in [("Consul", &CONSUL[..]), ("Vault", &VAULT[..])] {
+            for (source, functions, available, consequence) in [
+                ("Consul", &CONSUL[..], has_consul, "so the task starts only on clients with a consul block"),
+                (
+                    "Vault",
+                    &VAULT[..],
+                    task.vault.is_some(),
+                    "but the task has no vault block and will not start",
+                ),
+            ] {
                 let used: Vec<&str> =
                     called.iter().copied().filter(|name| functions.contains(name)).collect();
-                if !used.is_empty() {
+                if !available && !used.is_empty() {
                     warnings.push(format!(
-                        "group {:?} task {:?}: the template for {:?} reads {source} ({}), which no client here can do: \
-                         the task will not start",
+                        "group {:?} task {:?}: the template for {:?} reads {source} ({}), {consequence}",
                         group.name,
                         task.name,
                         template.destination,
@@ -143,12 +150,12 @@ mod tests {
         let task = crate::Task { name: "t".to_owned(), templates, ..crate::Task::default() };
         let group = TaskGroup { name: "g".to_owned(), tasks: vec![task], ..TaskGroup::default() };
         let mut warnings = Vec::new();
-        doubts(&group, &mut warnings);
+        doubts(&group, false, &mut warnings);
         let reads = |warning: &String| {
             warning.split_once(" reads ").map(|(_, rest)| rest.to_owned()).unwrap_or_default()
         };
         let said: Vec<String> = warnings.iter().map(reads).collect();
-        assert!(said[0].starts_with("Consul (key, service), which no client here can do"), "{said:?}");
+        assert!(said[0].starts_with("Consul (key, service), so the task starts only"), "{said:?}");
         assert!(said.len() == 2 && said[1].starts_with("Vault (secret)"), "{said:?}");
     }
 }
