@@ -103,7 +103,7 @@ impl Kinds {
     }
 }
 
-fn place_of(value: &Value) -> Option<usize> {
+pub(crate) fn place_of(value: &Value) -> Option<usize> {
     match value {
         Value::String(text) => Some(Arc::as_ptr(text).cast::<u8>().addr()),
         Value::Map(entries) => Some(Arc::as_ptr(entries).addr()),
@@ -111,6 +111,6 @@ fn place_of(value: &Value) -> Option<usize> {
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -13,6 +13,8 @@ mod go_time;
 mod kinds;
 mod methods;
 mod need;
+mod query;
+mod records;
 mod sprig;
 mod template;
 #[cfg(test)]
@@ -20,5 +22,6 @@ mod tests;
 
 pub use go_time::go_time;
 pub use need::{Answer, Instance, Need, Place, ServiceName, VariableName};
+pub use query::{ConsulEndpoint, ConsulQuery, VaultOperation, VaultQuery};
 pub use sprig::sprig_functions;
 pub use template::{RenderError, Rendered, Template, render};

@@ -10,6 +10,7 @@ use std::sync::{Arc, PoisonError};
 use gotmpl::parse::{ActionNode, CommandNode, Expr, ListNode, Node, Number, PipeNode, Pos, SmolStr};
 use gotmpl::{TemplateError, Value};
 
+use crate::records::Shape;
 use crate::template::World;
 
 type Function = fn(&World, &[Value]) -> Result<Value, TemplateError>;
@@ -164,6 +165,11 @@ fn member(world: &World, value: &Value, name: &str, args: &[Value]) -> Result<Va
     if let Some(field) = world.kinds.field(value, name) {
         return Ok(field);
     }
+    let no_field =
+        |kind: &str| world.public(TemplateError::Exec(format!("can't evaluate field {name} in {kind}")));
+    if let Some(Shape::Struct(fields)) = world.records.shape(value) {
+        return Err(no_field(&format!("a value with the fields {}", fields.join(", "))));
+    }
     match (value, name, args) {
         (Value::Nil, _, _) => Ok(Value::Nil),
         (Value::List(items), "Contains", [wanted]) => Ok(Value::Bool(items.contains(wanted))),
@@ -181,10 +187,10 @@ fn member(world: &World, value: &Value, name: &str, args: &[Value]) -> Result<Va
         (Value::Map(_), _, []) if world.error_on_missing_key => {
             Err(TemplateError::MissingKey { key: name.to_owned() })
         }
-        (Value::Map(_), _, []) => Ok(world.kinds.missing(value).unwrap_or(Value::Nil)),
+        (Value::Map(_), _, []) => Ok(world.missing_entry(value).unwrap_or(Value::Nil)),
         // Of an item that is missing.
         (Value::String(text), "Value", []) if text.is_empty() => Ok(value.clone()),
-        _ => Err(TemplateError::Exec(format!("can't evaluate field {name} in type {}", value.type_name()))),
+        _ => Err(no_field(&format!("type {}", value.type_name()))),
     }
 }
 

@@ -2,6 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::Arc;
+
+use crate::query::{ConsulQuery, VaultQuery};
 
 /// Something that a template reads.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -20,6 +23,10 @@ pub enum Need {
     Services(String),
     /// An address of the host, as a template of go-sockaddr chooses it.
     Address(String),
+    /// Something from Consul.
+    Consul(ConsulQuery),
+    /// Something from Vault.
+    Vault(VaultQuery),
 }
 
 /// A name, and where it is looked for.
@@ -49,6 +56,8 @@ impl fmt::Display for Need {
             Self::Services(namespace) if namespace.is_empty() => f.write_str("nomad.services"),
             Self::Services(namespace) => write!(f, "nomad.services(?ns={namespace})"),
             Self::Address(chain) => write!(f, "sockaddr({chain})"),
+            Self::Consul(query) => query.fmt(f),
+            Self::Vault(query) => query.fmt(f),
         }
     }
 }
@@ -72,6 +81,8 @@ pub enum Answer {
     Service(Vec<Instance>),
     /// Services by name.
     Services(Vec<ServiceName>),
+    /// The response of Consul or Vault; null for a key or a list that does not exist.
+    Json(Arc<serde_json::Value>),
 }
 
 /// A variable without its items.

@@ -1,14 +1,17 @@
 //! Rendering a template with what is known.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use gotmpl::Value;
 use gotmpl::parse::Parser;
+use gotmpl::{TemplateError, Value};
 
 use crate::kinds::Kinds;
 use crate::need::{Answer, Need};
+use crate::query::{ConsulEndpoint, VaultOperation};
+use crate::records::{Records, Shape};
+use crate::sprig::Arguments;
 use crate::{functions, methods};
 
 /// Passes of all loops of a template.
@@ -27,6 +30,8 @@ pub struct Template {
     pub right: String,
     /// Fails when a map has no such key.
     pub error_on_missing_key: bool,
+    /// The file that it is rendered to; `pkiCert` issues one certificate for each.
+    pub destination: String,
 }
 
 /// What came out.
@@ -65,6 +70,10 @@ pub(crate) struct World {
     read: Mutex<Read>,
     pub(crate) scratch: Mutex<BTreeMap<Arc<str>, Value>>,
     pub(crate) kinds: Kinds,
+    pub(crate) records: Records,
+    pub(crate) destination: String,
+    /// Whether the error that ended the rendering is known to quote no data.
+    error_is_public: AtomicBool,
     pub(crate) error_on_missing_key: bool,
     /// The line that runs.
     pub(crate) line: AtomicUsize,
@@ -87,6 +96,48 @@ impl World {
         }
         read.needs.insert(need);
         answer
+    }
+
+    /// Returns the response of Consul or Vault. Without one the template has to wait.
+    pub(crate) fn response(
+        &self,
+        of: &Arguments<'_>,
+        need: &Need,
+    ) -> Result<Option<&serde_json::Value>, TemplateError> {
+        if self.is_premature(need) {
+            return Ok(None);
+        }
+        match self.answer(need.clone()) {
+            Some(Answer::Json(response)) => return Ok(Some(response)),
+            Some(Answer::Refused(reason)) => return Err(self.public(of.failed(reason))),
+            Some(_) => self.miss(need.clone()),
+            None => {}
+        }
+        Ok(None)
+    }
+
+    /// Whether a new request to Vault has to wait for a later pass: its arguments, or the branch that it is in, may come
+    /// from a placeholder, and it would create a credential that nobody uses. Reads do not wait for each other.
+    fn is_premature(&self, need: &Need) -> bool {
+        if !matches!(need, Need::Vault(_)) || self.answers.contains_key(need) {
+            return false;
+        }
+        let reads =
+            |need: &Need| matches!(need, Need::Vault(query) if query.operation == VaultOperation::Read);
+        let read = self.read();
+        read.unknown.iter().chain(&read.missing).any(|open| !reads(need) || !reads(open))
+    }
+
+    /// Marks an error that quotes no data, and so can be shown even if the template reads secrets.
+    pub(crate) fn public(&self, error: TemplateError) -> TemplateError {
+        self.error_is_public.store(true, Ordering::Relaxed);
+        error
+    }
+
+    /// Returns what a map gives for a key that it lacks, if that is not nil.
+    pub(crate) fn missing_entry(&self, map: &Value) -> Option<Value> {
+        let of_strings = matches!(self.records.shape(map), Some(Shape::Strings { .. }));
+        if of_strings { Some(Value::String("".into())) } else { self.kinds.missing(map) }
     }
 
     /// Remembers that something must be there.
@@ -115,6 +166,9 @@ pub fn render(
         read: Mutex::default(),
         scratch: Mutex::default(),
         kinds: Kinds::default(),
+        records: Records::default(),
+        destination: template.destination.clone(),
+        error_is_public: AtomicBool::new(false),
         error_on_missing_key: template.error_on_missing_key,
         line: AtomicUsize::new(1),
     });
@@ -126,9 +180,35 @@ pub fn render(
         Err(gotmpl::TemplateError::Write) => return Err(RenderError::TooLong),
         // The functions answered with nothing: what came of that means nothing.
         Err(error) if !complete && !is_syntax(&error) => String::new(),
-        Err(error) => return Err(explain(error, world.line.load(Ordering::Relaxed))),
+        Err(error) => {
+            let may_leak = read.needs.iter().any(is_secret) && !world.error_is_public.load(Ordering::Relaxed);
+            let error = if may_leak { withhold(error, template) } else { error };
+            return Err(explain(error, world.line.load(Ordering::Relaxed)));
+        }
     };
     Ok(Rendered { text, needs: read.needs, unknown: read.unknown, missing: read.missing })
+}
+
+fn is_secret(need: &Need) -> bool {
+    matches!(need, Need::Vault(_))
+        || matches!(need, Need::Consul(query) if query.endpoint == ConsulEndpoint::CaLeaf)
+}
+
+/// Reduces an error to the name of its function: the rest may quote a secret, in any encoding.
+fn withhold(error: TemplateError, template: &Template) -> TemplateError {
+    let problem = match &error {
+        TemplateError::Exec(problem) => problem.clone(),
+        TemplateError::MissingKey { .. }
+        | TemplateError::UndefinedFunction(_)
+        | TemplateError::ArgCount { .. }
+        | TemplateError::IndexOutOfRange { .. } => return error,
+        other => other.to_string(),
+    };
+    let function = problem.split_once(": ").map(|(name, _)| name).filter(|name| template.text.contains(name));
+    let function = function.unwrap_or("an action");
+    TemplateError::Exec(format!(
+        "{function} failed (details are withheld because the template reads secrets)"
+    ))
 }
 
 fn is_syntax(error: &gotmpl::TemplateError) -> bool {

@@ -3,7 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::{Answer, Instance, Need, Place, ServiceName, Template, VariableName, render};
+use serde_json::json;
+
+use crate::{
+    Answer, ConsulEndpoint, ConsulQuery, Instance, Need, Place, ServiceName, Template, VariableName, render,
+};
 
 fn answers() -> BTreeMap<Need, Answer> {
     let instance = |id: &str, port| Instance {
@@ -23,7 +27,22 @@ fn answers() -> BTreeMap<Need, Answer> {
     let own = |name: &str| Place { name: name.to_owned(), ..Place::default() };
     let prod = |name: &str| Place { namespace: "prod".to_owned(), name: name.to_owned() };
     let other = BTreeMap::from([("user".to_owned(), "p".to_owned())]);
+    let consul = |endpoint, name, response| {
+        (Need::Consul(ConsulQuery::parse(endpoint, name).unwrap()), Answer::Json(Arc::new(response)))
+    };
+    let entry = |node: &str, status: &str| {
+        json!({
+            "Node": { "Node": node, "Address": "10.0.0.2" }, "Checks": [{ "Status": "passing" }, { "Status": status }],
+            "Service": { "Port": 80, "Tags": ["y", "x"], "Meta": null },
+        })
+    };
+    let keys = ["app/", "app/a", "app/db/port"].map(|key| json!({ "Key": key, "Value": "MQ==" }));
     BTreeMap::from([
+        consul(ConsulEndpoint::Key, "none", json!(null)),
+        consul(ConsulEndpoint::Key, "empty", json!([{ "Value": null }])),
+        consul(ConsulEndpoint::Keys, "none", json!(null)),
+        consul(ConsulEndpoint::Keys, "app", json!(keys)),
+        consul(ConsulEndpoint::Service, "web", json!([entry("b", "passing"), entry("a", "warning")])),
         (Need::Variable(own("nomad/jobs/j")), Answer::Items(items.into())),
         (Need::Variable(prod("nomad/jobs/j")), Answer::Items(other)),
         (Need::Variable(own("none")), Answer::Missing),
@@ -204,8 +223,8 @@ fn templates_shape_data() {
 fn what_is_wrong_is_said() {
     check(&[
         ("{{ .a", "error: line 1: unclosed action"),
-        ("{{ key \"a\" }}", "error: line 1: key: this client has no Consul"),
-        ("{{ secret \"a\" }}", "error: line 1: secret: this client has no Vault"),
+        ("{{ key \"a\" }}", "unknown: kv.block(a)"),
+        ("{{ secret \"a\" }}", "unknown: vault.read(a)"),
         ("{{ md5sum \"a\" }}", "error: line 1: md5sum: the function is disabled on this client"),
         ("{{ writeToFile \"a\" }}", "error: line 1: writeToFile: it is not supported"),
         ("{{ (parseJSON `{}`).a }}", "<no value>"),
@@ -229,4 +248,41 @@ fn what_is_wrong_is_said() {
     };
     let env = Arc::new(BTreeMap::from([("A".to_owned(), "1".to_owned())]));
     assert_eq!(render(&delimited, &env, &Arc::default(), &[]).expect("text").text, "1{{x}}");
+}
+
+#[test]
+fn responses_of_consul_are_shaped() {
+    check(&[
+        ("{{ key `none` }}{{ safeLs `none` }}", "missing: kv.block(none), kv.list(none)"),
+        (
+            "{{ keyExists `none` }} {{ keyExists `empty` }} {{ keyOrDefault `empty` `d` }} {{ ls `none` }}",
+            "false true d []",
+        ),
+        ("{{ range ls `app` }}{{ .Key }}={{ .Value }}{{ end }}", "a=1"),
+        ("{{ tree `app` | explode | toYAML }}", "a: \"1\"\ndb:\n  port: \"1\""),
+        ("{{ tree `app` | explode | toTOML }}", "a = \"1\"\n\n[db]\n  port = \"1\""),
+        (
+            "{{ (tree `app` | byKey).db.port.Path }} {{ ls `app` | toJSON | sprig_trunc 8 }}",
+            "app/db/port [{\"Path\"",
+        ),
+        (
+            "{{ range service `web` }}{{ .Address }} {{ .Tags }}<{{ .ServiceMeta.a }}>{{ end }}",
+            "10.0.0.2 [x y]<>",
+        ),
+        ("{{ range service `web|any` }}{{ .Node }} {{ .Status }};{{ end }}", "a warning;b passing;"),
+        ("{{ service `v1.2.db?ns=a@west~_agent` }}", "unknown: health.service(v1.2.db@west)"),
+        (
+            "{{ service `web` `up` }}",
+            "error: line 1: service: the filters are any, maintenance, critical, warning, passing",
+        ),
+    ]);
+}
+
+#[test]
+fn no_credential_is_requested_with_a_placeholder() {
+    check(&[
+        ("{{ secret `pki/issue/a` (print `common_name=` (key `name`)) }}", "unknown: kv.block(name)"),
+        ("{{ if not (keyExists `off`) }}{{ secret `creds` }}{{ end }}", "unknown: kv.block(off)"),
+        ("{{ secret `a` }}{{ secret `b` }}{{ secret `c` `k=v` }}", "unknown: vault.read(a), vault.read(b)"),
+    ]);
 }

@@ -6,9 +6,11 @@ use gotmpl::{TemplateError, Value};
 use hmac::{Hmac, Mac};
 use sha2::{Digest, Sha256};
 
-use crate::sprig::{Arguments, Function, json};
+use super::sources::Source;
+use crate::sprig::{Arguments, Function};
+use crate::template::World;
 
-pub(super) const FUNCTIONS: [(&str, Function); 14] = [
+pub(super) const FUNCTIONS: [(&str, Function); 9] = [
     ("base64Decode", |of| decoded(of, STANDARD.decode(of.text(0)?))),
     ("base64Encode", |of| of.answer(STANDARD.encode(of.text(0)?))),
     ("base64URLDecode", |of| decoded(of, URL_SAFE.decode(of.text(0)?))),
@@ -33,16 +35,28 @@ pub(super) const FUNCTIONS: [(&str, Function); 14] = [
         gotmpl::to_value(&value)
     }),
     ("sha256Hex", |of| of.answer(hex::encode(Sha256::digest(of.text(0)?)))),
+];
+
+/// Functions that write a value in a data format.
+pub(super) const ENCODERS: [(&str, Source); 6] = [
     // As Go writes JSON: fit for a page of HTML.
-    ("toJSON", |of| of.answer(escaped(&json(of.value(0)?).to_string()))),
-    ("toJSONPretty", |of| of.answer(escaped(&format!("{:#}", json(of.value(0)?))))),
-    ("toUnescapedJSON", |of| of.answer(json(of.value(0)?).to_string())),
-    ("toUnescapedJSONPretty", |of| of.answer(format!("{:#}", json(of.value(0)?)))),
-    ("toYAML", |of| {
-        let text = yaml_serde::to_string(&json(of.value(0)?)).map_err(|error| of.failed(error))?;
-        of.answer(text.trim_end().to_owned())
+    ("toJSON", |world, of| of.answer(escaped(&json(world, of)?.to_string()))),
+    ("toJSONPretty", |world, of| of.answer(escaped(&format!("{:#}", json(world, of)?)))),
+    ("toUnescapedJSON", |world, of| of.answer(json(world, of)?.to_string())),
+    ("toUnescapedJSONPretty", |world, of| of.answer(format!("{:#}", json(world, of)?))),
+    ("toTOML", |world, of| {
+        let value = json(world, of)?;
+        of.answer(super::toml::encode(value.as_object().ok_or_else(|| of.failed("it takes a map"))?))
+    }),
+    ("toYAML", |world, of| {
+        let value = world.records.json(of.value(0)?, str::to_lowercase);
+        of.answer(super::yaml::encode(&value).map_err(|error| of.failed(error))?)
     }),
 ];
+
+fn json(world: &World, of: &Arguments<'_>) -> Result<serde_json::Value, TemplateError> {
+    Ok(world.records.json(of.value(0)?, str::to_owned))
+}
 
 fn decoded(of: &Arguments<'_>, bytes: Result<Vec<u8>, base64::DecodeError>) -> Result<Value, TemplateError> {
     let bytes = bytes.map_err(|error| of.failed(error))?;

@@ -1,14 +1,18 @@
 //! The functions of consul-template.
 //!
-//! What reads Consul or Vault fails with that reason, as does what an operator denies. Functions that run programs or
+//! What an operator denies fails with that reason. Functions that run programs or
 //! write files do not exist here, whatever the operator allows.
 
+mod consul;
 mod data;
 mod lists;
 mod numbers;
 mod places;
 mod sources;
 mod texts;
+mod toml;
+mod vault;
+mod yaml;
 
 use std::sync::Arc;
 
@@ -18,34 +22,19 @@ use crate::methods::{self, SCRATCH};
 use crate::sprig::{Arguments, Function, sprig_functions};
 use crate::template::World;
 
-/// What there is no source for, and why.
-const WITHOUT_SOURCE: [(&str, &[&str]); 3] = [
-    (
-        "this client has no Consul",
-        &[
-            "caLeaf",
-            "caRoots",
-            "connect",
-            "datacenters",
-            "exportedServices",
-            "key",
-            "keyExists",
-            "keyExistsGet",
-            "keyOrDefault",
-            "ls",
-            "node",
-            "nodes",
-            "partitions",
-            "peerings",
-            "safeLs",
-            "safeTree",
-            "service",
-            "services",
-            "tree",
-        ],
-    ),
-    ("this client has no Vault", &["pkiCert", "secret", "secrets"]),
-    ("it is not supported", &["executeTemplate", "plugin", "toTOML", "writeToFile"]),
+/// Functions of consul-template that fail with a clear message.
+const UNSUPPORTED: [&str; 11] = [
+    "executeTemplate",
+    "exportedServices",
+    "importedServices",
+    "partitions",
+    "peerings",
+    "plugin",
+    "spew_dump",
+    "spew_printf",
+    "spew_sdump",
+    "spew_sprintf",
+    "writeToFile",
 ];
 
 /// Returns every function.
@@ -56,17 +45,17 @@ pub(crate) fn all(world: &Arc<World>, denied: &[String]) -> FuncMap {
     for (name, function) in groups.into_iter().flatten().copied() {
         all.insert(name.to_owned(), Arc::new(move |values| function(&Arguments { name, values })));
     }
-    for (name, function) in sources::FUNCTIONS {
+    let groups: [&[(&'static str, sources::Source)]; 4] =
+        [&sources::FUNCTIONS, &consul::FUNCTIONS, &vault::FUNCTIONS, &data::ENCODERS];
+    for (name, function) in groups.into_iter().flatten().copied() {
         let world = Arc::clone(world);
         all.insert(name.to_owned(), Arc::new(move |values| function(&world, &Arguments { name, values })));
     }
-    for (reason, names) in WITHOUT_SOURCE {
-        for name in names {
-            all.insert((*name).to_owned(), refused(name, reason));
-        }
+    for name in UNSUPPORTED {
+        all.insert(name.to_owned(), refused(world, name, "it is not supported"));
     }
     for name in denied {
-        all.insert(name.clone(), refused(name, "the function is disabled on this client"));
+        all.insert(name.clone(), refused(world, name, "the function is disabled on this client"));
     }
     for (name, function) in methods::FUNCTIONS {
         let world = Arc::clone(world);
@@ -84,13 +73,19 @@ fn index(world: &World, values: &[Value]) -> Result<Value, TemplateError> {
     let Some((value, keys)) = values.split_first() else {
         return Err(TemplateError::ArgCount { name: "index".to_owned(), expected: 1, got: 0 });
     };
-    keys.iter().try_fold(value.clone(), |value, key| match value.index(key)? {
-        Value::Nil => Ok(world.kinds.missing(&value).unwrap_or(Value::Nil)),
-        found => Ok(found),
+    keys.iter().try_fold(value.clone(), |value, key| {
+        let found = match (&value, key) {
+            // The engine's maps have only strings as keys, also that of `byPort`.
+            (Value::Map(_), Value::Int(_) | Value::Uint(_)) => {
+                value.index(&Value::String(key.to_string().into()))?
+            }
+            _ => value.index(key)?,
+        };
+        Ok(if found == Value::Nil { world.missing_entry(&value).unwrap_or(found) } else { found })
     })
 }
 
-fn refused(name: &str, reason: &'static str) -> ValueFunc {
-    let name = name.to_owned();
-    Arc::new(move |_| Err(TemplateError::Exec(format!("{name}: {reason}"))))
+fn refused(world: &Arc<World>, name: &str, reason: &'static str) -> ValueFunc {
+    let (world, name) = (Arc::clone(world), name.to_owned());
+    Arc::new(move |_| Err(world.public(TemplateError::Exec(format!("{name}: {reason}")))))
 }

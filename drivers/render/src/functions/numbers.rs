@@ -15,7 +15,7 @@ pub(super) const FUNCTIONS: [(&str, Function); 11] = [
         "" => Ok(Value::Bool(false)),
         given => text::parse_bool(given)
             .map(Value::Bool)
-            .ok_or_else(|| of.failed(format!("{given:?} is neither true nor false"))),
+            .ok_or_else(|| of.failed("the text is neither true nor false")),
     }),
     ("parseFloat", |of| parse(of, "0", Value::Float)),
     ("parseInt", |of| parse(of, "0", Value::Int)),
@@ -43,5 +43,5 @@ fn parse<T: std::str::FromStr>(
 ) -> Result<Value, TemplateError> {
     let text = of.text(0)?;
     let number = if text.is_empty() { empty } else { text.as_str() };
-    number.parse().map(value).map_err(|_| of.failed(format!("{text:?} is no such number")))
+    number.parse().map(value).map_err(|_| of.failed("the text is not such a number"))
 }

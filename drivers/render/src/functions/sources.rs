@@ -10,7 +10,7 @@ use crate::need::{Answer, Instance, Need};
 use crate::sprig::Arguments;
 use crate::template::World;
 
-type Source = fn(&World, &Arguments<'_>) -> Result<Value, TemplateError>;
+pub(super) type Source = fn(&World, &Arguments<'_>) -> Result<Value, TemplateError>;
 
 pub(super) const FUNCTIONS: [(&str, Source); 11] = [
     ("env", |world, of| Ok(text(world.env.get(&of.text(0)?).map_or("", String::as_str)))),

@@ -27,7 +27,7 @@ pub(super) const FUNCTIONS: [(&str, Function); 15] = [
     }),
     ("splitToMap", |of| {
         let (between, within, text) = (of.text(0)?, of.text(1)?, of.text(2)?);
-        let pairs = text.split(&between).filter_map(|pair| pair.split_once(&within));
+        let pairs = text.trim().split(&between).filter_map(|pair| pair.split_once(&within));
         let pairs = pairs.map(|(key, value)| (key.into(), Value::String(value.into())));
         Ok(Value::Map(std::sync::Arc::new(pairs.collect())))
     }),
@@ -45,7 +45,9 @@ pub(super) const FUNCTIONS: [(&str, Function); 15] = [
         let text = of.text(0)?;
         let mut start = true;
         let letter = |letter: char| {
-            let upper = std::mem::replace(&mut start, letter.is_whitespace());
+            let upper = start && letter.is_alphabetic();
+            let within_word = letter.is_alphanumeric() || "_'.:".contains(letter);
+            start = !within_word || (start && !upper);
             if upper { letter.to_uppercase().collect::<String>() } else { letter.to_string() }
         };
         of.answer(text.chars().map(letter).collect())

@@ -53,7 +53,7 @@ impl<'a> Arguments<'a> {
         match self.value(at)? {
             Value::List(items) => Ok(items),
             Value::Nil => Ok(&[]),
-            other => Err(self.failed(format!("{other} is not a list"))),
+            other => Err(self.failed(format!("{} is not a list", described(other)))),
         }
     }
 
@@ -61,7 +61,7 @@ impl<'a> Arguments<'a> {
     pub(crate) fn map(&self, at: usize) -> Result<&'a BTreeMap<Arc<str>, Value>, TemplateError> {
         match self.value(at)? {
             Value::Map(entries) => Ok(entries),
-            other => Err(self.failed(format!("{other} is not a map"))),
+            other => Err(self.failed(format!("{} is not a map", described(other)))),
         }
     }
 
@@ -82,6 +82,14 @@ impl<'a> Arguments<'a> {
             return Err(self.failed(format!("the text has more than {MAX_TEXT} bytes")));
         }
         Ok(())
+    }
+}
+
+/// Names a value in an error without quoting what may be a secret.
+fn described(value: &Value) -> String {
+    match value {
+        Value::String(_) | Value::List(_) | Value::Map(_) => format!("a {}", value.type_name()),
+        other => other.to_string(),
     }
 }
 
