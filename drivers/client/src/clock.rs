@@ -13,3 +13,10 @@ pub(crate) fn now() -> Timestamp {
 pub(crate) fn until(at: Timestamp) -> Duration {
     at.since(now()).to_duration()
 }
+
+/// Sleeps until the wall clock shows `at`. It looks once a minute, since timers stand still while the host is suspended.
+pub(crate) async fn sleep_until(at: Timestamp) {
+    while now() < at {
+        tokio::time::sleep(until(at).min(Duration::from_mins(1))).await;
+    }
+}

@@ -13,7 +13,7 @@ use lifecycle::gc::GcOptions;
 use model::{HostNetwork, HostVolume, PortRange, Reserved};
 use plugin::PluginConfig;
 
-use crate::{ConsulSettings, NetworkSettings, SimNode};
+use crate::{ConsulSettings, NetworkSettings, RetryPolicy, SimNode, VaultSettings};
 
 /// The configuration of a client.
 #[derive(Clone, Debug)]
@@ -74,6 +74,10 @@ pub struct Config {
     pub network: NetworkSettings,
     /// The Consul agent that is told of services; none without one.
     pub consul: Option<ConsulSettings>,
+    /// The Vault that tasks log in to; none unless it is enabled.
+    pub vault: Option<VaultSettings>,
+    /// Programs that fetch secrets.
+    pub secret_plugin_dir: PathBuf,
     /// The drivers.
     pub drivers: DriverSettings,
     /// GPUs of NVIDIA.
@@ -110,6 +114,7 @@ impl Config {
     pub fn new(state_dir: PathBuf, alloc_dir: PathBuf) -> Self {
         let host_volumes_dir = state_dir.join("host_volumes");
         let host_volume_plugin_dir = state_dir.join("host_volume_plugins");
+        let secret_plugin_dir = state_dir.join("common_plugins/secrets");
         Self {
             name: String::new(),
             region: "global".to_owned(),
@@ -139,6 +144,8 @@ impl Config {
             address_family: None,
             network: NetworkSettings::default(),
             consul: None,
+            vault: None,
+            secret_plugin_dir,
             drivers: DriverSettings::default(),
             nvidia: GpuSettings::default(),
             amd: GpuSettings::default(),
@@ -221,6 +228,18 @@ pub struct TemplateSettings {
     pub wait: (Duration, Duration),
     /// Bounds of what templates may say.
     pub wait_bounds: Option<(Duration, Duration)>,
+    /// How long a query of Consul blocks.
+    pub block_query_wait: Duration,
+    /// How far behind its leader an answering Consul server may be; with 0 only the leader answers.
+    pub max_stale: Duration,
+    /// Retries of queries of Consul.
+    pub consul_retry: RetryPolicy,
+    /// Retries of requests to Vault.
+    pub vault_retry: RetryPolicy,
+    /// The life of a secret that states none.
+    pub default_lease: Duration,
+    /// Lets templates of tasks without a Consul token use the agent's.
+    pub use_client_consul_token: bool,
 }
 
 impl Default for TemplateSettings {
@@ -230,6 +249,12 @@ impl Default for TemplateSettings {
             open_files: false,
             wait: (Duration::from_secs(5), Duration::from_mins(4)),
             wait_bounds: None,
+            block_query_wait: Duration::from_mins(5),
+            max_stale: Duration::from_hours(87_600),
+            consul_retry: RetryPolicy::default(),
+            vault_retry: RetryPolicy::default(),
+            default_lease: Duration::from_mins(5),
+            use_client_consul_token: false,
         }
     }
 }

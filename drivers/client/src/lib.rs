@@ -12,6 +12,7 @@
 #![warn(missing_docs)]
 
 mod alloc_dir;
+mod background;
 mod client;
 mod clock;
 mod config;
@@ -28,6 +29,7 @@ mod lock;
 mod migrate;
 mod network;
 mod node;
+mod remote;
 mod reports;
 mod server_link;
 mod services;
@@ -41,6 +43,7 @@ mod sweep;
 mod task;
 mod templates;
 mod volumes;
+mod watchers;
 
 pub use alloc_dir::FileEntry;
 pub use artifact::Limits as ArtifactLimits;
@@ -64,8 +67,9 @@ pub use node::host_networks::parse as parse_network;
 pub use node::metadata::Metadata;
 pub use node::sim::SimNode;
 pub use plugin::{DeviceStats, PluginConfig, find_program as find_plugin};
+pub use remote::{ConsulSettings, RemoteError, RetryPolicy, VaultSettings};
 pub use server_link::{DataAnswer, DataRequest, LinkError, Registered, Registration, ServerLink};
-pub use services::{CheckResult, CheckStatus, ConsulSettings};
+pub use services::{CheckResult, CheckStatus};
 pub use start::StartError;
 pub use state_db::{StateError, kept_state};
 pub use stats::{AllocStats, CpuCore, DiskStats, HostMemory, HostStats, TaskUsage, UsageOfTask};

@@ -15,6 +15,7 @@ use crate::drivers::Drivers;
 use crate::foreign::{self, Foreign};
 use crate::network::Networks;
 use crate::node::metadata::Dynamic;
+use crate::remote::Pacer;
 use crate::reports::Reports;
 use crate::services::Results;
 use crate::services::consul::Consul;
@@ -29,6 +30,9 @@ const BLOCKING: usize = 8;
 
 /// Allocations whose data is packed for other nodes at the same time.
 const PACKING: usize = 4;
+
+/// Secrets that are read from Vault at the same time.
+const VAULT_READS: usize = 16;
 
 /// What the loops of a client share.
 pub(crate) struct Shared {
@@ -47,6 +51,9 @@ pub(crate) struct Shared {
     pub(crate) samples: Samples,
     pub(crate) checks: Results,
     pub(crate) consul: Consul,
+    pub(crate) consul_logins: Pacer,
+    pub(crate) vault_logins: Pacer,
+    pub(crate) vault_reads: Semaphore,
     pub(crate) volumes: Volumes,
     pub(crate) networks: Networks,
     /// Whether executors of tasks that the servers have forgotten are ours to end: not after the identity was lost.
@@ -99,6 +106,7 @@ pub(crate) struct Parts {
 impl Shared {
     /// Puts a client's parts together.
     pub(crate) fn new(parts: Parts) -> Self {
+        let consul = Consul::new(&parts.db);
         Self {
             config: parts.config,
             drivers: parts.drivers,
@@ -112,7 +120,10 @@ impl Shared {
             shortage: watch::Sender::new(None),
             samples: Samples::default(),
             checks: Results::default(),
-            consul: Consul::default(),
+            consul,
+            consul_logins: Pacer::default(),
+            vault_logins: Pacer::default(),
+            vault_reads: Semaphore::new(VAULT_READS),
             volumes: parts.volumes,
             networks: parts.networks,
             may_sweep: parts.may_sweep,
@@ -169,6 +180,14 @@ impl Shared {
         self.node_changed.notify_one();
     }
 
+    /// Sets attributes of the node; has it registered again only if one of them is new.
+    pub(crate) fn set_attributes(&self, attributes: Vec<(Name, Name)>) {
+        let node = self.node();
+        if attributes.iter().any(|(key, value)| node.attributes.get(key) != Some(value)) {
+            self.change_node(|node| node.attributes.extend(attributes));
+        }
+    }
+
     /// Whether this node is simulated.
     pub(crate) fn is_simulated(&self) -> bool {
         self.config.sim.is_some()
@@ -195,7 +214,7 @@ impl Shared {
         self.lock().entry(alloc).or_default().given.clone()
     }
 
-    /// Ends what serves the API to tasks.
+    /// Ends what serves the API to tasks, and what renews their tokens and secrets.
     pub(crate) fn close_sockets(&self) {
         self.lock().values().for_each(|seen| seen.given.close_all());
     }

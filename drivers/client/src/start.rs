@@ -21,7 +21,7 @@ use crate::shared::{Parts, Shared};
 use crate::state_db::{StateDb, StateError};
 use crate::sweep::{Roots, sweep_leftovers};
 use crate::volumes::Volumes;
-use crate::{Config, ServerLink, external, gc, session};
+use crate::{Config, ServerLink, credentials, external, gc, remote, session};
 
 /// Why a client cannot start.
 #[derive(Debug, thiserror::Error)]
@@ -87,6 +87,7 @@ pub(crate) async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<C
         node.attributes.extend(node::host::of_drivers(&node.drivers));
         devices.describe(drivers.plugins(), &mut node).await;
         volumes.describe(&config, &mut node).await;
+        credentials::describe_providers(&config, &mut node).await;
         Networks::describe(&config.network, &mut node).await;
     }
     let shared = Arc::new(Shared::new(Parts {
@@ -118,6 +119,7 @@ pub(crate) async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<C
         tasks.spawn(external::record_events(Arc::clone(&shared), inbox.clone()));
         tasks.spawn(network::run(Arc::clone(&shared)));
         tasks.spawn(consul::run(Arc::clone(&shared), inbox.clone()));
+        tasks.spawn(remote::fingerprint_vault(Arc::clone(&shared)));
         tasks.spawn(gc::run(inbox.clone(), shared.config.gc.interval.to_duration()));
     }
     Ok(Client::new(shared, inbox, Loops { tasks, _lock: opened.lock }))

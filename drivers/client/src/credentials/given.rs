@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use model::{Name, SignedIdentity, Task, Timestamp};
+use model::{AllocId, Name, SignedIdentity, Task, Timestamp};
 use serde::{Deserialize, Serialize};
 use tokio::task::JoinHandle;
 
-use super::SOCKET;
 use super::identities::{DEFAULT, wanted};
+use super::{Access, SOCKET};
+use crate::background::Background;
+use crate::state_db::StateDb;
 
 /// An identity that a task was given.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,17 +30,9 @@ pub(crate) struct TaskCredentials(Arc<Mutex<BTreeMap<Name, OfTask>>>);
 struct OfTask {
     identities: Vec<Held>,
     secrets: Arc<BTreeMap<String, String>>,
-    serving: Option<Serving>,
-}
-
-/// Serves the API to a task until it is dropped.
-#[derive(Debug)]
-struct Serving(JoinHandle<()>);
-
-impl Drop for Serving {
-    fn drop(&mut self) {
-        self.0.abort();
-    }
+    /// Serves the API to the task.
+    serving: Option<Background>,
+    access: Option<Arc<Access>>,
 }
 
 impl TaskCredentials {
@@ -72,7 +66,7 @@ impl TaskCredentials {
 
     /// Remembers what serves the API to a task; whatever did so before ends.
     pub(super) fn serve(&self, task: &str, serving: JoinHandle<()>) {
-        self.lock().entry(Name::from(task)).or_default().serving = Some(Serving(serving));
+        self.lock().entry(Name::from(task)).or_default().serving = Some(Background(serving));
     }
 
     /// Ends what serves the API to a task.
@@ -82,9 +76,42 @@ impl TaskCredentials {
         }
     }
 
-    /// Ends what serves the API to any task.
+    /// Ends what serves the API to any task, and what renews tokens and secrets.
     pub(crate) fn close_all(&self) {
-        self.lock().values_mut().for_each(|given| given.serving = None);
+        for given in self.lock().values_mut() {
+            given.serving = None;
+            given.access.iter().for_each(|access| access.stop());
+        }
+    }
+
+    /// A task's access to Vault and Consul.
+    pub(crate) fn access(&self, db: &StateDb, alloc: AllocId, task: &str) -> Arc<Access> {
+        let mut all = self.lock();
+        let access = &mut all.entry(Name::from(task)).or_default().access;
+        Arc::clone(access.get_or_insert_with(|| Access::load(db, alloc, task)))
+    }
+
+    /// Takes it away; a task that is started again gets a new one.
+    pub(super) fn take_access(&self, task: &str) -> Option<Arc<Access>> {
+        self.lock().get_mut(task)?.access.take()
+    }
+
+    /// Replaces the values of a task's secrets in a message by their references.
+    pub(crate) fn redact(&self, task: &str, message: String) -> String {
+        /// Shorter values would match parts of ordinary words.
+        const SHORTEST: usize = 4;
+        let secrets = self.secrets(task);
+        let mut secrets: Vec<_> = secrets.iter().filter(|(_, value)| value.len() >= SHORTEST).collect();
+        secrets.sort_by_key(|(_, value)| std::cmp::Reverse(value.len()));
+        secrets.into_iter().fold(message, |message, (name, value)| {
+            let (reference, quoted) = (format!("${{secret.{name}}}"), format!("{value:?}"));
+            let escaped = &quoted[1..quoted.len() - 1];
+            message
+                .split(escaped)
+                .map(|part| part.replace(value, &reference))
+                .collect::<Vec<_>>()
+                .join(&reference)
+        })
     }
 
     /// The variables by which a task finds its tokens; `secrets` is its directory as it sees it.
@@ -101,6 +128,8 @@ impl TaskCredentials {
         if !env.is_empty() {
             env.insert("NOMAD_UNIX_ADDR".to_owned(), format!("unix://{}", secrets.join(SOCKET).display()));
         }
+        let access = self.lock().get(task.name.as_str()).and_then(|given| given.access.clone());
+        env.extend(access.iter().flat_map(|access| access.environment(task)));
         env
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use driver::FsIsolation;
-use model::{Identity, IdentityName, Name, Task};
+use model::{Identity, IdentityName, Name, Secret, Task};
 
 use super::Held;
 use crate::LinkError;
@@ -20,7 +20,7 @@ pub(super) const DEFAULT: &str = "default";
 /// Time between two calls when no server answers.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// Why a task has no identity.
+/// Why a task has no identity or token.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum CredentialError {
     /// The servers do not sign it.
@@ -33,13 +33,19 @@ pub(super) enum CredentialError {
     #[error(transparent)]
     User(#[from] sandbox::user::UserError),
     /// Its file.
-    #[error("cannot write the identity to {path:?}")]
+    #[error("cannot write a token to {path:?}")]
     Write {
         /// The file.
         path: PathBuf,
         /// The system's answer.
         source: std::io::Error,
     },
+    /// The task needs a server that this client does not know.
+    #[error("{0} is not enabled on this client")]
+    Disabled(&'static str),
+    /// Vault or Consul rejects the identity.
+    #[error("cannot log in to {0}")]
+    Login(&'static str, #[source] crate::RemoteError),
     /// The client is shutting down.
     #[error("the client is shutting down")]
     ShuttingDown,
@@ -76,7 +82,7 @@ pub(super) async fn renew(
 }
 
 /// Asks until a server answers.
-async fn sign(
+pub(super) async fn sign(
     shared: &Shared,
     context: &AllocContext,
     task: &str,
@@ -99,7 +105,7 @@ async fn sign(
     }
 }
 
-/// Writes tokens to the files that the job wants, which nobody but the task's user reads.
+/// Writes tokens to the files that the job wants.
 async fn write(
     shared: &Arc<Shared>,
     context: &Arc<AllocContext>,
@@ -113,9 +119,17 @@ async fn write(
             files.push((inside(paths, &task.name, &file_of(identity))?, held.signed.token));
         }
     }
-    if files.is_empty() {
-        return Ok(());
-    }
+    write_tokens(shared, context, task, files).await
+}
+
+/// Writes tokens to files below the allocation's directory, which nobody but the task's user reads.
+pub(super) async fn write_tokens(
+    shared: &Shared,
+    context: &AllocContext,
+    task: &Task,
+    files: Vec<(PathBuf, Secret)>,
+) -> Result<(), CredentialError> {
+    let Some(paths) = context.paths.as_ref().filter(|_| !files.is_empty()) else { return Ok(()) };
     let driver = shared.drivers.get(&task.driver);
     let in_image =
         driver.as_ref().is_some_and(|driver| driver.capabilities().fs_isolation == FsIsolation::Image);

@@ -1,15 +1,20 @@
-//! The `secret` blocks of a task: variables that it may read, for `${secret.name.key}`.
+//! The `secret` blocks of a task: values from variables, Vault or a plugin, for `${secret.name.key}`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::lookup::{Finding, LookUp, Question};
 use model::{Name, SecretBlock, TaskEventKind};
+use render::{VaultOperation, VaultQuery};
+use serde_json::Value;
 
+use super::plugins::{self, PluginError};
+use crate::remote::{Backoff, RemoteError};
 use crate::setup::SetupError;
 use crate::shared::Shared;
 use crate::task::{AllocContext, NO_SECRETS, Scene, Scope};
 use crate::templates::{Notes, ask};
+use crate::watchers::read_secret;
 
 /// A variable that the task may not read.
 #[derive(Debug, thiserror::Error)]
@@ -18,6 +23,11 @@ struct Denied {
     name: String,
     path: String,
 }
+
+/// A secret that its provider does not give.
+#[derive(Debug, thiserror::Error)]
+#[error("secret {0:?}")]
+struct Failed<E: std::error::Error + 'static>(String, #[source] E);
 
 /// Reads every secret; waits until all are there.
 pub(crate) async fn fetch(
@@ -29,7 +39,85 @@ pub(crate) async fn fetch(
     let scene = Scene::of(shared, context, &task.name).map_err(|error| SetupError::new(&error, false))?;
     let scope =
         Scope { node: &scene.node, region: &shared.config.region, env: &scene.env, secrets: &NO_SECRETS };
-    let paths: Vec<String> = task.secrets.iter().map(|secret| scope.text(&secret.path)).collect();
+    let (variables, others): (Vec<SecretBlock>, Vec<SecretBlock>) =
+        task.secrets.iter().cloned().partition(|secret| secret.provider == "nomad");
+    let mut secrets = BTreeMap::new();
+    if !variables.is_empty() {
+        secrets = from_variables(shared, context, notes, &variables, &scope).await?;
+    }
+    for secret in others {
+        let (name, path) = (&secret.name, scope.text(&secret.path));
+        let values = if secret.provider == "vault" {
+            let read = from_vault(shared, context, notes, &secret, &path).await;
+            read.map_err(|error| SetupError::new(&Failed(name.clone(), error), false))?
+        } else {
+            // A plugin may need an earlier secret to log in with.
+            let scope = Scope { secrets: &secrets, ..scope };
+            let env = secret.env.iter().map(|(key, value)| (key.clone(), scope.text(value))).collect();
+            plugins::fetch(&shared.config, &context.job, &secret.provider, &path, env).await.map_err(
+                |error| {
+                    let recoverable = !matches!(error, PluginError::Unknown(_) | PluginError::Reserved(_));
+                    SetupError::new(&Failed(name.clone(), error), recoverable)
+                },
+            )?
+        };
+        for (key, value) in values.as_object().into_iter().flatten() {
+            secrets.insert(
+                format!("{name}.{key}"),
+                value.as_str().map_or_else(|| value.to_string(), str::to_owned),
+            );
+        }
+    }
+    context.given.put_secrets(&task.name, secrets);
+    Ok(())
+}
+
+/// Reads a secret once, with the retries that templates have.
+async fn from_vault(
+    shared: &Shared,
+    context: &AllocContext,
+    notes: &Notes,
+    secret: &SecretBlock,
+    path: &str,
+) -> Result<Value, RemoteError> {
+    let access = context.access(shared, notes.task());
+    let query = VaultQuery {
+        operation: VaultOperation::Read,
+        path: path.trim_matches('/').to_owned(),
+        data: BTreeMap::new(),
+    };
+    let (mut backoff, mut told) = (Backoff::new(shared.config.templates.vault_retry), None);
+    let response = loop {
+        let error = match read_secret(shared, &access, &query).await {
+            Ok(response) => break response,
+            Err(error) => error,
+        };
+        let pause = backoff.failed(&error);
+        if backoff.is_exhausted() {
+            return Err(error);
+        }
+        if told.replace(error.status()) != Some(error.status()) {
+            notes.hook("Vault", format!("Missing: {query}: {error}")).await;
+        }
+        tokio::time::sleep(pause).await;
+    };
+    let data = &response["data"];
+    let is_versioned =
+        secret.engine().map_or(data["metadata"]["version"].is_u64(), |engine| engine == "kv_v2");
+    let values = Some(if is_versioned { &data["data"] } else { data }).filter(|values| values.is_object());
+    values
+        .cloned()
+        .ok_or_else(|| RemoteError::not_found("the response has no values: is config.engine right?"))
+}
+
+async fn from_variables(
+    shared: &Shared,
+    context: &AllocContext,
+    notes: &Notes,
+    blocks: &[SecretBlock],
+    scope: &Scope<'_>,
+) -> Result<BTreeMap<String, String>, SetupError> {
+    let paths: Vec<String> = blocks.iter().map(|secret| scope.text(&secret.path)).collect();
     let question = |(secret, path): (&SecretBlock, &String)| {
         let path = Name::from(path.as_str());
         match secret.namespace().filter(|namespace| *namespace != context.job.namespace) {
@@ -37,19 +125,19 @@ pub(crate) async fn fetch(
             None => Question::Variable(path),
         }
     };
-    let questions: Vec<Question> = task.secrets.iter().zip(&paths).map(question).collect();
+    let questions: Vec<Question> = blocks.iter().zip(&paths).map(question).collect();
     let mut newer_than = 0;
     loop {
         let look_up = LookUp {
             alloc: context.id,
-            task: Name::from(task.name.as_str()),
+            task: Name::from(notes.task()),
             questions: questions.clone(),
             newer_than,
         };
         let found = ask(shared, look_up).await;
         let mut secrets = BTreeMap::new();
         let mut missing = Vec::new();
-        for ((secret, path), finding) in task.secrets.iter().zip(&paths).zip(found.answers) {
+        for ((secret, path), finding) in blocks.iter().zip(&paths).zip(found.answers) {
             match finding {
                 Finding::Variable(Some(items)) => secrets.extend(
                     items.0.into_iter().map(|(key, value)| (format!("{}.{key}", secret.name), value)),
@@ -62,8 +150,7 @@ pub(crate) async fn fetch(
             }
         }
         if missing.is_empty() {
-            context.given.put_secrets(&task.name, secrets);
-            return Ok(());
+            return Ok(secrets);
         }
         if newer_than == 0 {
             let message = format!("Waiting for the variables of its secrets: {}", missing.join(", "));

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use lifecycle::alloc::{Action, Event};
 use lifecycle::task;
-use model::{AllocId, Name, Timestamp};
+use model::{AllocId, Name, RunState, Timestamp};
 use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
 
@@ -34,6 +34,9 @@ impl Engine {
         for action in &actions {
             if let Action::Report(update) = action {
                 self.shared.db.put_tasks(id, &update.tasks);
+                for (task, _) in update.tasks.iter().filter(|(_, state)| state.state == RunState::Dead) {
+                    self.release_tokens(id, task);
+                }
             }
         }
         for action in actions {
@@ -82,7 +85,8 @@ impl Engine {
         let Some(spec) = context.task(task).filter(|_| context.paths.is_some()) else { return };
         let notes = Notes::new(self.sender.clone(), id, task);
         let mut followers = Vec::new();
-        if !spec.templates.is_empty() {
+        credentials::resume_tokens(&self.shared, &context, &notes);
+        if !spec.templates.is_empty() || spec.vault.is_some() {
             let following =
                 templates::watch(Arc::clone(&self.shared), Arc::clone(&context), notes.clone(), started);
             followers.push(self.operations.spawn(following));
@@ -95,6 +99,17 @@ impl Engine {
         if let Some(runner) = self.runners.get_mut(&id) {
             runner.slot(task).followers = followers;
         }
+    }
+
+    /// Revokes the tokens of a dead task. The cleanup of its allocation waits for that; the task's own does not.
+    fn release_tokens(&mut self, id: AllocId, task: &Name) {
+        let Some(runner) = self.runners.get_mut(&id) else { return };
+        let Some(revocation) = credentials::release_tokens(&self.shared, &runner.context, task) else {
+            return;
+        };
+        let before = runner.last.take().into_iter().collect();
+        let ended = self.chain(before, revocation);
+        self.set_last(id, ended);
     }
 
     fn act_on_task(&mut self, id: AllocId, task: &Name, action: task::Action) {

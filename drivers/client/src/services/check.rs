@@ -49,6 +49,10 @@ pub(crate) struct CheckSpec {
     pub(crate) timeout: Duration,
     /// Successes in a row after which it counts as passing, and failures after which it counts as failed.
     pub(crate) turns_after: (u32, u32),
+    /// Failures in a row after which it warns, while it does not count as failed yet.
+    pub(crate) warns_after: Option<u32>,
+    /// A description that Consul shows.
+    pub(crate) notes: Name,
 }
 
 impl CheckSpec {
@@ -212,6 +216,8 @@ mod tests {
             interval: Duration::from_secs(1),
             timeout,
             turns_after: (1, 1),
+            warns_after: None,
+            notes: Name::from(""),
         }
     }
 

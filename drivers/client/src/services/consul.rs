@@ -14,14 +14,17 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
-use model::{AllocId, AllocUpdate, Name, RunState, SERVICE_ID_PREFIX, ServiceInstance, TaskEventKind};
+use model::{AllocId, AllocUpdate, IdentityName, Name, RunState, SERVICE_ID_PREFIX, ServiceInstance};
 use serde_json::{Value, json};
+use text::percent_encode;
 use tokio::sync::{Notify, mpsc};
 
-use super::consul_api::{ConsulError, ConsulSettings};
+use super::consul_tokens::ConsulTokens;
 use super::{CheckSpec, CheckStatus};
 use crate::engine::Message;
+use crate::remote::{ConsulSettings, RemoteError};
 use crate::shared::Shared;
+use crate::state_db::StateDb;
 use crate::templates::Notes;
 
 /// Time between two looks at the results of checks.
@@ -40,6 +43,7 @@ const NODE: &str = "nomadctl-node";
 pub(crate) struct Consul {
     wanted: Mutex<BTreeMap<AllocId, Vec<ConsulService>>>,
     changed: Notify,
+    pub(crate) tokens: ConsulTokens,
     told: tokio::sync::Mutex<RegisteredState>,
 }
 
@@ -58,6 +62,8 @@ pub(crate) struct OfConsul {
     pub(crate) enable_tag_override: bool,
     /// What it is to the mesh; empty for a plain service.
     pub(crate) kind: String,
+    /// The identity that it logs in with; without one the agent's token is used.
+    pub(crate) identity: Option<IdentityName>,
 }
 
 /// A service with its checks.
@@ -74,6 +80,7 @@ struct WantedCheck {
     name: Name,
     /// What it counts as before it was made.
     initial: Name,
+    notes: Name,
     /// How long Consul believes a result.
     ttl: Duration,
 }
@@ -97,6 +104,11 @@ struct RegisteredState {
 }
 
 impl Consul {
+    /// Starts with the tokens that an earlier agent has recorded.
+    pub(crate) fn new(db: &StateDb) -> Self {
+        Self { tokens: ConsulTokens::load(db), ..Self::default() }
+    }
+
     /// Takes the services that are Consul's out of a report for the servers.
     pub(crate) fn take(
         &self,
@@ -116,6 +128,7 @@ impl Consul {
             id: Name::clone(&spec.id),
             name: Name::clone(&spec.name),
             initial: Name::clone(&spec.initial),
+            notes: Name::clone(&spec.notes),
             ttl: (spec.interval + spec.timeout).saturating_mul(3).max(Duration::from_secs(30)),
         };
         let with_checks = |instance: ServiceInstance| {
@@ -153,12 +166,7 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
         silent = synced.is_err();
         for (alloc, task, message) in synced.unwrap_or_default() {
             tracing::warn!(%alloc, "{message}");
-            let event = TaskEventKind::Hook {
-                kind: Name::from("Consul"),
-                message: Name::from(message),
-                details: BTreeMap::new(),
-            };
-            Notes::new(engine.clone(), alloc, &task).note(event).await;
+            Notes::new(engine.clone(), alloc, &task).hook("Consul", message).await;
         }
         tokio::select! {
             () = tokio::time::sleep(if silent { RETRY } else { TICK }) => {}
@@ -171,7 +179,7 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
 type Said = (AllocId, Name, String);
 
 /// Tells the agent once what has changed. Returns what it refuses now and did not before.
-pub(crate) async fn sync(shared: &Shared) -> Result<Vec<Said>, ConsulError> {
+pub(crate) async fn sync(shared: &Shared) -> Result<Vec<Said>, RemoteError> {
     let Some(settings) = &shared.config.consul else { return Ok(Vec::new()) };
     let mut told = shared.consul.told.lock().await;
     if told.looked.is_none_or(|at| at.elapsed() >= LOOK) {
@@ -186,12 +194,12 @@ pub(crate) async fn sync(shared: &Shared) -> Result<Vec<Said>, ConsulError> {
         all.iter().flat_map(of_alloc).collect()
     };
     let mut said = Vec::new();
-    let node = shared.node().id.to_string();
+    let tokens = &shared.consul.tokens;
     for (id, (alloc, one)) in &wanted {
         if told.services.get(id) == Some(&Some(one.clone())) || told.must_wait(id, Some(one)) {
             continue;
         }
-        let registered = settings.put("/v1/agent/service/register", &registration(one, &node)).await;
+        let registered = register(shared, settings, *alloc, one).await;
         if let Err(news) = told.taken(id, Some(one), registered)? {
             let (task, name) = (Name::clone(&one.rest.task), &one.instance.name);
             let message = |reason: String| format!("service {name:?} is not registered: {reason}");
@@ -209,7 +217,14 @@ pub(crate) async fn sync(shared: &Shared) -> Result<Vec<Said>, ConsulError> {
     });
     let over: Vec<Name> = over.map(|(id, _)| Name::clone(id)).collect();
     for id in over {
-        let gone = settings.put(&format!("/v1/agent/service/deregister/{id}"), &Value::Null).await;
+        let gone = put(
+            shared,
+            settings,
+            &id,
+            &format!("/v1/agent/service/deregister/{}", percent_encode(&id)),
+            &Value::Null,
+        )
+        .await;
         match told.taken(&id, None, gone)? {
             Ok(()) => drop(told.services.remove(&id)),
             Err(Some(reason)) => tracing::warn!("service {id} stays in Consul: {reason}"),
@@ -219,7 +234,64 @@ pub(crate) async fn sync(shared: &Shared) -> Result<Vec<Said>, ConsulError> {
     let RegisteredState { refused, services, .. } = &mut *told;
     refused.retain(|id, _| wanted.contains_key(id) || services.contains_key(id));
     tell_results(shared, settings, &mut told, &wanted).await?;
+    for id in tokens.services() {
+        if !wanted.contains_key(&id) && !told.services.contains_key(&id) && !runs(shared, &id) {
+            tokens.retire_service(&shared.db, &id);
+        }
+    }
+    if let Err(error) = tokens.log_out(&shared.db, settings).await {
+        tracing::debug!(%error, "a logout from Consul is tried again later");
+    }
     Ok(said)
+}
+
+async fn register(
+    shared: &Shared,
+    settings: &ConsulSettings,
+    alloc: AllocId,
+    service: &ConsulService,
+) -> Result<(), RemoteError> {
+    let id = &service.instance.id;
+    if let Some(identity) = &service.rest.identity
+        && let Err(error) = shared.consul.tokens.login(shared, settings, alloc, id, identity).await
+    {
+        return Err(isolated(settings, error).await);
+    }
+    put(
+        shared,
+        settings,
+        id,
+        "/v1/agent/service/register",
+        &registration(service, &shared.node().id.to_string()),
+    )
+    .await
+}
+
+/// Writes with the token of a service. One that Consul rejects is given up, so that the next attempt logs in again.
+async fn put(
+    shared: &Shared,
+    settings: &ConsulSettings,
+    service: &str,
+    path: &str,
+    body: &Value,
+) -> Result<(), RemoteError> {
+    let Err(error) = shared.consul.tokens.session(settings, service).put(path, body).await else {
+        return Ok(());
+    };
+    if error.status() == Some(StatusCode::FORBIDDEN) {
+        shared.consul.tokens.retire_service(&shared.db, service);
+    }
+    Err(isolated(settings, error).await)
+}
+
+/// Consul answers some bad requests with 500. Unless it is out altogether that is a refusal, and holds up no other service.
+async fn isolated(settings: &ConsulSettings, error: RemoteError) -> RemoteError {
+    match error {
+        RemoteError::Unavailable(message) if settings.outage().await.is_none() => {
+            RemoteError::Refused { status: StatusCode::INTERNAL_SERVER_ERROR, message }
+        }
+        other => other,
+    }
 }
 
 impl RegisteredState {
@@ -235,16 +307,16 @@ impl RegisteredState {
         &mut self,
         id: &Name,
         wanted: Option<&ConsulService>,
-        answer: Result<(), ConsulError>,
-    ) -> Result<Result<(), Option<String>>, ConsulError> {
+        answer: Result<(), RemoteError>,
+    ) -> Result<Result<(), Option<String>>, RemoteError> {
         let before = self.refused.remove(id).filter(|before| before.wanted.as_ref() == wanted);
         let reason = match answer {
             Ok(()) => return Ok(Ok(())),
             // It does not know what is to go.
-            Err(ConsulError::Refused { status: StatusCode::NOT_FOUND, .. }) if wanted.is_none() => {
+            Err(RemoteError::Refused { status: StatusCode::NOT_FOUND, .. }) if wanted.is_none() => {
                 return Ok(Ok(()));
             }
-            Err(error @ ConsulError::Refused { .. }) => error.to_string(),
+            Err(error @ RemoteError::Refused { .. }) => error.to_string(),
             Err(other) => return Err(other),
         };
         let wait = before.as_ref().map_or(PATIENCE.0, |before| (before.wait * 2).min(PATIENCE.1));
@@ -259,20 +331,29 @@ async fn look(
     shared: &Shared,
     settings: &ConsulSettings,
     told: &mut RegisteredState,
-) -> Result<(), ConsulError> {
+) -> Result<(), RemoteError> {
     let node = shared.node();
     let services = settings.get("/v1/agent/services").await?;
     let ours = |entry: &Value| entry["Meta"][NODE].as_str() == Some(&*node.id.to_string());
     let found = services.as_object().into_iter().flatten().filter(|(_, entry)| ours(entry));
+    let mut found: Vec<Name> = found.map(|(id, _)| Name::from(id.as_str())).collect();
+    // The agent's token need not see services that have their own.
+    for id in shared.consul.tokens.services() {
+        if !found.contains(&id) {
+            let path = format!("/v1/agent/service/{}", percent_encode(&id));
+            match shared.consul.tokens.session(settings, &id).get(&path).await {
+                Ok(_) => found.push(id),
+                Err(RemoteError::Refused { .. }) => {}
+                Err(outage @ RemoteError::Unavailable(_)) => return Err(outage),
+            }
+        }
+    }
     let mut before = std::mem::take(&mut told.services);
-    told.services = found
-        .map(|(id, _)| Name::from(id.as_str()))
-        .map(|id| (Name::clone(&id), before.remove(&id).flatten()))
-        .collect();
+    told.services = found.into_iter().map(|id| (Name::clone(&id), before.remove(&id).flatten())).collect();
     told.looked = Some(Instant::now());
     let own = match settings.get("/v1/agent/self").await {
         // Services can be registered without the right to read this.
-        Err(ConsulError::Refused { .. }) => return Ok(()),
+        Err(RemoteError::Refused { .. }) => return Ok(()),
         other => other?,
     };
     let attributes = [
@@ -282,10 +363,7 @@ async fn look(
     ];
     let attributes =
         attributes.into_iter().filter_map(|(key, value)| Some((Name::from(key), Name::from(value?))));
-    let attributes: Vec<(Name, Name)> = attributes.collect();
-    if attributes.iter().any(|(key, value)| node.attributes.get(key) != Some(value)) {
-        shared.change_node(|node| node.attributes.extend(attributes));
-    }
+    shared.set_attributes(attributes.collect());
     Ok(())
 }
 
@@ -302,7 +380,7 @@ async fn tell_results(
     settings: &ConsulSettings,
     told: &mut RegisteredState,
     wanted: &BTreeMap<Name, (AllocId, ConsulService)>,
-) -> Result<(), ConsulError> {
+) -> Result<(), RemoteError> {
     told.checks
         .retain(|id, _| wanted.values().any(|(_, one)| one.checks.iter().any(|check| check.id == *id)));
     for (id, (alloc, one)) in wanted {
@@ -322,11 +400,15 @@ async fn tell_results(
                 continue;
             }
             let body = json!({ "Status": status, "Output": result.output });
-            match settings.put(&format!("/v1/agent/check/update/{}", check.id), &body).await {
+            match put(shared, settings, id, &format!("/v1/agent/check/update/{}", check.id), &body).await {
                 // The others are still to be told. It may have forgotten all, so it is asked soon what it has.
-                Err(error @ ConsulError::Refused { .. }) => {
+                Err(error @ RemoteError::Refused { .. }) => {
                     tracing::debug!(%error, "a result was not taken");
                     told.looked = None;
+                    if one.rest.identity.is_some() {
+                        // Registering it again gets it a new token.
+                        told.services.insert(Name::clone(id), None);
+                    }
                 }
                 other => other?,
             }
@@ -341,6 +423,7 @@ fn registration(wanted: &ConsulService, node: &str) -> Value {
         let status = if check.initial.is_empty() { "critical" } else { &*check.initial };
         json!({
             "CheckID": &*check.id, "Name": &*check.name, "TTL": format!("{}s", check.ttl.as_secs()), "Status": status,
+            "Notes": &*check.notes,
         })
     };
     let (instance, rest) = (&wanted.instance, &wanted.rest);

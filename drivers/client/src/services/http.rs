@@ -6,7 +6,7 @@ use http_body_util::{BodyExt, Full};
 use hyper::body::{Body, Bytes, Incoming};
 use hyper::client::conn::http1;
 use hyper::header::LOCATION;
-use hyper::{Request, StatusCode};
+use hyper::{HeaderMap, Request, StatusCode};
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, UnixStream};
@@ -28,17 +28,18 @@ pub(crate) enum AskError {
 }
 
 /// What came back.
-pub(super) struct Answer {
-    pub(super) status: StatusCode,
+pub(crate) struct Answer {
+    pub(crate) status: StatusCode,
     /// Where it sends whoever asks.
-    pub(super) location: Option<String>,
+    pub(crate) location: Option<String>,
+    pub(crate) headers: HeaderMap,
     /// The beginning of its body.
-    pub(super) body: Vec<u8>,
+    pub(crate) body: Vec<u8>,
 }
 
 /// Asks `host:port`, or who listens at the path of a unix socket; `kept` says how much of the body is read for a
 /// status.
-pub(super) async fn ask(
+pub(crate) async fn ask(
     address: &str,
     tls: Option<&Tls>,
     request: Request<Full<Bytes>>,
@@ -67,6 +68,7 @@ async fn over<S: AsyncRead + AsyncWrite + Unpin + Send + 'static>(
         Ok::<_, hyper::Error>(Answer {
             status,
             location,
+            headers: response.headers().clone(),
             body: read(response.into_body(), kept(status)).await,
         })
     };

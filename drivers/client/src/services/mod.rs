@@ -5,19 +5,18 @@
 
 mod check;
 pub(crate) mod consul;
-mod consul_api;
+mod consul_tokens;
 mod grpc;
-mod http;
+pub(crate) mod http;
 mod offer;
 mod redirect;
 mod results;
 mod script;
-mod tls;
+pub(crate) mod tls;
 mod watch;
 
 pub(crate) use check::CheckSpec;
 pub(crate) use consul::OfConsul;
-pub use consul_api::ConsulSettings;
 pub(crate) use offer::{Offered, Place, notes, offers, want_addresses_of_drivers};
 pub(crate) use results::Results;
 pub use results::{CheckResult, CheckStatus};

@@ -6,8 +6,8 @@ use std::net::{IpAddr, SocketAddr};
 use lifecycle::offer::{CheckRestartRules, CheckRules, Offer};
 use model::document::GoMap;
 use model::{
-    AssignedPort, Check, CheckRestart, MAX_SERVICES, Name, Nanos, NetworkStatus, Node, SERVICE_ID_PREFIX,
-    Service, ServiceInstance, TaskGroup,
+    AssignedPort, Check, CheckRestart, IdentityName, MAX_SERVICES, Name, Nanos, NetworkStatus, Node,
+    SERVICE_ID_PREFIX, Service, ServiceInstance, TaskGroup,
 };
 use sha2::{Digest, Sha256};
 
@@ -105,7 +105,7 @@ pub(crate) fn notes(place: &Place<'_>) -> BTreeMap<Name, String> {
                 "service {name:?} is registered with Nomad, since this node has no Consul agent"
             ));
         }
-        if owned.service.identity.is_some() {
+        if owned.service.identity.is_some() && (!place.consul || owned.service.provider == "nomad") {
             said.push(format!("the identity of service {name:?} is for Consul, and nobody asks for it here"));
         }
         for task in tasks.iter().filter(|task| owned.task.is_none_or(|own| own == task.name)) {
@@ -195,6 +195,11 @@ impl Owned<'_> {
             weights: service.weights.as_ref().map(|weights| (weights.passing, weights.warning)),
             enable_tag_override: service.enable_tag_override,
             kind: service.kind.clone(),
+            identity: service.identity.as_ref().map(|identity| IdentityName {
+                task: self.task.unwrap_or_default().into(),
+                service: service.name.as_str().into(),
+                identity: identity.name.as_str().into(),
+            }),
         }
     }
 
@@ -291,6 +296,8 @@ impl Owned<'_> {
             kind,
             interval: at_least_a_second(check.interval),
             timeout: at_least_a_second(check.timeout),
+            notes: Name::from(text(&check.notes)),
+            warns_after: u32::try_from(check.failures_before_warning).ok().filter(|failures| *failures > 0),
             turns_after: (in_a_row(check.success_before_passing), in_a_row(check.failures_before_critical)),
         };
         (rules, spec)

@@ -89,7 +89,12 @@ mod tests {
             body: "body".to_owned(),
         };
         let after = |status, location: &str| {
-            let answer = Answer { status, location: Some(location.to_owned()), body: Vec::new() };
+            let answer = Answer {
+                headers: hyper::HeaderMap::new(),
+                status,
+                location: Some(location.to_owned()),
+                body: Vec::new(),
+            };
             let next = step.after(&answer)?;
             let tls = next.tls.map(|tls| tls.name).unwrap_or_default();
             Some(format!("{} {}{} {} {tls}", next.method, next.address, next.path, next.headers.len()))

@@ -30,10 +30,17 @@ pub(crate) enum Trust {
     /// Those of the authorities that this host trusts.
     #[default]
     Host,
-    /// Those of the authorities in a file.
+    /// Those of the authorities in a file, or in the files of a directory.
     File(PathBuf),
     /// Everybody's.
     Anybody,
+}
+
+impl Trust {
+    /// The trust that an operator's settings describe.
+    pub(crate) fn new(verify: bool, authorities: Option<PathBuf>) -> Self {
+        if verify { authorities.map_or(Self::Host, Self::File) } else { Self::Anybody }
+    }
 }
 
 /// Connects to `host:port` for a protocol such as `h2`.
@@ -78,9 +85,19 @@ fn unreadable(path: &Path, error: &pem::Error) -> io::Error {
 }
 
 fn authorities(path: &Path) -> io::Result<RootCertStore> {
-    let pem = std::fs::read(path)?;
+    let mut files = vec![path.to_owned()];
+    if path.is_dir() {
+        files = std::fs::read_dir(path)?
+            .flatten()
+            .map(|entry| entry.path())
+            .filter(|file| file.is_file())
+            .collect();
+    }
     let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(CertificateDer::pem_slice_iter(&pem).flatten());
+    for file in files {
+        let pem = std::fs::read(&file).map_err(|error| unreadable(&file, &pem::Error::Io(error)))?;
+        roots.add_parsable_certificates(CertificateDer::pem_slice_iter(&pem).flatten());
+    }
     Ok(roots)
 }
 

@@ -53,6 +53,8 @@ impl Watch {
         self.verdict = self.verdict.after(outcome.passing, self.spec.turns_after);
         let passing = self.verdict.passing;
         outcome.passing = passing;
+        outcome.warning |=
+            passing && self.spec.warns_after.is_some_and(|failures| self.verdict.against >= failures);
         self.shared.checks.note(self.alloc, &self.spec, Some(outcome), clock::now());
         Event::Checked { check: Name::clone(&self.spec.id), passing }
     }

@@ -16,7 +16,7 @@ use model::{Name, TaskEventKind};
 
 pub(crate) use inside::{Outside, inside};
 
-use crate::credentials::{fetch_identities, fetch_secrets};
+use crate::credentials::{fetch_identities, fetch_secrets, fetch_tokens};
 use crate::shared::Shared;
 use crate::task::{AllocContext, note_of_long_metadata};
 use crate::templates::{self, Notes};
@@ -60,6 +60,7 @@ pub(crate) async fn run(
         // A simulated node has no files.
         _ if context.paths.is_none() => Ok(()),
         Step::Identities => fetch_identities(shared, context, notes).await,
+        Step::Tokens => fetch_tokens(shared, context, notes).await,
         Step::Payload => payload::write(shared, context, task).await,
         Step::Secrets => fetch_secrets(shared, context, notes).await,
         Step::Artifacts => artifacts::fetch(shared, context, task).await,

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use redb::Database;
 
-use super::open::{CACHE_BYTES, FILE, FORMAT, FORMAT_KEY, StateError, open, open_error};
+use super::open::{FILE, FORMAT, FORMAT_KEY, StateError, create_private, open, open_error};
 use super::read::{TABLE, entries};
 
 /// The file that takes the place of a failed one.
@@ -73,7 +73,7 @@ fn write_new(path: &Path, entries: &Entries) -> Result<Database, redb::Error> {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error.into()),
         _ => {}
     }
-    let database = Database::builder().set_cache_size(CACHE_BYTES).create(path)?;
+    let database = create_private(path)?;
     let all = entries.iter().map(|(key, value)| (key.as_str(), Some(value.as_slice())));
     commit(&database, all.chain([(FORMAT_KEY, Some(FORMAT))]))?;
     Ok(database)

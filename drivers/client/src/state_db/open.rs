@@ -56,8 +56,7 @@ pub(super) fn open_error(path: &Path, source: redb::Error) -> StateError {
 
 fn open_file(path: &Path) -> Result<Database, StateError> {
     let failed = |source: redb::Error| open_error(path, source);
-    let database =
-        Database::builder().set_cache_size(CACHE_BYTES).create(path).map_err(|error| failed(error.into()))?;
+    let database = create_private(path).map_err(failed)?;
     let found = format(&database).map_err(failed)?;
     match found {
         Some(found) if found != FORMAT => Err(StateError::Format {
@@ -92,4 +91,11 @@ fn format(database: &Database) -> Result<Option<Vec<u8>>, redb::Error> {
         write.commit()?;
     }
     Ok(found)
+}
+
+/// Opens or creates a database that only the agent's user can read: it holds tokens.
+pub(super) fn create_private(path: &Path) -> Result<Database, redb::Error> {
+    let database = Database::builder().set_cache_size(CACHE_BYTES).create(path)?;
+    std::fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(0o600))?;
+    Ok(database)
 }

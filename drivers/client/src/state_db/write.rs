@@ -187,6 +187,16 @@ impl StateDb {
         rmp_serde::from_slice(content.entries.get(&format!("owed/{alloc}/{task}"))?).ok()
     }
 
+    /// Records tokens, or forgets them. They are JSON, as the responses of Vault among them are.
+    pub(crate) fn put_tokens(&self, key: &str, tokens: Option<&impl Serialize>) {
+        self.put(format!("tokens/{key}"), tokens.and_then(|tokens| serde_json::to_vec(tokens).ok()));
+    }
+
+    /// Returns recorded tokens.
+    pub(crate) fn tokens<T: serde::de::DeserializeOwned>(&self, key: &str) -> Option<T> {
+        serde_json::from_slice(self.0.as_ref()?.lock().entries.get(&format!("tokens/{key}"))?).ok()
+    }
+
     /// Forgets how a task is found again.
     pub(crate) fn remove_handle(&self, alloc: AllocId, task: &str) {
         self.put(format!("handle/{alloc}/{task}"), None);
@@ -201,6 +211,7 @@ impl StateDb {
         for task in tasks {
             self.remove_handle(alloc, &task);
             self.put(format!("identities/{alloc}/{task}"), None);
+            self.put(format!("tokens/{alloc}/{task}"), None);
             self.put_owed(alloc, &task, None);
         }
         if let Some(job) = job {

@@ -6,7 +6,8 @@ use driver::TaskId;
 use model::{AllocId, Assigned, Job, Name, Task, TaskGroup};
 
 use crate::alloc_dir::AllocPaths;
-use crate::credentials::TaskCredentials;
+use crate::credentials::{Access, TaskCredentials};
+use crate::shared::Shared;
 
 /// An allocation, as its tasks need it.
 #[derive(Clone, Debug)]
@@ -36,6 +37,11 @@ impl AllocContext {
     /// One of its tasks.
     pub(crate) fn task(&self, name: &str) -> Option<&Task> {
         self.task_group()?.task(name)
+    }
+
+    /// The access of one of its tasks to Vault and Consul.
+    pub(crate) fn access(&self, shared: &Shared, task: &str) -> Arc<Access> {
+        self.given.access(&shared.db, self.id, task)
     }
 
     /// What a driver calls one of its tasks.

@@ -16,12 +16,14 @@ use crate::devices::variables;
 type Env = BTreeMap<String, String>;
 
 /// Variables of the agent that no task gets to see.
-pub(crate) const DENIED_ENVIRONMENT: [&str; 17] = [
+pub(crate) const DENIED_ENVIRONMENT: [&str; 19] = [
     "CONSUL_TOKEN",
     "CONSUL_HTTP_TOKEN",
     "CONSUL_HTTP_TOKEN_FILE",
     "NOMAD_TOKEN",
     "VAULT_TOKEN",
+    "BAO_TOKEN",
+    "CONSUL_HTTP_AUTH",
     "CONSUL_LICENSE",
     "NOMAD_LICENSE",
     "VAULT_LICENSE",

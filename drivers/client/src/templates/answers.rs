@@ -4,13 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::Name;
 use model::lookup::{Finding, FoundService, LookUp, Question};
+use model::{Name, SERVICE_ID_PREFIX};
 use render::{Answer, Instance, Need, Place, ServiceName, VariableName};
 
 use super::plan::{Plan, TemplateError};
+use crate::credentials::Access;
 use crate::shared::Shared;
 use crate::task::AllocContext;
+use crate::watchers::{self, Problem, certificate_file, is_watched};
 
 /// How often files are looked at.
 const FILES_EVERY: Duration = Duration::from_secs(1);
@@ -18,14 +20,59 @@ const FILES_EVERY: Duration = Duration::from_secs(1);
 const RETRY: Duration = Duration::from_secs(1);
 
 /// What is known.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone)]
 pub(super) struct TemplateData {
     answers: Arc<BTreeMap<Need, Answer>>,
     /// Index that the servers' answers are as new as; 0 without any.
     index: u64,
+    pub(super) access: Arc<Access>,
+    /// Requests to Consul and Vault that fail.
+    pub(super) problems: BTreeMap<Need, Problem>,
+    /// Version of the watchers' answers.
+    version: u64,
+    /// Answers that stand in for those of the watchers.
+    pinned: BTreeMap<Need, Answer>,
 }
 
 impl TemplateData {
+    /// Knows nothing yet.
+    pub(super) fn new(access: Arc<Access>) -> Self {
+        Self {
+            answers: Arc::default(),
+            index: 0,
+            access,
+            problems: BTreeMap::new(),
+            version: 0,
+            pinned: BTreeMap::new(),
+        }
+    }
+
+    /// For the rendering before a start. A restart takes a task out of Consul for a moment: rendered without itself, it
+    /// would be restarted again once it is back, for ever. So lists that it was in stay as they were.
+    pub(super) async fn before_start(access: Arc<Access>) -> Self {
+        let pinned = std::mem::take(&mut *access.own_services.lock().await);
+        Self { pinned, ..Self::new(access) }
+    }
+
+    /// Keeps those lists for the next start.
+    pub(super) async fn keep_own_services(&self, context: &AllocContext) {
+        let prefix = format!("{SERVICE_ID_PREFIX}{}", context.id);
+        let is_own = |entry: &serde_json::Value| {
+            entry["Service"]["ID"].as_str().is_some_and(|id| id.starts_with(&prefix))
+        };
+        let mut lists = BTreeMap::new();
+        for (need, answer) in self.answers.iter() {
+            if let Answer::Json(list) = answer
+                && list.as_array().is_some_and(|entries| entries.iter().any(is_own))
+            {
+                lists.insert(need.clone(), answer.clone());
+            }
+        }
+        let mut kept = self.access.own_services.lock().await;
+        kept.retain(|need, _| self.answers.contains_key(need));
+        kept.extend(lists);
+    }
+
     /// Everything that is known.
     pub(super) fn answers(&self) -> Arc<BTreeMap<Need, Answer>> {
         Arc::clone(&self.answers)
@@ -34,12 +81,78 @@ impl TemplateData {
     /// Finds out about needs. With `wait` that takes until something may have changed.
     pub(super) async fn learn(
         &mut self,
-        shared: &Shared,
+        shared: &Arc<Shared>,
         context: &AllocContext,
         plan: &Arc<Plan>,
         needs: &BTreeSet<Need>,
         wait: bool,
     ) -> Result<(), TemplateError> {
+        let unchanged = || {
+            let own = self.answers.iter().filter(|(need, _)| !is_watched(need) && needs.contains(need));
+            (own.map(|(need, answer)| (need.clone(), answer.clone())).collect(), self.index)
+        };
+        // News from Consul and Vault must not wait for our own servers.
+        let has_own = needs.iter().all(|need| is_watched(need) || self.answers.contains_key(need));
+        let lacks_watched = needs.iter().any(|need| !self.answers.contains_key(need));
+        let (mut answers, index) = tokio::select! {
+            biased;
+            () = std::future::ready(()), if has_own && lacks_watched => unchanged(),
+            found = self.look_up(shared, context, plan, needs, wait) => found?,
+            () = self.watched_change(), if wait => unchanged(),
+        };
+        let rendered = self.certificate_files(shared, plan, needs).await;
+        let watched = watchers::observe(shared, &self.access, needs, &rendered).await;
+        answers.extend(watched.answers);
+        answers.extend(self.pinned.clone());
+        // All at once: who gives up while this waits knows what it knew before.
+        (self.answers, self.index) = (Arc::new(answers), index);
+        (self.problems, self.version) = (watched.problems, watched.version);
+        Ok(())
+    }
+
+    /// Waits for news from the watchers. Files and our own servers have their turn first, so that a busy key cannot keep
+    /// them from being looked at.
+    async fn watched_change(&self) {
+        if self.answers.keys().any(|need| !is_watched(need)) {
+            tokio::time::sleep(FILES_EVERY + FILES_EVERY / 4).await;
+        }
+        if !self.access.has_new_token() {
+            self.access.watchers.changed(self.version).await;
+        }
+    }
+
+    /// Forgets the answers of Vault, after the token has changed.
+    pub(super) fn forget_secrets(&mut self) {
+        Arc::make_mut(&mut self.answers).retain(|need, _| !matches!(need, Need::Vault(_)));
+    }
+
+    /// Reads the files that may have the certificates which are not known yet.
+    async fn certificate_files(
+        &self,
+        shared: &Shared,
+        plan: &Arc<Plan>,
+        needs: &BTreeSet<Need>,
+    ) -> BTreeMap<Need, String> {
+        let is_new = |need: &&Need| certificate_file(need).is_some() && !self.answers.contains_key(need);
+        let (new, plan): (Vec<Need>, _) = (needs.iter().filter(is_new).cloned().collect(), Arc::clone(plan));
+        if new.is_empty() {
+            return BTreeMap::new();
+        }
+        let read =
+            move |need: Need| plan.rendered(certificate_file(&need)?.as_ref()).map(|text| (need, text));
+        shared.block(move || new.into_iter().filter_map(read).collect()).await.unwrap_or_default()
+    }
+
+    /// Returns the answers of our own servers and of this host, with the servers' index.
+    async fn look_up(
+        &self,
+        shared: &Shared,
+        context: &AllocContext,
+        plan: &Arc<Plan>,
+        needs: &BTreeSet<Need>,
+        wait: bool,
+    ) -> Result<(BTreeMap<Need, Answer>, u64), TemplateError> {
+        let files: Vec<String> = needs.iter().filter_map(file).collect();
         let asked: Vec<(&Need, Question)> =
             needs.iter().filter_map(|need| Some((need, question(need)?))).collect();
         let (mut answers, mut index) = (BTreeMap::new(), self.index);
@@ -56,10 +169,11 @@ impl TemplateData {
             let namespace = &context.job.namespace;
             answers
                 .extend(pairs.map(|((need, _), finding)| ((*need).clone(), known(need, finding, namespace))));
+        } else if wait && files.is_empty() {
+            return std::future::pending().await;
         } else if wait {
             tokio::time::sleep(FILES_EVERY).await;
         }
-        let files: Vec<String> = needs.iter().filter_map(file).collect();
         if !files.is_empty() {
             let plan = Arc::clone(plan);
             let read = move || {
@@ -73,9 +187,7 @@ impl TemplateData {
         }
         let expand = shared.config.expand_address;
         answers.extend(needs.iter().filter_map(|need| Some((need.clone(), address(need, expand)?))));
-        // Both at once: who gives up while this waits knows what it knew before.
-        (self.answers, self.index) = (Arc::new(answers), index);
-        Ok(())
+        Ok((answers, index))
     }
 }
 
@@ -109,7 +221,7 @@ fn question(need: &Need) -> Option<Question> {
             path: Name::from(place.name.as_str()),
         }),
         Need::Variables(place) => Some(Question::Variables(named(place, "@"))),
-        Need::File(_) | Need::Address(_) => None,
+        Need::File(_) | Need::Address(_) | Need::Consul(_) | Need::Vault(_) => None,
     }
 }
 

@@ -26,6 +26,9 @@ pub(crate) struct Change {
     restart: bool,
     signals: BTreeSet<String>,
     scripts: Vec<ChangeScript>,
+    /// Whether a new Vault token is the cause.
+    #[serde(skip)]
+    new_token: bool,
     /// Who comes back has waited long enough.
     #[serde(skip)]
     splay: Duration,
@@ -48,9 +51,20 @@ impl Change {
         change
     }
 
+    /// What a `vault` block asks for when the token is replaced.
+    pub(super) fn of_token(vault: &model::Vault) -> Self {
+        let change = Self { new_token: true, ..Self::default() };
+        match vault.change_mode.as_str() {
+            "noop" => Self::default(),
+            "signal" => Self { signals: [vault.change_signal.clone()].into(), ..change },
+            _ => Self { restart: true, ..change },
+        }
+    }
+
     /// Adds what changed later.
     pub(super) fn add(&mut self, later: Self) {
         self.restart |= later.restart;
+        self.new_token |= later.new_token;
         self.signals.extend(later.signals);
         let known = std::mem::take(&mut self.scripts);
         self.scripts = known.into_iter().filter(|script| !later.scripts.contains(script)).collect();
@@ -96,13 +110,14 @@ pub(super) async fn carry_out(shared: &Arc<Shared>, context: &AllocContext, note
         let (high, low) = uuid::Uuid::new_v4().as_u64_pair();
         tokio::time::sleep(Duration::from_nanos((high ^ low) % most)).await;
     }
+    let cause = change.new_token.then_some("Vault: new Vault token acquired");
     if change.restart {
         // It is owed until the task has started again.
-        let reason = Name::from("Template with change_mode restart re-rendered");
+        let reason = Name::from(cause.unwrap_or("Template with change_mode restart re-rendered"));
         return notes.tell(Event::Restart { revive: false, reason }).await;
     }
     for signal in change.signals {
-        send_signal(shared, context, notes, &signal, "Template re-rendered").await;
+        send_signal(shared, context, notes, &signal, cause.unwrap_or("Template re-rendered")).await;
     }
     for script in change.scripts {
         run(shared, context, notes, &script).await;

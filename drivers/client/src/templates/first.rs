@@ -9,15 +9,13 @@ use model::{Name, Nanos, TaskEventKind};
 use render::{Need, Rendered};
 
 use super::answers::TemplateData;
-use super::notes::template_event;
+use super::missing::{Missing, note_own_services};
 use super::plan::{Plan, Planned, TemplateError};
 use super::{MAX_ROUNDS, Notes, Rights, env_file, file};
 use crate::setup::SetupError;
 use crate::shared::Shared;
 use crate::task::AllocContext;
-
-/// Needs that are named when they are missing.
-const MAX_NAMED: usize = 5;
+use crate::watchers;
 
 /// Renders every template of a task.
 pub(crate) async fn render_first(
@@ -25,7 +23,9 @@ pub(crate) async fn render_first(
     context: &Arc<AllocContext>,
     notes: &Notes,
 ) -> Result<(), SetupError> {
-    let rendered = render_until_complete(shared, context, notes).await;
+    let mut known = TemplateData::before_start(context.access(shared, notes.task())).await;
+    let rendered = render_until_complete(shared, context, notes, &mut known).await;
+    note_own_services(context, notes, &known).await;
     // What failed would fail again: only the disk may have a better moment.
     rendered.map_err(|error| {
         let recoverable = matches!(error, TemplateError::Write { .. } | TemplateError::ShuttingDown);
@@ -46,14 +46,15 @@ async fn render_until_complete(
     shared: &Arc<Shared>,
     context: &Arc<AllocContext>,
     notes: &Notes,
+    known: &mut TemplateData,
 ) -> Result<(), TemplateError> {
     let Some(plan) = Plan::new(shared, context, notes.task())? else { return Ok(()) };
-    let plan = Arc::new(plan);
-    let mut known = TemplateData::default();
-    let mut told = BTreeSet::new();
+    let mut plan = Arc::new(plan);
+    let mut told = Missing::default();
     let mut written: Vec<Option<String>> = vec![None; plan.templates.len()];
     loop {
-        let rendered = render_known(shared, context, &plan, &mut known).await?;
+        adopt_token(shared, context, &mut plan, known)?;
+        let rendered = render_known(shared, context, &plan, known).await?;
         let missing: BTreeSet<Need> = rendered.iter().flat_map(|one| one.missing.iter().cloned()).collect();
         let pairs = plan.templates.iter().zip(&rendered).zip(&mut written);
         let new =
@@ -73,16 +74,29 @@ async fn render_until_complete(
         if let Some(path) = missing.iter().filter(|_| !progress).find_map(|need| plan.never_there(need)) {
             return Err(TemplateError::NotOurs(path.to_owned()));
         }
-        if !progress && missing != told {
-            let named: Vec<String> = missing.iter().take(MAX_NAMED).map(ToString::to_string).collect();
-            let more = missing.len().saturating_sub(MAX_NAMED);
-            let more = if more > 0 { format!(", and {more} more") } else { String::new() };
-            notes.note(template_event(format!("Missing: {}{more}", named.join(", ")))).await;
-            told = missing;
+        if !progress {
+            told.report(notes, known, &rendered).await?;
         }
         let needs = needs_of(&rendered);
         known.learn(shared, context, &plan, &needs, !progress).await?;
     }
+}
+
+/// Has the next rendering use a new Vault token, in `env` too. Tells whether there is one.
+pub(super) fn adopt_token(
+    shared: &Shared,
+    context: &AllocContext,
+    plan: &mut Arc<Plan>,
+    known: &mut TemplateData,
+) -> Result<bool, TemplateError> {
+    if !known.access.take_new_token() {
+        return Ok(false);
+    }
+    known.forget_secrets();
+    if let Some(new) = Plan::new(shared, context, &plan.task)? {
+        *plan = Arc::new(new);
+    }
+    Ok(true)
 }
 
 /// Renders every template, finding out what is not known yet.
@@ -99,6 +113,8 @@ pub(super) async fn render_known(
             shared.block(render).await.ok_or(TemplateError::ShuttingDown)?;
         let rendered = rendered?;
         if rendered.iter().all(|one| one.unknown.is_empty()) {
+            let complete = rendered.iter().all(|one| one.missing.is_empty());
+            watchers::prune(&known.access, &needs_of(&rendered), complete);
             return Ok(rendered);
         }
         known.learn(shared, context, plan, &needs_of(&rendered), false).await?;

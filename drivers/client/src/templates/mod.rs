@@ -13,6 +13,7 @@ mod change;
 mod env_file;
 mod file;
 mod first;
+mod missing;
 mod notes;
 mod plan;
 mod watch;
@@ -27,6 +28,6 @@ pub(crate) use plan::TemplateError;
 pub(crate) use watch::watch;
 
 /// How often something new is found out for one rendering.
-const MAX_ROUNDS: usize = 32;
+const MAX_ROUNDS: usize = 256;
 /// Longest file that a template reads, or is.
 const MAX_FILE: u64 = 16 << 20;

@@ -31,6 +31,11 @@ impl Notes {
         self.tell(Event::Note(kind)).await;
     }
 
+    /// Records an event of the type `kind`, such as `Vault`.
+    pub(crate) async fn hook(&self, kind: &str, message: String) {
+        self.note(hook_event(kind, message)).await;
+    }
+
     /// Tells what happens to the task.
     pub(crate) async fn tell(&self, event: Event) {
         let event = alloc::Event::Task { task: Name::clone(&self.task), event };
@@ -41,6 +46,10 @@ impl Notes {
 
 /// An event as Nomad words those of templates.
 pub(super) fn template_event(message: String) -> TaskEventKind {
+    hook_event("Template", message)
+}
+
+fn hook_event(kind: &str, message: String) -> TaskEventKind {
     let details = std::collections::BTreeMap::new();
-    TaskEventKind::Hook { kind: Name::from("Template"), message: Name::from(message), details }
+    TaskEventKind::Hook { kind: Name::from(kind), message: Name::from(message), details }
 }

@@ -44,6 +44,9 @@ pub(crate) enum TemplateError {
     /// It reads a file that cannot come to be.
     #[error("there is no file {0:?} in the task's directory, and templates read no others")]
     NotOurs(String),
+    /// Vault or Consul has refused every retry.
+    #[error("{0}")]
+    Exhausted(String, #[source] crate::RemoteError),
     /// It needs new things without end.
     #[error("the template reads something new each time it is rendered")]
     Endless,
@@ -142,6 +145,7 @@ impl Plan {
             left: planned.spec.left_delimiter.clone(),
             right: planned.spec.right_delimiter.clone(),
             error_on_missing_key: planned.spec.error_on_missing_key,
+            destination: planned.destination.to_string_lossy().into_owned(),
         };
         render(&template, &self.env, &known.answers(), &self.denied).map_err(|problem| {
             TemplateError::Render { destination: planned.spec.destination.clone(), problem }
@@ -161,6 +165,11 @@ impl Plan {
         let shared = ["alloc", "local", "secrets"].iter().any(|dir| own.starts_with(dir));
         let rendered = self.templates.iter().any(|planned| planned.destination == place);
         (is_absolute && !shared && !rendered).then_some(path)
+    }
+
+    /// Reads what was rendered to a destination.
+    pub(super) fn rendered(&self, destination: &Path) -> Option<String> {
+        Root::open(&self.paths.root).and_then(|root| read(&root, destination, Links::Refused)).ok()
     }
 
     /// Reads a file for a template.

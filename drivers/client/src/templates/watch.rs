@@ -1,21 +1,22 @@
-//! Following what the templates of a running task show.
+//! Following what the templates of a running task show, and its Vault token.
 
-use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use executor::chain;
+use lifecycle::task::Event;
 use render::{Need, Rendered};
-use sandbox::beneath::{Links, Root};
 
 use super::answers::TemplateData;
 use super::change::{Change, carry_out, owe, owed, run_first};
-use super::file::read;
-use super::first::{needs_of, render_known, write};
+use super::first::{adopt_token, needs_of, render_known, write};
+use super::missing::Missing;
 use super::plan::{Plan, Planned, TemplateError, waits};
 use super::{Notes, notes::template_event};
+use crate::credentials::fetch_secrets;
 use crate::shared::Shared;
 use crate::task::AllocContext;
+use crate::watchers;
 
 /// How long a template that cannot be rendered any more is left alone.
 const RETRY: Duration = Duration::from_secs(10);
@@ -23,7 +24,18 @@ const RETRY: Duration = Duration::from_secs(10);
 /// Renders again whenever something changes, until it is dropped. `started` says that the task has just started, and was
 /// not taken over from an earlier agent.
 pub(crate) async fn watch(shared: Arc<Shared>, context: Arc<AllocContext>, notes: Notes, started: bool) {
-    let plan = match Plan::new(&shared, &context, notes.task()) {
+    let mut known = TemplateData::new(context.access(&shared, notes.task()));
+    if !started {
+        watchers::resume(&shared, &known.access).await;
+    }
+    // The values of secret blocks are not recorded, and templates may show them by `env`.
+    let has_secrets =
+        context.task(notes.task()).is_some_and(|task| !task.secrets.is_empty() && !task.templates.is_empty());
+    while !started && has_secrets && fetch_secrets(&shared, &context, &notes).await.is_err() {
+        tracing::warn!(alloc = %context.id, task = notes.task(), "templates wait for the task's secret blocks");
+        tokio::time::sleep(RETRY).await;
+    }
+    let mut plan = match Plan::new(&shared, &context, notes.task()) {
         Ok(Some(plan)) => Arc::new(plan),
         Ok(None) => return,
         Err(error) => {
@@ -34,16 +46,22 @@ pub(crate) async fn watch(shared: Arc<Shared>, context: Arc<AllocContext>, notes
     if started {
         run_first(&shared, &context, &plan, &notes).await;
     }
-    let mut known = TemplateData::default();
+    let mut missing = Missing::default();
     loop {
-        match follow(&shared, &context, &plan, &mut known, &mut owed, &notes).await {
+        match follow(&shared, &context, &mut plan, &mut known, &mut owed, &mut missing, &notes).await {
             Ok(true) => {}
             // Nothing that they show can change.
             Ok(false) => return,
+            Err(error @ TemplateError::Exhausted(..)) => {
+                let reason = format!("Template failed: {}", chain(&error)).into();
+                return notes.tell(Event::Fail { reason }).await;
+            }
             Err(error) => {
                 let text = format!("Template cannot be rendered again: {}", chain(&error));
                 notes.note(template_event(text)).await;
                 tokio::time::sleep(RETRY).await;
+                // What it failed on may have been corrected meanwhile.
+                known = TemplateData::new(known.access);
             }
         }
     }
@@ -53,16 +71,26 @@ pub(crate) async fn watch(shared: Arc<Shared>, context: Arc<AllocContext>, notes
 async fn follow(
     shared: &Arc<Shared>,
     context: &Arc<AllocContext>,
-    plan: &Arc<Plan>,
+    plan: &mut Arc<Plan>,
     known: &mut TemplateData,
     owed: &mut Change,
+    missing: &mut Missing,
     notes: &Notes,
 ) -> Result<bool, TemplateError> {
+    let vault = context.task(notes.task()).and_then(|task| task.vault.as_ref());
+    let new_token = adopt_token(shared, context, plan, known)?;
+    if let Some(vault) = vault.filter(|_| new_token) {
+        owed.add(Change::of_token(vault));
+        owe(shared, context, notes.task(), owed).await;
+    }
     let mut rendered = render_known(shared, context, plan, known).await?;
     let mut changed = changes(shared, plan, &rendered).await?;
-    if !changed.is_empty() {
-        let settled = settle(shared, context, plan, known, &changed).await?;
-        rendered = settled;
+    // The old token and its leases are about to end, so nothing waits after a new one.
+    if !changed.is_empty() && !new_token {
+        rendered = settle(shared, context, plan, known, &changed).await?;
+        if known.access.has_new_token() {
+            return Ok(true);
+        }
         changed = changes(shared, plan, &rendered).await?;
     }
     if !changed.is_empty() {
@@ -72,16 +100,20 @@ async fn follow(
         }
         write(shared, plan, changed).await?;
     }
+    known.keep_own_services(context).await;
     if !owed.is_nothing() {
         carry_out(shared, context, notes, std::mem::take(owed)).await;
     }
     let needs = needs_of(&rendered);
     // Addresses of the host stay as they are while it runs.
-    if needs.iter().all(|need| matches!(need, Need::Address(_)))
-        || plan.templates.iter().all(|planned| planned.spec.once)
-    {
+    let is_fixed = needs.iter().all(|need| matches!(need, Need::Address(_)))
+        || plan.templates.iter().all(|planned| planned.spec.once);
+    if is_fixed && vault.is_none() {
         return Ok(false);
     }
+    let followed = plan.templates.iter().zip(rendered).filter(|(planned, _)| !planned.spec.once);
+    let followed: Vec<Rendered> = followed.map(|(_, rendered)| rendered).collect();
+    missing.report(notes, known, &followed).await?;
     known.learn(shared, context, plan, &needs, true).await?;
     Ok(true)
 }
@@ -105,6 +137,9 @@ async fn settle(
         match tokio::time::timeout(left, known.learn(shared, context, plan, &needs, true)).await {
             Ok(learnt) => learnt?,
             Err(_) => return Ok(rendered),
+        }
+        if known.access.has_new_token() {
+            return Ok(rendered);
         }
         let newer = render_known(shared, context, plan, known).await?;
         if newer != rendered {
@@ -141,14 +176,10 @@ async fn changes(
     let candidates = pairs.filter(|(planned, one)| !planned.spec.once && one.missing.is_empty());
     let candidates: Vec<(Planned, String)> =
         candidates.map(|(planned, one)| (planned.clone(), one.text.clone())).collect();
-    let root = plan.paths.root.clone();
-    let differ = move || {
-        let differs = |path: &Path, text: &str| {
-            let now = Root::open(&root).and_then(|root| read(&root, path, Links::Refused));
-            now.map_or(true, |now| now != text)
-        };
-        candidates.into_iter().filter(|(planned, text)| differs(&planned.destination, text)).collect()
-    };
+    let plan = Arc::clone(plan);
+    let differs =
+        move |(planned, text): &(Planned, String)| plan.rendered(&planned.destination).as_ref() != Some(text);
+    let differ = move || candidates.into_iter().filter(differs).collect();
     shared.block(differ).await.ok_or(TemplateError::ShuttingDown)
 }
 

@@ -117,7 +117,7 @@ fn hostile() {
             ("task name \"../../up\" cannot be", &|job| {
                 job.task_groups[0].tasks[0].name = "../../up".to_owned();
             }),
-            ("others than \"nomad\" are not supported yet", &|job| {
+            ("this client has no secrets plugin", &|job| {
                 job.task_groups[0].tasks[0].secrets.push(SecretBlock::default());
             }),
             ("driver \"docker\" is not available on this node", &|job| {

@@ -1,0 +1,158 @@
+//! A task's access to Vault and Consul: its tokens, and what was read with them.
+//!
+//! It lasts until the task is dead. Neither a restart of the task nor one of the agent costs a login or a credential.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use model::{AllocId, Secret, Task};
+use render::{Answer, Need};
+use serde::{Deserialize, Serialize};
+use tokio::sync::Notify;
+
+use crate::background::Background;
+use crate::remote::{Lease, Vault, VaultSettings};
+use crate::state_db::StateDb;
+use crate::watchers::Watchers;
+
+/// The access of one task.
+pub(crate) struct Access {
+    /// What its templates read.
+    pub(crate) watchers: Watchers,
+    /// Notified when Vault denies a request: the token may have been revoked.
+    pub(crate) denied: Notify,
+    /// The last rendered lists of Consul services that have the task's own allocation in them.
+    pub(crate) own_services: tokio::sync::Mutex<BTreeMap<Need, Answer>>,
+    renewer: Mutex<Option<Background>>,
+    /// None once the task is dead, so that a late answer is not recorded.
+    tokens: Mutex<Option<Tokens>>,
+    db: StateDb,
+    key: String,
+}
+
+/// The part of an [`Access`] that the next agent takes over.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Tokens {
+    pub(super) vault: Option<VaultToken>,
+    /// The token before, which the task may use until it expires.
+    pub(super) replaced: Option<VaultToken>,
+    /// Whether the task has yet to be told of its Vault token.
+    pub(crate) vault_changed: bool,
+    pub(crate) consul: Option<Secret>,
+    /// Credentials that a second request would not return again, by their query.
+    pub(crate) issued: BTreeMap<String, Issued>,
+}
+
+/// A token of Vault.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct VaultToken {
+    pub(super) token: Secret,
+    pub(super) namespace: String,
+    pub(super) lease: Lease,
+}
+
+/// A response of Vault with its schedule.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Issued {
+    pub(crate) response: serde_json::Value,
+    pub(crate) lease: Lease,
+}
+
+impl Access {
+    /// The access of a task, with what an earlier agent has recorded.
+    pub(super) fn load(db: &StateDb, alloc: AllocId, task: &str) -> Arc<Self> {
+        let key = format!("{alloc}/{task}");
+        Arc::new(Self {
+            watchers: Watchers::default(),
+            denied: Notify::new(),
+            own_services: tokio::sync::Mutex::default(),
+            renewer: Mutex::default(),
+            tokens: Mutex::new(Some(db.tokens(&key).unwrap_or_default())),
+            db: db.clone(),
+            key,
+        })
+    }
+
+    /// Looks something up in the tokens.
+    pub(crate) fn get<T>(&self, read: impl FnOnce(&Tokens) -> Option<T>) -> Option<T> {
+        self.lock().as_ref().and_then(read)
+    }
+
+    /// Changes the tokens and records them.
+    pub(crate) fn update(&self, change: impl FnOnce(&mut Tokens)) {
+        if let Some(tokens) = &mut *self.lock() {
+            change(tokens);
+            self.db.put_tokens(&self.key, Some(tokens));
+        }
+    }
+
+    /// Whether the task has yet to be told of its Vault token.
+    pub(crate) fn has_new_token(&self) -> bool {
+        self.lock().as_ref().is_some_and(|tokens| tokens.vault_changed)
+    }
+
+    /// The same for the caller that tells it.
+    pub(crate) fn take_new_token(&self) -> bool {
+        let is_new = self.has_new_token();
+        if is_new {
+            self.update(|tokens| tokens.vault_changed = false);
+        }
+        is_new
+    }
+
+    pub(super) fn vault_token(&self) -> Option<VaultToken> {
+        self.get(|tokens| tokens.vault.clone())
+    }
+
+    /// Vault with the task's current token.
+    pub(crate) fn vault<'a>(&self, settings: &'a VaultSettings) -> Option<Vault<'a>> {
+        self.vault_token().map(|held| settings.session(&held.namespace, held.token))
+    }
+
+    /// The variables by which the task finds its tokens.
+    pub(super) fn environment(&self, task: &Task) -> Vec<(String, String)> {
+        let mut env = Vec::new();
+        if let Some(held) = self.vault_token().filter(|_| task.vault.as_ref().is_some_and(|vault| vault.env))
+        {
+            env.push(("VAULT_TOKEN".to_owned(), held.token.reveal().to_owned()));
+            env.push(("VAULT_NAMESPACE".to_owned(), held.namespace));
+        }
+        if let Some(token) = self.get(|tokens| tokens.consul.clone()) {
+            env.extend(
+                ["CONSUL_HTTP_TOKEN", "CONSUL_TOKEN"]
+                    .map(|name| (name.to_owned(), token.reveal().to_owned())),
+            );
+        }
+        env
+    }
+
+    /// What keeps the Vault token valid.
+    pub(super) fn renewer(&self) -> MutexGuard<'_, Option<Background>> {
+        self.renewer.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Stops renewing and watching. The tokens stay recorded.
+    pub(super) fn stop(&self) {
+        *self.renewer() = None;
+        self.watchers.close();
+    }
+
+    /// Stops, forgets the tokens, and returns them.
+    pub(super) fn end(&self) -> Option<Tokens> {
+        self.stop();
+        let tokens = self.lock().take().filter(|tokens| tokens.vault.is_some() || tokens.consul.is_some())?;
+        self.db.put_tokens(&self.key, None::<&Tokens>);
+        Some(tokens)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<Tokens>> {
+        self.tokens.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl std::fmt::Debug for Access {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Access({})", self.key)
+    }
+}

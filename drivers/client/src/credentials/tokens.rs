@@ -1,0 +1,188 @@
+//! The life of a task's Vault and Consul tokens: login, renewal, a new login, revocation.
+//!
+//! The task hears of a new Vault token from whoever follows its templates, once they are rendered with it.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use executor::chain;
+use model::{CONSUL_IDENTITY, Task};
+use serde_json::Value;
+use tokio::time::{Instant, sleep, sleep_until};
+
+use super::access::{Access, VaultToken};
+use super::identities::{CredentialError, write_tokens};
+use super::login::Login;
+use crate::background::Background;
+use crate::clock;
+use crate::remote::{Backoff, Lease, RemoteError, VaultSettings, chance};
+use crate::setup::SetupError;
+use crate::shared::Shared;
+use crate::task::AllocContext;
+use crate::templates::Notes;
+
+/// How long a denied request says nothing about a new token: a standby may not have seen it yet.
+const GRACE: Duration = Duration::from_secs(5);
+/// Shortest time between two checks of a token that are caused by denied requests.
+const CHECK_EVERY: Duration = Duration::from_secs(30);
+/// Pause after a new login of a running task was refused.
+const RELOGIN: Duration = Duration::from_secs(15);
+/// How long Vault may take to renew or revoke a token.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Gets the tokens that a task lacks, and writes their files. Waits for Vault and Consul.
+pub(crate) async fn fetch(
+    shared: &Arc<Shared>,
+    context: &Arc<AllocContext>,
+    notes: &Notes,
+) -> Result<(), SetupError> {
+    let Some(task) = context.task(notes.task()) else { return Ok(()) };
+    let access = context.access(shared, &task.name);
+    let login = Login { shared, context, notes };
+    let failed =
+        |error: CredentialError| SetupError::new(&error, !matches!(error, CredentialError::Disabled(_)));
+    if let Some(consul) = shared.config.consul.as_ref().filter(|_| task.has_identity(CONSUL_IDENTITY))
+        && access.get(|tokens| tokens.consul.clone()).is_none()
+    {
+        let token = login.consul(consul).await.map_err(failed)?;
+        access.update(|tokens| tokens.consul = Some(token));
+    }
+    if let Some(block) = &task.vault
+        && access.vault_token().is_none_or(|held| held.lease.expires <= clock::now())
+    {
+        *access.renewer() = None;
+        replace(&access, login.vault(block).await.map_err(failed)?);
+    }
+    access.take_new_token();
+    write_files(&login, task, &access, access.vault_token()).await.map_err(failed)?;
+    resume(shared, context, notes);
+    Ok(())
+}
+
+/// Has the task's Vault token kept valid, unless that happens already.
+pub(crate) fn resume(shared: &Arc<Shared>, context: &Arc<AllocContext>, notes: &Notes) {
+    let block = context.task(notes.task()).and_then(|task| task.vault.as_ref());
+    if block.is_some_and(|block| !block.allow_token_expiration) {
+        let access = context.access(shared, notes.task());
+        let work = keep_valid(Arc::clone(shared), Arc::clone(context), notes.clone(), Arc::clone(&access));
+        access.renewer().get_or_insert_with(|| Background(tokio::spawn(work)));
+    }
+}
+
+async fn keep_valid(shared: Arc<Shared>, context: Arc<AllocContext>, notes: Notes, access: Arc<Access>) {
+    let Some(task) = context.task(notes.task()) else { return };
+    let (Some(settings), Some(block)) = (&shared.config.vault, &task.vault) else { return };
+    let login = Login { shared: &shared, context: &context, notes: &notes };
+    let mut next_check = Instant::now();
+    loop {
+        next_check = next_check.max(Instant::now() + GRACE);
+        renew(settings, &access, &mut next_check).await;
+        let mut told = String::new();
+        let token = loop {
+            let problem = match login.vault(block).await {
+                Ok(token) => break token,
+                Err(error) => chain(&error),
+            };
+            if problem != told {
+                notes.hook("Vault", format!("Waiting for a Vault token: {problem}")).await;
+                told = problem;
+            }
+            sleep(RELOGIN.mul_f64(1.0 + chance())).await;
+        };
+        if let Err(error) = write_files(&login, task, &access, Some(token.clone())).await {
+            notes.hook("Vault", chain(&error)).await;
+        }
+        replace(&access, token);
+        // The log says why if it cannot be recorded; only a restart of the agent would then lose it.
+        let _ = shared.db.synced().await;
+    }
+}
+
+/// Renews the token until it has to be replaced.
+async fn renew(settings: &VaultSettings, access: &Access, next_check: &mut Instant) {
+    let mut backoff = Backoff::default();
+    while let Some(VaultToken { token, namespace, lease }) = access.vault_token() {
+        let denied = async {
+            sleep_until(*next_check).await;
+            access.denied.notified().await;
+        };
+        tokio::select! {
+            () = clock::sleep_until(lease.due) => {}
+            () = denied, if lease.increment.is_some() => *next_check = Instant::now() + CHECK_EVERY,
+        }
+        let now = clock::now();
+        let Some(increment) = lease.renewal(now) else { return };
+        let vault = settings.session(&namespace, token).within(TIMEOUT);
+        let lease = match vault.renew_self(increment).await {
+            Ok(response) => {
+                backoff.reset();
+                lease.renewed(now, &response["auth"], chance())
+            }
+            Err(outage @ RemoteError::Unavailable(_)) => {
+                lease.postponed(clock::now(), backoff.failed(&outage))
+            }
+            // A task that restarts meanwhile must not start with it.
+            Err(RemoteError::Refused { .. }) => Lease { due: now, expires: now, increment: None },
+        };
+        access.update(|tokens| tokens.vault.iter_mut().for_each(|held| held.lease = lease));
+    }
+}
+
+/// Switches to a new token. Leases end with the token that they were issued to, so their secrets are read again.
+fn replace(access: &Access, token: VaultToken) {
+    access.watchers.restart_vault(|| {
+        access.update(|tokens| {
+            tokens.replaced = tokens.vault.replace(token);
+            tokens.vault_changed = true;
+            tokens.issued.retain(|_, issued| Lease::grant_in(&issued.response).is_none());
+        });
+    });
+}
+
+async fn write_files(
+    login: &Login<'_>,
+    task: &Task,
+    access: &Access,
+    vault: Option<VaultToken>,
+) -> Result<(), CredentialError> {
+    let vault = vault.filter(|_| task.vault.as_ref().is_some_and(|block| !block.disable_file));
+    let tokens = [
+        ("vault_token", vault.map(|held| held.token)),
+        ("consul_token", access.get(|tokens| tokens.consul.clone())),
+    ];
+    let secrets = Path::new(&task.name).join("secrets");
+    let files = tokens.into_iter().filter_map(|(file, token)| Some((secrets.join(file), token?))).collect();
+    write_tokens(login.shared, login.context, task, files).await
+}
+
+/// Ends the access of a dead task. Returns the revocation of its Vault token, if it has one: that is tried once, since
+/// the token expires anyway. A Consul token does not, and is queued for its logout.
+pub(crate) fn release(
+    shared: &Arc<Shared>,
+    context: &AllocContext,
+    task: &str,
+) -> Option<impl Future<Output = ()> + use<>> {
+    let spec = context.task(task)?;
+    // The task may have ended while no agent ran.
+    let logs_in = spec.vault.is_some() || spec.has_identity(CONSUL_IDENTITY);
+    let recorded = || logs_in.then(|| Access::load(&shared.db, context.id, task));
+    let tokens = context.given.take_access(task).or_else(recorded)?.end()?;
+    if let Some(token) = tokens.consul {
+        shared.consul.tokens.retire(&shared.db, token);
+    }
+    let (current, shared, alloc) = (tokens.vault?, Arc::clone(shared), context.id);
+    let replaced = tokens.replaced.filter(|held| held.lease.expires > clock::now());
+    Some(async move {
+        let Some(settings) = &shared.config.vault else { return };
+        for held in std::iter::once(current).chain(replaced) {
+            let vault = settings.session(&held.namespace, held.token).within(TIMEOUT);
+            // It is refused for batch tokens, and for those that are gone already.
+            if let Err(RemoteError::Unavailable(reason)) =
+                vault.request("POST", "auth/token/revoke-self", &Value::Null).await
+            {
+                return tracing::warn!(%alloc, reason, "the Vault token of a dead task stays valid until it expires");
+            }
+        }
+    })
+}

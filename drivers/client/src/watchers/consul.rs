@@ -1,0 +1,115 @@
+//! Blocking queries of Consul.
+
+use std::time::Duration;
+
+use render::{ConsulEndpoint, ConsulQuery};
+use serde_json::Value;
+use text::percent_encode;
+
+use super::Watcher;
+use crate::TemplateSettings;
+use crate::remote::{Backoff, ConsulSettings, RemoteError, chance, encode_path};
+
+/// Shortest time between two queries.
+const PAUSE: Duration = Duration::from_millis(100);
+/// Time between two queries of an endpoint that cannot block.
+const POLL: Duration = Duration::from_secs(15);
+
+/// Follows a query until it is dropped.
+pub(super) async fn watch(watcher: &Watcher, query: &ConsulQuery) {
+    let (Some(agent), settings) = (&watcher.shared.config.consul, &watcher.shared.config.templates) else {
+        return;
+    };
+    let own = watcher.access.get(|tokens| tokens.consul.clone());
+    let token = own.or_else(|| settings.use_client_consul_token.then(|| agent.token.clone()));
+    let consul = agent.with_token(token.unwrap_or_default());
+    let (mut backoff, mut index) = (Backoff::new(settings.consul_retry), 0);
+    loop {
+        let fetched = match path(&watcher.shared, &consul, query).await {
+            Ok(path) => fetch(&consul, settings, &path, index).await,
+            Err(error) => Err(error),
+        };
+        match fetched {
+            // A restored snapshot, or a server that is behind.
+            Ok((_, Some(newest))) if newest < index => index = 0,
+            Ok((mut response, newest)) => {
+                if query.endpoint == ConsulEndpoint::ReachableDatacenters {
+                    response = reachable(&consul, &response).await;
+                }
+                watcher.publish(response);
+                backoff.reset();
+                match newest {
+                    Some(newest) => index = newest,
+                    None => tokio::time::sleep(POLL).await,
+                }
+            }
+            Err(error) => {
+                index = 0;
+                watcher.failed(&mut backoff, error).await;
+            }
+        }
+        tokio::time::sleep(PAUSE.mul_f64(1.0 + 0.2 * chance())).await;
+    }
+}
+
+/// Returns the response with its index, which is at least 1: a query for 0 does not block.
+async fn fetch(
+    consul: &ConsulSettings,
+    settings: &TemplateSettings,
+    path: &str,
+    index: u64,
+) -> Result<(Value, Option<u64>), RemoteError> {
+    let wait = if index == 0 { Duration::ZERO } else { settings.block_query_wait };
+    let stale = if settings.max_stale.is_zero() { "" } else { "&stale" };
+    let mut found =
+        consul.query(&format!("{path}index={index}&wait={}ms{stale}", wait.as_millis()), wait).await?;
+    if found.staleness > settings.max_stale {
+        found = consul.query(path, Duration::ZERO).await?;
+    }
+    Ok((found.body, found.index.map(|index| index.max(1))))
+}
+
+/// The path of a query, ready for more parameters to be appended.
+async fn path(
+    shared: &crate::shared::Shared,
+    consul: &ConsulSettings,
+    query: &ConsulQuery,
+) -> Result<String, RemoteError> {
+    let mut name = query.name.clone();
+    if query.endpoint == ConsulEndpoint::Node && name.is_empty() {
+        // Tasks are rarely allowed to ask the agent for its name.
+        name = match shared.node().attributes.get("unique.consul.name") {
+            Some(name) => name.to_string(),
+            None => consul.get("/v1/agent/self").await?["Config"]["NodeName"]
+                .as_str()
+                .unwrap_or_default()
+                .to_owned(),
+        };
+    }
+    let endpoint = match query.endpoint {
+        ConsulEndpoint::Key | ConsulEndpoint::Keys => "kv/",
+        ConsulEndpoint::Service => "health/service/",
+        ConsulEndpoint::Connect => "health/connect/",
+        ConsulEndpoint::Services => "catalog/services",
+        ConsulEndpoint::Node => "catalog/node/",
+        ConsulEndpoint::Nodes => "catalog/nodes",
+        ConsulEndpoint::Datacenters | ConsulEndpoint::ReachableDatacenters => "catalog/datacenters",
+        ConsulEndpoint::CaRoots => "agent/connect/ca/roots",
+        ConsulEndpoint::CaLeaf => "agent/connect/ca/leaf/",
+    };
+    let recurse = if query.endpoint == ConsulEndpoint::Keys { "recurse&" } else { "" };
+    let parameters: String =
+        query.parameters.iter().map(|(key, value)| format!("{key}={}&", percent_encode(value))).collect();
+    Ok(format!("/v1/{endpoint}{}?{recurse}{parameters}", encode_path(&name)))
+}
+
+async fn reachable(consul: &ConsulSettings, datacenters: &Value) -> Value {
+    let mut reachable = Vec::new();
+    for name in datacenters.as_array().map_or(&[][..], Vec::as_slice) {
+        let path = format!("/v1/catalog/services?dc={}", percent_encode(name.as_str().unwrap_or_default()));
+        if consul.get(&path).await.is_ok() {
+            reachable.push(name.clone());
+        }
+    }
+    reachable.into()
+}

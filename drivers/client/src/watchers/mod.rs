@@ -1,0 +1,230 @@
+//! Watchers of what a task's templates read from Consul and Vault: one for each distinct need, shared by all templates.
+//!
+//! A watcher keeps its last response when a request fails, so that an outage changes no file. Limits: [`MAX_WATCHERS`]
+//! for a task.
+
+mod certificate;
+mod consul;
+mod kv;
+mod vault;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use render::{Answer, Need, VaultOperation};
+use serde_json::Value;
+use tokio::sync::watch;
+
+pub(crate) use vault::read as read_secret;
+
+use crate::background::Background;
+use crate::credentials::Access;
+use crate::remote::{Backoff, RemoteError};
+use crate::shared::Shared;
+
+const MAX_WATCHERS: usize = 1_000;
+
+/// The watchers of one task.
+#[derive(Default)]
+pub(crate) struct Watchers(watch::Sender<Table>);
+
+#[derive(Default)]
+struct Table {
+    entries: BTreeMap<Need, Entry>,
+    /// Counts the changes.
+    version: u64,
+    closed: bool,
+}
+
+struct Entry {
+    /// None until the first attempt has ended.
+    answer: Option<Answer>,
+    problem: Option<Problem>,
+    watcher: Background,
+}
+
+/// Why a need has no answer, or an old one.
+#[derive(Clone, Debug)]
+pub(crate) struct Problem {
+    pub(crate) error: RemoteError,
+    /// Whether the retries are used up.
+    pub(crate) is_final: bool,
+}
+
+/// All that the watchers knew at one moment.
+#[derive(Default)]
+pub(crate) struct Snapshot {
+    pub(crate) answers: BTreeMap<Need, Answer>,
+    pub(crate) problems: BTreeMap<Need, Problem>,
+    pub(crate) version: u64,
+}
+
+/// Whether a need is answered by a watcher.
+pub(crate) const fn is_watched(need: &Need) -> bool {
+    matches!(need, Need::Consul(_) | Need::Vault(_))
+}
+
+/// The destination of the template that a certificate is for.
+pub(crate) fn certificate_file(need: &Need) -> Option<&str> {
+    let Need::Vault(query) = need else { return None };
+    if let VaultOperation::Certificate(file) = &query.operation { Some(file) } else { None }
+}
+
+/// Starts the watchers that are missing, and waits until each has made its first attempt. `rendered` has the present
+/// content of the files that certificates are for.
+pub(crate) async fn observe(
+    shared: &Arc<Shared>,
+    access: &Arc<Access>,
+    needs: &BTreeSet<Need>,
+    rendered: &BTreeMap<Need, String>,
+) -> Snapshot {
+    let mut snapshot = Snapshot::default();
+    access.watchers.0.send_if_modified(|table| {
+        for need in needs.iter().filter(|need| is_watched(need)) {
+            if table.entries.contains_key(need) {
+                continue;
+            }
+            if let Some(reason) = refusal(shared, access, table, need) {
+                snapshot.answers.insert(need.clone(), Answer::Refused(reason));
+                continue;
+            }
+            // Beside another watcher for the same file, the certificate in it was issued for other arguments.
+            let is_first = |_: &&String| {
+                table.entries.keys().all(|other| certificate_file(other) != certificate_file(need))
+            };
+            let existing = rendered.get(need).filter(is_first).cloned();
+            let watcher =
+                Watcher { shared: Arc::clone(shared), access: Arc::clone(access), need: need.clone() };
+            let watcher = Background(tokio::spawn(watcher.run(existing)));
+            table.entries.insert(need.clone(), Entry { answer: None, problem: None, watcher });
+        }
+        false
+    });
+    let attempted = |table: &Table| {
+        needs.iter().filter_map(|need| table.entries.get(need)).all(|entry| entry.answer.is_some())
+    };
+    if let Ok(table) = access.watchers.0.subscribe().wait_for(attempted).await {
+        snapshot.version = table.version;
+        for (need, entry) in &table.entries {
+            snapshot.answers.extend(entry.answer.clone().map(|answer| (need.clone(), answer)));
+            snapshot.problems.extend(entry.problem.clone().map(|problem| (need.clone(), problem)));
+        }
+    }
+    snapshot
+}
+
+/// Goes on renewing the leases of an earlier agent. That cannot wait for a rendering, which may be held up by an outage
+/// of something else.
+pub(crate) async fn resume(shared: &Arc<Shared>, access: &Arc<Access>) {
+    observe(shared, access, &vault::recorded(access), &BTreeMap::new()).await;
+}
+
+/// Why a need cannot be watched.
+fn refusal(shared: &Shared, access: &Access, table: &Table, need: &Need) -> Option<String> {
+    Some(match (need, &shared.config.vault) {
+        _ if table.closed => "the task has ended".to_owned(),
+        _ if table.entries.len() >= MAX_WATCHERS => {
+            format!("a task may make at most {MAX_WATCHERS} different queries")
+        }
+        (Need::Consul(_), _) if shared.config.consul.is_none() => "this client has no Consul".to_owned(),
+        (Need::Vault(_), None) => "this client has no Vault".to_owned(),
+        (Need::Vault(_), Some(vault)) if access.vault(vault).is_none() => {
+            "the task has no vault block".to_owned()
+        }
+        _ => return None,
+    })
+}
+
+/// Stops the watchers that a pass over all templates did not use. Secrets are kept unless the pass was complete: they
+/// may be in a branch that it did not reach.
+pub(crate) fn prune(access: &Access, needs: &BTreeSet<Need>, complete: bool) {
+    access.watchers.0.send_if_modified(|table| {
+        let may_return = |need: &Need, entry: &Entry| {
+            !complete && matches!(need, Need::Vault(_)) && entry.problem.is_none()
+        };
+        table.entries.retain(|need, entry| needs.contains(need) || may_return(need, entry));
+        false
+    });
+    if complete {
+        vault::forget_others(access, needs);
+    }
+}
+
+impl Watchers {
+    /// Waits until something is newer than the snapshot of this version.
+    pub(crate) async fn changed(&self, version: u64) {
+        // The sender is this very value.
+        let _ = self.0.subscribe().wait_for(|table| table.version != version).await;
+    }
+
+    /// Stops the watchers of secrets and switches the token, in one step. The next rendering starts new ones.
+    pub(crate) fn restart_vault(&self, switch: impl FnOnce()) {
+        self.0.send_modify(|table| {
+            table
+                .entries
+                .retain(|need, _| !matches!(need, Need::Vault(_)) || certificate_file(need).is_some());
+            table.version += 1;
+            switch();
+        });
+    }
+
+    /// Stops all watchers for good.
+    pub(crate) fn close(&self) {
+        self.0.send_if_modified(|table| {
+            table.entries.clear();
+            table.closed = true;
+            false
+        });
+    }
+}
+
+/// The watcher of one need.
+struct Watcher {
+    shared: Arc<Shared>,
+    access: Arc<Access>,
+    need: Need,
+}
+
+impl Watcher {
+    async fn run(self, rendered: Option<String>) {
+        if let Need::Consul(query) = &self.need {
+            consul::watch(&self, query).await;
+        } else if let Need::Vault(query) = &self.need {
+            vault::watch(&self, query, rendered).await;
+        }
+    }
+
+    /// Changes this watcher's entry, unless it was stopped a moment ago; `change` says whether there is news.
+    fn update(&self, change: impl FnOnce(&mut Entry) -> bool) {
+        self.access.watchers.0.send_if_modified(|table| {
+            let own =
+                table.entries.get_mut(&self.need).filter(|entry| entry.watcher.0.id() == tokio::task::id());
+            let changed = own.is_some_and(change);
+            table.version += u64::from(changed);
+            changed
+        });
+    }
+
+    fn publish(&self, response: Value) {
+        let answer = Answer::Json(Arc::new(response));
+        self.update(|entry| {
+            entry.problem.take().is_some() | (entry.answer.replace(answer.clone()) != Some(answer))
+        });
+    }
+
+    /// Reports the first error of a kind and the last attempt, then waits until the next attempt is due.
+    async fn failed(&self, backoff: &mut Backoff, error: RemoteError) {
+        let pause = backoff.failed(&error);
+        let problem = Problem { error, is_final: backoff.is_exhausted() };
+        let kind = |problem: &Problem| (problem.error.status(), problem.is_final);
+        self.update(|entry| {
+            entry.answer.get_or_insert(Answer::Missing);
+            let is_new = entry.problem.as_ref().map(kind) != Some(kind(&problem));
+            if is_new {
+                entry.problem = Some(problem);
+            }
+            is_new
+        });
+        tokio::time::sleep(pause).await;
+    }
+}
