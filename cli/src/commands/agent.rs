@@ -6,6 +6,7 @@ use ::agent::config::{AgentConfig, ConfigError, load};
 use ::agent::{AgentReport, Reload, StopSignal, log, run_agent};
 
 use super::agent_consul::ConsulFlags;
+use super::agent_vault::VaultFlags;
 use super::dev::failed;
 use super::unheeded::Unheeded;
 use crate::context::Context;
@@ -156,6 +157,8 @@ pub(crate) struct AgentArgs {
     #[command(flatten)]
     consul: ConsulFlags,
     #[command(flatten)]
+    vault: VaultFlags,
+    #[command(flatten)]
     unheeded: Unheeded,
 }
 
@@ -232,6 +235,7 @@ impl AgentArgs {
         if let Some(token) = &self.client_intro_token {
             config.client.introduction = model::Secret::new(token.clone());
         }
+        self.vault.apply(&mut config.vault);
         self.consul.apply(&mut config.consul);
         config.server.enabled |= self.server;
         config.client.enabled |= self.client;

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use ::agent::config::ConsulSection;
+use ::agent::config::{ConsulSection, DiscoverySection};
 use model::Secret;
 
 /// How the agent reaches the Consul agent that hears of services.
@@ -39,6 +39,42 @@ pub(super) struct ConsulFlags {
     /// Key of that certificate
     #[arg(long, value_name = "path")]
     consul_key_file: Option<PathBuf>,
+
+    /// Register this agent in Consul
+    #[arg(long, value_name = "bool")]
+    consul_auto_advertise: Option<bool>,
+
+    /// As a server, look for the others in Consul
+    #[arg(long, value_name = "bool")]
+    consul_server_auto_join: Option<bool>,
+
+    /// As a client, look for servers in Consul
+    #[arg(long, value_name = "bool")]
+    consul_client_auto_join: Option<bool>,
+
+    /// Consul service of servers
+    #[arg(long, value_name = "name")]
+    consul_server_service_name: Option<String>,
+
+    /// Consul service of clients
+    #[arg(long, value_name = "name")]
+    consul_client_service_name: Option<String>,
+
+    /// Name of a server's HTTP check in Consul
+    #[arg(long, value_name = "name")]
+    consul_server_http_check_name: Option<String>,
+
+    /// Name of a server's RPC check in Consul
+    #[arg(long, value_name = "name")]
+    consul_server_rpc_check_name: Option<String>,
+
+    /// Name of a server's gossip check in Consul
+    #[arg(long, value_name = "name")]
+    consul_server_serf_check_name: Option<String>,
+
+    /// Name of a client's HTTP check in Consul
+    #[arg(long, value_name = "name")]
+    consul_client_http_check_name: Option<String>,
 }
 
 impl ConsulFlags {
@@ -55,9 +91,30 @@ impl ConsulFlags {
             ca_file: self.consul_ca_file.clone().or(known.ca_file),
             cert_file: self.consul_cert_file.clone().or(known.cert_file),
             key_file: self.consul_key_file.clone().or(known.key_file),
+            ..known
         };
-        if section.is_some() || merged != ConsulSection::default() {
-            *section = Some(merged);
+        // Switching a part of the discovery off does not say that there is a Consul.
+        let discovers =
+            [self.consul_auto_advertise, self.consul_server_auto_join, self.consul_client_auto_join]
+                .contains(&Some(true));
+        if section.is_some() || discovers || merged != ConsulSection::default() {
+            self.apply_discovery(&mut section.insert(merged).discovery);
+        }
+    }
+
+    fn apply_discovery(&self, discovery: &mut DiscoverySection) {
+        discovery.auto_advertise = self.consul_auto_advertise.unwrap_or(discovery.auto_advertise);
+        discovery.server_auto_join = self.consul_server_auto_join.or(discovery.server_auto_join);
+        discovery.client_auto_join = self.consul_client_auto_join.or(discovery.client_auto_join);
+        for (name, given) in [
+            (&mut discovery.server_service_name, &self.consul_server_service_name),
+            (&mut discovery.client_service_name, &self.consul_client_service_name),
+            (&mut discovery.server_http_check_name, &self.consul_server_http_check_name),
+            (&mut discovery.server_rpc_check_name, &self.consul_server_rpc_check_name),
+            (&mut discovery.server_serf_check_name, &self.consul_server_serf_check_name),
+            (&mut discovery.client_http_check_name, &self.consul_client_http_check_name),
+        ] {
+            given.iter().for_each(|given| name.clone_from(given));
         }
     }
 }

@@ -47,7 +47,7 @@ pub(crate) struct Cli {
 #[derive(Subcommand, Debug)]
 enum Command {
     Dev(dev::DevArgs),
-    Agent(agent::AgentArgs),
+    Agent(Box<agent::AgentArgs>),
     Run(RunArgs),
     Stop(StopArgs),
     Status(status::StatusArgs),

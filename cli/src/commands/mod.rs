@@ -7,6 +7,7 @@ mod acl;
 mod agent;
 mod agent_consul;
 mod agent_info;
+mod agent_vault;
 mod alloc;
 mod answer;
 mod check;

@@ -7,36 +7,14 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command};
 
 /// Those with a value.
-const VALUES: [&str; 18] = [
-    "consul-client-service-name",
-    "consul-client-http-check-name",
+const VALUES: [&str; 4] = [
     "consul-client-failures-before-critical",
     "consul-client-failures-before-warning",
-    "consul-server-service-name",
-    "consul-server-http-check-name",
-    "consul-server-serf-check-name",
-    "consul-server-rpc-check-name",
     "consul-server-failures-before-critical",
     "consul-server-failures-before-warning",
-    "vault-address",
-    "vault-namespace",
-    "vault-create-from-role",
-    "vault-ca-file",
-    "vault-ca-path",
-    "vault-cert-file",
-    "vault-key-file",
-    "vault-tls-server-name",
 ];
 /// Those without.
-const SWITCHES: [&str; 7] = [
-    "dev-connect",
-    "consul-auto-advertise",
-    "consul-checks-use-advertise",
-    "consul-client-auto-join",
-    "consul-server-auto-join",
-    "vault-enabled",
-    "vault-tls-skip-verify",
-];
+const SWITCHES: [&str; 2] = ["dev-connect", "consul-checks-use-advertise"];
 
 /// The flags that were given.
 #[derive(Clone, Debug, Default)]
@@ -51,8 +29,7 @@ impl Unheeded {
 
 fn reason(name: &str) -> &'static str {
     match name.split_once('-') {
-        Some(("vault", _)) => "Vault is not asked for anything",
-        Some(("consul", _)) => "Consul hears of the services of tasks, not of agents",
+        Some(("consul", _)) => "agents report their own health to Consul",
         Some(_) | None => "there is no service mesh",
     }
 }

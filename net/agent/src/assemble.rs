@@ -26,6 +26,7 @@ use wire::{Credentials, Endpoint, EndpointConfig, Region};
 use crate::addresses::advertise;
 use crate::backend::AgentBackend;
 use crate::config::{AgentConfig, ConfigError, ServerSection};
+use crate::discovery::{Advertisement, AutoJoin};
 use crate::error::AgentError;
 use crate::new_hosts::NewHosts;
 use crate::reload::{Certificates, Reload};
@@ -89,6 +90,7 @@ pub(crate) struct Agent {
     link: Option<Arc<QuicLink>>,
     api: Api<AgentBackend>,
     tasks: JoinSet<()>,
+    advertisement: Option<Arc<Advertisement>>,
 }
 
 impl Agent {
@@ -144,6 +146,7 @@ impl Agent {
             link: None,
             api,
             tasks,
+            advertisement: None,
         };
         if let Some(mut config) = parts.client {
             config.http_addr = http_address;
@@ -154,9 +157,24 @@ impl Agent {
             link.remember(&config.state_dir);
             agent = agent.with_client(config, link, &backend).await?;
         }
+        agent.discover(&parts.config, &backend);
         // Last, when the locks say that the data directory is this agent's.
         agent.tasks.spawn(listeners::unix(parts.socket, agent.api.clone()));
         Ok(agent)
+    }
+
+    /// Registers this agent with Consul and looks for servers there, as far as the configuration wants that.
+    fn discover(&mut self, config: &AgentConfig, backend: &Arc<AgentBackend>) {
+        self.advertisement = Advertisement::new(config, self).map(Arc::new);
+        if let Some(advertisement) = self.advertisement.clone() {
+            self.tasks.spawn(advertisement.run(Arc::clone(backend)));
+        }
+        let Some(join) = AutoJoin::new(config, &self.rpc_address) else { return };
+        if self.server.is_some() {
+            self.tasks.spawn(join.run_server(Arc::clone(backend)));
+        } else if let Some((client, link)) = self.client.as_ref().zip(self.link.clone()) {
+            self.tasks.spawn(join.run_client(client.registration(), link, config.client.all_servers()));
+        }
     }
 
     /// Starts the client part. If that fails, everything else is stopped.
@@ -214,6 +232,9 @@ impl Agent {
         }
         self.endpoint.close("the agent stops");
         self.tasks.shutdown().await;
+        if let Some(advertisement) = &self.advertisement {
+            advertisement.withdraw().await;
+        }
         self.endpoint.wait_idle(GOODBYE).await;
     }
 }
@@ -367,6 +388,7 @@ fn server_config(
         scheduler: config.server.limits.scheduler.clone(),
         autopilot: config.autopilot.clone(),
         oidc_issuer: Some(config.server.oidc_issuer.clone()).filter(|url| !url.is_empty()),
+        integrations: config.integrations(),
         introductions: if parts.dev {
             IntroductionRules { enforcement: Enforcement::None, ..config.server.introductions }
         } else {

@@ -321,7 +321,7 @@ impl Backend for AgentBackend {
 
 impl Cluster for AgentBackend {
     fn job_limits(&self) -> JobLimits {
-        self.config.server.limits.jobs.clone()
+        JobLimits { integrations: self.config.integrations(), ..self.config.server.limits.jobs.clone() }
     }
 
     fn feature_level(&self) -> u8 {

@@ -5,8 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::Path;
 
 use client::{
-    AddressFamily, Config, ConsulSettings, DRIVERS, DriverSettings, GpuSettings, NetworkSettings,
-    PluginConfig, Withheld,
+    AddressFamily, Config, DRIVERS, DriverSettings, GpuSettings, NetworkSettings, PluginConfig, Withheld,
 };
 use model::{HostNetwork, HostVolume, PortRange, Reserved};
 use serde_json::Value;
@@ -48,7 +47,10 @@ pub(crate) fn client_config(config: &AgentConfig, data_dir: &Path) -> Result<Con
     client.meta = CONNECT_META.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
     client.meta.extend(section.meta.clone());
     client.tls_enabled = config.tls.http;
-    client.consul = config.consul.as_ref().map(consul);
+    client.consul = config.consul.as_ref().map(ConsulSection::settings);
+    client.vault = config.vault.for_client();
+    client.secret_plugin_dir =
+        section.common_plugin_dir.clone().unwrap_or_else(|| data_dir.join("common_plugins")).join("secrets");
     client.dynamic_ports = dynamic_ports(config)?;
     client.reserved = Reserved {
         cpu_mhz: section.reserved.cpu,
@@ -103,21 +105,6 @@ fn set_gpus(client: &mut Config, config: &AgentConfig) {
                 client.drivers.left_out.insert(vendor.to_owned(), why);
             }
         }
-    }
-}
-
-/// Where Consul is, as the configuration and the environment say.
-fn consul(section: &ConsulSection) -> ConsulSettings {
-    let section = section.clone().completed(|name| std::env::var(name).ok());
-    let (address, tls) = section.endpoint();
-    ConsulSettings {
-        address,
-        token: section.token,
-        auth: section.auth,
-        tls,
-        verify: section.verify_ssl.unwrap_or(true),
-        ca_file: section.ca_file,
-        identity: section.cert_file.zip(section.key_file),
     }
 }
 

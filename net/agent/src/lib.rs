@@ -18,6 +18,7 @@ pub mod config;
 pub mod dev;
 mod diagnostics;
 mod directories;
+mod discovery;
 mod error;
 mod expiry;
 mod federation;

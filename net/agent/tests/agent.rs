@@ -69,7 +69,7 @@ fn mistake(text: &str) -> String {
 }
 
 #[test]
-fn whoever_relies_on_consul_hears_which_key_names_the_servers() {
+fn an_agent_without_auto_join_hears_which_key_names_the_servers() {
     let dir = tempfile::tempdir().expect("a folder");
     let file = dir.path().join("agent.hcl");
     let warned = |text: &str| {
@@ -80,8 +80,12 @@ fn whoever_relies_on_consul_hears_which_key_names_the_servers() {
         all.into_iter().find(|warning| warning.contains("in Consul")).unwrap_or_default()
     };
     for (text, key) in [
-        ("client { enabled = true }\nconsul {}", "client.servers"),
-        ("server { enabled = true\n bootstrap_expect = 3 }\nconsul {}", "server.server_join.retry_join"),
+        ("client { enabled = true }\nconsul { client_auto_join = false }", "client.servers"),
+        ("client { enabled = true }\nconsul {}", ""),
+        (
+            "server { enabled = true\n bootstrap_expect = 3 }\nconsul { server_auto_join = false }",
+            "server.server_join.retry_join",
+        ),
         ("server { enabled = true\n bootstrap_expect = 1 }\nconsul {}", ""),
         ("client { enabled = true\n servers = [\"10.0.0.1\"] }\nconsul {}", ""),
         ("client { enabled = true }", ""),

@@ -11,6 +11,7 @@ use model::{AutopilotConfig, Nanos, Secret};
 
 use super::{
     AuditSection, ConsulSection, JoinSection, LogSection, ServerLimits, TelemetrySection, UiSection,
+    VaultSection,
 };
 
 /// The settings of an agent.
@@ -36,6 +37,8 @@ pub struct AgentConfig {
     pub audit: AuditSection,
     /// The Consul agent that is told of services; none without the block.
     pub consul: Option<ConsulSection>,
+    /// The Vault that tasks log in to.
+    pub vault: VaultSection,
     /// Which figures are shown.
     pub telemetry: TelemetrySection,
     /// What clients with a web interface of their own read.
@@ -101,6 +104,7 @@ impl Default for AgentConfig {
             log: LogSection::default(),
             audit: AuditSection::default(),
             consul: None,
+            vault: VaultSection::default(),
             telemetry: TelemetrySection::default(),
             ui: UiSection::default(),
             enable_debug: false,
@@ -246,6 +250,8 @@ pub struct ClientSection {
     pub host_volumes_dir: Option<PathBuf>,
     /// Plugins that make dynamic volumes; `<data_dir>/host_volume_plugins` without one.
     pub host_volume_plugin_dir: Option<PathBuf>,
+    /// Has the plugins that fetch secrets in `secrets`; `<data_dir>/common_plugins` without one.
+    pub common_plugin_dir: Option<PathBuf>,
     /// Networks of the host that groups can ask for, by name.
     pub host_networks: BTreeMap<String, HostNetworkSection>,
     /// Networks of allocations.

@@ -98,6 +98,7 @@ impl AgentConfig {
         Keyring::new(&self.server.encrypt)
             .map_err(|error| ConfigError::Invalid(format!("server.encrypt: {error}")))?;
         response_headers(self)?;
+        self.vault.check()?;
         let consul = self.consul.as_ref();
         if consul.is_some_and(|consul| consul.cert_file.is_some() != consul.key_file.is_some()) {
             let text = "consul.cert_file and consul.key_file belong together";
@@ -120,7 +121,7 @@ impl AgentConfig {
         }
         warnings.extend(self.openness().map(|openness| openness.to_string()));
         self.warn_of_discovery(&mut warnings);
-        if self.client.enabled && !self.server.enabled && self.client.all_servers().is_empty() {
+        if self.client.enabled && !self.server.enabled && self.lacks_servers() && !self.joins_by_consul() {
             warnings.push(
                 "client.servers is missing: the client waits until `node config -update-servers` names some"
                     .to_owned(),
@@ -155,16 +156,12 @@ impl AgentConfig {
         warnings
     }
 
-    /// Says why agents that meet through Consul elsewhere find nobody here.
+    /// Warns of an agent that neither knows servers nor looks for them.
     fn warn_of_discovery(&self, warnings: &mut Vec<String>) {
-        let alone = if self.server.enabled {
-            self.server.bootstrap_expect != 1 && self.server.join.addresses().next().is_none()
-        } else {
-            self.client.all_servers().is_empty()
-        };
-        if self.consul.is_some() && alone {
+        if self.consul.is_some() && self.lacks_servers() && !self.joins_by_consul() {
             let key = if self.server.enabled { "server.server_join.retry_join" } else { "client.servers" };
-            warnings.push(format!("agents do not look for each other in Consul: name the servers in {key}"));
+            warnings
+                .push(format!("this agent does not look for servers in Consul: name the servers in {key}"));
         }
     }
 }

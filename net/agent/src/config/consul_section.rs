@@ -1,13 +1,15 @@
-//! The Consul agent of the host, which is told of services.
+//! The Consul agent of the host: services, logins of workloads, and the discovery of agents.
 //!
-//! Limits: one agent. Keys about anything but services have no effect, and `unheeded.rs` says so.
+//! Limits: one agent. Keys about the service mesh have no effect, and `unheeded.rs` says so.
 
 use std::path::PathBuf;
 
-use model::Secret;
+use client::ConsulSettings;
+use model::{DefaultIdentity, Nanos, Secret};
 
-use super::ConfigError;
 use super::section::Section;
+use super::vault_section::{identity, task_identity};
+use super::{AgentConfig, ConfigError};
 
 /// Port of an agent whose address names none.
 const PORT: u16 = 8500;
@@ -31,9 +33,101 @@ pub struct ConsulSection {
     pub cert_file: Option<PathBuf>,
     /// The key of that.
     pub key_file: Option<PathBuf>,
+    /// How long a request may take; 0 is the default.
+    pub timeout: Nanos,
+    /// The auth method that services log in with; empty is the default.
+    pub service_auth_method: String,
+    /// The same for tasks.
+    pub task_auth_method: String,
+    /// What a server gives to services without an identity.
+    pub service_identity: Option<DefaultIdentity>,
+    /// What it gives to tasks with a `consul` block.
+    pub task_identity: Option<DefaultIdentity>,
+    /// How agents find each other.
+    pub discovery: DiscoverySection,
+}
+
+/// How agents register themselves and look for servers.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct DiscoverySection {
+    /// Whether this agent registers itself.
+    pub auto_advertise: bool,
+    /// Whether a server looks for the others; by default only if its configuration names none.
+    pub server_auto_join: Option<bool>,
+    /// The same for a client.
+    pub client_auto_join: Option<bool>,
+    /// The service of servers.
+    pub server_service_name: String,
+    /// The service of clients.
+    pub client_service_name: String,
+    /// Name of the check of a server's API.
+    pub server_http_check_name: String,
+    /// Name of the check of its port for agents.
+    pub server_rpc_check_name: String,
+    /// Name of the check of its gossip.
+    pub server_serf_check_name: String,
+    /// Name of the check of a client's API.
+    pub client_http_check_name: String,
+    /// Further tags of these services.
+    pub tags: Vec<String>,
+}
+
+impl Default for DiscoverySection {
+    fn default() -> Self {
+        Self {
+            auto_advertise: true,
+            server_auto_join: None,
+            client_auto_join: None,
+            server_service_name: "nomad".to_owned(),
+            client_service_name: "nomad-client".to_owned(),
+            server_http_check_name: "Nomad Server HTTP Check".to_owned(),
+            server_rpc_check_name: "Nomad Server RPC Check".to_owned(),
+            server_serf_check_name: "Nomad Server Serf Check".to_owned(),
+            client_http_check_name: "Nomad Client HTTP Check".to_owned(),
+            tags: Vec::new(),
+        }
+    }
+}
+
+impl AgentConfig {
+    /// Whether the configuration leaves open where the servers are that this agent needs.
+    pub(super) fn lacks_servers(&self) -> bool {
+        if self.server.enabled {
+            self.server.bootstrap_expect != 1 && self.server.join.addresses().next().is_none()
+        } else {
+            self.client.all_servers().is_empty()
+        }
+    }
+
+    /// Whether this agent looks for servers in Consul.
+    pub(crate) fn joins_by_consul(&self) -> bool {
+        self.consul.as_ref().is_some_and(|ConsulSection { discovery, .. }| {
+            let chosen =
+                if self.server.enabled { discovery.server_auto_join } else { discovery.client_auto_join };
+            chosen.unwrap_or_else(|| self.lacks_servers())
+        })
+    }
 }
 
 impl ConsulSection {
+    /// Where Consul is, as the configuration and the environment say.
+    pub(crate) fn settings(&self) -> ConsulSettings {
+        let section = self.clone().completed(|name| std::env::var(name).ok());
+        let (address, tls) = section.endpoint();
+        ConsulSettings {
+            address,
+            token: section.token,
+            auth: section.auth,
+            tls,
+            verify: section.verify_ssl.unwrap_or(true),
+            ca_file: section.ca_file,
+            identity: section.cert_file.zip(section.key_file),
+            timeout: (section.timeout > Nanos::ZERO).then(|| section.timeout.to_duration()),
+            service_auth_method: section.service_auth_method,
+            task_auth_method: section.task_auth_method,
+        }
+    }
+
     /// Returns `host:port` or the path of a socket, and whether it speaks TLS.
     #[must_use]
     pub fn endpoint(&self) -> (String, bool) {
@@ -102,7 +196,30 @@ pub(super) fn read(block: &mut Section<'_>, into: &mut Option<ConsulSection>) ->
             *file = Some(path.into());
         }
     }
+    block.duration("timeout", &mut consul.timeout)?;
+    block.text("service_auth_method", &mut consul.service_auth_method)?;
+    block.text("task_auth_method", &mut consul.task_auth_method)?;
+    block.block("service_identity", |block| {
+        identity(block, consul.service_identity.get_or_insert_default())
+    })?;
+    block
+        .block("task_identity", |block| task_identity(block, consul.task_identity.get_or_insert_default()))?;
+    discovery(block, &mut consul.discovery)?;
     *into = Some(consul);
+    Ok(())
+}
+
+fn discovery(block: &mut Section<'_>, into: &mut DiscoverySection) -> Result<(), ConfigError> {
+    block.choice("auto_advertise", &mut into.auto_advertise)?;
+    block.open_choice("server_auto_join", &mut into.server_auto_join)?;
+    block.open_choice("client_auto_join", &mut into.client_auto_join)?;
+    block.text("server_service_name", &mut into.server_service_name)?;
+    block.text("client_service_name", &mut into.client_service_name)?;
+    block.text("server_http_check_name", &mut into.server_http_check_name)?;
+    block.text("server_rpc_check_name", &mut into.server_rpc_check_name)?;
+    block.text("server_serf_check_name", &mut into.server_serf_check_name)?;
+    block.text("client_http_check_name", &mut into.client_http_check_name)?;
+    into.tags.extend(block.texts("tags")?.unwrap_or_default());
     Ok(())
 }
 

@@ -11,7 +11,7 @@ use super::section::Section;
 use super::{
     AclSection, AgentConfig, ClientSection, ConfigError, DrainSection, HostNetworkSection, NetworkSection,
     ServerSection, TlsSection, audit_section, consul_section, files, join_section, log_section,
-    server_limits, telemetry_section,
+    server_limits, telemetry_section, vault_section,
 };
 use crate::client_settings::is_built_in;
 
@@ -72,6 +72,7 @@ pub(super) fn apply(mut root: Section<'_>, config: &mut AgentConfig) -> Result<(
     root.block("autopilot", |block| autopilot(block, &mut config.autopilot))?;
     root.block("tls", |block| tls(block, &mut config.tls))?;
     root.block("acl", |block| acl(block, &mut config.acl))?;
+    root.block("vault", |block| vault_section::read(block, &mut config.vault))?;
     root.block("consul", |block| consul_section::read(block, &mut config.consul))?;
     let sealed_by = &mut config.server.limits.sealed_by;
     root.named("keyring", |provider, block| keyring(provider, block, sealed_by))?;
@@ -127,7 +128,11 @@ fn keyring(
 }
 
 /// Reads the path of a folder or a file.
-fn path(block: &mut Section<'_>, key: &'static str, into: &mut Option<PathBuf>) -> Result<(), ConfigError> {
+pub(super) fn path(
+    block: &mut Section<'_>,
+    key: &'static str,
+    into: &mut Option<PathBuf>,
+) -> Result<(), ConfigError> {
     let mut text = String::new();
     block.text(key, &mut text)?;
     if !text.is_empty() {
@@ -228,6 +233,7 @@ fn client(block: &mut Section<'_>, client: &mut ClientSection) -> Result<(), Con
     path(block, "alloc_dir", &mut client.alloc_dir)?;
     path(block, "state_dir", &mut client.state_dir)?;
     path(block, "host_volumes_dir", &mut client.host_volumes_dir)?;
+    path(block, "common_plugin_dir", &mut client.common_plugin_dir)?;
     path(block, "host_volume_plugin_dir", &mut client.host_volume_plugin_dir)?;
     block.amount("disk_total_mb", COUNT, &mut client.disk_total_mb)?;
     block.amount("disk_free_mb", COUNT, &mut client.disk_free_mb)?;

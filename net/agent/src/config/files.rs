@@ -1,10 +1,10 @@
 //! `client { artifact { … } template { … } }`: how files of tasks are fetched and rendered.
 //!
-//! Limits: keys of Consul, of Vault and of getters that do not exist here are in the table of `unheeded.rs`.
+//! Limits: keys of getters that do not exist here are in the table of `unheeded.rs`.
 
 use std::time::Duration;
 
-use client::{ArtifactSettings, TemplateSettings};
+use client::{ArtifactSettings, RetryPolicy, TemplateSettings};
 use model::Nanos;
 
 use super::ConfigError;
@@ -60,15 +60,39 @@ pub(super) fn template(block: &mut Section<'_>, template: &mut TemplateSettings)
         template.wait_bounds = Some(bounds);
         Ok(())
     })?;
+    block.choice("use_client_consul_token", &mut template.use_client_consul_token)?;
+    span(block, "max_stale", &mut template.max_stale)?;
+    for (key, into) in [
+        ("block_query_wait", &mut template.block_query_wait),
+        ("vault_default_lease_duration", &mut template.default_lease),
+    ] {
+        let mut given = Duration::ZERO;
+        span(block, key, &mut given)?;
+        if !given.is_zero() {
+            *into = given.max(Duration::from_secs(1));
+        }
+    }
+    block.block("consul_retry", |block| retry(block, &mut template.consul_retry))?;
+    block.block("vault_retry", |block| retry(block, &mut template.vault_retry))
+}
+
+fn retry(block: &mut Section<'_>, policy: &mut RetryPolicy) -> Result<(), ConfigError> {
+    block.number("attempts", "a whole number", &mut policy.attempts)?;
+    span(block, "backoff", &mut policy.backoff)?;
+    span(block, "max_backoff", &mut policy.max_backoff)
+}
+
+/// A duration that may be 0.
+fn span(block: &mut Section<'_>, key: &'static str, into: &mut Duration) -> Result<(), ConfigError> {
+    let mut given = Nanos::from(*into);
+    block.duration(key, &mut given)?;
+    *into = given.to_duration();
     Ok(())
 }
 
 fn range(block: &mut Section<'_>, range: &mut (Duration, Duration)) -> Result<(), ConfigError> {
-    for (key, into) in [("min", &mut range.0), ("max", &mut range.1)] {
-        let mut given = Nanos::from(*into);
-        block.duration(key, &mut given)?;
-        *into = given.to_duration();
-    }
+    span(block, "min", &mut range.0)?;
+    span(block, "max", &mut range.1)?;
     if range.0 > range.1 {
         return Err(ConfigError::Invalid("client.template: a wait has a min above its max".to_owned()));
     }

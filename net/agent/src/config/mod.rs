@@ -19,13 +19,14 @@ mod server_limits;
 mod telemetry_section;
 mod ui_section;
 pub mod unheeded;
+mod vault_section;
 
 pub use agent_config::{
     AclSection, AgentConfig, ClientSection, DrainSection, HostNetworkSection, HostVolumeSection,
     NetworkSection, PortsSection, ReservedSection, ServerSection, TlsSection,
 };
 pub use audit_section::{AuditSection, AuditSink};
-pub use consul_section::ConsulSection;
+pub use consul_section::{ConsulSection, DiscoverySection};
 pub use error::ConfigError;
 pub use join_section::JoinSection;
 pub use load::{apply, known_keys, load};
@@ -34,6 +35,7 @@ pub use openness::Openness;
 pub use server_limits::ServerLimits;
 pub use telemetry_section::TelemetrySection;
 pub use ui_section::UiSection;
+pub use vault_section::VaultSection;
 
 /// Longest configuration file in bytes.
 pub const MAX_FILE: u64 = 1 << 20;

@@ -23,8 +23,10 @@ const PLUGIN_PORTS: &str = "plugins are reached through Unix sockets";
 const PUSH: &str = "figures are fetched from /v1/metrics, nobody is sent any";
 const META: &str = "figures of allocations name their job, group and task, by which its metadata is found";
 const GETTERS: &str = "artifacts come by http, git and s3";
-const SOURCES: &str = "templates read neither Consul nor Vault";
-const CONSUL: &str = "only services of jobs are registered with Consul";
+const MESH: &str = "there is no service mesh";
+const OWN_CHECKS: &str = "agents report their own health to Consul";
+const TOKENS: &str = "tasks log in with their identities";
+const UNKNOWN: &str = "there is no such setting; see `nomadctl help configuration`";
 
 /// Keys with their blocks, and what becomes of them. A block stands for all that is in it.
 pub const KEYS: &[(&str, Effect)] = &[
@@ -56,7 +58,6 @@ pub const KEYS: &[(&str, Effect)] = &[
     ("server.csi_volume_claim_gc_threshold", Nothing("claims end with their allocations")),
     ("server.csi_plugin_gc_threshold", Nothing("plugins are forgotten with their last allocation")),
     ("client.alloc_mounts_dir", Nothing("the roots of isolated tasks are never seen by the host")),
-    ("client.common_plugin_dir", Nothing("secret provider plugins are not run")),
     ("client.fingerprint", Nothing("what a host has is looked up at once and never asked of others")),
     ("client.users", Nothing("no driver here takes users from a range")),
     ("client.cpu_disable_dmidecode", Holds("dmidecode is not run")),
@@ -67,13 +68,7 @@ pub const KEYS: &[(&str, Effect)] = &[
     ("client.artifact.gcs_timeout", Nothing(GETTERS)),
     ("client.artifact.hg_timeout", Nothing(GETTERS)),
     ("client.artifact.disable_artifact_inspection", Nothing("what is fetched is always checked")),
-    ("client.template.max_stale", Holds("servers tell of changes")),
-    ("client.template.block_query_wait", Holds("servers tell of changes")),
     ("client.template.nomad_retry", Nothing("templates wait for servers as long as it takes")),
-    ("client.template.consul_retry", Nothing(SOURCES)),
-    ("client.template.vault_retry", Nothing(SOURCES)),
-    ("client.template.vault_default_lease_duration", Nothing(SOURCES)),
-    ("client.template.use_client_consul_token", Nothing(SOURCES)),
     ("client.stats", Nothing("Nomad does not read it any more either")),
     ("tls.rpc_upgrade_mode", Nothing("agents always speak TLS among themselves")),
     ("tls.tls_cipher_suites", Nothing("only suites without known weaknesses are offered")),
@@ -90,8 +85,22 @@ pub const KEYS: &[(&str, Effect)] = &[
     ("telemetry.include_alloc_metadata_in_metrics", Nothing(META)),
     ("telemetry.allowed_metadata_keys_in_metrics", Nothing(META)),
     ("telemetry.disable_quota_utilization_metrics", Holds("there are no such figures")),
-    ("consul", Nothing(CONSUL)),
-    ("vault", Nothing("Vault is not asked for anything; jobs with a vault block are refused")),
+    ("consul.grpc_address", Nothing(MESH)),
+    ("consul.grpc_ca_file", Nothing(MESH)),
+    ("consul.share_ssl", Nothing(MESH)),
+    ("consul.checks_use_advertise", Nothing(OWN_CHECKS)),
+    ("consul.server_failures_before_critical", Nothing(OWN_CHECKS)),
+    ("consul.server_failures_before_warning", Nothing(OWN_CHECKS)),
+    ("consul.client_failures_before_critical", Nothing(OWN_CHECKS)),
+    ("consul.client_failures_before_warning", Nothing(OWN_CHECKS)),
+    ("consul.namespace", Nothing(EDITION)),
+    ("consul.service_identity", Nothing("the identity of a service has only aud, ttl and extra_claims")),
+    ("consul.allow_unauthenticated", Nothing(TOKENS)),
+    ("vault.allow_unauthenticated", Nothing(TOKENS)),
+    ("vault.token", Nothing(TOKENS)),
+    ("vault.task_token_ttl", Nothing(TOKENS)),
+    ("consul", Nothing(UNKNOWN)),
+    ("vault", Nothing(UNKNOWN)),
     ("eventlog", Nothing("it belongs to Windows")),
     ("sentinel", Nothing(EDITION)),
     ("reporting", Holds("nothing is reported to anybody")),

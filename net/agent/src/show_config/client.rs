@@ -33,6 +33,7 @@ pub(super) fn show(client: &ClientSection) -> Value {
         "Options": client.options,
         "ServerJoin": join(&client.join),
         "Servers": client.servers,
+        "CommonPluginDir": client.common_plugin_dir.clone().unwrap_or_default(),
         "TemplateConfig": template(client),
     });
     fill(&mut shown, resources(client));
@@ -97,7 +98,19 @@ fn artifact(client: &ClientSection) -> Value {
 
 fn template(client: &ClientSection) -> Value {
     let (shortest, longest) = client.template.wait;
+    let retry = |policy: ::client::RetryPolicy| {
+        json!({
+            "Attempts": policy.attempts, "Backoff": Nanos::from(policy.backoff).0,
+            "MaxBackoff": Nanos::from(policy.max_backoff).0,
+        })
+    };
     json!({
+        "BlockQueryWaitTime": Nanos::from(client.template.block_query_wait).0,
+        "MaxStale": Nanos::from(client.template.max_stale).0,
+        "ConsulRetry": retry(client.template.consul_retry),
+        "VaultRetry": retry(client.template.vault_retry),
+        "VaultDefaultLeaseDuration": Nanos::from(client.template.default_lease).0,
+        "UseClientConsulToken": client.template.use_client_consul_token,
         "DisableSandbox": client.template.open_files,
         "FunctionDenylist": client.template.denied_functions,
         "Wait": { "Min": Nanos::from(shortest).0, "Max": Nanos::from(longest).0 },

@@ -3,6 +3,7 @@
 //! What has no effect here is shown with its default.
 
 mod client;
+mod integrations;
 mod server;
 mod whole;
 

@@ -122,7 +122,7 @@ fn settings(config: &AgentConfig, dev: bool) -> Value {
     let mut settings = json!({
         "BindAddr": config.bind_address(),
         "ConfigPaths": config.files,
-        "Consuls": [],
+        "Consuls": super::integrations::consuls(config),
         "DataDir": config.data_dir.clone().unwrap_or_default(),
         "Datacenter": config.datacenter,
         "DevMode": dev,
@@ -146,7 +146,7 @@ fn settings(config: &AgentConfig, dev: bool) -> Value {
         "Plugins": config.plugins.iter().map(|block| plugin(config, block)).collect::<Vec<_>>(),
         "Region": config.region,
         "SyslogFacility": log.syslog_facility,
-        "Vaults": [],
+        "Vaults": super::integrations::vaults(config),
     });
     // Nomad has no such key: it is there only when there is something to mend.
     if !config.open_files.is_empty() {

@@ -214,7 +214,7 @@ impl Trust {
     }
 
     /// Notes an address at which a server may be.
-    fn look_at(&self, address: &str) {
+    pub(crate) fn look_at(&self, address: &str) {
         self.places.send_if_modified(|places| {
             let is_new = address != self.address && !places.iter().any(|place| place == address);
             if is_new && places.len() < MAX_NAMED {
