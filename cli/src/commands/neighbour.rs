@@ -58,8 +58,16 @@ impl Neighbour {
 
     /// The Vault that flags or `VAULT_*` name.
     pub(super) fn vault(told: &Told, env: &Environment) -> Result<Neighbour, CommandError> {
-        let address = told.address.as_deref().or_else(|| env.get("VAULT_ADDR")).unwrap_or(VAULT);
-        let token = told.token.clone().or_else(|| env.get("VAULT_TOKEN").map(str::to_owned));
+        let address = told
+            .address
+            .as_deref()
+            .or_else(|| env.get("VAULT_ADDR"))
+            .or_else(|| env.get("BAO_ADDR"))
+            .unwrap_or(VAULT);
+        let token = told
+            .token
+            .clone()
+            .or_else(|| env.get("VAULT_TOKEN").or_else(|| env.get("BAO_TOKEN")).map(str::to_owned));
         let mut config = config(address, false)?;
         config.tls = tls(told, env, "VAULT");
         config.tls.skip_verify = env.switch("VAULT_SKIP_VERIFY").unwrap_or(false);

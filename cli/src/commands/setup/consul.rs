@@ -3,7 +3,7 @@
 use api::{ApiError, Method, segment};
 use serde_json::{Value, json};
 
-use super::{METHOD, TrustArgs, done};
+use super::{METHOD, TrustArgs, checked, done, fields};
 use crate::commands::neighbour::{Neighbour, Told};
 use crate::context::Context;
 use crate::{CommandError, CommandResult, Exit};
@@ -12,9 +12,10 @@ use crate::{CommandError, CommandResult, Exit};
 const POLICY: &str = "nomad-tasks";
 /// Name of the role of tasks of the namespace `default`; other namespaces have one of their own.
 const ROLE: &str = "nomad-tasks-default";
-/// What tasks may read.
-const RULES: &str =
-    "key_prefix \"\" {\n  policy = \"read\"\n}\n\nservice_prefix \"\" {\n  policy = \"read\"\n}\n";
+/// The endpoint of binding rules.
+const RULE: &str = "binding-rule";
+/// What tasks may read. Consul hides the instances of a service from those who may not read their nodes.
+const READABLE: [&str; 3] = ["key_prefix", "service_prefix", "node_prefix"];
 
 /// Have Consul trust the identities of tasks and services
 ///
@@ -24,31 +25,43 @@ const RULES: &str =
 pub(crate) struct ConsulArgs {
     #[command(flatten)]
     trust: TrustArgs,
+
+    /// Only say what exists; the exit code is 1 if something is missing
+    #[arg(long, conflicts_with = "destroy")]
+    check: bool,
+}
+
+/// An object of Consul's ACL system.
+struct Object {
+    title: String,
+    /// Its endpoint below `/v1/acl/`.
+    kind: &'static str,
+    body: Value,
 }
 
 impl ConsulArgs {
     pub(super) async fn run(&self, context: &Context<'_>) -> CommandResult {
-        let ca = self.trust.ca()?;
+        let objects = objects(&self.trust.jwks_url, &self.trust.ca()?);
         let consul = Neighbour::consul(&Told::default(), context.env)?;
-        let what = [
-            format!("auth method {METHOD:?} that trusts {}", self.trust.jwks_url),
-            "binding rules for services and for tasks".to_owned(),
-            format!("policy {POLICY:?} and role {ROLE:?}"),
-        ];
+        if self.check {
+            return check(&consul, context, &objects).await;
+        }
+        let what: Vec<_> =
+            objects.iter().map(|object| (object.title.clone(), fields(&object.body))).collect();
         if !self.trust.may(context, "Consul", &what) {
             return Ok(Exit::OK);
         }
-        let failed = |error| CommandError::request("setting up Consul", &error);
-        if self.trust.destroy {
-            destroy(&consul, context).await.map_err(failed)?;
+        let outcome = if self.trust.destroy {
+            destroy(&consul, context, &objects).await
         } else {
-            create(&consul, context, &self.trust.jwks_url, &ca).await.map_err(failed)?;
-        }
-        Ok(Exit::OK)
+            create(&consul, context, &objects).await
+        };
+        outcome.map(|()| Exit::OK).map_err(|error| CommandError::request("setting up Consul", &error))
     }
 }
 
-async fn create(consul: &Neighbour, context: &Context<'_>, keys: &str, ca: &str) -> Result<(), ApiError> {
+/// Everything that is set up, each after what it refers to.
+fn objects(keys: &str, ca: &str) -> [Object; 5] {
     let claims = ["nomad_namespace", "nomad_job_id", "nomad_task", "nomad_service"];
     let claims: Value = claims.iter().map(|claim| ((*claim).to_owned(), Value::from(*claim))).collect();
     let method = json!({
@@ -59,53 +72,86 @@ async fn create(consul: &Neighbour, context: &Context<'_>, keys: &str, ca: &str)
             "BoundAudiences": ["consul.io"], "ClaimMappings": claims,
         },
     });
-    let policy = json!({ "Name": POLICY, "Description": "What tasks may read", "Rules": RULES });
+    let rules = READABLE.map(|prefix| format!("{prefix} \"\" {{ policy = \"read\" }}\n")).concat();
+    let policy = json!({ "Name": POLICY, "Description": "What tasks may read", "Rules": rules });
     let role = json!({ "Name": ROLE, "Description": "Tasks of namespace default", "Policies": [{ "Name": POLICY }] });
-    for (what, found, path, body) in [
-        ("auth method", format!("/v1/acl/auth-method/{METHOD}"), "/v1/acl/auth-method", method),
-        ("policy", format!("/v1/acl/policy/name/{POLICY}"), "/v1/acl/policy", policy),
-        ("role", format!("/v1/acl/role/name/{ROLE}"), "/v1/acl/role", role),
-    ] {
-        let is_new = consul.find(&found).await?.is_none();
-        if is_new {
-            consul.ask(Method::PUT, path, body).await?;
+    let rule = |kind: &str, name: &str, selector: &str| Object {
+        title: format!("binding rule of type {kind}"),
+        kind: RULE,
+        body: json!({
+            "AuthMethod": METHOD, "BindType": kind, "BindName": name, "Selector": selector,
+            "Description": format!("A {kind} for whoever logs in by {METHOD}"),
+        }),
+    };
+    [
+        Object { title: format!("auth method {METHOD:?}"), kind: "auth-method", body: method },
+        Object { title: format!("policy {POLICY:?}"), kind: "policy", body: policy },
+        Object { title: format!("role {ROLE:?}"), kind: "role", body: role },
+        rule("service", "${value.nomad_service}", "\"nomad_service\" in value"),
+        rule("role", "nomad-tasks-${value.nomad_namespace}", "\"nomad_service\" not in value"),
+    ]
+}
+
+impl Object {
+    /// Returns it as Consul has it.
+    async fn find(&self, consul: &Neighbour) -> Result<Option<Value>, ApiError> {
+        let name = self.body["Name"].as_str().unwrap_or_default();
+        match self.kind {
+            RULE => {
+                let same =
+                    |rule: &Value| ["BindType", "BindName"].iter().all(|key| rule[key] == self.body[key]);
+                Ok(rules(consul).await?.into_iter().find(same))
+            }
+            "auth-method" => consul.find(&format!("/v1/acl/auth-method/{name}")).await,
+            kind => match consul.find(&format!("/v1/acl/{kind}/name/{name}")).await {
+                // Older versions answer so for a policy that does not exist. A bad token fails at the other requests.
+                Err(ApiError::Status { status: 403, .. }) if kind == "policy" => Ok(None),
+                found => found,
+            },
         }
-        done(context, what, is_new, "Created");
     }
-    let known = rules(consul).await?;
-    for (kind, name, selector) in [
-        ("service", "${value.nomad_service}", "\"nomad_service\" in value"),
-        ("role", "nomad-tasks-${value.nomad_namespace}", "\"nomad_service\" not in value"),
-    ] {
-        let is_new = !known.iter().any(|rule| rule["BindType"] == kind && rule["BindName"] == name);
+}
+
+async fn check(consul: &Neighbour, context: &Context<'_>, objects: &[Object]) -> CommandResult {
+    let mut is_complete = true;
+    for object in objects {
+        let found =
+            object.find(consul).await.map_err(|error| CommandError::request("checking Consul", &error))?;
+        checked(context, &object.title, found.is_some());
+        is_complete &= found.is_some();
+    }
+    if is_complete {
+        Ok(Exit::OK)
+    } else {
+        Err(CommandError::failed("`nomadctl setup consul` creates what is missing."))
+    }
+}
+
+async fn create(consul: &Neighbour, context: &Context<'_>, objects: &[Object]) -> Result<(), ApiError> {
+    for object in objects {
+        let is_new = object.find(consul).await?.is_none();
         if is_new {
-            let rule = json!({
-                "AuthMethod": METHOD, "BindType": kind, "BindName": name, "Selector": selector,
-                "Description": format!("A {kind} for whoever logs in by {METHOD}"),
-            });
-            consul.ask(Method::PUT, "/v1/acl/binding-rule", rule).await?;
+            consul.ask(Method::PUT, &format!("/v1/acl/{}", object.kind), object.body.clone()).await?;
         }
-        done(context, &format!("binding rule of type {kind}"), is_new, "Created");
+        done(context, &object.title, is_new, "Created");
     }
     Ok(())
 }
 
-async fn destroy(consul: &Neighbour, context: &Context<'_>) -> Result<(), ApiError> {
+async fn destroy(consul: &Neighbour, context: &Context<'_>, objects: &[Object]) -> Result<(), ApiError> {
     for rule in rules(consul).await? {
         let id = rule["ID"].as_str().unwrap_or_default();
-        consul.ask(Method::DELETE, &format!("/v1/acl/binding-rule/{}", segment(id)), Value::Null).await?;
+        consul.ask(Method::DELETE, &format!("/v1/acl/{RULE}/{}", segment(id)), Value::Null).await?;
         done(context, "binding rule", true, "Removed");
     }
-    for (what, found, path, id) in [
-        ("role", format!("/v1/acl/role/name/{ROLE}"), "/v1/acl/role", "ID"),
-        ("policy", format!("/v1/acl/policy/name/{POLICY}"), "/v1/acl/policy", "ID"),
-        ("auth method", format!("/v1/acl/auth-method/{METHOD}"), "/v1/acl/auth-method", "Name"),
-    ] {
-        let known = consul.find(&found).await?;
-        if let Some(id) = known.as_ref().and_then(|known| known[id].as_str()) {
-            consul.ask(Method::DELETE, &format!("{path}/{}", segment(id)), Value::Null).await?;
+    for object in objects.iter().rev().filter(|object| object.kind != RULE) {
+        let known = object.find(consul).await?;
+        if let Some(id) = known.as_ref().and_then(|known| known["ID"].as_str().or(known["Name"].as_str())) {
+            consul
+                .ask(Method::DELETE, &format!("/v1/acl/{}/{}", object.kind, segment(id)), Value::Null)
+                .await?;
         }
-        done(context, what, known.is_some(), "Removed");
+        done(context, &object.title, known.is_some(), "Removed");
     }
     Ok(())
 }

@@ -58,10 +58,14 @@ impl TrustArgs {
             .map_err(|error| CommandError::failed(format!("Error reading {}: {error}", file.display())))
     }
 
-    /// Says what will be done and asks whether it may.
-    fn may(&self, context: &Context<'_>, program: &str, what: &[String]) -> bool {
+    /// Shows the title and the content of each object, and asks whether to go on.
+    fn may(&self, context: &Context<'_>, program: &str, what: &[(String, String)]) -> bool {
         let verb = if self.destroy { "removed from" } else { "created in" };
-        let lines: Vec<String> = what.iter().map(|what| format!("  {what}")).collect();
+        let shown = |(title, content): &(String, String)| {
+            let content = content.lines().filter(|line| !self.destroy && !line.is_empty());
+            content.fold(format!("  {title}"), |text, line| format!("{text}\n      {line}"))
+        };
+        let lines: Vec<String> = what.iter().map(shown).collect();
         context
             .ui
             .print(&format!("To be {verb} {program}, unless that is so already:\n\n{}\n", lines.join("\n")));
@@ -80,4 +84,21 @@ fn done(context: &Context<'_>, what: &str, is_new: bool, verb: &str) {
     } else {
         format!("[ ] {what}: nothing to do")
     });
+}
+
+/// The fields of an object, one a line.
+fn fields(object: &serde_json::Value) -> String {
+    let line = |(key, value): (&String, &serde_json::Value)| match value.as_str() {
+        Some(text) if text.contains('\n') => {
+            format!("{key}:\n  {}\n", text.trim().replace("\n\n", "\n").replace('\n', "\n  "))
+        }
+        _ if value.is_object() => format!("{key}:\n  {}\n", fields(value).trim().replace('\n', "\n  ")),
+        _ => format!("{key} = {value}\n"),
+    };
+    object.as_object().into_iter().flatten().map(line).collect()
+}
+
+/// Says whether one thing exists.
+fn checked(context: &Context<'_>, what: &str, exists: bool) {
+    context.ui.print(&if exists { format!("[✔] {what}") } else { format!("[ ] {what} is missing") });
 }

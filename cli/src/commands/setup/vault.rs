@@ -3,7 +3,7 @@
 use api::{ApiError, Method, Query, Request};
 use serde_json::{Value, json};
 
-use super::{METHOD, TrustArgs, done};
+use super::{METHOD, TrustArgs, checked, done, fields};
 use crate::commands::neighbour::{Neighbour, Told};
 use crate::context::Context;
 use crate::format::OutputArgs;
@@ -32,7 +32,7 @@ pub(crate) struct VaultArgs {
     #[arg(long, value_name = "path", default_value = "secret")]
     kv_path: String,
 
-    /// Say instead whether jobs still get their tokens the old way
+    /// Only say whether jobs still get their tokens the old way and, with VAULT_ADDR or BAO_ADDR, what exists in Vault
     #[arg(long)]
     check: bool,
 
@@ -48,10 +48,7 @@ impl VaultArgs {
         }
         let ca = self.trust.ca()?;
         let vault = Neighbour::vault(&Told::default(), context.env)?;
-        let what = [
-            format!("auth method {MOUNT:?} that trusts {}", self.trust.jwks_url),
-            format!("role and policy {METHOD:?}: tasks read {}/<namespace>/<job>/…", self.kv_path),
-        ];
+        let what = self.objects(&ca, "<accessor>").map(|(title, _, _, body)| (title, fields(&body)));
         if !self.trust.may(context, "Vault", &what) {
             return Ok(Exit::OK);
         }
@@ -64,44 +61,45 @@ impl VaultArgs {
         Ok(Exit::OK)
     }
 
+    /// What is written once the auth method is mounted and has its accessor: title, method, path and body.
+    fn objects(&self, ca: &str, accessor: &str) -> [(String, Method, String, Value); 3] {
+        let config = json!({
+            "jwks_url": self.trust.jwks_url, "jwks_ca_pem": ca, "jwt_supported_algs": ["RS256", "EdDSA"],
+            "default_role": METHOD,
+        });
+        let policy = json!({ "policy": policy(self.kv_path.trim_matches('/'), accessor) });
+        let claims = json!({
+            "nomad_namespace": "nomad_namespace", "nomad_job_id": "nomad_job_id", "nomad_task": "nomad_task",
+        });
+        let role = json!({
+            "role_type": "jwt", "bound_audiences": ["vault.io"], "user_claim": "/nomad_job_id",
+            "user_claim_json_pointer": true, "claim_mappings": claims, "token_type": "service",
+            "token_policies": [METHOD], "token_period": PERIOD, "token_explicit_max_ttl": 0,
+        });
+        [
+            (format!("auth method {MOUNT:?}"), Method::POST, format!("/v1/auth/{MOUNT}/config"), config),
+            (format!("policy {METHOD:?}"), Method::PUT, format!("/v1/sys/policies/acl/{METHOD}"), policy),
+            (format!("role {METHOD:?}"), Method::POST, format!("/v1/auth/{MOUNT}/role/{METHOD}"), role),
+        ]
+    }
+
+    /// A run that failed halfway, such as on a wrong address of the keys, is completed by the next.
     async fn create(&self, vault: &Neighbour, context: &Context<'_>, ca: &str) -> Result<(), ApiError> {
-        let is_new = accessor(vault).await?.is_none();
-        if is_new {
+        if accessor(vault).await?.is_none() {
             let method = json!({ "type": "jwt", "description": "Login of tasks by their identities" });
             vault.ask(Method::POST, &format!("/v1/sys/auth/{MOUNT}"), method).await?;
-            let config = json!({
-                "jwks_url": self.trust.jwks_url, "jwks_ca_pem": ca, "jwt_supported_algs": ["RS256", "EdDSA"],
-                "default_role": METHOD,
-            });
-            vault.ask(Method::POST, &format!("/v1/auth/{MOUNT}/config"), config).await?;
         }
-        done(context, "auth method", is_new, "Created");
-        let path = format!("/v1/sys/policies/acl/{METHOD}");
-        let is_new = vault.find(&path).await?.is_none();
-        if is_new {
-            let accessor = accessor(vault).await?.unwrap_or_default();
-            let policy = policy(self.kv_path.trim_matches('/'), &accessor);
-            vault.ask(Method::PUT, &path, json!({ "policy": policy })).await?;
+        for (title, method, path, body) in self.objects(ca, &accessor(vault).await?.unwrap_or_default()) {
+            let is_new = vault.find(&path).await?.is_none();
+            if is_new {
+                vault.ask(method, &path, body).await?;
+            }
+            done(context, &title, is_new, "Created");
         }
-        done(context, "policy", is_new, "Created");
-        let path = format!("/v1/auth/{MOUNT}/role/{METHOD}");
-        let is_new = vault.find(&path).await?.is_none();
-        if is_new {
-            let claims = json!({
-                "nomad_namespace": "nomad_namespace", "nomad_job_id": "nomad_job_id", "nomad_task": "nomad_task",
-            });
-            let role = json!({
-                "role_type": "jwt", "bound_audiences": ["vault.io"], "user_claim": "/nomad_job_id",
-                "user_claim_json_pointer": true, "claim_mappings": claims, "token_type": "service",
-                "token_policies": [METHOD], "token_period": PERIOD, "token_explicit_max_ttl": 0,
-            });
-            vault.ask(Method::POST, &path, role).await?;
-        }
-        done(context, "role", is_new, "Created");
         Ok(())
     }
 
-    /// Asks the cluster, not Vault.
+    /// The exit code and the JSON are about the cluster alone.
     async fn check(&self, context: &Context<'_>) -> CommandResult {
         self.output.check()?;
         let client = context.client(&self.global)?;
@@ -129,6 +127,15 @@ impl VaultArgs {
         } else {
             lines.join("\n")
         });
+        if context.env.get("VAULT_ADDR").or(context.env.get("BAO_ADDR")).is_some() {
+            let vault = Neighbour::vault(&Told::default(), context.env)?;
+            for (title, _, path, _) in self.objects("", "") {
+                match vault.find(&path).await {
+                    Ok(found) => checked(context, &title, found.is_some()),
+                    Err(error) => context.ui.print(&format!("[?] {title}: {error}")),
+                }
+            }
+        }
         Ok(Exit::OK)
     }
 }
