@@ -15,7 +15,7 @@ pub(crate) struct Topic {
 }
 
 /// Every page, in the order in which somebody new needs them.
-pub(crate) const TOPICS: [Topic; 10] = [
+pub(crate) const TOPICS: [Topic; 12] = [
     Topic {
         name: "getting-started",
         about: "A cluster on this machine, a first job, and the commands of every day",
@@ -30,6 +30,16 @@ pub(crate) const TOPICS: [Topic; 10] = [
         name: "drivers",
         about: "What can run a task, and the keys of its config",
         text: include_str!("../../docs/drivers.md"),
+    },
+    Topic {
+        name: "secrets",
+        about: "Passwords, credentials and certificates from Vault or OpenBao",
+        text: include_str!("../../docs/secrets.md"),
+    },
+    Topic {
+        name: "consul",
+        about: "Services, keys and tokens of Consul, and agents that find each other there",
+        text: include_str!("../../docs/consul.md"),
     },
     Topic {
         name: "explaining",
