@@ -16,6 +16,7 @@ mod nightly;
 mod python;
 mod released;
 mod run;
+mod secrets;
 mod sim;
 mod test;
 mod tidy;

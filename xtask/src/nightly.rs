@@ -18,7 +18,7 @@ const SEEDS: &str = "1..20";
 /// A part with its name.
 type Part = (&'static str, fn() -> Result<()>);
 
-const PARTS: [Part; 18] = [
+const PARTS: [Part; 20] = [
     ("scheduler", || properties("scheduler")),
     ("jobspec", || properties("jobspec")),
     ("lives", || lives("lives_of", "NOMADCTL_LIVES", "2000")),
@@ -26,6 +26,8 @@ const PARTS: [Part; 18] = [
     ("released", released::released),
     ("cgroup2", || cgroup2::cgroup2(&[])),
     ("web", || stage("web interface", tests("binary", "web_").env("NOMADCTL_WEB_FULL", "1"))),
+    ("secrets", || crate::secrets::nightly("--skip=changes::")),
+    ("secrets-hour", || crate::secrets::nightly("changes::")),
     ("plants", || sim::sim(&["--plants", "all"])),
     ("simulation-1", || simulation("1..600")),
     ("simulation-2", || simulation("601..1200")),

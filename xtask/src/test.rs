@@ -17,13 +17,14 @@ pub(crate) enum Install {
 }
 
 /// What the tests of the drivers and of the real binary use, as (program, Debian package).
-const NEEDED: [(&str, &str); 13] = [
+const NEEDED: [(&str, &str); 14] = [
     ("python3", "python3"),
     ("curl", "curl"),
     ("chromium", "chromium"),
     ("chromedriver", "chromium-driver"),
     ("nginx", "nginx"),
     ("git", "git"),
+    ("pg_virtualenv", "postgresql"),
     ("java", "default-jre-headless"),
     ("strace", "strace"),
     ("dockerd", "docker.io"),
@@ -61,6 +62,7 @@ pub(crate) fn test(install: Install) -> Result<ExitCode> {
     stage(
         "tests",
         cargo(&["test", "--profile", "ci", "--workspace", "--no-fail-fast"])
+            .env(crate::secrets::VARIABLE, crate::secrets::openbao()?)
             .env("NOMADCTL_PYTHON", venv.join("bin/python")),
     )?;
     sim::sim_as_tested(&["--seeds", SEEDS, "--for", "10m"])?;
