@@ -17,7 +17,7 @@ use super::select::Selection;
 use super::tally::Verdict;
 use crate::assign::{Picked, pick};
 use crate::cluster::Cluster;
-use crate::rank::{Terms, preemption_score};
+use crate::rank::{Algorithm, Terms, lost_work_score, preemption_score};
 use crate::usage::{Amounts, Claim, NodeUse};
 
 /// Only jobs that are at least this much less important may be preempted.
@@ -97,7 +97,11 @@ impl GroupPass {
             terms.push(ScorePart::Spread, boost);
         }
         let priorities: Vec<i32> = victims.iter().map(|alloc| priority(alloc)).collect();
-        terms.push(ScorePart::Preemption, preemption_score(&priorities));
+        let score = match self.algorithm {
+            Algorithm::Pack => lost_work_score(&priorities),
+            Algorithm::Binpack | Algorithm::Spread => preemption_score(&priorities),
+        };
+        terms.push(ScorePart::Preemption, score);
         terms
     }
 

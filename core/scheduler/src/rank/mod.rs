@@ -26,7 +26,7 @@ pub(crate) use front::Front;
 pub(crate) use key::Key;
 pub(crate) use pack::stranded;
 pub(crate) use penalty::PENALTY;
-pub(crate) use preemption_cost::preemption_score;
+pub(crate) use preemption_cost::{lost_work_score, preemption_score};
 pub(crate) use property::{NO_VALUE, Property};
 pub(crate) use scan::Scan;
 pub use scan::vector_level;

@@ -24,6 +24,30 @@ fn the_lowest_priority_is_evicted_first() {
 }
 
 #[test]
+fn one_victim_is_preferred_to_many_on_a_fuller_node() {
+    let small: String = (0..10).map(|index| format!("alloc small {index} a running\n")).collect();
+    let world = format!(
+        r#"
+        node a cpu=2000
+        node b cpu=2000
+        config {{"SchedulerAlgorithm": "pack", "PreemptionConfig": {{"BatchSchedulerEnabled": true}}}}
+        job small batch prio=20 cpu=200 count=10
+        job large batch prio=20 cpu=1500
+        job urgent batch prio=80 cpu=1900
+        {small}
+        alloc large 0 b running
+        eval urgent job-register
+        "#
+    );
+    check(
+        &world,
+        &expect![[r#"
+            place g[0] on b evicts large/0
+        "#]],
+    );
+}
+
+#[test]
 fn the_holder_of_a_static_port_is_evicted() {
     check(
         r##"
