@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use api::view::{AllocStub, EvalView, Metric};
 
-use crate::format::{Length, metric_lines};
+use crate::format::{Length, metric_lines, why_lines};
 
 /// What has been said so far.
 #[derive(Clone, Debug)]
@@ -146,6 +146,9 @@ fn failed_groups(groups: &BTreeMap<String, Metric>) -> Vec<String> {
         let failed = metric.coalesced_failures + 1;
         let noun = if failed == 1 { "allocation" } else { "allocations" };
         lines.push(format!("Task Group {group:?} (failed to place {failed} {noun}):"));
+        if metric.nodes_evaluated == 0 || !metric.quota_exhausted.is_empty() {
+            lines.extend(why_lines(group, metric).first().map(|why| format!("  {why}")));
+        }
         lines.extend(metric_lines(metric, "  "));
     }
     lines

@@ -81,6 +81,7 @@ fn cluster() -> State {
     blocked.status = model::EvalStatus::Blocked;
     let mut metric = model::AllocMetric::default();
     let miss = NearMiss {
+        detail: None,
         reason: "memory".into(),
         exhausted: true,
         nodes: 1,

@@ -23,6 +23,9 @@ pub struct NearMiss {
     pub node_name: Name,
     /// What it lacks.
     pub lack: Lack,
+    /// The node's own explanation, such as why it did not detect a driver.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub detail: Option<Name>,
 }
 
 impl NearMiss {

@@ -97,6 +97,7 @@ impl GroupPass {
                 let (_, row, lack) = found.nearest?;
                 let node = cluster.node(row);
                 let (nodes, only) = (found.nodes, found.only);
+                let detail = why_undetected(node, &reason, &lack);
                 Some(NearMiss {
                     reason,
                     exhausted,
@@ -104,6 +105,7 @@ impl GroupPass {
                     only,
                     node: node.id,
                     node_name: node.name.clone(),
+                    detail,
                     lack,
                 })
             })
@@ -249,6 +251,13 @@ impl GroupPass {
         };
         vec![(reason, lack)]
     }
+}
+
+/// What a node says about a driver that it lacks.
+fn why_undetected(node: &Node, reason: &str, lack: &Lack) -> Option<Name> {
+    let Lack::Without(driver) = lack else { return None };
+    let info = node.drivers.get(driver).filter(|_| Reason::DriverMissing.to_string() == reason)?;
+    (!info.description.is_empty()).then(|| info.description.clone())
 }
 
 /// How many devices are missing for the first request that a node cannot meet, if it has any of them free.

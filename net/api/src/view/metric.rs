@@ -56,6 +56,8 @@ view! {
         node_id: String,
         /// Its name.
         node_name: String,
+        /// Its own explanation, such as why it did not detect a driver.
+        detail: String,
         /// How much of something it is short of; 0 where that is not the question.
         short: u64,
         /// How much of it was asked for.

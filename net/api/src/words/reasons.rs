@@ -19,6 +19,36 @@ pub fn why_lines(group: &str, metric: &Metric) -> Vec<String> {
     lines
 }
 
+/// Returns the main reason of a failed placement as one sentence; `None` if the agent names no near miss.
+#[must_use]
+pub fn main_reason(metric: &Metric) -> Option<String> {
+    // Nodes that pass every filter, or fail only one, say most about what would help.
+    let rank = |miss: &&NearMiss| (miss.exhausted, miss.only_reason > 0, miss.nodes);
+    let miss = metric.nearest_miss.iter().max_by_key(rank)?;
+    let nodes = match (miss.nodes, metric.nodes_evaluated) {
+        (1, _) => format!("node {}", miss.node_name),
+        (some, all) if some < all => format!("{some} of {all} nodes"),
+        (all, _) => format!("all {all} nodes"),
+    };
+    let reason = &miss.reason;
+    if reason == "missing drivers" && !miss.without.is_empty() {
+        let why = if miss.detail.is_empty() { "it is not installed or not enabled" } else { &miss.detail };
+        return Some(format!("Driver {} is unavailable on {nodes}: {why}", miss.without));
+    }
+    let sentence = if miss.exhausted && miss.short > 0 {
+        format!("Not enough {} on {nodes}", dimension_name(reason))
+    } else if miss.has.is_some() || miss.unset {
+        format!("The constraint {reason} rules out {nodes}")
+    } else {
+        format!("It cannot run on {nodes}: {reason}")
+    };
+    let nearest = if miss.nodes == 1 { "that node" } else { &miss.node_name };
+    Some(match lack(miss) {
+        Some(lack) => format!("{sentence}; {nearest} {lack}"),
+        None => sentence,
+    })
+}
+
 /// Returns the reasons of an agent that only counts them, most nodes first.
 fn counted_reasons(metric: &Metric) -> Vec<String> {
     let mut reasons: Vec<(u64, String)> = Vec::new();
@@ -114,6 +144,9 @@ fn headline(group: &str, metric: &Metric) -> String {
 #[must_use]
 pub fn over_quota(metric: &Metric) -> Option<String> {
     let exceeded = metric.quota_exhausted.join(", ");
+    if exceeded.starts_with("max_concurrent") {
+        return Some(format!("its parameterized job already runs as many copies as it allows: {exceeded}"));
+    }
     (!exceeded.is_empty()).then(|| format!("the quota of its namespace does not allow it: {exceeded}"))
 }
 
@@ -195,6 +228,22 @@ mod tests {
              asking for 1928 instead of 2048 MiB would do\n  Dimension \"network: reserved port collision \
              http=80\" exhausted on 1 node; the nearest miss is client-3, which gave it to job \"web\""
         );
+    }
+
+    #[test]
+    fn the_main_reason_is_one_sentence_in_the_words_of_the_node() {
+        let main = |misses: &str| {
+            let metric = format!(r#"{{"NodesEvaluated":3,"NearestMiss":[{misses}]}}"#);
+            main_reason(&serde_json::from_str(&metric).unwrap())
+        };
+        let driver = r#"{"Reason":"missing drivers","Nodes":3,"Without":"docker","Detail":"no socket"}"#;
+        assert_eq!(main(driver).unwrap(), "Driver docker is unavailable on all 3 nodes: no socket");
+        let room = r#"{"Reason":"cpu","Exhausted":true,"Nodes":2,"NodeName":"a","Short":5,"Unit":"MHz"}"#;
+        assert_eq!(
+            main(&format!("{room},{driver}")).unwrap(),
+            "Not enough CPU on 2 of 3 nodes; a is 5 MHz short"
+        );
+        assert_eq!(main(""), None);
     }
 
     #[test]

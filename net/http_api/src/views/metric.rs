@@ -65,6 +65,9 @@ fn near_miss(miss: &NearMiss) -> Value {
         "NodeID": miss.node.to_string(), "NodeName": &*miss.node_name,
     });
     put_lack(&mut json, &miss.lack);
+    if let Some(detail) = &miss.detail {
+        json["Detail"] = (&**detail).into();
+    }
     json
 }
 
