@@ -141,7 +141,7 @@ impl SchedulerConfig {
         Self {
             algorithm: "pack".to_owned(),
             preemption: PreemptionConfig { system: true, ..PreemptionConfig::default() },
-            node_limit_for_feasibility_checks: 100,
+            node_limit_for_feasibility_checks: 0,
             ..Self::default()
         }
     }

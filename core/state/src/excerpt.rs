@@ -68,7 +68,14 @@ impl State {
             Change::Job(key) | Change::JobRemoved(key) => copy(&from.jobs, &mut self.jobs, key),
             Change::Eval(id) => copy(&from.evals, &mut self.evals, id),
             Change::Deployment(id) => copy(&from.deployments, &mut self.deployments, id),
-            Change::Node(id) | Change::NodeRemoved(id) => copy(&from.nodes, &mut self.nodes, id),
+            Change::Node(id) | Change::NodeRemoved(id) => {
+                copy(&from.nodes, &mut self.nodes, id);
+                // A node is shown with the index of its last allocation update.
+                if let Some(last) = from.allocs_on_node(*id).max_by_key(|alloc| alloc.modify_index) {
+                    self.allocs.insert(last.id, Arc::clone(last));
+                    self.allocs_by_node.insert((*id, last.id));
+                }
+            }
             Change::NodePool(name) => copy(&from.node_pools, &mut self.node_pools, name),
             Change::Variable(key) => copy(&from.variables, &mut self.variables, key),
             Change::Volume(id) => copy(&from.volumes, &mut self.volumes, id),

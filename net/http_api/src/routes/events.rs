@@ -285,7 +285,7 @@ impl Event {
                 Some(event.also(&[deployment.job.id.to_string()]))
             }
             Change::Service(change) => Some(Self::of_service(change, state)),
-            Change::Node(id) => Some(Self::of_node(state.node(*id)?)),
+            Change::Node(id) => Some(Self::of_node(state.node(*id)?, state)),
             Change::NodeRemoved(id) => {
                 let node = removed.and_then(|removed| removed.node(*id)).map(|node| views::node(node));
                 let payload = json!({ "Node": node.unwrap_or_else(|| json!({ "ID": id.to_string() })) });
@@ -335,10 +335,10 @@ impl Event {
         event.also(&[job.id.to_string(), instance.name.to_string()])
     }
 
-    fn of_node(node: &Node) -> Self {
+    fn of_node(node: &Node, state: &Snapshot) -> Self {
         let is_new = node.create_index == node.modify_index;
         let kind = if is_new { "NodeRegistration" } else { "NodeStreamEvent" };
-        Self::new("Node", kind, &node.id.to_string(), "", json!({ "Node": views::node(node) }))
+        Self::new("Node", kind, &node.id.to_string(), "", json!({ "Node": super::nodes::whole(state, node) }))
     }
 
     fn of_volume(id: &str, state: &Snapshot, removed: Option<&Snapshot>) -> Self {

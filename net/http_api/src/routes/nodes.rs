@@ -81,15 +81,20 @@ pub(super) async fn answer_with<C: Cluster>(
         .await
 }
 
+/// A node with what its allocations say about it.
+pub(super) fn whole(state: &state::State, node: &model::Node) -> Value {
+    let mut value = views::node(node);
+    let reported = state.allocs_on_node(node.id).map(|alloc| alloc.modify_index).max();
+    value["LastAllocUpdateIndex"] = reported.unwrap_or(0).into();
+    value
+}
+
 /// `GET /v1/node/:id`
 async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let id: NodeId = reading::id(call.param("id"), "node")?;
     object(&call, &[Table::Nodes], |state| {
         let node = found(&call, state.node(id), state.indexes.of(Table::Nodes), "node not found")?;
-        let mut value = views::node(node);
-        let reported = state.allocs_on_node(id).map(|alloc| alloc.modify_index).max();
-        value["LastAllocUpdateIndex"] = reported.unwrap_or(0).into();
-        Ok(Read { index: node.modify_index, value })
+        Ok(Read { index: node.modify_index, value: whole(state, node) })
     })
     .await
 }

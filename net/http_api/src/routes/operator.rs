@@ -72,9 +72,6 @@ fn with_defaults(mut config: SchedulerConfig) -> SchedulerConfig {
     if config.algorithm.is_empty() {
         config.algorithm = initial.algorithm;
     }
-    if config.node_limit_for_feasibility_checks == 0 {
-        config.node_limit_for_feasibility_checks = initial.node_limit_for_feasibility_checks;
-    }
     config
 }
 

@@ -23,7 +23,7 @@ pub fn node(node: &Node) -> Value {
         "NodeResources": resources(node), "ReservedResources": reserved(node),
         "SchedulingEligibility": eligibility(node), "SecretID": "", "Status": node.status.as_str(),
         "StatusDescription": &*node.status_description,
-        "StatusUpdatedAt": node.status_updated_at.0 / 1_000_000_000, "TLSEnabled": node.tls_enabled,
+        "StatusUpdatedAt": second_after(node.status_updated_at), "TLSEnabled": node.tls_enabled,
     })
 }
 
@@ -118,4 +118,19 @@ fn last_drain(node: &Node) -> Value {
             "UpdatedAt": seconds(last.updated_at),
         })
     })
+}
+
+/// A time in whole seconds, rounded up: a change never seems older than a moment that came before it.
+const fn second_after(time: model::Timestamp) -> i64 {
+    time.0.saturating_add(999_999_999) / 1_000_000_000
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_time_of_a_status_is_rounded_up() {
+        let seconds =
+            [0, 1, 1_000_000_000, 1_000_000_001].map(|nanos| super::second_after(model::Timestamp(nanos)));
+        assert_eq!(seconds, [0, 1, 1, 2]);
+    }
 }
