@@ -29,6 +29,7 @@ use wire::{Endpoint, Http, Pool, Region};
 use crate::config::AgentConfig;
 use crate::diagnostics::runtime;
 use crate::expiry::Certificates;
+use crate::leaving::Leaving;
 use crate::local_client::ApiClient;
 use crate::new_hosts::NewHosts;
 use crate::reload::Reload;
@@ -53,6 +54,7 @@ pub(crate) struct AgentBackend {
     pub(crate) server: Option<Server>,
     /// What a server knows of the others; clients take no part in it.
     pub(crate) gossip: Option<Gossip>,
+    pub(crate) leaving: Leaving,
     /// The region that decides about what all regions share, if it is not this one.
     pub(crate) authority: OnceLock<Region>,
     pub(crate) client: OnceLock<Arc<dyn LocalClient>>,
@@ -93,6 +95,7 @@ impl AgentBackend {
             reload,
             server,
             gossip: None,
+            leaving: Leaving::default(),
             authority: OnceLock::new(),
             trust: None,
             socket: PathBuf::new(),

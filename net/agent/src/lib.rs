@@ -26,6 +26,7 @@ mod figures;
 mod generations;
 mod host_facts;
 mod journal;
+mod leaving;
 mod listeners;
 mod local_client;
 mod member_log;

@@ -1,5 +1,6 @@
 //! The agent as the routes of operators see it.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -19,7 +20,7 @@ use wire::Role;
 
 use crate::backend::AgentBackend;
 use crate::new_hosts::{NO_KEY, NewHosts};
-use crate::trust;
+use crate::{leaving, trust};
 
 /// What an agent says whose certificates are no matter of its region's authority.
 const IN_FILES: &str =
@@ -182,6 +183,10 @@ impl Operations for AgentBackend {
         Ok(RegionAuthority { region, certificate })
     }
 
+    fn is_leaving(&self, id: u64) -> bool {
+        self.leaving.contains(id)
+    }
+
     fn force_leave<'a>(
         &'a self,
         name: &'a str,
@@ -198,6 +203,13 @@ impl Operations for AgentBackend {
             let named = |one: &&gossip::Member| *one.profile.name == *bare && *one.profile.region == *region;
             let (alive, mut gone): (Vec<_>, Vec<_>) =
                 members.iter().filter(named).partition(|one| one.status == Status::Alive);
+            // If a replaced server has the same name, the order is not meant for its successor.
+            let group = self.server()?.view().status.members.into_iter().map(|one| one.member);
+            let group = group.filter(|one| one.info.name == bare && region == self.region.as_str());
+            let namesakes: BTreeSet<u64> = group
+                .map(|one| one.id.0)
+                .chain(members.iter().filter(named).map(|one| one.profile.id))
+                .collect();
             let left = if region == self.region.as_str() {
                 self.server()?.force_leave(name).await
             } else if alive.is_empty() {
@@ -223,10 +235,10 @@ impl Operations for AgentBackend {
             let Some(gossip) = &self.gossip else { return Ok(departure) };
             // The leader of their region hears of it, too.
             for one in gone {
-                match listed {
-                    Listed::AsLeft => gossip.force_leave(one.profile.id).await,
-                    Listed::NoMore => gossip.forget(one.profile.id).await,
-                };
+                leaving::announce(gossip, one.profile.id, listed).await;
+                if one.status == Status::Alive && namesakes.len() == 1 {
+                    self.leaving.expect(gossip.clone(), one.profile.id, listed);
+                }
             }
             Ok(departure)
         }

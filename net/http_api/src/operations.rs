@@ -142,6 +142,9 @@ pub trait Operations: Send + Sync {
     /// Returns the path of the unix socket that only the agent's own user can open.
     fn own_socket(&self) -> Option<String>;
 
+    /// Tells whether a server was just told to leave although it still answers.
+    fn is_leaving(&self, id: u64) -> bool;
+
     /// Takes a failed server out, by its name; only on the leader.
     fn force_leave<'a>(&'a self, name: &'a str, listed: Listed)
     -> BoxFuture<'a, Result<Departure, ApiError>>;

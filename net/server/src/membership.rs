@@ -30,8 +30,8 @@ pub enum MembershipFailure {
     Leads(String),
     /// It runs, so it would not be gone.
     #[error(
-        "server {0} answers: only a failed server can be made to leave; stop it first, or remove it with \
-         'operator raft remove-peer'"
+        "server {0} answers: only a failed server can be made to leave; it is listed as leaving for a minute. Stop \
+         it, or remove it with 'operator raft remove-peer'"
     )]
     Alive(String),
     /// It was asked to lead but does not.

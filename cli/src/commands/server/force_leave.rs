@@ -7,8 +7,8 @@ use crate::{CommandError, CommandResult, Exit};
 /// Take a failed server out of the group at once
 ///
 /// Servers that failed are taken out by themselves after a while, if the autopilot's CleanupDeadServers is on. One that
-/// still answers is not taken out, and one that is not known has left already. 'server members' lists those that have left
-/// for a day.
+/// still answers is not taken out: the leader lists it as leaving for a minute, and takes it out if it stops in that time.
+/// One that is not known has left already. 'server members' lists those that have left for a day.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ForceLeaveArgs {
     #[command(flatten)]

@@ -41,7 +41,14 @@ async fn members<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let known = call.backend.members();
     let mut members: Vec<&Member> = known.iter().collect();
     members.sort_by_key(|one| (&one.profile.region, &one.profile.name, one.profile.id));
-    let members: Vec<Value> = members.into_iter().map(|one| member(one, agent.version)).collect();
+    let show = |one: &Member| {
+        let mut shown = member(one, agent.version);
+        if one.status == gossip::Status::Alive && call.backend.is_leaving(one.profile.id) {
+            shown["Status"] = "leaving".into();
+        }
+        shown
+    };
+    let members: Vec<Value> = members.into_iter().map(show).collect();
     Reply::json(&json!({
         "Members": members, "ServerDC": agent.datacenter, "ServerName": agent.name,
         "ServerRegion": call.backend.region(),

@@ -457,6 +457,10 @@ impl Operations for Fake {
         Err(ApiError::permission_denied())
     }
 
+    fn is_leaving(&self, _: u64) -> bool {
+        false
+    }
+
     fn force_leave<'a>(&'a self, _: &'a str, _: Listed) -> BoxFuture<'a, Result<Departure, ApiError>> {
         Box::pin(async { Ok(Departure::Gone) })
     }

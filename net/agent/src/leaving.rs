@@ -1,0 +1,52 @@
+//! Leaving servers: those that were told to leave while they still answered.
+//!
+//! One that stops within [`WINDOW`] has left, not failed, and is taken out of the group at once. One that keeps running stays.
+//! Limits: only the server that took the order knows of it; there is one task for each leaving server.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use gossip::{Gossip, Member, Status};
+use http_api::Listed;
+use tokio::task::JoinSet;
+
+/// How long a server counts as leaving.
+const WINDOW: Duration = Duration::from_secs(60);
+
+/// The tasks that wait for leaving servers to stop, by server id.
+#[derive(Default)]
+pub(crate) struct Leaving(Mutex<BTreeMap<u64, JoinSet<()>>>);
+
+impl Leaving {
+    /// Starts the window of a server, or starts it again.
+    pub(crate) fn expect(&self, gossip: Gossip, id: u64, listed: Listed) {
+        let mut task = JoinSet::new();
+        task.spawn(async move {
+            let has_failed = |members: &Arc<[Member]>| {
+                members.iter().any(|one| one.profile.id == id && one.status == Status::Failed)
+            };
+            let mut members = gossip.watch();
+            let stopped =
+                matches!(tokio::time::timeout(WINDOW, members.wait_for(has_failed)).await, Ok(Ok(_)));
+            if stopped {
+                announce(&gossip, id, listed).await;
+            }
+        });
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(id, task);
+    }
+
+    pub(crate) fn contains(&self, id: u64) -> bool {
+        let mut tasks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        tasks.retain(|_, task| task.try_join_next().is_none());
+        tasks.contains_key(&id)
+    }
+}
+
+/// Tells all servers that one has left.
+pub(crate) async fn announce(gossip: &Gossip, id: u64, listed: Listed) {
+    match listed {
+        Listed::AsLeft => gossip.force_leave(id).await,
+        Listed::NoMore => gossip.forget(id).await,
+    };
+}
