@@ -166,11 +166,11 @@ impl BlockedEvals {
         self.last_room
     }
 
-    /// The newest index at which something became free on one of these nodes, or of a quota.
+    /// The newest index at which something became free on one of these nodes, or of a quota or concurrency limit.
     #[must_use]
-    pub fn last_room_of(&self, nodes: impl Iterator<Item = NodeId>, quota: Option<&str>) -> u64 {
+    pub fn last_room_of(&self, nodes: impl Iterator<Item = NodeId>, quotas: [Option<&str>; 2]) -> u64 {
         let nodes = nodes.filter_map(|node| self.nodes.get(&node));
-        let quota = quota.and_then(|name| self.quotas.get(name));
+        let quota = quotas.into_iter().flatten().filter_map(|name| self.quotas.get(name));
         nodes.chain(quota).map(|made| made.index).max().unwrap_or(0)
     }
 

@@ -38,6 +38,7 @@ pub mod plan_apply;
 pub mod plan_queue;
 pub mod plan_split;
 pub mod plan_verify;
+pub mod queue;
 pub mod request;
 pub mod rollover;
 pub mod server;

@@ -44,6 +44,8 @@ impl LineId {
         let mut hasher = DefaultHasher::new();
         (&job.namespace, &job.node_pool, &job.datacenters, &job.job_type).hash(&mut hasher);
         (&eval.quota, &eval.class_eligibility).hash(&mut hasher);
+        // A child that its parent's limit holds back says nothing about the room for other jobs.
+        job.dispatched.then_some(&job.parent_id).hash(&mut hasher);
         group.ephemeral_disk.as_ref().map(|disk| disk.size_mb).hash(&mut hasher);
         for task in &group.tasks {
             let ask = task.resources.as_ref();

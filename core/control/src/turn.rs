@@ -15,7 +15,7 @@ const MAX_CHAIN: usize = 64;
 /// A place in the order; the smallest goes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Turn {
-    priority: Reverse<u8>,
+    priority: Reverse<i64>,
     /// Index and time of the first evaluation of the wait.
     since: (u64, Timestamp),
     id: EvalId,
@@ -25,13 +25,21 @@ impl Turn {
     /// The place of an evaluation by its own age.
     #[must_use]
     pub const fn of(eval: &Eval) -> Self {
-        Self { priority: Reverse(eval.priority), since: (eval.create_index, eval.create_time), id: eval.id }
+        Self {
+            priority: Reverse(eval.priority as i64),
+            since: (eval.create_index, eval.create_time),
+            id: eval.id,
+        }
     }
 
     /// The place of an evaluation that waits for room: that of the first one which found none.
     #[must_use]
     pub fn of_waiting(state: &State, eval: &Eval) -> Self {
         let mut turn = Self::of(eval);
+        // An evaluation stores priorities up to 255; beyond that, its job knows.
+        if let Some(job) = state.job(&eval.job).filter(|_| eval.priority == u8::MAX) {
+            turn.priority = turn.priority.min(Reverse(job.priority));
+        }
         let mut last = eval;
         for _ in 0..MAX_CHAIN {
             let goes_on = matches!(
@@ -49,6 +57,18 @@ impl Turn {
     #[must_use]
     pub const fn id(&self) -> EvalId {
         self.id
+    }
+
+    /// The priority that it waits with.
+    #[must_use]
+    pub const fn priority(&self) -> i64 {
+        self.priority.0
+    }
+
+    /// When the wait began.
+    #[must_use]
+    pub const fn since(&self) -> Timestamp {
+        self.since.1
     }
 
     /// The same evaluation in the place of one that it replaces, if that is a better one.

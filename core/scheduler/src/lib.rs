@@ -17,6 +17,7 @@ mod assign;
 mod assign_task;
 mod claims;
 mod cluster;
+mod dispatch_limit;
 mod explain;
 mod feasible;
 mod fits;
@@ -35,6 +36,7 @@ mod usage;
 mod verify;
 
 pub use claims::Claims;
+pub use dispatch_limit::DispatchLimit;
 pub use explain::{
     Change, Explanation, Fill, GroupExplained, NodeExplained, NodeVerdict, Question, Resource, explain,
     explain_group,

@@ -45,7 +45,7 @@ impl<'a> PlanBuilder<'a> {
         plan.all_at_once = job.is_some_and(|job| job.all_at_once);
         let groups = job.into_iter().flat_map(|job| &job.task_groups);
         let queued = groups.map(|group| (Name::from(group.name.as_str()), 0)).collect();
-        let quota = QuotaLedger::of(snapshot, &eval.job.namespace).name();
+        let quota = QuotaLedger::of(snapshot, &eval.job).name();
         let mut groups = job.into_iter().flat_map(|job| &job.task_groups);
         let asks_csi = groups.any(|group| group.csi_volumes().next().is_some());
         Self { plan, eval, failed: BTreeMap::new(), queued, desired: BTreeMap::new(), quota, asks_csi }

@@ -1,17 +1,21 @@
 //! Quota of a namespace while a plan grows, or is verified.
 //!
 //! The same rule decides when a plan is made and when it is committed, so that a quota is never exceeded by a plan.
+//! The concurrency limit of a parameterized job is enforced in the same way.
 
 use std::sync::Arc;
 
-use model::{Alloc, Name, PlacementRun, Plan, Quota, QuotaUse, TaskGroup};
+use model::{Alloc, JobKey, Name, PlacementRun, Plan, Quota, QuotaUse, TaskGroup};
 use state::State;
+
+use crate::DispatchLimit;
 
 /// What a quota has left; nothing is limited without one.
 #[derive(Debug, Clone)]
 pub(crate) struct QuotaLedger<'a> {
     state: &'a State,
     held: Option<QuotaWithUse<'a>>,
+    dispatches: Option<DispatchLimit>,
 }
 
 /// A quota with what is used of it.
@@ -22,20 +26,30 @@ struct QuotaWithUse<'a> {
 }
 
 impl<'a> QuotaLedger<'a> {
-    /// The quota of a namespace as the state has it.
-    pub(crate) fn of(state: &'a State, namespace: &str) -> Self {
-        let held = state.quota_of(namespace).filter(|quota| quota.limit().is_some());
+    /// The quota of a job's namespace as the state has it.
+    pub(crate) fn of(state: &'a State, job: &JobKey) -> Self {
+        let held = state.quota_of(&job.namespace).filter(|quota| quota.limit().is_some());
         let held = held.map(|quota| QuotaWithUse { quota, used: state.quota_use(&quota.spec.name) });
-        Self { state, held }
+        Self { state, held, dispatches: DispatchLimit::awaited_by(state, job) }
+    }
+
+    fn reached_limit(&self) -> Option<&DispatchLimit> {
+        self.dispatches.as_ref().filter(|limit| limit.is_reached())
     }
 
     /// Name of the quota; empty without one.
     pub(crate) fn name(&self) -> Name {
+        if let Some(limit) = self.reached_limit() {
+            return limit.name();
+        }
         Name::from(self.held.as_ref().map_or("", |held| held.quota.spec.name.as_str()))
     }
 
     /// What would be exceeded by one more allocation of a group; nothing if it may be placed.
     pub(crate) fn exceeded(&self, group: &TaskGroup) -> Vec<Name> {
+        if let Some(limit) = self.reached_limit() {
+            return vec![limit.reason()];
+        }
         let Some(held) = &self.held else { return Vec::new() };
         held.quota.exceeded(&held.used, &QuotaUse::of(group))
     }
@@ -58,7 +72,10 @@ impl<'a> QuotaLedger<'a> {
     }
 
     /// Takes what plans place that the state does not hold yet. What they stop counts until the state has it.
-    pub(crate) fn expect(&mut self, plans: &[Plan]) {
+    pub(crate) fn expect(&mut self, job: &JobKey, plans: &[Plan]) {
+        if let Some(limit) = &mut self.dispatches {
+            limit.expect(self.state, job, plans);
+        }
         for plan in plans {
             if self.counts(&plan.job.namespace) {
                 plan.placements.iter().for_each(|run| self.expect_run(plan, run));

@@ -144,8 +144,8 @@ impl<'a> Verifier<'a> {
         let gone = gone.filter(|stop| stop.client.is_some_and(model::ClientStatus::is_terminal));
         let leaving = mine.chain(gone.map(|stop| stop.id)).filter(|id| !kept.contains(id));
         let each: BTreeSet<AllocId> = leaving.collect();
-        let mut quota = QuotaLedger::of(state, &plan.job.namespace);
-        quota.expect(in_flight);
+        let mut quota = QuotaLedger::of(state, &plan.job);
+        quota.expect(&plan.job, in_flight);
         let mut leaving: BTreeMap<NodeId, Vec<&Alloc>> = BTreeMap::new();
         for alloc in each.into_iter().filter_map(|id| state.alloc(id)) {
             quota.stop(alloc);

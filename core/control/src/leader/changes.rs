@@ -6,6 +6,7 @@ use std::sync::Arc;
 use model::{
     Alloc, DeploymentId, EvalId, EvalStatus, JobKey, Name, NodeId, NodeStatus, Timestamp, VariableKey,
 };
+use scheduler::DispatchLimit;
 use state::{Applied, Change, Snapshot};
 
 use super::Leader;
@@ -21,6 +22,7 @@ struct Touched {
     removed_nodes: BTreeSet<NodeId>,
     deployments: BTreeSet<DeploymentId>,
     jobs: BTreeSet<JobKey>,
+    summaries: BTreeSet<JobKey>,
     /// Jobs that are gone, and something of them changed.
     purged: BTreeSet<JobKey>,
     room: BTreeSet<Room>,
@@ -30,6 +32,14 @@ struct Touched {
     allocs: bool,
     config: bool,
     csi: bool,
+}
+
+/// Names the concurrency limit of a job if it has a free slot or was just lifted.
+fn open_limit(before: &Snapshot, now: &Snapshot, job: &JobKey) -> Option<Name> {
+    match DispatchLimit::of(now, job) {
+        Some(limit) => (!limit.is_reached()).then(|| limit.name()),
+        None => DispatchLimit::of(before, job).map(|limit| limit.name()),
+    }
 }
 
 impl Leader {
@@ -66,6 +76,8 @@ impl Leader {
             let known = touched.namespaces.iter().filter_map(|name| state.namespace(name));
             touched.quotas.extend(known.map(|namespace| Name::from(namespace.quota.as_str())));
         }
+        let jobs = touched.jobs.union(&touched.summaries);
+        touched.quotas.extend(jobs.filter_map(|job| open_limit(&before, &snapshot, job)));
         let made = Made { time: now, after: before.index, index: snapshot.index };
         self.unblock(made, &mut touched);
         let open = |state: &Snapshot, id: NodeId| state.node(id).is_some_and(|node| node.is_ready());
@@ -135,6 +147,9 @@ impl Leader {
             Change::Variable(key) | Change::LockRenewed(key) => {
                 touched.variables.insert(key.clone());
             }
+            Change::Summary(key) => {
+                touched.summaries.insert(key.clone());
+            }
             Change::Quota(name) => {
                 touched.quotas.insert(Name::clone(name));
             }
@@ -146,7 +161,6 @@ impl Leader {
             Change::AllocRemoved { .. }
             | Change::Service(_)
             | Change::Table(_)
-            | Change::Summary(_)
             | Change::Acl(_)
             | Change::Volume(_)
             | Change::NodePool(_) => {}

@@ -52,7 +52,8 @@ impl Turns<'_> {
         let placements = plan.placements.iter().flat_map(|run| &run.placements);
         let nodes = placements.flat_map(|one| one.runners_up.iter().copied().chain([one.node]));
         let quota = self.snapshot.quota_of(&plan.job.namespace).map(|quota| quota.spec.name.as_str());
-        let newest = self.blocked.last_room_of(nodes.take(MAX_NODES), quota);
+        let limit = scheduler::DispatchLimit::awaited_by(self.snapshot, &plan.job).map(|limit| limit.name());
+        let newest = self.blocked.last_room_of(nodes.take(MAX_NODES), [quota, limit.as_deref()]);
         newest.max(plan.snapshot_index.min(self.blocked.last_room()))
     }
 }

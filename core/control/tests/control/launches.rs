@@ -186,6 +186,7 @@ fn parameterized(cluster: &mut Cluster) -> JobKey {
         payload: "optional".to_owned(),
         meta_required: vec!["size".to_owned()],
         meta_optional: vec!["format".to_owned()],
+        max_concurrent: None,
     };
     let meta = [("owner".to_owned(), "ops".to_owned())].into();
     let job =

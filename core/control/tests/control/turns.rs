@@ -3,13 +3,15 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use model::{Alloc, ClientStatus, Job, Nanos, splitmix};
+use control::queue::queues;
+use model::{Alloc, ClientStatus, Job, Nanos, Parameterized, splitmix};
 use state::Command;
+use state::apply::JobRegistration;
 use testkit::update;
 
 use crate::cluster::Cluster;
 use crate::quotas::{allow, hold};
-use crate::servers::{add_node, register};
+use crate::servers::{add_node, register, registration};
 
 /// A batch job with one instance.
 fn batch(id: &str, priority: i64, cpu: i64) -> Job {
@@ -51,6 +53,66 @@ fn order_of(submitted: &[(&str, i64)]) -> Vec<String> {
 fn jobs_that_wait_run_by_priority_and_then_by_age() {
     let submitted = [("low1", 10), ("high1", 90), ("low2", 10), ("high2", 90), ("low3", 10), ("high3", 90)];
     assert_eq!(order_of(&submitted), ["low1", "high1", "high2", "high3", "low2", "low3"]);
+}
+
+#[test]
+fn priorities_beyond_255_keep_their_order() {
+    let submitted = [("first", 50), ("c", 200), ("b", 300), ("a", 1_000)];
+    assert_eq!(order_of(&submitted), ["first", "a", "b", "c"]);
+}
+
+/// A parameterized job with a concurrency limit.
+fn limited(limit: i64) -> Job {
+    let parameterized = Some(Parameterized { max_concurrent: Some(limit), ..Parameterized::default() });
+    Job { parameterized, ..batch("work", 50, 100) }
+}
+
+fn child(name: &str, priority: i64) -> Job {
+    Job { id: name.to_owned(), parent_id: "work".to_owned(), dispatched: true, priority, ..limited(2) }
+}
+
+fn set_limit(cluster: &mut Cluster, limit: i64) {
+    let registration = JobRegistration { job: limited(limit), eval: None, ..registration(0, 1) };
+    let command = Command::RegisterJob(Box::new(registration));
+    assert_eq!(command.level(), u8::from(limit > 0), "older servers would ignore the limit");
+    cluster.commit(command);
+}
+
+#[test]
+fn dispatched_jobs_wait_in_order_for_the_slots_of_their_parent() {
+    let mut cluster = Cluster::new(3);
+    add_node(&mut cluster, 1);
+    set_limit(&mut cluster, 2);
+    let submitted = [("a", 50), ("b", 50), ("c", 50), ("d", 50), ("e", 50), ("urgent", 90)];
+    for (number, (name, priority)) in (1..).zip(submitted) {
+        register(&mut cluster, child(name, priority), number);
+    }
+    let names = |cluster: &Cluster| jobs(&running(cluster)).into_iter().collect::<Vec<_>>().join(" ");
+    assert_eq!(names(&cluster), "a b");
+    let waiting: Vec<_> =
+        queues(&cluster.state).into_values().flatten().map(|one| one.job.id.clone()).collect();
+    assert_eq!(waiting, ["urgent", "c", "d", "e"]);
+    cluster.elect();
+    running(&cluster).iter().for_each(|alloc| cluster.commit(end(alloc)));
+    assert_eq!(names(&cluster), "c urgent");
+    set_limit(&mut cluster, 3);
+    assert_eq!(names(&cluster), "c d urgent");
+    set_limit(&mut cluster, 0);
+    assert_eq!(names(&cluster), "c d e urgent");
+}
+
+#[test]
+fn workers_that_plan_at_once_stay_within_a_concurrency_limit() {
+    let mut cluster = Cluster::new(10);
+    add_node(&mut cluster, 1);
+    set_limit(&mut cluster, 2);
+    let dispatch = |number| {
+        let mut one = registration(number, 1);
+        one.job = Job { parent_id: "work".to_owned(), dispatched: true, ..one.job };
+        one
+    };
+    cluster.commit(Command::RegisterJobs((1..=20).map(dispatch).collect()));
+    assert_eq!(running(&cluster).len(), 2);
 }
 
 #[test]

@@ -98,5 +98,6 @@ pub(super) fn parameterized(reader: &mut Reader<'_>) -> ParameterizedDraft {
         payload: reader.text("payload"),
         meta_required: reader.texts("meta_required"),
         meta_optional: reader.texts("meta_optional"),
+        max_concurrent: reader.number("max_concurrent"),
     }
 }

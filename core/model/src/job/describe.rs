@@ -131,6 +131,12 @@ impl Job {
         self.periodic.is_some()
     }
 
+    /// How many of its dispatched children may run at a time, if that is limited.
+    #[must_use]
+    pub fn max_concurrent(&self) -> Option<usize> {
+        usize::try_from(self.parameterized.as_ref()?.max_concurrent?).ok().filter(|limit| *limit > 0)
+    }
+
     /// Whether it is a template for dispatches (and not one of its children).
     #[must_use]
     pub fn is_parameterized(&self) -> bool {

@@ -125,6 +125,8 @@ document! {
         meta_required: Vec<String> = "MetaRequired" val show,
         /// Keys that a dispatch may give.
         meta_optional: Vec<String> = "MetaOptional" val show,
+        /// How many dispatched children may run at a time; 0 is no limit.
+        max_concurrent: Option<i64> = "MaxConcurrent" omit omit,
     }
 }
 

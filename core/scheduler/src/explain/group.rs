@@ -129,7 +129,10 @@ pub fn explain_group(snapshot: &Snapshot, question: &Question<'_>) -> Option<Gro
         }
     };
     let placed_everywhere = job.kind().is_system() && nodes.iter().any(|node| node.of_group > 0);
-    let changes = if best.is_some() || placed_everywhere { Vec::new() } else { needed(&trial, &nodes) };
+    // No change to a node helps while a quota holds the group back.
+    let over_quota = !metrics.quota_exhausted.is_empty();
+    let changes =
+        if best.is_some() || placed_everywhere || over_quota { Vec::new() } else { needed(&trial, &nodes) };
     let group = Name::from(question.group);
     Some(GroupExplained { group, ask, nodes, pass: metrics, best, evicted, changes })
 }

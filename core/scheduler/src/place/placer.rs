@@ -108,7 +108,7 @@ impl<'a> Placer<'a> {
             preempts: may_preempt(&snapshot.config, job.kind()),
             oversubscribes: may_oversubscribe(&snapshot.config, pool),
             evicted: Evicted::default(),
-            quota: QuotaLedger::of(snapshot, &eval.job.namespace),
+            quota: QuotaLedger::of(snapshot, &eval.job),
             eval,
             seed,
             placed: 0,

@@ -10,7 +10,10 @@
 //! The level of an entry is its first byte, and that of a state the first byte behind a snapshot's magic number, so that
 //! older servers refuse both by number.
 
-use super::{AclCommand, Command, CsiCommand, KeyringCommand, QuotaCommand, VariableCommand, VolumeCommand};
+use super::{
+    AclCommand, Command, CsiCommand, JobRegistration, KeyringCommand, QuotaCommand, VariableCommand,
+    VolumeCommand,
+};
 use crate::snapshot_format::level_of_start;
 
 /// The highest feature level that this version knows.
@@ -34,9 +37,9 @@ impl Command {
             Self::Volume(command) => command.level(),
             Self::Quota(command) => command.level(),
             Self::Csi(command) => command.level(),
+            Self::RegisterJob(registration) => registration.level(),
+            Self::RegisterJobs(all) => all.iter().map(JobRegistration::level).max().unwrap_or(0),
             Self::InitCluster { .. }
-            | Self::RegisterJob(_)
-            | Self::RegisterJobs(_)
             | Self::SkipLaunch { .. }
             | Self::ScaleJob { .. }
             | Self::DeregisterJob { .. }
@@ -69,6 +72,12 @@ impl Command {
             | Self::RestorePiece { .. }
             | Self::RestoreCommit { .. } => 0,
         }
+    }
+}
+
+impl JobRegistration {
+    fn level(&self) -> u8 {
+        u8::from(self.job.max_concurrent().is_some())
     }
 }
 

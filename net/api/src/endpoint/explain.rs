@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::call::{Query, segment};
-use crate::view::{ExplainView, WhatIfView};
+use crate::view::{ExplainView, QueuedJob, WhatIfView};
 use crate::{ApiError, Client, Reply, Request};
 
 /// Requests about why things are placed, and what would happen.
@@ -34,6 +34,11 @@ impl ExplainApi<'_> {
     /// Explains an evaluation.
     pub async fn eval(&self, id: &str, query: Query) -> Result<Reply<ExplainView>, ApiError> {
         self.client.json(Request::get(format!("/v1/evaluation/{}/explain", segment(id)), query)).await
+    }
+
+    /// Lists the jobs that wait, in order.
+    pub async fn queue(&self, query: Query) -> Result<Reply<Vec<QueuedJob>>, ApiError> {
+        self.client.json(Request::get("/v1/jobs/queue", query)).await
     }
 
     /// Asks what would happen.

@@ -119,6 +119,8 @@ view! {
         meta_required: Vec<String>,
         /// Keys that may be given.
         meta_optional: Vec<String>,
+        /// How many children may run at a time; 0 is no limit.
+        max_concurrent: i64,
     }
 
     /// A group of tasks.

@@ -18,6 +18,7 @@ mod job;
 mod metric;
 mod node;
 mod plan;
+mod queue;
 mod quota;
 mod scaling;
 mod search;
@@ -63,6 +64,7 @@ pub use node::{
     UsageParts,
 };
 pub use plan::{DiffField, DiffKind, DiffObject, GroupDiff, JobDiff, PlanResponse, TaskDiff};
+pub use queue::QueuedJob;
 pub use quota::{
     QuotaDeviceView, QuotaLimitView, QuotaResourcesView, QuotaStorageView, QuotaUsageView, QuotaView,
 };

@@ -44,6 +44,7 @@ mod explain;
 mod files;
 mod job;
 mod job_launches;
+mod job_queue;
 mod job_reads;
 mod job_region;
 mod job_rights;
@@ -136,5 +137,5 @@ pub fn all<C: Cluster>() -> RouteTable<C> {
         csi::routes(),
         node_volumes::routes(),
     ];
-    RouteTable::new(groups.into_iter().flatten().chain(events::routes()))
+    RouteTable::new(groups.into_iter().flatten().chain(events::routes()).chain([job_queue::route()]))
 }

@@ -110,6 +110,12 @@ fn blocks(job: &Job, kind: JobKind, problems: &mut Problems) {
         problems.add_if(!["", "optional", "required", "forbidden"].contains(&payload), || {
             format!("Unknown payload requirement: {payload:?}")
         });
+        problems.add_if(parameterized.max_concurrent.is_some_and(i64::is_negative), || {
+            "Parameterized max_concurrent must not be negative".to_owned()
+        });
+        problems.add_if(job.max_concurrent().is_some() && job.periodic.is_some(), || {
+            "Parameterized max_concurrent cannot be used with a periodic block".to_owned()
+        });
         let both: Vec<&String> = parameterized
             .meta_required
             .iter()
