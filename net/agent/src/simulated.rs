@@ -44,9 +44,12 @@ pub struct FleetOptions {
 /// Simulated nodes in this process.
 pub struct Fleet {
     nodes: Vec<Member>,
+    servers: Vec<String>,
 }
 
 struct Member {
+    name: String,
+    is_lost: bool,
     client: Client,
     registration: watch::Receiver<Registration>,
     link: Arc<QuicLink>,
@@ -87,7 +90,7 @@ impl Fleet {
     ) -> Result<Self, AgentError> {
         let mut endpoint = dialler(credentials)?;
         let mut starting = JoinSet::new();
-        let mut fleet = Self { nodes: Vec::new() };
+        let mut fleet = Self { nodes: Vec::new(), servers: options.servers.clone() };
         for number in 0..options.count {
             if number > 0 && (number as usize).is_multiple_of(PER_ENDPOINT) {
                 endpoint = dialler(credentials)?;
@@ -97,11 +100,12 @@ impl Fleet {
             }
             let link = QuicLink::new(endpoint.clone(), options.region.clone(), options.servers.clone());
             let link = Arc::new(link.refusing(NO_FILES));
-            let config = Config::simulated(SimNode { index: options.first.saturating_add(number) });
+            let node = SimNode { index: options.first.saturating_add(number) };
+            let (name, config) = (node.name(), Config::simulated(node));
             let held = held(Arc::clone(&link));
             starting.spawn(async move {
                 let client = Client::start(config, held).await?;
-                Ok(Member { registration: client.registration(), client, link })
+                Ok(Member { name, is_lost: false, registration: client.registration(), client, link })
             });
         }
         while !starting.is_empty() {
@@ -146,6 +150,22 @@ impl Fleet {
     /// network until they are told some again.
     pub fn look_at(&self, nodes: Range<usize>, servers: &[String]) {
         self.nodes.get(nodes).into_iter().flatten().for_each(|member| member.link.look_at(servers));
+    }
+
+    /// Takes a node off the network until [`Self::heal`]. False if there is none of that name.
+    pub(crate) fn lose(&mut self, name: &str) -> bool {
+        let Some(member) = self.nodes.iter_mut().find(|member| member.name == name) else { return false };
+        member.is_lost = true;
+        member.link.look_at(&[]);
+        true
+    }
+
+    /// Brings the lost nodes back.
+    pub(crate) fn heal(&mut self) {
+        for member in self.nodes.iter_mut().filter(|member| member.is_lost) {
+            member.is_lost = false;
+            member.link.look_at(&self.servers);
+        }
     }
 
     /// Stops every task and node for good.

@@ -33,7 +33,7 @@ pub enum ControlError {
     #[error("no dev cluster of yours runs on this machine")]
     NoCluster,
     /// Several run, and which one is meant is not clear.
-    #[error("several dev clusters run: name one as in 'dev -http-port <port> status'; the ports are {0}")]
+    #[error("several dev clusters run: name one as in 'dev -http-port <port> heal'; the ports are {0}")]
     Several(String),
     /// It does not answer.
     #[error("the dev cluster does not answer")]
@@ -104,8 +104,12 @@ pub async fn send_order(order: &Order, http_port: Option<u16>) -> Result<String,
 
 fn find(http_port: Option<u16>) -> Result<PathBuf, ControlError> {
     let running = owner::running();
-    let meant: Vec<_> =
+    let mut meant: Vec<_> =
         running.iter().filter(|one| http_port.is_none_or(|port| one.http_port == port)).collect();
+    // Clusters in other network namespaces may have the same port.
+    if meant.iter().any(|one| one.shares_network()) {
+        meant.retain(|one| one.shares_network());
+    }
     match meant.as_slice() {
         [] => Err(ControlError::NoCluster),
         [one] => Ok(one.socket()),

@@ -8,6 +8,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::actor::{Actor, Stage};
+use crate::simulated::Fleet;
 
 /// What can be done to a running dev cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -40,7 +41,12 @@ const MAX_DELAY: u64 = 10_000;
 
 impl Stage {
     /// Carries an order out and returns what there is to say.
-    pub(super) async fn obey(&self, actors: &mut [Actor], order: &Order) -> Result<String, String> {
+    pub(super) async fn obey(
+        &self,
+        actors: &mut [Actor],
+        fleet: Option<&mut Fleet>,
+        order: &Order,
+    ) -> Result<String, String> {
         match order {
             Order::Partition { one, other } => {
                 let (left, right) = (find(actors, one)?, find(actors, other)?);
@@ -55,6 +61,9 @@ impl Stage {
                 Ok(format!("{one} and {other} cannot reach each other"))
             }
             Order::Kill { name } => {
+                if fleet.is_some_and(|fleet| fleet.lose(name)) {
+                    return Ok(format!("{name} is lost; 'nomadctl dev heal' brings it back"));
+                }
                 let actor = agent(actors, name)?;
                 if !actor.kill() {
                     return Err(format!("{name} does not run"));
@@ -69,6 +78,9 @@ impl Stage {
                 Ok(format!("what {name} sends arrives {millis} ms late"))
             }
             Order::Heal => {
+                if let Some(fleet) = fleet {
+                    fleet.heal();
+                }
                 actors.iter().for_each(|actor| actor.faults.heal());
                 let started = self.revive(actors).await.map_err(|error| wire::with_causes(&error))?;
                 let again = if started.is_empty() {

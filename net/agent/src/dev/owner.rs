@@ -40,6 +40,11 @@ impl Record {
         start_time(self.pid) == Some(self.start_time)
     }
 
+    /// Whether its process is in the network namespace of this one.
+    pub(crate) fn shares_network(&self) -> bool {
+        fs::read_link(format!("/proc/{}/ns/net", self.pid)).ok() == fs::read_link("/proc/self/ns/net").ok()
+    }
+
     /// Where the record of this process is.
     pub(crate) fn path(&self) -> PathBuf {
         folder().join(format!("{}.json", self.pid))

@@ -250,7 +250,7 @@ impl DevCluster {
             };
             let (Some((order, answer)), Some(stage)) = (given, &self.stage) else { return stop.await };
             // Whoever asked may have gone.
-            let _ = answer.send(stage.obey(&mut self.actors, &order).await);
+            let _ = answer.send(stage.obey(&mut self.actors, self.simulated.as_mut(), &order).await);
         }
     }
 
