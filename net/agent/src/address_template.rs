@@ -47,19 +47,22 @@ impl HostAddress {
 
 /// Returns a text with every `{{ … }}` replaced by what it means on this host.
 pub(crate) fn expand(text: &str) -> Result<String, ConfigError> {
-    if text.contains("{{") {
-        expand_on(&addresses(), text).map_err(ConfigError::Invalid)
-    } else {
-        Ok(text.to_owned())
-    }
+    if text.contains("{{") { expand_on(&addresses(), text) } else { Ok(text.to_owned()) }
 }
 
-fn expand_on(host: &[HostAddress], text: &str) -> Result<String, String> {
+fn expand_on(host: &[HostAddress], text: &str) -> Result<String, ConfigError> {
     let mut expanded = String::new();
     let mut rest = text;
     while let Some((before, after)) = rest.split_once("{{") {
-        let (chain, after) = after.split_once("}}").ok_or_else(|| format!("{text:?}: there is no }}}}"))?;
-        let value = evaluate(host, chain).map_err(|problem| format!("{{{{{chain}}}}}: {problem}"))?;
+        let (chain, after) = after
+            .split_once("}}")
+            .ok_or_else(|| ConfigError::Invalid(format!("{text:?}: there is no }}}}")))?;
+        let template = format!("{{{{{chain}}}}}");
+        let value = evaluate(host, chain)
+            .map_err(|problem| ConfigError::Invalid(format!("{template}: {problem}")))?;
+        if value.is_empty() {
+            return Err(ConfigError::NoSuchAddress(template));
+        }
         expanded = expanded + before + &value;
         rest = after;
     }
@@ -113,7 +116,6 @@ fn evaluate(host: &[HostAddress], chain: &str) -> Result<String, String> {
         value = value.filter(&step)?;
     }
     match value {
-        Chain::Text(text) if text.is_empty() => Err("this host has no such address".to_owned()),
         Chain::Text(text) => Ok(text),
         Chain::Addresses(_) => Err("end it with | attr \"address\"".to_owned()),
     }
@@ -237,7 +239,7 @@ mod tests {
             found("eth1", "fe80::1", false),
             found("docker0", "172.17.0.1", false),
         ];
-        expand_on(&host, text)
+        expand_on(&host, text).map_err(|error| error.to_string())
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use ::agent::config::{AgentConfig, load};
+use ::agent::config::{AgentConfig, ConfigError, load};
 
 use crate::context::Context;
 use crate::{CommandError, CommandResult, Exit};
@@ -21,7 +21,14 @@ pub(crate) struct ValidateArgs {
 impl ValidateArgs {
     pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
         let mut config = AgentConfig::default();
-        let checked = load(&self.paths, &mut config).and_then(|()| config.check());
+        let checked = load(&self.paths, &mut config).and_then(|()| match config.check() {
+            // Files are often checked on another host than the one that they are for.
+            Err(error @ ConfigError::NoSuchAddress(_)) => {
+                context.ui.warn(&format!("WARNING: {error}, so the agent would not start here"));
+                Ok(())
+            }
+            checked => checked,
+        });
         checked.map_err(|error| CommandError::failed(format!("Error: {}", wire::with_causes(&error))))?;
         for note in config.warnings().iter().chain(&config.notes) {
             context.ui.warn(&format!("WARNING: {note}"));

@@ -55,7 +55,8 @@ impl AgentConfig {
         self.log_settings()?;
         self.audit.settings(self.data_dir.as_deref().unwrap_or(Path::new("")))?;
         self.check_certificates()?;
-        self.check_names()
+        self.check_names()?;
+        self.check_addresses()
     }
 
     /// Checks that agents can tell friend from foe, or need not.
@@ -86,8 +87,6 @@ impl AgentConfig {
                 ));
             }
         }
-        addresses::bind(self, "http", 0)?;
-        addresses::bind(self, "rpc", 0)?;
         Ok(())
     }
 
@@ -104,10 +103,18 @@ impl AgentConfig {
             let text = "consul.cert_file and consul.key_file belong together";
             return Err(ConfigError::Invalid(text.to_owned()));
         }
-        if self.client.enabled {
-            client_config(self, self.data_dir.as_deref().unwrap_or(Path::new("")))?;
-        }
         Ok(())
+    }
+
+    /// Checks what depends on this host's addresses. That one is missing is reported only if nothing else is wrong.
+    fn check_addresses(&self) -> Result<(), ConfigError> {
+        let data_dir = self.data_dir.as_deref().unwrap_or(Path::new(""));
+        let client = self.client.enabled.then(|| client_config(self, data_dir).err()).flatten();
+        let doors = ["http", "rpc"].into_iter().filter_map(|door| addresses::bind(self, door, 0).err());
+        doors
+            .chain(client)
+            .min_by_key(|error| matches!(error, ConfigError::NoSuchAddress(_)))
+            .map_or(Ok(()), Err)
     }
 
     /// What is allowed and rarely wanted in production.

@@ -29,6 +29,9 @@ pub enum ConfigError {
         /// What was expected.
         problem: String,
     },
+    /// An address template is well-formed, but matches nothing on this host.
+    #[error("{0}: this host has no such address")]
+    NoSuchAddress(String),
     /// A key does not exist.
     #[error("{file}:{line}: unknown key \"{key}\"{}", hint.as_ref().map_or_else(String::new, |hint| format!(": did you mean \"{hint}\"?")))]
     UnknownKey {
