@@ -21,7 +21,7 @@ pub(super) fn package(files: &[Packed], version: &str, machine: &str, time: u64)
     let needs = program.map(|program| needs::packages(&program.bytes)).transpose()?.unwrap_or_default();
     let depends = if needs.is_empty() { String::new() } else { format!("Depends: {}\n", needs.join(", ")) };
     let control = format!(
-        "Package: nomadctl\nArchitecture: {}\n{}{depends}\
+        "Package: nomadctl\nArchitecture: {}\n{}{depends}Recommends: nftables\n\
          Description: workload orchestrator\n One program that is command line, development cluster, server and client, and speaks\n \
          the job language and the HTTP API of HashiCorp Nomad.\n",
         arch(machine),
@@ -92,5 +92,13 @@ mod tests {
         let made = package(&files(), "0.1.0-dev", "x86_64", 1_000).unwrap();
         assert_eq!(made, package(&files(), "0.1.0-dev", "x86_64", 1_000).unwrap());
         assert!(made.starts_with(b"!<arch>\ndebian-binary   1000 "));
+    }
+
+    #[test]
+    fn the_package_recommends_what_bridge_networks_need() {
+        // The signature, two headers and the format's version come before the control archive.
+        let control = &package(&[], "1", "x86_64", 0).unwrap()[8 + 2 * 60 + 4..];
+        let text = std::io::read_to_string(flate2::read::GzDecoder::new(control)).unwrap();
+        assert!(text.contains("\nRecommends: nftables\n"), "{text}");
     }
 }
