@@ -1,15 +1,24 @@
 //! `alloc logs`.
 
-use api::{Client, LogOrigin, LogQuery};
+use api::{Client, JobQuery, LogOrigin, LogQuery};
+use futures::StreamExt as _;
+use futures::future::try_join_all;
 
 use super::find::{alloc_or_job, choose_task};
-use super::tail::{Tail, Target, copy, reading};
+use super::labelled::Labelled;
+use super::tail::{Tail, Target, copy_with, reading};
 use crate::context::Context;
+use crate::format::Length;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
 /// Lines that -tail shows unless told otherwise.
 const DEFAULT_LINES: u64 = 10;
+/// Tasks that are followed at once. Each takes two of the 100 connections that an agent allows an address.
+const MAX_FOLLOWED: usize = 40;
+
+/// An allocation id, a task, and `stdout` or `stderr`.
+type Log<'a> = (&'a str, &'a str, &'static str);
 
 /// Print the logs of a task
 ///
@@ -51,6 +60,10 @@ pub(crate) struct LogsArgs {
     #[arg(long)]
     job: bool,
 
+    /// With -job: every allocation that runs now, or all if none does; each line names its allocation and task
+    #[arg(long, requires = "job")]
+    all: bool,
+
     /// Only allocations of this group
     #[arg(long, value_name = "group")]
     group: Option<String>,
@@ -71,54 +84,89 @@ pub(crate) struct LogsArgs {
 impl LogsArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let client = context.client(&self.global)?;
-        let alloc = alloc_or_job(&client, context, &self.id, self.job, self.group.as_deref()).await?;
-        let named = self.task_flag.as_deref().or(self.task.as_deref());
-        let task = choose_task(&alloc, named)?;
-        let print = |kind, target| self.print(&client, context, &alloc.id, &task, kind, target);
-        match (self.stdout, self.stderr) {
-            (false, true) => print("stderr", Target::Out).await?,
-            (true, true) => self.both(print("stdout", Target::Out), print("stderr", Target::Err)).await?,
-            (false, false) if self.follow => {
-                self.both(print("stdout", Target::Out), print("stderr", Target::Err)).await?;
-            }
-            _ => print("stdout", Target::Out).await?,
+        if self.all {
+            return self.print_all(&client, context).await;
         }
+        let alloc = alloc_or_job(&client, context, &self.id, self.job, self.group.as_deref()).await?;
+        let task = choose_task(&alloc, self.named_task())?;
+        let streams = self.streams().iter().map(|&(kind, target)| {
+            self.print(&client, context, (&alloc.id, &task, kind), move |bytes| {
+                target.write(context.ui, bytes)
+            })
+        });
+        try_join_all(streams).await?;
         Ok(Exit::OK)
     }
 
-    async fn both(
-        &self,
-        out: impl Future<Output = Result<(), CommandError>>,
-        err: impl Future<Output = Result<(), CommandError>>,
-    ) -> Result<(), CommandError> {
-        tokio::try_join!(out, err).map(|_| ())
+    fn named_task(&self) -> Option<&str> {
+        self.task_flag.as_deref().or(self.task.as_deref())
+    }
+
+    /// Which logs of a task are printed, and where.
+    const fn streams(&self) -> &'static [(&'static str, Target)] {
+        match (self.stdout, self.stderr, self.follow) {
+            (false, true, _) => &[("stderr", Target::Out)],
+            (true, true, _) | (false, false, true) => &[("stdout", Target::Out), ("stderr", Target::Err)],
+            _ => &[("stdout", Target::Out)],
+        }
+    }
+
+    /// Prints the logs of a whole job. One that cannot be read does not end the others.
+    async fn print_all(&self, client: &Client, context: &Context<'_>) -> CommandResult {
+        let tasks = self.tasks_of_job(client).await?;
+        let logs = tasks.iter().flat_map(|task| self.streams().iter().map(move |stream| (task, *stream)));
+        let printed = logs.map(|((alloc, task), (kind, target))| async move {
+            let label = format!("{} {task}", Length::verbose(self.verbose).id(alloc));
+            let mut lines = Labelled::new(&label);
+            let write = |bytes: &[u8]| target.write(context.ui, &lines.push(bytes));
+            let result = self.print(client, context, (alloc, task, kind), write).await;
+            target.write(context.ui, &lines.flush());
+            result.inspect_err(|error| context.ui.warn(&format!("{label}: {}", error.message))).is_ok()
+        });
+        let at_once = if self.follow { 2 * MAX_FOLLOWED } else { 1 };
+        let read: Vec<bool> = futures::stream::iter(printed).buffer_unordered(at_once).collect().await;
+        Ok(if read.contains(&false) { Exit::FAILED } else { Exit::OK })
+    }
+
+    /// Lists the allocation ids and task names that `-all` stands for.
+    async fn tasks_of_job(&self, client: &Client) -> Result<Vec<(String, String)>, CommandError> {
+        let asked = client.jobs().allocations(&self.id, JobQuery::Current).await;
+        let mut allocs = asked.map_err(|error| CommandError::request("querying job", &error))?.value;
+        allocs.retain(|alloc| self.group.as_ref().is_none_or(|group| alloc.task_group == *group));
+        if allocs.iter().any(|alloc| alloc.client_status == "running") {
+            allocs.retain(|alloc| alloc.client_status == "running");
+        }
+        let mut tasks = Vec::new();
+        for alloc in allocs {
+            let names = alloc.task_states.into_keys();
+            let wanted = names.filter(|task| self.named_task().is_none_or(|named| named == task));
+            tasks.extend(wanted.map(|task| (alloc.id.clone(), task)));
+        }
+        match tasks.len() {
+            0 => Err(CommandError::failed(format!("No matching tasks of job {:?} found", self.id))),
+            count if self.follow && count > MAX_FOLLOWED => Err(CommandError::failed(format!(
+                "Cannot follow {count} tasks, at most {MAX_FOLLOWED}: choose some with -group or -task"
+            ))),
+            _ => Ok(tasks),
+        }
     }
 
     async fn print(
         &self,
         client: &Client,
         context: &Context<'_>,
-        alloc: &str,
-        task: &str,
-        kind: &'static str,
-        target: Target,
+        log: Log<'_>,
+        write: impl FnMut(&[u8]),
     ) -> Result<(), CommandError> {
         let tail = self.wanted_tail();
+        if !self.follow && tail.is_none() {
+            return print_log(client, context, log, write).await;
+        }
+        let (alloc, task, kind) = log;
         let origin = tail.map_or(LogOrigin::Start(0), |tail| LogOrigin::End(tail.offset()));
         let query = LogQuery { task: task.to_owned(), kind, origin, follow: self.follow };
-        if !self.follow && tail.is_none() {
-            // Without frames a long log comes in half the time.
-            let mut body = client.client().plain_logs(alloc, &query).await.map_err(reading)?;
-            while let Some(bytes) = body.chunk().await.map_err(reading)?
-                && !context.ui.is_closed()
-            {
-                target.write(context.ui, &bytes);
-            }
-            return Ok(());
-        }
-        let stream = client.client().logs(alloc, &query).await;
-        let stream = stream.map_err(reading)?;
-        copy(stream, context, target, tail).await
+        let stream = client.client().logs(alloc, &query).await.map_err(reading)?;
+        copy_with(stream, context, tail, write).await
     }
 
     fn wanted_tail(&self) -> Option<Tail> {
@@ -129,4 +177,21 @@ impl LogsArgs {
             (false, None, None) => None,
         }
     }
+}
+
+/// Prints a whole log. Without frames a long one comes in half the time.
+pub(crate) async fn print_log(
+    client: &Client,
+    context: &Context<'_>,
+    (alloc, task, kind): Log<'_>,
+    mut write: impl FnMut(&[u8]),
+) -> Result<(), CommandError> {
+    let query = LogQuery { task: task.to_owned(), kind, origin: LogOrigin::Start(0), follow: false };
+    let mut body = client.client().plain_logs(alloc, &query).await.map_err(reading)?;
+    while let Some(bytes) = body.chunk().await.map_err(reading)?
+        && !context.ui.is_closed()
+    {
+        write(&bytes);
+    }
+    Ok(())
 }

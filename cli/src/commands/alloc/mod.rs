@@ -4,6 +4,7 @@ mod checks;
 mod exec;
 mod find;
 mod fs;
+mod labelled;
 mod logs;
 mod page;
 mod pause;
@@ -17,7 +18,7 @@ pub(super) use exec::ExecArgs;
 pub(crate) use find::even_prefix;
 pub(super) use find::{Found, look_for};
 pub(super) use fs::FsArgs;
-pub(super) use logs::LogsArgs;
+pub(super) use logs::{LogsArgs, print_log};
 pub(super) use status::StatusArgs;
 pub(super) use tail::{Target, copy};
 

@@ -42,7 +42,7 @@ impl Tail {
 }
 
 impl Target {
-    pub(super) fn write(self, ui: &Ui, bytes: &[u8]) {
+    pub(crate) fn write(self, ui: &Ui, bytes: &[u8]) {
         match self {
             Target::Out => ui.raw_out(bytes),
             Target::Err => ui.raw_err(bytes),
@@ -52,21 +52,31 @@ impl Target {
 
 /// Prints a stream to its end, or until nobody reads any more.
 pub(crate) async fn copy(
-    mut stream: LogStream,
+    stream: LogStream,
     context: &Context<'_>,
     target: Target,
     tail: Option<Tail>,
 ) -> Result<(), CommandError> {
+    copy_with(stream, context, tail, |bytes| target.write(context.ui, bytes)).await
+}
+
+/// Likewise, through a function.
+pub(super) async fn copy_with(
+    mut stream: LogStream,
+    context: &Context<'_>,
+    tail: Option<Tail>,
+    mut write: impl FnMut(&[u8]),
+) -> Result<(), CommandError> {
     if let Some(Tail::Lines(lines)) = tail {
         let (burst, more) = first_burst(&mut stream).await?;
-        target.write(context.ui, last_lines(&burst, lines));
+        write(last_lines(&burst, lines));
         if !more {
             return Ok(());
         }
     }
     while let Some(frame) = stream.next().await.map_err(reading)? {
         match frame {
-            FrameText::Data(bytes) => target.write(context.ui, &bytes),
+            FrameText::Data(bytes) => write(&bytes),
             FrameText::Event(event) => context.ui.warn(&format!("nomadctl: {event:?} event")),
             FrameText::Alive => {}
         }
