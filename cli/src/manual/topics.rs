@@ -15,7 +15,7 @@ pub(crate) struct Topic {
 }
 
 /// Every page, in the order in which somebody new needs them.
-pub(crate) const TOPICS: [Topic; 12] = [
+pub(crate) const TOPICS: [Topic; 13] = [
     Topic {
         name: "getting-started",
         about: "A cluster on this machine, a first job, and the commands of every day",
@@ -25,6 +25,11 @@ pub(crate) const TOPICS: [Topic; 12] = [
         name: "job-files",
         about: "What a job file may say",
         text: include_str!("../../docs/job-files.md"),
+    },
+    Topic {
+        name: "batch",
+        about: "Waiting for results, the queue, concurrency limits, and stopping many jobs",
+        text: include_str!("../../docs/batch.md"),
     },
     Topic {
         name: "drivers",

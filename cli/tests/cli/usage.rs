@@ -199,7 +199,7 @@ fn help_names_the_files_of_the_configuration_directory() {
 
         Arguments:
           <job>...
-            Beginnings of the ids of jobs
+            Beginnings of the ids of jobs, or patterns such as 'work/*'
 
         General Options:
           -address=<addr>
@@ -245,6 +245,10 @@ fn help_names_the_files_of_the_configuration_directory() {
             Do not ask
           -verbose
             Show whole ids
+          -filter=<expression>
+            Stop only the jobs that match this expression, such as 'Status == "pending"'
+          -json
+            Print the stopped jobs as JSON and do not follow their evaluations
     "#]]
     .assert_eq(&text);
 }

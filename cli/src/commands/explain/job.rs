@@ -1,7 +1,7 @@
 //! `explain job`.
 
 use super::page::NodesArgs;
-use crate::commands::job::{find_job, in_namespace};
+use crate::commands::job::{find_job, in_namespace, queue_position};
 use crate::context::Context;
 use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
@@ -33,6 +33,12 @@ impl JobArgs {
         let client = in_namespace(&client, &job);
         let asked = client.explain().job(&job.id, self.nodes.query()).await;
         let reply = asked.map_err(|error| CommandError::request("explaining job", &error))?;
+        if !self.output.is_machine()
+            && reply.value.groups.iter().any(|group| group.queued > 0)
+            && let Some(position) = queue_position(&client, context.clock, &job.id).await
+        {
+            context.ui.print(&format!("{position}\n"));
+        }
         self.nodes.print(&reply, &self.output, context)
     }
 }

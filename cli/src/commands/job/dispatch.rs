@@ -3,22 +3,18 @@
 use std::collections::BTreeMap;
 use std::io::Read as _;
 
-use api::view::JobSummary;
-use api::{Client, DispatchRequest, JobQuery};
+use api::DispatchRequest;
 
-use super::ended::Ended;
 use super::find::{find_job_where, in_namespace};
-use crate::commands::show;
+use super::wait::WaitArgs;
 use crate::context::Context;
 use crate::follow::Monitor;
-use crate::format::{KeyValue, Length};
+use crate::format::{KeyValue, Length, canonical_json};
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
 /// Largest payload that is read, in bytes; the agent allows 16 KiB.
 const MAX_PAYLOAD: u64 = 1 << 20;
-/// Time between two looks at a child that is waited for.
-const PAUSE: std::time::Duration = std::time::Duration::from_millis(250);
 
 /// Run a copy of a parameterized job
 ///
@@ -36,9 +32,12 @@ pub(crate) struct DispatchArgs {
     #[arg(long)]
     detach: bool,
 
-    /// Wait until the copy is over: exit code 2 when an allocation failed, 1 when one was stopped or never placed
+    #[command(flatten)]
+    wait: WaitArgs,
+
+    /// Print the answer as JSON and do not follow the evaluation
     #[arg(long)]
-    wait: bool,
+    json: bool,
 
     /// Make no second copy for the same token
     #[arg(long, value_name = "token")]
@@ -80,18 +79,23 @@ impl DispatchArgs {
         let job = find_job_where(&client, context, &self.job, "parameterized", parameterized).await?;
         let client = in_namespace(&client, &job);
         let answer = client.jobs().dispatch(&job.id, &request).await;
-        let answer =
-            answer.map_err(|error| CommandError::failed(format!("Failed to dispatch job: {error}")))?.value;
+        let reply =
+            answer.map_err(|error| CommandError::failed(format!("Failed to dispatch job: {error}")))?;
+        let answer = reply.value;
         let child = &answer.dispatched_job_id;
         let eval_id = Some(length.id(&answer.eval_id)).filter(|id| !id.is_empty());
         let head = KeyValue::new().add("Dispatched Job ID", child).add_some("Evaluation ID", eval_id);
-        context.ui.print(&head.render());
-        if self.detach || answer.eval_id.is_empty() {
+        context.ui.print(&if self.json { canonical_json(&reply.raw) } else { head.render() });
+        // A repeated idempotency token makes no evaluation, but its copy can be waited for. A periodic copy never ends.
+        let waits = self.wait.is_wanted() && !job.periodic;
+        if self.detach || !waits && (self.json || answer.eval_id.is_empty()) {
             return Ok(Exit::OK);
         }
-        context.ui.print("");
-        if self.wait {
-            return wait(&client, context, child).await;
+        if !self.json {
+            context.ui.print("");
+        }
+        if waits {
+            return self.wait.run(&client, context, child, self.json).await;
         }
         Monitor::new(&client, context, length).follow(&answer.eval_id).await
     }
@@ -121,31 +125,4 @@ fn meta(flags: &[String]) -> Result<BTreeMap<String, String>, CommandError> {
         _ => Err(CommandError::failed(format!("Error parsing meta value {flag:?}: expected key=value"))),
     };
     flags.iter().map(split).collect()
-}
-
-/// Waits until a child is over, shows how its groups ended, and says what is missing for a success.
-async fn wait(client: &Client, context: &Context<'_>, child: &str) -> CommandResult {
-    let failed = |error| CommandError::request("waiting for the dispatched job", &error);
-    let job = loop {
-        let job = match client.jobs().info(child, api::Query::default()).await {
-            Err(error) if error.status() == Some(404) => {
-                return Err(CommandError::failed(format!(
-                    "Job {child:?} was purged: how it ended is not known"
-                )));
-            }
-            job => job.map_err(failed)?.value,
-        };
-        if job.status == "dead" || context.ui.is_closed() {
-            break job;
-        }
-        tokio::time::sleep(PAUSE).await;
-    };
-    let summary: JobSummary = client.jobs().summary(child).await.map_err(failed)?.value;
-    let allocs = client.jobs().allocations(child, JobQuery::Current).await.map_err(failed)?.value;
-    context.ui.print(&show::summary_table(&summary));
-    let ended = Ended::of(&job, &allocs);
-    let Some(shortfall) = ended.shortfall() else { return Ok(Exit::OK) };
-    let how = if job.stop { "was stopped" } else { "did not succeed" };
-    context.ui.warn(&format!("Job {child:?} {how}: {shortfall}"));
-    Ok(if ended.has_failures() { Exit::UNPLACED } else { Exit::FAILED })
 }

@@ -15,23 +15,39 @@ pub(super) struct Ended {
     stopped: i64,
 }
 
+/// The allocations of a job that were not replaced.
+pub(super) fn last_attempts<'a>(job: &JobView, allocs: &'a [AllocStub]) -> Vec<&'a AllocStub> {
+    // A system job has one allocation for each node, all of one name.
+    let by_node = job.job_type == "sysbatch";
+    let mut last: BTreeMap<(&str, &str), &AllocStub> = BTreeMap::new();
+    for alloc in allocs {
+        let node = if by_node { alloc.node_id.as_str() } else { "" };
+        let known = last.entry((&alloc.name, node)).or_insert(alloc);
+        if known.create_index < alloc.create_index {
+            *known = alloc;
+        }
+    }
+    last.into_values().collect()
+}
+
+/// The first task that failed by exiting, with its last exit code.
+pub(super) fn task_exit_code<'a>(allocs: &[&'a AllocStub]) -> Option<(&'a str, u8)> {
+    let tasks = allocs.iter().flat_map(|alloc| &alloc.task_states);
+    tasks.filter(|(_, state)| state.failed).find_map(|(task, state)| {
+        let exit = state.events.iter().rfind(|event| event.kind == "Terminated")?;
+        let code: u8 = exit.details.get("exit_code")?.parse().ok()?;
+        (code != 0).then_some((task.as_str(), code))
+    })
+}
+
 impl Ended {
     /// Looks at all allocations of a job.
     pub(super) fn of(job: &JobView, allocs: &[AllocStub]) -> Self {
-        // A system job has one allocation for each node, all of one name.
-        let by_node = job.job_type == "sysbatch";
-        let mut last: BTreeMap<(&str, &str), &AllocStub> = BTreeMap::new();
-        for alloc in allocs {
-            let node = if by_node { alloc.node_id.as_str() } else { "" };
-            let known = last.entry((&alloc.name, node)).or_insert(alloc);
-            if known.create_index < alloc.create_index {
-                *known = alloc;
-            }
-        }
+        let last = last_attempts(job, allocs);
         let count = job.task_groups.iter().map(|group| group.count).sum::<i64>();
         let found = i64::try_from(last.len()).unwrap_or(i64::MAX);
         let mut ended = Self { wanted: count.max(found), ..Self::default() };
-        for alloc in last.values() {
+        for alloc in last {
             match (alloc.client_status.as_str(), alloc.desired_status.as_str()) {
                 ("failed" | "lost", _) => ended.failed += 1,
                 ("complete", "run") => ended.succeeded += 1,

@@ -14,6 +14,7 @@ mod launch;
 mod periodic;
 mod plan;
 mod promote;
+mod queue;
 mod restart;
 mod revert;
 mod run;
@@ -24,12 +25,14 @@ mod status;
 mod stop;
 mod tag;
 mod validate;
+mod wait;
 
 pub(super) use action::ActionArgs;
 pub(super) use find::{find_job, in_namespace};
 pub(super) use init::InitArgs;
 pub(super) use inspect::InspectArgs;
 pub(super) use plan::PlanArgs;
+pub(super) use queue::queue_position;
 pub(super) use run::RunArgs;
 pub(super) use start::{StartArgs, submission_of};
 pub(super) use status::StatusArgs;
@@ -55,6 +58,7 @@ pub(super) enum JobCommand {
     Periodic(periodic::PeriodicCommand),
     Plan(PlanArgs),
     Promote(promote::PromoteArgs),
+    Queue(queue::QueueArgs),
     Restart(restart::RestartArgs),
     Revert(revert::RevertArgs),
     Run(RunArgs),
@@ -80,6 +84,7 @@ impl JobCommand {
             JobCommand::History(args) => args.run(context).await,
             JobCommand::Periodic(command) => command.run(context).await,
             JobCommand::Promote(args) => args.run(context).await,
+            JobCommand::Queue(args) => args.run(context).await,
             JobCommand::Restart(args) => args.run(context).await,
             JobCommand::Revert(args) => args.run(context).await,
             JobCommand::Scale(args) => args.run(context).await,

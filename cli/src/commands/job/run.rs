@@ -1,14 +1,15 @@
 //! `job run`.
 
 use api::view::RegisterResponse;
-use api::{Client, RegisterRequest};
+use api::{Client, RegisterRequest, Reply};
 use serde_json::{Value, json};
 
 use super::launch::next_launch;
+use super::wait::WaitArgs;
 use crate::commands::show;
 use crate::context::Context;
 use crate::follow::Monitor;
-use crate::format::{Length, ordered_json};
+use crate::format::{Length, canonical_json, ordered_json};
 use crate::global::GlobalArgs;
 use crate::job_file::{JobFile, JobFileArgs};
 use crate::{CommandError, CommandResult, Exit};
@@ -33,6 +34,13 @@ pub(crate) struct RunArgs {
     /// Return after the job was registered
     #[arg(long)]
     detach: bool,
+
+    #[command(flatten)]
+    wait: WaitArgs,
+
+    /// Print the answer as JSON and do not follow the evaluation
+    #[arg(long)]
+    json_output: bool,
 
     /// Priority of the evaluation instead of the job's
     #[arg(long, value_name = "priority")]
@@ -75,6 +83,8 @@ impl RunArgs {
             file: JobFileArgs { hcl2_strict: true, ..JobFileArgs::default() },
             check_index: None,
             detach: false,
+            wait: WaitArgs::default(),
+            json_output: false,
             eval_priority: None,
             output: false,
             policy_override: false,
@@ -100,14 +110,45 @@ impl RunArgs {
             return Ok(Exit::OK);
         }
         let client = file.scope(&client);
-        let answer = self.register(&client, &file).await?;
-        if let Some(warnings) = show::warnings_block(&answer.warnings) {
-            context.ui.print(&format!("{warnings}\n"));
+        self.check_wait(&file)?;
+        let mut reply = self.register(&client, &file).await?;
+        let id = file.text("ID").unwrap_or_default();
+        let exit = if self.json_output {
+            if let Some(answer) = reply.raw.as_object_mut() {
+                answer.insert("JobID".to_owned(), json!(id));
+            }
+            context.ui.print(&canonical_json(&reply.raw));
+            Exit::OK
+        } else {
+            if let Some(warnings) = show::warnings_block(&reply.value.warnings) {
+                context.ui.print(&format!("{warnings}\n"));
+            }
+            self.report(&client, context, &file, &reply.value).await?
+        };
+        if self.wait.is_wanted() {
+            return self.wait.run(&client, context, id, self.json_output).await;
         }
-        self.report(&client, context, &file, &answer).await
+        Ok(exit)
     }
 
-    async fn register(&self, client: &Client, file: &JobFile) -> Result<RegisterResponse, CommandError> {
+    /// Refuses to wait for a job that has no end.
+    fn check_wait(&self, file: &JobFile) -> Result<(), CommandError> {
+        let ends = matches!(file.text("Type"), Some("batch" | "sysbatch"))
+            && file.job["Periodic"].is_null()
+            && file.job["ParameterizedJob"].is_null();
+        let problem = match (self.wait.is_wanted(), self.detach, ends) {
+            (true, true, _) => "cannot be used with -detach",
+            (true, _, false) => "need a batch or sysbatch job that is neither periodic nor parameterized",
+            _ => return Ok(()),
+        };
+        Err(CommandError::failed(format!("-wait, -exit-code and -logs {problem}")))
+    }
+
+    async fn register(
+        &self,
+        client: &Client,
+        file: &JobFile,
+    ) -> Result<Reply<RegisterResponse>, CommandError> {
         let request = RegisterRequest {
             job: file.job.clone(),
             submission: Some(file.submission.clone()),
@@ -117,14 +158,13 @@ impl RunArgs {
             policy_override: self.policy_override,
             eval_priority: self.eval_priority,
         };
-        let reply = client.jobs().register(&request).await.map_err(|error| match error.body() {
+        client.jobs().register(&request).await.map_err(|error| match error.body() {
             Some(text) if text.contains("Enforcing job modify index") => {
                 let start = text.find("Enforcing").unwrap_or(0);
                 CommandError::failed(format!("{}\nJob not updated", &text[start..]))
             }
             _ => CommandError::request("submitting job", &error),
-        })?;
-        Ok(reply.value)
+        })
     }
 
     async fn report(
@@ -137,7 +177,7 @@ impl RunArgs {
         let id = file.text("ID").unwrap_or_default();
         let namespace = client.config().namespace.as_deref().unwrap_or("default");
         let page = format!("jobs/{id}@{namespace}");
-        if self.detach || answer.eval_id.is_empty() {
+        if self.detach || self.wait.is_wanted() || answer.eval_id.is_empty() {
             context.ui.print("Job registration successful");
             if !answer.eval_id.is_empty() {
                 context.ui.print(&format!("Evaluation ID: {}", answer.eval_id));

@@ -2,16 +2,21 @@
 
 use api::view::JobStub;
 use api::{ApiError, Client, JobQuery, Query};
+use futures::StreamExt as _;
 use serde_json::{Value, json};
 
 use super::find::{find_job, in_namespace};
 use super::launch::next_launch;
+use super::queue::queue_position;
 use crate::commands::show::{self, JobPage};
 use crate::commands::status::DetailArgs;
 use crate::context::Context;
-use crate::format::{Length, OutputArgs, document};
+use crate::format::{Length, OutputArgs, canonical_json, document};
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
+
+/// Jobs whose details are requested at a time.
+const AT_ONCE: usize = 8;
 
 /// Show the status of jobs
 ///
@@ -72,13 +77,7 @@ impl StatusArgs {
         let asked = client.jobs().list(Query::default()).await;
         let reply = asked.map_err(|error| CommandError::request("querying jobs", &error))?;
         if self.output.is_machine() {
-            let mut pages: Vec<Value> = Vec::new();
-            for job in &reply.value {
-                let client = in_namespace(client, job);
-                pages.push(self.ask(&client, job).await.map_err(querying)?.1);
-            }
-            context.ui.print(&self.output.render(&Value::Array(pages))?.unwrap_or_default());
-            return Ok(Exit::OK);
+            return self.list_for_machines(client, context, &reply.value).await;
         }
         let all_namespaces = client.config().namespace.as_deref() == Some("*");
         context.ui.print(&show::job_list(&reply.value, context.clock, all_namespaces));
@@ -87,14 +86,21 @@ impl StatusArgs {
     }
 
     async fn show(&self, client: &Client, context: &Context<'_>, found: &JobStub) -> CommandResult {
-        let (mut page, raw) = self.ask(client, found).await.map_err(querying)?;
+        let job = client.jobs().info(&found.id, Query::default()).await.map_err(querying)?;
+        let (mut page, raw) = self.ask(client, &found.id).await.map_err(querying)?;
         if let Some(text) = self.output.render(&json!([raw]))? {
             context.ui.print(&text);
             return Ok(Exit::OK);
         }
+        page.job = job.value;
+        if !self.short {
+            page.children = children(client, found).await.map_err(querying)?;
+        }
+        if page.evals.iter().any(|eval| eval.status == "blocked") {
+            page.queue_position = queue_position(client, context.clock, &found.id).await;
+        }
         if found.periodic && !found.stop {
-            let job = client.jobs().info(&found.id, Query::default()).await.map_err(querying)?.raw;
-            page.next_launch = next_launch(client, context.clock, &job).await;
+            page.next_launch = next_launch(client, context.clock, &job.raw).await;
         }
         context.ui.print(&show::job_status(&page, context.clock, Length::verbose(self.verbose)));
         context.web_hint(
@@ -105,17 +111,43 @@ impl StatusArgs {
         Ok(Exit::OK)
     }
 
-    /// Asks for everything about a job; returns the page and the JSON for machines.
-    async fn ask(&self, client: &Client, found: &JobStub) -> Result<(JobPage, Value), ApiError> {
+    /// Prints the details of all jobs. JSON is printed as it arrives, since thousands of jobs take gigabytes.
+    async fn list_for_machines(
+        &self,
+        client: &Client,
+        context: &Context<'_>,
+        jobs: &[JobStub],
+    ) -> CommandResult {
+        let asked = jobs.iter().map(|job| async move { self.ask(&in_namespace(client, job), &job.id).await });
+        let mut answers = futures::stream::iter(asked).buffered(AT_ONCE);
+        let (mut kept, mut begun) = (Vec::new(), false);
+        while let Some(answer) = answers.next().await
+            && !context.ui.is_closed()
+        {
+            let raw = match answer {
+                // It was purged after it was listed.
+                Err(error) if error.status() == Some(404) => continue,
+                answer => answer.map_err(querying)?.1,
+            };
+            if self.output.json {
+                let item = format!("{}\n{}", if begun { ',' } else { '[' }, canonical_json(&raw));
+                context.ui.raw_out(item.replace('\n', "\n    ").as_bytes());
+                begun = true;
+            } else {
+                kept.push(raw);
+            }
+        }
+        let rest =
+            if begun { "\n]".to_owned() } else { self.output.render(&kept.into())?.unwrap_or_default() };
+        context.ui.print(&rest);
+        Ok(Exit::OK)
+    }
+
+    /// Asks for what a job runs; returns that part of its page, and the JSON for machines.
+    async fn ask(&self, client: &Client, id: &str) -> Result<(JobPage, Value), ApiError> {
         let jobs = client.jobs();
-        let id = &found.id;
-        let job = jobs.info(id, Query::default()).await?;
-        let mut page = JobPage {
-            job: job.value,
-            short: self.short,
-            show_evals: self.evals || self.verbose,
-            ..JobPage::default()
-        };
+        let mut page =
+            JobPage { short: self.short, show_evals: self.evals || self.verbose, ..JobPage::default() };
         if self.short && !self.output.is_machine() {
             return Ok((page, Value::Null));
         }
@@ -134,7 +166,6 @@ impl StatusArgs {
         page.allocs = allocs.value;
         page.evals = evals.value;
         page.deployment = deployment.value;
-        page.children = children(client, found).await?;
         Ok((page, raw))
     }
 }

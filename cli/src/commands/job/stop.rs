@@ -1,12 +1,13 @@
 //! `job stop`.
 
 use api::view::JobStub;
-use api::{Client, StopQuery};
+use api::{Client, Query, StopQuery};
+use serde_json::json;
 
 use super::find::{find_job, in_namespace};
 use crate::context::Context;
 use crate::follow::Monitor;
-use crate::format::Length;
+use crate::format::{Length, canonical_json};
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
@@ -46,7 +47,15 @@ pub(crate) struct StopArgs {
     #[arg(long)]
     verbose: bool,
 
-    /// Beginnings of the ids of jobs
+    /// Stop only the jobs that match this expression, such as 'Status == "pending"'
+    #[arg(long, value_name = "expression", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    filter: Option<String>,
+
+    /// Print the stopped jobs as JSON and do not follow their evaluations
+    #[arg(long)]
+    json: bool,
+
+    /// Beginnings of the ids of jobs, or patterns such as 'work/*'
     #[arg(value_name = "job", required = true)]
     jobs: Vec<String>,
 }
@@ -65,31 +74,28 @@ impl StopArgs {
         let client = context.client(&self.global)?;
         let mut exit = Exit::OK;
         let mut found: Vec<JobStub> = Vec::new();
-        for prefix in &self.jobs {
-            let job = match find_job(&client, context, prefix).await {
-                Ok(job) => job,
-                Err(error) => {
-                    fail(context, error, &mut exit);
-                    continue;
-                }
-            };
-            if job.id != *prefix
-                && !self.yes
-                && !context.ui.confirm(&format!("Are you sure you want to stop job {:?}?", job.id))
-            {
-                context.ui.print("Cancelling job stop");
-                continue;
+        for name in &self.jobs {
+            match self.choose(&client, context, name).await {
+                Ok(jobs) => found.extend(jobs),
+                Err(error) => fail(context, error, &mut exit),
             }
-            found.push(job);
         }
+        let mut stopped = Vec::new();
         // All are told before the first is followed, which may take long.
         let mut told: Vec<(Client, String)> = Vec::new();
         for job in &found {
             let client = in_namespace(&client, job);
             match self.stop(&client, job).await {
-                Ok(eval_id) => told.push((client, eval_id)),
+                Ok(eval_id) => {
+                    stopped.push(json!({ "JobID": job.id, "Namespace": job.namespace, "EvalID": eval_id }));
+                    told.push((client, eval_id));
+                }
                 Err(error) => fail(context, error, &mut exit),
             }
+        }
+        if self.json {
+            context.ui.print(&canonical_json(&stopped.into()));
+            return Ok(exit);
         }
         for (client, eval_id) in told.iter().filter(|(_, eval_id)| !eval_id.is_empty()) {
             if self.detach {
@@ -100,6 +106,52 @@ impl StopArgs {
             exit = if exit == Exit::OK { ended } else { exit };
         }
         Ok(exit)
+    }
+
+    /// Finds the jobs that an argument stands for. Anything but an exact id has to be confirmed.
+    async fn choose(
+        &self,
+        client: &Client,
+        context: &Context<'_>,
+        name: &str,
+    ) -> Result<Vec<JobStub>, CommandError> {
+        let jobs = if name.contains('*') || self.filter.is_some() {
+            self.matching(client, name).await?
+        } else {
+            vec![find_job(client, context, name).await?]
+        };
+        let what = match jobs.as_slice() {
+            [] => return Err(CommandError::failed(format!("No job(s) to stop match {name:?}"))),
+            [job] if job.id == name => return Ok(jobs),
+            [job] => format!("job {:?}", job.id),
+            [first, .., last] => format!("{} jobs, from {:?} to {:?}", jobs.len(), first.id, last.id),
+        };
+        if self.json && !self.yes {
+            return Err(CommandError::failed(format!("With -json, add -yes to stop {what}")));
+        }
+        if self.yes || context.ui.confirm(&format!("Are you sure you want to stop {what}?")) {
+            return Ok(jobs);
+        }
+        context.ui.print("Cancelling job stop");
+        Ok(Vec::new())
+    }
+
+    /// Lists the jobs that match a pattern and the filter. Dead ones are left alone unless they are to be purged.
+    async fn matching(&self, client: &Client, pattern: &str) -> Result<Vec<JobStub>, CommandError> {
+        let prefix = pattern.split('*').next().unwrap_or_default();
+        let asked = client.jobs().list(Query { filter: self.filter.clone(), ..Query::prefix(prefix) }).await;
+        let mut jobs = asked.map_err(|error| CommandError::request("querying jobs", &error))?.value;
+        // An id may itself contain a star.
+        if jobs.iter().any(|job| job.id == pattern) {
+            jobs.retain(|job| job.id == pattern);
+        } else {
+            jobs.retain(|job| {
+                text::matches_wildcard(pattern, &job.id) && (self.purge || job.status != "dead")
+            });
+        }
+        // Waiting jobs go first, or they would start in the room that the running ones leave.
+        jobs.sort_by_key(|job| job.status != "pending");
+        Ok(jobs)
     }
 
     /// Tells a job to stop and returns its evaluation; empty when there is none.

@@ -29,6 +29,10 @@ pub fn planned(job: &serde_json::Value, groups: Vec<GroupExplainedView>) -> Stri
 
 fn group_page(view: &ExplainView, group: &GroupExplainedView, length: Length) -> String {
     let mut sections = vec![headline(view, group, length)];
+    if !group.metric.quota_exhausted.is_empty() {
+        // The nodes are not what holds it back.
+        return sections.concat();
+    }
     if !runs_everywhere(&view.kind, group) {
         sections.extend(changes(group, length));
     }

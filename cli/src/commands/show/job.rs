@@ -25,6 +25,8 @@ pub struct JobPage {
     pub children: Vec<JobStub>,
     /// When it is launched next, with the distance; `None` when it is not periodic or nobody says.
     pub next_launch: Option<String>,
+    /// Where it is in the queue, if it waits.
+    pub queue_position: Option<String>,
     /// Shows the evaluations.
     pub show_evals: bool,
     /// Shows nothing but the job itself.
@@ -49,7 +51,9 @@ pub fn job_status(page: &JobPage, clock: &Clock, length: Length) -> String {
         sections.push(format!("Evaluations\n{}", evaluations(&page.evals, length)));
     }
     sections.extend(lost_work(page));
+    sections.extend(preempted(&page.allocs));
     sections.extend(placement_failure(&page.evals));
+    sections.extend(page.queue_position.as_ref().map(|position| format!("Queue\n{position}")));
     sections.extend(page.deployment.as_ref().map(|deployment| latest(deployment, clock, length)));
     sections.extend(actions(&page.job));
     sections.push(format!("Allocations\n{}", newest_first(&page.allocs, clock, length)));
@@ -126,6 +130,15 @@ fn lost_work(page: &JobPage) -> Option<String> {
     })
 }
 
+/// Returns how many of the allocations that the summary calls complete were evicted.
+fn preempted(allocs: &[AllocStub]) -> Option<String> {
+    let evicted =
+        allocs.iter().filter(|alloc| alloc.desired_status == "evict" && alloc.client_status == "complete");
+    let count = evicted.count();
+    (count > 0)
+        .then(|| format!("Preemptions\n\"Complete\" includes {count} evicted for jobs of higher priority"))
+}
+
 /// Returns why the newest blocked evaluation could not place everything.
 fn placement_failure(evals: &[EvalView]) -> Option<String> {
     let blocked = evals
@@ -181,6 +194,7 @@ fn parameters(job: &JobView) -> Option<String> {
         .add("Payload", &rules.payload)
         .add("Required Metadata", rules.meta_required.join(", "))
         .add("Optional Metadata", rules.meta_optional.join(", "))
+        .add_some("Max Concurrent", (rules.max_concurrent > 0).then_some(rules.max_concurrent))
         .render();
     Some(format!("Parameterized Job\n{rules}"))
 }
