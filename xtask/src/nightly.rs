@@ -18,11 +18,12 @@ const SEEDS: &str = "1..20";
 /// A part with its name.
 type Part = (&'static str, fn() -> Result<()>);
 
-const PARTS: [Part; 20] = [
+const PARTS: [Part; 21] = [
     ("scheduler", || properties("scheduler")),
     ("jobspec", || properties("jobspec")),
     ("lives", || lives("lives_of", "NOMADCTL_LIVES", "2000")),
     ("kills", || lives("killed_agents", "NOMADCTL_KILLS", "100")),
+    ("large-plans", || stage("large plans", tests("binary", "large_plans").env("NOMADCTL_NODES", "5000"))),
     ("released", released::released),
     ("cgroup2", || cgroup2::cgroup2(&[])),
     ("web", || stage("web interface", tests("binary", "web_").env("NOMADCTL_WEB_FULL", "1"))),

@@ -104,3 +104,85 @@ pub(crate) fn ends_are_told() {
     assert!(logs.stderr.contains("simulated node"), "{logs:?}");
     cluster.interrupt();
 }
+
+fn json(text: &str) -> Value {
+    serde_json::from_str(text).unwrap_or_else(|error| panic!("{error}: {text}"))
+}
+
+/// A job of two instances that run a script.
+fn plain(script: &str) -> String {
+    dispatched("plain", 10)
+        .replace("parameterized {", "meta {")
+        .replace(r#"meta_required = ["command"]"#, &format!("command = {script:?}"))
+        .replace("    restart {", "    count = 2\n    restart {")
+}
+
+/// Scripts get exit codes, logs and ids without a loop over the API.
+pub(crate) fn scripts_get_results() {
+    let mut cluster = DevCluster::start("results", &["-servers", "1", "-clients", "1"]);
+    let run = |job: &str, flags: &[&str]| {
+        let file = cluster.dir.write("job.nomad.hcl", job);
+        cluster.nomadctl(&[&["job", "run"], flags, &[file.to_str().unwrap()]].concat())
+    };
+    let refused = run(&dispatched("work", 10), &["-wait"]);
+    assert!(refused.code == 1 && refused.stderr.contains("neither periodic nor"), "{refused:?}");
+    assert_eq!(cluster.nomadctl(&["job", "status", "-json"]).expect(0), "[]\n");
+
+    let failed = run(&plain("echo out$NOMAD_ALLOC_INDEX; echo oops >&2; exit 42"), &["-exit-code", "-logs"]);
+    assert!(failed.stdout.ends_with("out0\nout1\n") && failed.stderr.contains("oops"), "{failed:?}");
+    failed.expect(42);
+    let all = cluster.nomadctl(&["alloc", "logs", "-f", "-job", "-all", "plain"]).expect(0);
+    assert!(all.contains(" t | out0\n") && all.contains(" t | out1\n"), "{all}");
+    assert_eq!(json(&run(&plain("true"), &["-wait", "-json-output"]).expect(0))["JobID"], "plain");
+
+    submit(&cluster, "work", &dispatched("work", 10));
+    let dispatch =
+        ["job", "dispatch", "-json", "-exit-code", "-idempotency-token=once", "-meta=command=exit 7", "work"];
+    for _ in 0..2 {
+        let answer = json(&cluster.nomadctl(&dispatch).expect(7));
+        assert_eq!(answer["DispatchedJobID"], child(&cluster, "work").unwrap());
+    }
+    let listed = cluster.nomadctl(&["job", "status", "-json"]).expect(0);
+    assert_eq!(json(&listed).as_array().unwrap().len(), 3);
+    assert_eq!(listed.trim_end(), nomadctl::format::canonical_json(&json(&listed)));
+    cluster.interrupt();
+}
+
+/// Copies beyond `max_concurrent` wait in a queue that can be read, and stopped as a whole.
+pub(crate) fn queue_is_shown_and_stopped() {
+    let mut cluster = DevCluster::start("queue", &["-servers", "1", "-clients", "1"]);
+    submit(
+        &cluster,
+        "work",
+        &dispatched("work", 10).replace("meta_required", "max_concurrent = 1\nmeta_required"),
+    );
+    let ok = |args: &[&str]| cluster.nomadctl(args).expect(0);
+    let dispatch = |priority: &str| {
+        let answer =
+            ok(&["job", "dispatch", "-json", "-priority", priority, "-meta=command=exec sleep 900", "work"]);
+        json(&answer)["DispatchedJobID"].as_str().unwrap().to_owned()
+    };
+    let first = dispatch("50");
+    cluster.await_running(&first, 1);
+    let [low, high, last] = ["20", "80", "20"].map(dispatch);
+    eventually(SETTLE, || {
+        let queue = json(&ok(&["job", "queue", "-json"]));
+        queue.as_array()?.iter().map(|job| &job["JobID"]).eq([&high, &low, &last]).then_some(())
+    });
+    for text in [ok(&["job", "status", &low]), ok(&["explain", "job", &low])] {
+        assert!(text.contains("Number 2 of 3 in the queue for max_concurrent of default/work"), "{text}");
+        assert!(!text.contains("Nodes that take it"), "{text}");
+    }
+    ok(&["job", "stop", "-detach", &first]);
+    cluster.await_running(&high, 1);
+
+    assert!(ok(&["job", "stop", "work/*"]).contains("Cancelling job stop"));
+    cluster.nomadctl(&["job", "stop", "-yes", "-filter", "", "work/*"]).expect(1);
+    let stop = |flag: &str| json(&ok(&["job", "stop", "-yes", "-json", flag, "work/*"]));
+    assert_eq!(stop("-filter=Priority == 20").as_array().unwrap().len(), 2);
+    assert_eq!(cluster.running(&high).len(), 1);
+    stop("-detach");
+    cluster.await_running(&high, 0);
+    assert_eq!(cluster.get("/v1/job/work")["Stop"], false);
+    cluster.interrupt();
+}

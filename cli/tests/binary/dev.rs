@@ -104,3 +104,18 @@ pub(crate) fn regions_suffer_on_demand() {
     });
     cluster.interrupt();
 }
+
+/// A simulated node is lost and comes back on demand.
+pub(crate) fn simulated_node_is_lost() {
+    let mut cluster = DevCluster::start("lost", &["-servers", "1", "-clients", "0", "-sim-nodes", "2"]);
+    let port = cluster.address.rsplit_once(':').unwrap().1;
+    for (order, missing) in [(&["kill", "sim-1"][..], &["sim-1"][..]), (&["heal"], &[])] {
+        cluster.nomadctl(&[&["dev", "-http-port", port], order].concat()).expect(0);
+        eventually(2 * SETTLE, || {
+            let nodes = cluster.get("/v1/nodes");
+            let away = nodes.as_array()?.iter().filter(|node| node["Status"] != "ready");
+            away.map(|node| &node["Name"]).eq(missing).then_some(())
+        });
+    }
+    cluster.interrupt();
+}

@@ -19,6 +19,7 @@ mod bridges;
 mod chance;
 mod churn;
 mod cluster;
+mod compatibility;
 mod crash;
 mod crowds;
 mod dev;
@@ -30,6 +31,7 @@ mod identities;
 mod interventions;
 mod introductions;
 mod large_jobs;
+mod large_plans;
 mod launches;
 mod main_job;
 mod moving;
@@ -75,6 +77,12 @@ fn main() -> std::process::ExitCode {
         ("a_periodic_job_is_launched_at_every_tick", launches::a_cron_of_seconds),
         ("a_parameterized_job_runs_once_for_each_dispatch", launches::a_dispatch),
         ("who_waits_for_a_job_learns_how_it_ended", batch::ends_are_told),
+        ("scripts_get_the_results_of_batch_jobs", batch::scripts_get_results),
+        ("a_queue_of_dispatched_jobs_is_shown_and_stopped", batch::queue_is_shown_and_stopped),
+        ("large_plans_survive_their_leader", large_plans::survive_their_leader),
+        ("details_that_others_rely_on_are_as_in_nomad", compatibility::details_are_as_in_nomad),
+        ("a_simulated_node_is_lost_on_demand", dev::simulated_node_is_lost),
+        ("a_released_cluster_is_imported", moving::a_released_cluster_is_taken_over),
         ("people_restart_replace_and_clean_up", interventions::people_step_in),
         ("a_silent_client_is_missed_and_taken_back", absence::silent_client_is_missed),
         ("a_stopped_client_agent_is_expected_back", absence::stopped_client_is_expected_back),
@@ -107,6 +115,7 @@ fn main() -> std::process::ExitCode {
         ("a_saved_state_comes_up_on_a_fresh_cluster", servers::snapshot_moves_to_a_fresh_cluster),
         ("new_servers_find_everything_that_runs", restores::new_servers_find_everything),
         ("servers_come_and_go", servers::servers_come_and_go),
+        ("a_running_server_that_is_told_to_leave_is_leaving", servers::running_server_is_leaving),
         ("servers_find_each_other_at_other_addresses", servers::servers_move),
         ("a_server_with_another_gossip_key_gets_no_vote", servers::other_gossip_key_is_refused),
         ("a_last_server_goes_on_and_the_lost_ones_stay_away", recovery::two_of_three_are_lost),

@@ -159,6 +159,10 @@ struct Target {
 
 impl Target {
     fn new() -> Target {
+        Self::of_program(&binary())
+    }
+
+    fn of_program(program: &std::path::Path) -> Target {
         let dir = WorkDir::new("moving");
         let (http, rpc) = (free_port(), free_port());
         let config = format!(
@@ -168,7 +172,8 @@ impl Target {
             dir.path().display()
         );
         let config = dir.write("agent.hcl", &config);
-        let mut agent = Running::start(dir.path(), &["agent", "-config", config.to_str().unwrap()]);
+        let mut agent =
+            Running::start_program(program, dir.path(), &["agent", "-config", config.to_str().unwrap()]);
         agent.await_line("agent started", SETTLE);
         let target = Target { address: format!("http://127.0.0.1:{http}"), _agent: agent, _dir: dir };
         let secret = target._dir.write("root", ROOT);
@@ -326,5 +331,21 @@ pub(crate) fn a_broken_import_is_repeated() {
     assert_eq!(names(&taken, |item| !item["Error"].is_null()), Vec::<String>::new());
     assert_eq!(count(&third), nomad.jobs.len());
     let again = third.import(&new.address, &[], 0);
+    assert_eq!(names(&again, |item| !is_step("equal")(item)), Vec::<String>::new());
+}
+
+/// A cluster of the release that `NOMADCTL_RELEASED` names is filled with what it accepts, and taken over.
+pub(crate) fn a_released_cluster_is_taken_over() {
+    let Some(released) = std::env::var_os("NOMADCTL_RELEASED").map(PathBuf::from) else {
+        println!("not run: NOMADCTL_RELEASED names no released program");
+        return;
+    };
+    let (nomad, old, new) = (Nomad::new().start(), Target::of_program(&released), Target::new());
+    old.nomadctl(&["import", "-from", &nomad.address, "-yes"]);
+    let count = |target: &Target| target.get("/v1/jobs?namespace=*").as_array().map_or(0, Vec::len);
+    assert!(count(&old) >= 150, "the release took only {} jobs", count(&old));
+    new.import(&old.address, &[], 0);
+    assert_eq!(count(&new), count(&old));
+    let again = new.import(&old.address, &[], 0);
     assert_eq!(names(&again, |item| !is_step("equal")(item)), Vec::<String>::new());
 }

@@ -84,8 +84,6 @@ pub(crate) fn servers_come_and_go() {
     let leads = nomadctl(&hosts.http(other), &["operator", "raft", "remove-peer", "-peer-id", &to]);
     assert!(leads.stderr.contains("transfer leadership first"), "{leads:?}");
     let name = format!("server-{leader}");
-    let alive = nomadctl(&hosts.http(other), &["server", "force-leave", &name]);
-    assert!(alive.stderr.contains("only a failed server can be made to leave"), "{alive:?}");
 
     // The same name with an empty directory: another server, which must not vote as the old one.
     hosts.kill_server(leader);
@@ -111,7 +109,9 @@ pub(crate) fn servers_come_and_go() {
     });
     let listed = eventually(SETTLE, || {
         let members = nomadctl(&hosts.http(other), &["server", "members"]);
-        (members.stdout.matches(" alive ").count() == 3).then_some(members.stdout)
+        // An order that came too early for the old one may have named the new one.
+        let listed = members.stdout.replace(" leaving ", " alive ");
+        (listed.matches(" alive ").count() == 3).then_some(listed)
     });
     assert_eq!(listed.matches("server-").count(), 3, "the replaced one is gone: {listed}");
     eventually(SETTLE, || {
@@ -255,5 +255,30 @@ pub(crate) fn damage_is_named() {
     hosts.start_server(0);
     let last = format!("/v1/namespace/n{SNAPSHOT_ENTRIES}");
     eventually(SETTLE, || get(&hosts.http(0), &last)["Name"].is_string().then_some(()));
+    hosts.stop();
+}
+
+/// A running server that is told to leave keeps its vote, and is taken out when it stops.
+pub(crate) fn running_server_is_leaving() {
+    let mut hosts = Hosts::new("leaving", 3, 0);
+    hosts.await_health(0);
+    let leader = hosts.await_leader();
+    let (address, other) = (hosts.http(leader), (leader + 1) % 3);
+    let await_status = |status: &str, peers: usize| {
+        eventually(SETTLE, || {
+            let group = get(&address, "/v1/operator/raft/configuration")["Servers"].as_array()?.len();
+            let members = get(&address, "/v1/agent/members");
+            (members["Members"].as_array()?.len() == 3
+                && members["Members"][other]["Status"] == status
+                && group == peers)
+                .then_some(())
+        });
+    };
+    await_status("alive", 3);
+    let told = nomadctl(&address, &["server", "force-leave", &format!("server-{other}")]);
+    assert!(told.code == 1 && told.stderr.contains("only a failed server can be made to leave"), "{told:?}");
+    await_status("leaving", 3);
+    hosts.kill_server(other);
+    await_status("left", 2);
     hosts.stop();
 }
