@@ -71,7 +71,12 @@ plugin "raw_exec" {{ config {{ enabled = true }} }}
         loop {
             let mut found = Vec::new();
             for (path, answer) in answers {
-                differences(answer, &self.ask("GET", path), path, &mut found);
+                let mut now = self.ask("GET", path);
+                // Depending on the time of day, the stored periodic job has been launched since.
+                if let Some(list) = now.as_array_mut() {
+                    list.retain(|job| job["ParentID"] != "cron");
+                }
+                differences(answer, &now, path, &mut found);
             }
             if found.is_empty() {
                 return;
