@@ -8,6 +8,7 @@ pub mod cgroup;
 pub mod descendants;
 pub mod isolate;
 pub mod landlock;
+pub mod mount_table;
 pub mod network;
 pub mod pidfd;
 pub mod proc_stat;

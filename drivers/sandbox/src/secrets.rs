@@ -62,7 +62,7 @@ pub fn remove(dir: &Path) -> io::Result<()> {
         // Detached, because a task's orphan may still have a file open for a moment.
         unmount(dir, UnmountFlags::DETACH | UnmountFlags::NOFOLLOW)?;
     }
-    fs::remove_dir_all(dir)
+    crate::mount_table::remove_tree(dir)
 }
 
 /// Returns whether `dir` is a mount point: another device than its parent.

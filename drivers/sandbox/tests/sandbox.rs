@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Child;
 use std::time::{Duration, Instant};
 
-use sandbox::cgroup::{CharDevice, Group, GroupName, Hierarchies, Limits, sweep, v2};
+use sandbox::cgroup::{DeviceRule, Group, GroupName, Hierarchies, Limits, sweep, v2};
 use sandbox::descendants;
 use sandbox::pidfd::{Exit, PidFd};
 use sandbox::proc_stat;
@@ -127,7 +127,7 @@ const OPEN: &str = "head -c 1 /dev/zero >/dev/null || exit 2; if (: >/dev/kmsg) 
 #[test]
 fn only_the_devices_of_the_list_can_be_opened() {
     let name = own_name("devices");
-    let limits = Limits { devices: Some(CharDevice::usual()), ..Limits::default() };
+    let limits = Limits { devices: Some(DeviceRule::usual()), ..Limits::default() };
     let Some((hierarchies, group)) = group(&name, &limits) else { return };
     let mut child = shell(OPEN, Some(&group));
     assert_eq!(child.wait().expect("wait").code(), Some(0));
@@ -139,9 +139,14 @@ fn only_the_devices_of_the_list_can_be_opened() {
 fn the_unified_hierarchy_has_a_program_that_looks_at_devices() {
     let name = own_name("program");
     let Ok(hierarchies) = Hierarchies::detect() else { return };
-    let kmsg = CharDevice::of_file(Path::new("/dev/kmsg")).expect("device");
-    for (devices, code) in [(vec![], 0), (vec![kmsg], 3), (vec![CharDevice { minor: None, ..kmsg }], 3)] {
-        let devices = Some(CharDevice::usual().into_iter().chain(devices).collect());
+    let kmsg = DeviceRule::of_file(Path::new("/dev/kmsg")).expect("device");
+    for (devices, code) in [
+        (vec![], 0),
+        (vec![kmsg], 3),
+        (vec![DeviceRule { minor: None, ..kmsg }], 3),
+        (vec![DeviceRule { block: true, ..kmsg }], 0),
+    ] {
+        let devices = Some(DeviceRule::usual().into_iter().chain(devices).collect());
         // Hosts without this hierarchy, or without the right to use it, have nothing to check.
         let Ok(group) = v2::Group::create(&hierarchies, &name, &Limits { devices, ..Limits::default() })
         else {

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use driver::{Propagation, StartError, TaskConfig};
 use executor::{CgroupPlan, Isolation, LaunchSpec};
-use sandbox::cgroup::{CharDevice, CpuQuota, Limits};
+use sandbox::cgroup::{CpuQuota, DeviceRule, Limits};
 use sandbox::isolate::{Bind, Plan, Spread};
 
 use super::config::Config;
@@ -85,7 +85,7 @@ fn hidden(options: &ExecOptions, path: &Path) -> Option<String> {
 }
 
 /// Returns what a task may open: the usual devices and its own.
-fn devices(task: &TaskConfig) -> Result<Vec<CharDevice>, StartError> {
+fn devices(task: &TaskConfig) -> Result<Vec<DeviceRule>, StartError> {
     let own = task.devices.iter().map(|device| {
         let file = &device.host_path;
         if device.task_path != *file || !['r', 'w'].iter().all(|letter| device.permissions.contains(*letter))
@@ -94,10 +94,10 @@ fn devices(task: &TaskConfig) -> Result<Vec<CharDevice>, StartError> {
                 format!("cannot use device {file}: only container drivers can rename or restrict a device");
             return Err(StartError::Fatal(text));
         }
-        CharDevice::of_file(Path::new(file))
+        DeviceRule::of_file(Path::new(file))
             .map_err(|error| StartError::Fatal(format!("cannot use device {file}: {error}")))
     });
-    CharDevice::usual().into_iter().map(Ok).chain(own).collect()
+    DeviceRule::usual().into_iter().map(Ok).chain(own).collect()
 }
 
 fn cgroup(options: &ExecOptions, config: &Config, task: &TaskConfig) -> Result<CgroupPlan, StartError> {

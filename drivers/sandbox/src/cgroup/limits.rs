@@ -1,6 +1,6 @@
 //! Limits of a control group, in the units of the job file.
 
-use super::CharDevice;
+use super::DeviceRule;
 
 /// Limits of one task. An absent one is not set.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -18,7 +18,7 @@ pub struct Limits {
     /// Number of processes and threads.
     pub pids: Option<u64>,
     /// The only devices that may be opened.
-    pub devices: Option<Vec<CharDevice>>,
+    pub devices: Option<Vec<DeviceRule>>,
 }
 
 /// CPU time per period.

@@ -17,7 +17,7 @@ mod tree;
 pub mod v1;
 pub mod v2;
 
-pub use device::CharDevice;
+pub use device::DeviceRule;
 pub use error::CgroupError;
 pub use group::Group;
 pub use limits::{CpuQuota, Limits};

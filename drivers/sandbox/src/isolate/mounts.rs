@@ -118,20 +118,23 @@ pub(super) fn fresh(
 
 /// Makes the `/dev` of a task: six devices and `more` of the host's, links, and places for what is mounted in it.
 /// Read-only from then on.
-pub(super) fn devices(more: &[String]) -> io::Result<OwnedFd> {
+pub(super) fn devices(more: &[(&str, &str)]) -> io::Result<OwnedFd> {
     let attributes = MountAttrFlags::MOUNT_ATTR_NOSUID | MountAttrFlags::MOUNT_ATTR_NOEXEC;
     let dev = fresh(c"tmpfs", &[(c"mode", c"0755"), (c"size", c"64k")], attributes)?;
     let mode = Mode::from_raw_mode(0o666);
-    let make = |name: &str, device| {
-        mknodat(&dev, name, FileType::CharacterDevice, mode, device)?;
+    let make = |name: &str, kind, device| {
+        mknodat(&dev, name, kind, mode, device)?;
         // Whatever our umask.
         rustix::fs::chmodat(&dev, name, mode, AtFlags::empty())
     };
     for (name, major, minor) in DEVICES {
-        make(name, makedev(major, minor))?;
+        make(name, FileType::CharacterDevice, makedev(major, minor))?;
     }
-    for path in more {
-        let place = place_of(&dev, path).and_then(|name| Ok(make(name, stat(path)?.st_rdev)?));
+    for &(source, path) in more {
+        let place = place_of(&dev, path).and_then(|name| {
+            let found = stat(source)?;
+            Ok(make(name, FileType::from_raw_mode(found.st_mode), found.st_rdev)?)
+        });
         place.map_err(|error| io::Error::new(error.kind(), format!("{path}: {error}")))?;
     }
     for (name, target) in LINKS {

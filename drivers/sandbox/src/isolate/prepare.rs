@@ -70,15 +70,24 @@ pub fn prepare(plan: &Plan) -> Result<Prepared, PrepareError> {
         mount_point(plan, &root, place, true)?;
     }
     let mut mounts = Vec::with_capacity(plan.binds.len() + 4);
+    // Each device file of the host, and where it appears. One that is the source of a bind appears at its target only.
+    let unbound = plan.devices.iter().filter(|file| plan.binds.iter().all(|bind| bind.source != **file));
+    let mut devices: Vec<(&str, &str)> = unbound.map(|file| (file.as_str(), file.as_str())).collect();
     for bind in &plan.binds {
+        let is_device = plan.devices.contains(&bind.source);
+        if is_device && bind.target.starts_with("/dev/") {
+            devices.push((&bind.source, &bind.target));
+            continue;
+        }
         let found = fs::metadata(&bind.source).map_err(failed(&bind.source))?;
         mount_point(plan, &root, relative(&bind.target)?, found.is_dir())?;
-        let restrictions = NO_SUID | NO_DEVICES | if bind.read_only { READ_ONLY } else { 0 };
+        let restrictions =
+            NO_SUID | if is_device { 0 } else { NO_DEVICES } | if bind.read_only { READ_ONLY } else { 0 };
         let tree =
             mounts::copy(Path::new(&bind.source), restrictions, bind.spread).map_err(failed(&bind.source))?;
         mounts.push(Mount { tree, target: path(relative(&bind.target)?)? });
     }
-    for (target, tree) in fresh_mounts(&plan.devices)? {
+    for (target, tree) in fresh_mounts(&devices)? {
         mounts.push(Mount { tree, target: path(target)? });
     }
     let hidden = HIDDEN.into_iter().map(path);
@@ -98,7 +107,7 @@ pub fn prepare(plan: &Plan) -> Result<Prepared, PrepareError> {
 }
 
 /// File systems that depend on no namespace of the task.
-fn fresh_mounts(devices: &[String]) -> Result<[(&'static str, OwnedFd); 4], PrepareError> {
+fn fresh_mounts(devices: &[(&str, &str)]) -> Result<[(&'static str, OwnedFd); 4], PrepareError> {
     let failed = |what: &'static str| move |source| PrepareError::Mount { what: what.to_owned(), source };
     let quiet = MountAttrFlags::MOUNT_ATTR_NOSUID | MountAttrFlags::MOUNT_ATTR_NOEXEC;
     let closed = quiet | MountAttrFlags::MOUNT_ATTR_NODEV;

@@ -54,7 +54,8 @@ pub(super) fn apply<'a>(
         tree::write(dir, "devices.allow", "b *:* m")?;
         for device in devices {
             let minor = device.minor.map_or_else(|| "*".to_owned(), |minor| minor.to_string());
-            tree::write(dir, "devices.allow", &format!("c {}:{minor} rwm", device.major))?;
+            let kind = if device.block { 'b' } else { 'c' };
+            tree::write(dir, "devices.allow", &format!("{kind} {}:{minor} rwm", device.major))?;
         }
     }
     Ok(())

@@ -2,7 +2,7 @@
 //! device that a process of the group opens.
 //!
 //! ```text
-//!  makes a file ─▶ yes        a character device of the list ─▶ yes        anything else ─▶ no
+//!  makes a file ─▶ yes        a device of the list ─▶ yes        anything else ─▶ no
 //! ```
 //!
 //! Limits: little-endian machines; 256 devices.
@@ -12,7 +12,7 @@ use std::io;
 use std::os::fd::{AsRawFd, FromRawFd, OwnedFd};
 use std::path::Path;
 
-use super::super::CharDevice;
+use super::super::DeviceRule;
 
 /// Devices of one group that are looked at.
 const MAX_DEVICES: usize = 256;
@@ -59,7 +59,7 @@ struct AttachRequest {
 }
 
 /// Lets the processes of a group open these devices and no others.
-pub(super) fn restrict(group: &Path, allowed: &[CharDevice]) -> io::Result<()> {
+pub(super) fn restrict(group: &Path, allowed: &[DeviceRule]) -> io::Result<()> {
     let instructions = program(&allowed[..allowed.len().min(MAX_DEVICES)]);
     let request = LoadRequest {
         kind: KIND,
@@ -87,11 +87,12 @@ fn bpf<T>(command: libc::c_long, request: &T) -> io::Result<i32> {
 }
 
 /// The first argument: kind of device and of access in one word, then its numbers.
-fn program(allowed: &[CharDevice]) -> Vec<Instruction> {
+fn program(allowed: &[DeviceRule]) -> Vec<Instruction> {
     const ACCESS: u8 = 2;
     const MAJOR: u8 = 3;
     const MINOR: u8 = 4;
     const MAKE: i32 = 1;
+    const BLOCKS: i32 = 1;
     const CHARACTERS: i32 = 2;
     let step = |code, registers, jump, value| Instruction { code, registers, jump, value };
     let load = |to: u8, offset| step(0x61, 0x10 | to, offset, 0);
@@ -103,9 +104,10 @@ fn program(allowed: &[CharDevice]) -> Vec<Instruction> {
     // To make a file is harmless: no mount of a task lets it be opened.
     program.extend([step(0xbf, ACCESS << 4 | 5, 0, 0), step(0x74, 5, 0, 16), unless(5, MAKE, 2)]);
     program.extend(answer(1));
-    program.extend([step(0x54, ACCESS, 0, 0xffff), step(0x15, ACCESS, 2, CHARACTERS)]);
-    program.extend(answer(0));
+    program.push(step(0x54, ACCESS, 0, 0xffff));
     for device in allowed {
+        let kind = if device.block { BLOCKS } else { CHARACTERS };
+        program.push(unless(ACCESS, kind, if device.minor.is_some() { 4 } else { 3 }));
         match device.minor {
             Some(minor) => {
                 program.extend([unless(MAJOR, number(device.major), 3), unless(MINOR, number(minor), 2)])
