@@ -184,7 +184,7 @@ impl AgentArgs {
             .map_err(|error| failed(&error))?;
         if self.dev {
             // Whatever is left belongs to nobody.
-            let _ = std::fs::remove_dir_all(dev_dir());
+            let _ = agent::remove_tree(&dev_dir());
         }
         let left = match signal {
             StopSignal::Interrupt => leave.0,

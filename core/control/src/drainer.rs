@@ -9,6 +9,8 @@
 //! Batch work that has not ended by the deadline is stopped for good, as in Nomad: it may have had effects already, and is not
 //! begun anew elsewhere.
 //!
+//! Storage plugins stay until the node has released its volumes, for at most [`RELEASE_GRACE`] beyond the deadline.
+//!
 //! Limits: one entry per draining node; [`BATCH`] wishes in one command.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,6 +27,9 @@ use crate::token::EvalIds;
 /// Wishes in one command.
 pub const BATCH: usize = 512;
 
+/// How long storage plugins may outlast the deadline of a drain.
+pub const RELEASE_GRACE: Nanos = Nanos::from_mins(3);
+
 /// The machine.
 #[derive(Debug, Default)]
 pub struct Drainer {
@@ -36,7 +41,7 @@ impl Drainer {
     pub fn note(&mut self, id: NodeId, node: Option<&Node>) {
         match node.and_then(|node| node.drain.as_ref()) {
             Some(drain) => {
-                self.draining.insert(id, drain.force_deadline);
+                self.draining.insert(id, forced_at(drain));
             }
             None => {
                 self.draining.remove(&id);
@@ -53,7 +58,8 @@ impl Drainer {
     /// When a deadline has to be obeyed next.
     #[must_use]
     pub fn next_deadline(&self, now: Timestamp) -> Option<Timestamp> {
-        self.draining.values().copied().filter(|at| *at > now).min()
+        let deadlines = self.draining.values().filter(|at| !at.is_never());
+        deadlines.flat_map(|at| [*at, *at + RELEASE_GRACE]).filter(|at| *at > now).min()
     }
 
     /// Looks at all draining nodes; returns what to propose.
@@ -112,6 +118,28 @@ fn is_forced(drain: &DrainStrategy, now: Timestamp) -> bool {
     drain.deadline < Nanos::ZERO || (!drain.force_deadline.is_never() && drain.force_deadline <= now)
 }
 
+/// When the time of a drain is over; never if it has no limit.
+fn forced_at(drain: &DrainStrategy) -> Timestamp {
+    if drain.deadline < Nanos::ZERO { drain.started_at } else { drain.force_deadline }
+}
+
+fn runs_storage_plugin(alloc: &Alloc) -> bool {
+    alloc.task_group().is_some_and(|group| group.csi_plugins().next().is_some())
+}
+
+/// Whether volumes have yet to be unmounted from a draining node.
+fn needs_storage_plugins(state: &State, now: Timestamp, node: NodeId, drain: &DrainStrategy) -> bool {
+    let leaves_with_volume = |alloc: &Alloc| {
+        let is_ignored = alloc.job.kind().is_system() && drain.ignore_system_jobs;
+        let has_volume = alloc.task_group().is_some_and(|group| group.csi_volumes().next().is_some());
+        has_volume && !is_ignored && !alloc.client_terminal() && !runs_storage_plugin(alloc)
+    };
+    let is_overdue = is_forced(drain, now) && forced_at(drain) + RELEASE_GRACE <= now;
+    !is_overdue
+        && (state.allocs_on_node(node).any(|alloc| leaves_with_volume(alloc))
+            || crate::csi::is_releasing(state, node))
+}
+
 /// Adds what may move off `node` now; returns whether anything is left on it that has to go.
 fn plan_node(state: &State, now: Timestamp, node: &Node, moves: &mut Moves) -> bool {
     let Some(drain) = &node.drain else { return true };
@@ -125,6 +153,9 @@ fn plan_node(state: &State, now: Timestamp, node: &Node, moves: &mut Moves) -> b
             continue;
         }
         left = true;
+        if runs_storage_plugin(alloc) && needs_storage_plugins(state, now, node.id, drain) {
+            continue;
+        }
         if kind == JobKind::System {
             system.push(alloc);
             continue;

@@ -14,6 +14,7 @@ use std::collections::BTreeSet;
 use model::{Nanos, RootKey, RootKeyId, RootKeyState, Timestamp, VariableKey};
 use state::State;
 use state::apply::KeyringCommand;
+use state::tables::CsiKey;
 
 /// Variables that are sealed anew at a time.
 pub const RESEAL_BATCH: usize = 8;
@@ -57,6 +58,8 @@ pub enum KeyringTask {
     Propose(KeyringCommand),
     /// Seal these variables with the active key.
     Reseal(Vec<VariableKey>),
+    /// Seal the secrets of this CSI volume with the active key.
+    ResealVolume(CsiKey),
 }
 
 /// What is to be done now. The same again is returned until it shows in the state or the holdings.
@@ -102,8 +105,11 @@ fn active_since(key: &RootKey) -> Timestamp {
     key.create_time.max(key.publish_time)
 }
 
-/// The next variables that a key sealed; once there are none, or the key is lost, its work is over.
+/// The next secrets that a key sealed; once there are none, or the key is lost, its work is over.
 fn reseal(state: &State, key: &RootKey, server: &Holdings) -> KeyringTask {
+    if let Some(volume) = state.csi().sealed_by(key.id).next().filter(|_| !server.lost.contains(&key.id)) {
+        return KeyringTask::ResealVolume(volume.clone());
+    }
     let sealed = state.variables().filter(|variable| variable.items.key == key.id);
     let batch: Vec<VariableKey> = sealed.map(|variable| variable.key.clone()).take(RESEAL_BATCH).collect();
     if batch.is_empty() || server.lost.contains(&key.id) {

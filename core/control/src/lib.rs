@@ -15,6 +15,7 @@ pub mod alloc_watch;
 pub mod autopilot;
 pub mod blocked_evals;
 pub mod claims;
+pub mod csi;
 pub mod delivery;
 pub mod deployment;
 pub mod drainer;

@@ -14,8 +14,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::lookup::{Findings, LookUp};
 use crate::{
-    AllocId, AllocUpdate, Assigned, DesiredStatus, IdentityName, Job, Name, Nanos, Node, NodeEvent, Secret,
-    SignedIdentity, Timestamp,
+    AllocId, AllocUpdate, Assigned, CsiClaim, DesiredStatus, IdentityName, Job, Name, Nanos, Node, NodeEvent,
+    Secret, SignedIdentity, Timestamp,
 };
 
 /// The newest version of this protocol that this release knows: 1 is commit c7db3fa, 2 the release after it.
@@ -70,6 +70,13 @@ pub enum ClientMessage {
         /// Which ones.
         wanted: Vec<IdentityName>,
     },
+    /// Asks whether an allocation may mount a CSI volume.
+    ClaimVolume {
+        /// The allocation.
+        alloc: AllocId,
+        /// Id of the volume.
+        volume: Name,
+    },
 }
 
 impl ClientMessage {
@@ -86,6 +93,7 @@ impl ClientMessage {
             | Self::Drain { .. }
             | Self::LookUp(_)
             | Self::Identities { .. } => 1,
+            Self::ClaimVolume { .. } => 2,
         }
     }
 }
@@ -133,6 +141,8 @@ pub enum ServerMessage {
     Found(Findings),
     /// This server is going away: connect to another.
     Goodbye,
+    /// Whether a CSI volume may be mounted.
+    Claim(CsiClaim),
 }
 
 impl ServerMessage {
@@ -148,6 +158,7 @@ impl ServerMessage {
             | Self::Allocs(_)
             | Self::Found(_)
             | Self::Goodbye => 1,
+            Self::Claim(_) => 2,
         }
     }
 }

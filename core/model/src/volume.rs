@@ -132,9 +132,9 @@ pub enum VolumeProblem {
     /// A volume of a plugin does not say how it may be used.
     #[error("must include at least one capability")]
     NoCapability,
-    /// It comes with secrets, which nobody would need.
-    #[error("secrets are not supported: no client runs a storage plugin that needs them")]
-    Secrets,
+    /// It is to be copied from both a volume and a snapshot.
+    #[error("only one of clone_id and snapshot_id is allowed")]
+    TwoSources,
 }
 
 /// Checks that there is not more of anything than anybody needs.

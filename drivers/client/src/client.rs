@@ -9,7 +9,10 @@ use driver::signal::Signal;
 use driver::{ExecRequest, ExecSession, TaskError, TaskId};
 use lifecycle::alloc::Event;
 use lifecycle::task::STOP_MARGIN;
-use model::{AllocId, DynamicVolume, Job, Name, Nanos, Node, NodeId, RunState, TaskEventKind};
+use model::{
+    AllocId, CsiError, CsiRequest, CsiResponse, DynamicVolume, Job, Name, Nanos, Node, NodeId, RunState,
+    TaskEventKind,
+};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 
@@ -217,6 +220,14 @@ impl Client {
     /// What its plugin says.
     pub async fn delete_volume(&self, volume: &DynamicVolume) -> Result<(), VolumeError> {
         volumes::delete(&self.shared, volume).await
+    }
+
+    /// Passes a request of the servers to a CSI plugin of this node.
+    ///
+    /// # Errors
+    /// The plugin is not healthy, or it fails.
+    pub async fn call_csi(&self, request: CsiRequest) -> Result<CsiResponse, CsiError> {
+        crate::csi::answer(&self.shared, request).await
     }
 
     /// Restarts one task, or all that run; with `revive` also those that are over.

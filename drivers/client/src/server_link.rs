@@ -9,7 +9,9 @@ use std::time::Duration;
 use driver::BoxFuture;
 use model::link::AllocPush;
 use model::lookup::{Findings, LookUp};
-use model::{AllocId, AllocUpdate, IdentityName, Nanos, Node, NodeEvent, SecretId, SignedIdentity};
+use model::{
+    AllocId, AllocUpdate, CsiClaim, IdentityName, Name, Nanos, Node, NodeEvent, SecretId, SignedIdentity,
+};
 use tokio::net::UnixListener;
 use tokio::sync::mpsc;
 
@@ -58,6 +60,12 @@ pub trait ServerLink: Send + Sync + 'static {
     ) -> BoxFuture<'_, Result<Vec<SignedIdentity>, LinkError>> {
         let _ = (alloc, wanted);
         Box::pin(async { Err(LinkError::Unavailable("this link signs nothing".to_owned())) })
+    }
+
+    /// Asks whether an allocation that runs here may mount a CSI volume; the answer may take a few seconds.
+    fn claim_volume(&self, alloc: AllocId, volume: Name) -> BoxFuture<'_, Result<CsiClaim, LinkError>> {
+        let _ = (alloc, volume);
+        Box::pin(async { Ok(CsiClaim::Denied("this link has no volumes".to_owned())) })
     }
 
     /// Serves the API to a task by its own socket, to whoever has a valid token, until it is dropped.

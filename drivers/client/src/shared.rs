@@ -10,6 +10,7 @@ use tokio::sync::{Notify, Semaphore, watch};
 
 use crate::alloc_dir::AllocPaths;
 use crate::credentials::TaskCredentials;
+use crate::csi;
 use crate::devices::Devices;
 use crate::drivers::Drivers;
 use crate::foreign::{self, Foreign};
@@ -55,6 +56,10 @@ pub(crate) struct Shared {
     pub(crate) vault_logins: Pacer,
     pub(crate) vault_reads: Semaphore,
     pub(crate) volumes: Volumes,
+    pub(crate) csi_plugins: csi::Plugins,
+    pub(crate) csi_mounts: csi::Mounts,
+    /// Allocations whose directories are to be removed once nothing is mounted in them.
+    pub(crate) postponed: watch::Sender<Vec<AllocPaths>>,
     pub(crate) networks: Networks,
     /// Whether executors of tasks that the servers have forgotten are ours to end: not after the identity was lost.
     pub(crate) may_sweep: bool,
@@ -111,6 +116,9 @@ impl Shared {
             config: parts.config,
             drivers: parts.drivers,
             devices: parts.devices,
+            csi_plugins: csi::Plugins::default(),
+            csi_mounts: csi::Mounts::read(&parts.db),
+            postponed: watch::Sender::default(),
             db: parts.db,
             reports: Reports::default(),
             link: parts.link,

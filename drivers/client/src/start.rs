@@ -21,7 +21,7 @@ use crate::shared::{Parts, Shared};
 use crate::state_db::{StateDb, StateError};
 use crate::sweep::{Roots, sweep_leftovers};
 use crate::volumes::Volumes;
-use crate::{Config, ServerLink, credentials, external, gc, remote, session};
+use crate::{Config, ServerLink, alloc_dir, credentials, csi, external, gc, remote, session};
 
 /// Why a client cannot start.
 #[derive(Debug, thiserror::Error)]
@@ -115,6 +115,8 @@ pub(crate) async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<C
     if !shared.is_simulated() {
         tasks.spawn(node::refresh::run(Arc::clone(&shared)));
         tasks.spawn(node::room::run(Arc::clone(&shared), inbox.clone()));
+        tasks.spawn(csi::run(Arc::clone(&shared)));
+        tasks.spawn(alloc_dir::remove_postponed(Arc::clone(&shared)));
         tasks.spawn(devices::run(Arc::clone(&shared)));
         tasks.spawn(external::record_events(Arc::clone(&shared), inbox.clone()));
         tasks.spawn(network::run(Arc::clone(&shared)));

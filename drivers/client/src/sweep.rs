@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use sandbox::cgroup::{GroupName, Hierarchies};
+use sandbox::mount_table::remove_tree;
 
 use crate::alloc_dir::{AllocPaths, remove_alloc};
 use crate::driver_table::{docker_dir, executors_dir, external_dir, podman_dir};
@@ -48,12 +49,15 @@ pub fn sweep_leftovers(roots: &Roots) -> Vec<String> {
         sweep_cgroups(parent, &mut left);
     }
     left.extend(remove_leftovers(&roots.state_dir, roots.bridge.as_deref()));
+    left.extend(
+        crate::csi::unmount_leftovers(&roots.state_dir).err().map(|error| format!("CSI volumes: {error}")),
+    );
     for_each(&roots.alloc_dir, &mut left, |path| remove_alloc(&AllocPaths { root: path }));
     for_each(&roots.state_dir, &mut left, |path| {
         if path.ends_with("lock") {
             return Ok(());
         }
-        if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) }
+        if path.is_dir() { remove_tree(&path) } else { fs::remove_file(path) }
     });
     left
 }

@@ -294,7 +294,7 @@ fn backend(
     }
 }
 
-/// Starts what runs beside the API: warnings about certificates, and the copying of what all regions share.
+/// Starts what runs beside the API: warnings about certificates, CSI publications, and the copying of what all regions share.
 fn watch_over(
     tasks: &mut JoinSet<()>,
     config: &AgentConfig,
@@ -302,6 +302,9 @@ fn watch_over(
 ) -> Result<(), AgentError> {
     if !config.tls.insecure {
         tasks.spawn(expiry::watch(config.clone()));
+    }
+    if backend.server.is_some() {
+        tasks.spawn(crate::csi_publisher::run(Arc::clone(backend)));
     }
     if let Some(authority) = federation::authority(config)? {
         backend.follow(authority);

@@ -15,6 +15,7 @@ use gossip::{Gossip, Member};
 use http::StatusCode;
 use http_api::authorize::{self, AclSettings, Caller, Identity, Permit, Token};
 use http_api::cluster::{AgentInfo, Cluster, Events, LocalClient, SearchLimits, ServerInfo};
+use http_api::csi::VolumeLocks;
 use http_api::query::Consistency;
 use http_api::{ApiError, Backend, Contact, Destination, Position, Watch, forward};
 use model::{JobLimits, Nanos, NodeId, Timestamp};
@@ -73,6 +74,7 @@ pub(crate) struct AgentBackend {
     pub(crate) pool: Pool<Http>,
     /// What tokens are worth here.
     pub(crate) tokens: Tokens,
+    pub(crate) volume_locks: VolumeLocks,
     /// What a client agent has instead of a state: nothing.
     pub(crate) empty: Snapshot,
 }
@@ -106,6 +108,7 @@ impl AgentBackend {
             link: OnceLock::new(),
             pool: Pool::new(endpoint, MAX_PEERS),
             tokens: Tokens::default(),
+            volume_locks: VolumeLocks::default(),
             empty: Arc::new(State::new()),
         }
     }
@@ -478,6 +481,10 @@ impl Cluster for AgentBackend {
             }
         }
         .boxed()
+    }
+
+    fn volume_locks(&self) -> &VolumeLocks {
+        &self.volume_locks
     }
 
     fn local_client(&self) -> Option<Arc<dyn LocalClient>> {

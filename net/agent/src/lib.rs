@@ -15,6 +15,7 @@ mod client_figures;
 mod client_options;
 mod client_settings;
 pub mod config;
+mod csi_publisher;
 pub mod dev;
 mod diagnostics;
 mod directories;
@@ -54,7 +55,7 @@ mod tokens;
 mod trust;
 
 pub use address_template::host_addresses;
-pub use client::{COMPATIBLE_WITH, kept_state};
+pub use client::{COMPATIBLE_WITH, kept_state, remove_tree};
 pub use error::AgentError;
 pub use expiry::{Expiry, expiries};
 pub use reload::Reload;

@@ -11,7 +11,7 @@ use futures::future::BoxFuture;
 use http_api::TaskCommand;
 use http_api::cluster::{FileInfo, LocalClient, NodeMetadata};
 use http_api::routes::MadeVolume;
-use model::{AllocId, DynamicVolume, NodeId};
+use model::{AllocId, CsiError, CsiRequest, CsiResponse, DynamicVolume, NodeId};
 use serde_json::Value;
 use wire::with_causes;
 
@@ -128,6 +128,10 @@ impl LocalClient for ApiClient {
 
     fn delete_volume(&self, volume: DynamicVolume) -> BoxFuture<'_, Result<(), String>> {
         async move { self.0.delete_volume(&volume).await.map_err(|error| with_causes(&error)) }.boxed()
+    }
+
+    fn call_csi(&self, request: CsiRequest) -> BoxFuture<'_, Result<CsiResponse, CsiError>> {
+        self.0.call_csi(request).boxed()
     }
 
     fn signal(

@@ -7,7 +7,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use http_api::{ApiError, Rotation, Secrets};
 use model::document::GoMap;
-use model::{Nanos, RootKeyId, Sealed, Variable, VariableKey};
+use model::{Nanos, RootKeyId, Sealed, VariableKey};
 use server::{IntroduceError, KeyError, NewKey};
 use state::Applied;
 
@@ -26,8 +26,8 @@ impl Secrets for AgentBackend {
         async move { self.server()?.seal_items(key, items).await.map_err(failed) }.boxed()
     }
 
-    fn open_items(&self, variable: &Variable) -> Result<GoMap, ApiError> {
-        self.server()?.open_items(variable).map_err(failed)
+    fn unseal_items(&self, key: &VariableKey, sealed: &Sealed) -> Result<GoMap, ApiError> {
+        self.server()?.unseal_items(key, sealed).map_err(failed)
     }
 
     fn rotate_root_key(&self, how: Rotation) -> BoxFuture<'_, Result<(Arc<Applied>, RootKeyId), ApiError>> {

@@ -22,7 +22,9 @@ use http_api::Api;
 use http_api::routes::{HEIR, heir_proof};
 use model::link::{AllocPush, ClientMessage, LINK_VERSION, OLDEST_LINK_VERSION, ServerMessage};
 use model::lookup::{Findings, LookUp};
-use model::{AllocId, AllocUpdate, IdentityName, Nanos, Node, NodeEvent, Secret, SignedIdentity};
+use model::{
+    AllocId, AllocUpdate, CsiClaim, IdentityName, Name, Nanos, Node, NodeEvent, Secret, SignedIdentity,
+};
 use server::{CLIENT_FRAME, FromServer, ToServer};
 use tokio::io::AsyncWriteExt;
 use tokio::net::UnixListener;
@@ -462,6 +464,15 @@ impl ServerLink for Link {
         Box::pin(async move {
             match self.0.call(ClientMessage::Identities { alloc, wanted }).await? {
                 ServerMessage::Identities(signed) => Ok(signed),
+                other => Err(LinkError::Unavailable(format!("unexpected answer {other:?}"))),
+            }
+        })
+    }
+
+    fn claim_volume(&self, alloc: AllocId, volume: Name) -> BoxFuture<'_, Result<CsiClaim, LinkError>> {
+        Box::pin(async move {
+            match self.0.call(ClientMessage::ClaimVolume { alloc, volume }).await? {
+                ServerMessage::Claim(claim) => Ok(claim),
                 other => Err(LinkError::Unavailable(format!("unexpected answer {other:?}"))),
             }
         })

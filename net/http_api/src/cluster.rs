@@ -13,12 +13,15 @@ use axum::response::Response;
 use control::event_ring::{LoggedEvent, Missed};
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
-use model::{AllocId, DynamicVolume, EvalId, JobLimits, NodeId, Timestamp};
+use model::{
+    AllocId, CsiError, CsiRequest, CsiResponse, DynamicVolume, EvalId, JobLimits, NodeId, Timestamp,
+};
 use serde_json::Value;
 use state::watch::WatchKey;
 use state::{Applied, Command, Snapshot};
 
 use crate::authorize::{AclSettings, Identity};
+use crate::csi::VolumeLocks;
 use crate::routes::MadeVolume;
 use crate::{ApiError, Backend, Diagnostics, Operations, Secrets, TaskCommand};
 
@@ -131,6 +134,9 @@ pub trait Cluster:
 
     /// Passes a request on to a node's client.
     fn to_node(&self, node: NodeId, request: Request) -> BoxFuture<'_, Result<Response, ApiError>>;
+
+    /// Returns the locks of CSI volumes.
+    fn volume_locks(&self) -> &VolumeLocks;
 
     /// Returns this agent's own client, if it is one.
     fn local_client(&self) -> Option<Arc<dyn LocalClient>>;
@@ -262,6 +268,9 @@ pub trait LocalClient: Send + Sync {
 
     /// Deletes a dynamic volume; one that was registered is only forgotten.
     fn delete_volume(&self, volume: DynamicVolume) -> BoxFuture<'_, Result<(), String>>;
+
+    /// Passes a request to a CSI plugin of the node.
+    fn call_csi(&self, request: CsiRequest) -> BoxFuture<'_, Result<CsiResponse, CsiError>>;
 
     /// Sends a signal to one task, or all.
     fn signal(

@@ -21,6 +21,7 @@ mod body;
 mod call;
 pub mod cluster;
 mod cors;
+pub mod csi;
 mod diagnostics;
 mod error;
 mod exec;

@@ -32,7 +32,12 @@ pub trait Secrets: Send + Sync {
     ) -> BoxFuture<'a, Result<Sealed, ApiError>>;
 
     /// Returns the items of a variable.
-    fn open_items(&self, variable: &Variable) -> Result<GoMap, ApiError>;
+    fn open_items(&self, variable: &Variable) -> Result<GoMap, ApiError> {
+        self.unseal_items(&variable.key, &variable.items)
+    }
+
+    /// Returns the items that were sealed under a name.
+    fn unseal_items(&self, key: &VariableKey, sealed: &Sealed) -> Result<GoMap, ApiError>;
 
     /// Makes a new root key and returns the entry that added it; only on the leader.
     fn rotate_root_key(&self, how: Rotation) -> BoxFuture<'_, Result<(Arc<Applied>, RootKeyId), ApiError>>;

@@ -297,6 +297,9 @@ impl Session {
             ClientMessage::Drain { deadline, ignore_system_jobs } => {
                 self.ask(PeerRequest::Drain { node: self.node()?, deadline, ignore_system_jobs }).await
             }
+            ClientMessage::ClaimVolume { alloc, volume } => {
+                Ok(ServerMessage::Claim(crate::csi::claim(&self.context, self.node()?, alloc, &volume).await))
+            }
             ClientMessage::LookUp(asked) => {
                 let (node, context) = (self.node()?, &self.context);
                 look_up(context, node, &asked).await.map(ServerMessage::Found)

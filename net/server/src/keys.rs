@@ -10,7 +10,7 @@ use std::time::Duration;
 use control::keyring::{Holdings, KeyringTask, Lifetimes, duties, next_deadline};
 use keyring::{Keyring, KeyringError};
 use model::document::GoMap;
-use model::{RootKeyId, Sealed, Timestamp, Variable, VariableKey};
+use model::{RootKeyId, Sealed, Timestamp, VariableKey};
 use state::apply::{KeyringCommand, Resealed, VariableCommand};
 use state::watch::WatchKey;
 use state::{Applied, ApplyError, Command, Snapshot, Table};
@@ -140,6 +140,7 @@ async fn carry_out(calls: &Calls, snapshot: &Snapshot, task: KeyringTask, server
             calls.local.propose(Command::Keyring(Box::new(command))).await.map(|_| ()).map_err(Into::into)
         }
         KeyringTask::Reseal(variables) => reseal(calls, snapshot, &variables).await,
+        KeyringTask::ResealVolume(volume) => crate::csi::reseal(&calls.local, snapshot, volume).await,
     };
     if let Err(error) = &done {
         tracing::debug!(%error, "the keyring is not in order yet");
@@ -226,6 +227,12 @@ async fn reseal(calls: &Calls, snapshot: &Snapshot, variables: &[VariableKey]) -
     Ok(())
 }
 
+/// Returns the items that were sealed under a name.
+pub(crate) fn unseal_items(keyring: &Keyring, key: &VariableKey, sealed: &Sealed) -> Result<GoMap, KeyError> {
+    let plain = keyring.unseal(&key.to_string(), sealed)?;
+    serde_json::from_slice(&plain).map_err(|_| KeyError::Damaged(key.clone()))
+}
+
 impl Server {
     /// Seals the items of a variable with the active root key; a new cluster makes its first one meanwhile.
     ///
@@ -249,14 +256,12 @@ impl Server {
         }
     }
 
-    /// Returns the items of a variable.
+    /// Returns the items that were sealed under a name.
     ///
     /// # Errors
     /// Its root key is not here, or it is damaged.
-    pub fn open_items(&self, variable: &Variable) -> Result<GoMap, KeyError> {
-        let keyring = &self.inner.calls.local.keyring;
-        let plain = keyring.unseal(&variable.key.to_string(), &variable.items)?;
-        serde_json::from_slice(&plain).map_err(|_| KeyError::Damaged(variable.key.clone()))
+    pub fn unseal_items(&self, key: &VariableKey, sealed: &Sealed) -> Result<GoMap, KeyError> {
+        unseal_items(&self.inner.calls.local.keyring, key, sealed)
     }
 
     /// Makes a new root key; only on the leader. Returns the entry that added it, and its id.

@@ -18,6 +18,7 @@ mod authority;
 mod autopilot;
 mod clients;
 mod config;
+mod csi;
 mod event_log;
 mod identities;
 mod introductions;

@@ -32,6 +32,8 @@ struct Touched {
     allocs: bool,
     config: bool,
     csi: bool,
+    /// Whether a node may have released a volume.
+    publications: bool,
 }
 
 /// Names the concurrency limit of a job if it has a free slot or was just lifted.
@@ -97,7 +99,7 @@ impl Leader {
         for &deployment in &touched.deployments {
             self.look_at_deployment(now, deployment, actions);
         }
-        if touched.allocs || !touched.nodes.is_empty() {
+        if touched.allocs || touched.publications || !touched.nodes.is_empty() {
             self.look_at_drains(now, actions);
         }
         self.clean_broker(now, actions);
@@ -158,6 +160,7 @@ impl Leader {
             }
             Change::Config => touched.config = true,
             Change::CsiVolume(_) => touched.csi = true,
+            Change::Table(state::Table::CsiVolumes) => touched.publications = true,
             Change::AllocRemoved { .. }
             | Change::Service(_)
             | Change::Table(_)

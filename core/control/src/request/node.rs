@@ -261,7 +261,10 @@ fn offers_more(known: &Node, node: &Node) -> bool {
         || known.datacenter != node.datacenter
         || known.pool != node.pool
         || known.class != node.class
-        || known.csi_plugins != node.csi_plugins
+        || node
+            .csi_plugins
+            .iter()
+            .any(|(id, plugin)| plugin.healthy && known.csi_plugins.get(id) != Some(plugin))
         || !same_volumes(&known.host_volumes, &node.host_volumes)
 }
 

@@ -21,6 +21,7 @@ mod locks;
 mod losses;
 mod notices;
 mod plans;
+mod publications;
 mod quotas;
 mod repairs;
 mod requests;

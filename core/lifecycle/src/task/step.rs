@@ -1,7 +1,7 @@
 //! The steps between the decision to start a task and its start.
 //!
 //! ```text
-//!  directory ▶ identities ▶ payload ▶ secrets ▶ artifacts ▶ templates ▶ start
+//!  directory ▶ volumes ▶ identities ▶ payload ▶ secrets ▶ artifacts ▶ templates ▶ start
 //! ```
 //! A task goes through those that it needs, each time it starts; artifacts are fetched once in the life of an allocation,
 //! whatever agent runs it. A step that was cut off by the end of an agent is done again from its beginning.
@@ -13,6 +13,8 @@ use model::{CONSUL_IDENTITY, Job, Task};
 pub enum Step {
     /// Its directories, and the check that nothing is asked for that is not obeyed.
     Directory,
+    /// The CSI volumes of its group; waits until they are mounted.
+    Volumes,
     /// Tokens with which it says who it is; waits for a server.
     Identities,
     /// Logins to Vault and Consul; waits until they answer.
@@ -32,8 +34,10 @@ impl Step {
     pub(super) fn of(task: &Task, job: &Job) -> Vec<Self> {
         let payload = task.dispatch_payload.is_some() && job.payload.is_some();
         let identities = task.identity.iter().chain(&task.identities).any(|one| one.env || one.file);
+        let volumes = job.task_groups.iter().any(|group| group.csi_volumes().next().is_some());
         let steps = [
             (Self::Directory, true),
+            (Self::Volumes, volumes),
             (Self::Identities, identities),
             (Self::Tokens, task.vault.is_some() || task.has_identity(CONSUL_IDENTITY)),
             (Self::Payload, payload),
@@ -47,6 +51,14 @@ impl Step {
     /// Whether a stop ends it at once. The others are short, and must not go on beside what cleans up.
     #[must_use]
     pub const fn may_be_interrupted(self) -> bool {
-        matches!(self, Self::Identities | Self::Tokens | Self::Secrets | Self::Artifacts | Self::Templates)
+        matches!(
+            self,
+            Self::Volumes
+                | Self::Identities
+                | Self::Tokens
+                | Self::Secrets
+                | Self::Artifacts
+                | Self::Templates
+        )
     }
 }

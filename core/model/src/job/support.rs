@@ -71,7 +71,6 @@ impl Task {
     pub fn unsupported(&self) -> Vec<String> {
         let networks = self.resources.iter().flat_map(|resources| &resources.networks);
         let blocks = [
-            ("csi_plugin", self.csi_plugin.is_some()),
             ("schedule", self.schedule.is_some()),
             ("connect", self.services.iter().any(|service| service.connect.is_some())),
             ("network (in resources)", networks.count() > 0),

@@ -55,6 +55,9 @@ pub struct Node {
     /// Its storage plugins by id.
     #[serde(default)]
     pub csi_plugins: BTreeMap<Name, CsiNodePlugin>,
+    /// Its controllers of storage plugins by id.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub csi_controllers: BTreeMap<Name, CsiNodePlugin>,
     /// What it has.
     pub resources: NodeResources,
     /// What of it is kept for the host itself.
@@ -114,6 +117,7 @@ impl Node {
             host_volumes: BTreeMap::new(),
             gc_volumes: false,
             csi_plugins: BTreeMap::new(),
+            csi_controllers: BTreeMap::new(),
             resources: NodeResources::default(),
             reserved: Reserved::default(),
             status: NodeStatus::Init,

@@ -144,6 +144,7 @@ impl CsiCommand {
     const fn level(&self) -> u8 {
         match self {
             Self::Register(_) | Self::Deregister { .. } => 0,
+            Self::Upsert(_) | Self::Deleted(_) | Self::SetPublication { .. } | Self::Reseal { .. } => 1,
         }
     }
 }

@@ -33,7 +33,7 @@ mod volumes;
 pub use acl::{AclChange, AclCommand};
 pub use cause::Cause;
 pub use command::{Command, Entry, GcBatch, JobRegistration, PlanCommit, PlanGroup, RegisteredBy, Table};
-pub use csi::CsiCommand;
+pub use csi::{CsiCommand, CsiUpsert};
 pub use level::FEATURE_LEVEL;
 pub use quotas::QuotaCommand;
 pub use register_job::{index_conflict, is_same_specification};

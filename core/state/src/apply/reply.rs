@@ -233,6 +233,14 @@ pub enum ApplyError {
     /// A volume of a storage plugin is registered already.
     #[error("volume exists: {0}")]
     CsiVolumeExists(Name),
+    /// A node may still have a volume of a storage plugin.
+    #[error("volume {volume} is still published to node {node}")]
+    VolumePublished {
+        /// The volume.
+        volume: Name,
+        /// The node.
+        node: NodeId,
+    },
     /// Nobody holds a volume by that claim.
     #[error("volume claim {0} not found")]
     VolumeClaimNotFound(Name),

@@ -35,11 +35,12 @@ pub enum KeyringCommand {
 }
 
 impl State {
-    /// Whether a variable, or the identity of an allocation that has not ended, needs a key.
+    /// Whether a variable, the secrets of a volume, or the identity of an allocation that has not ended, needs a key.
     #[must_use]
     pub fn needs_root_key(&self, id: RootKeyId) -> bool {
         let signs = |alloc: &model::Alloc| self.signing_key(alloc).is_some_and(|key| key.id == id);
         self.variables().any(|variable| variable.items.key == id)
+            || self.csi().sealed_by(id).next().is_some()
             || self.allocs().any(|alloc| !alloc.is_terminal() && signs(alloc))
     }
 }

@@ -10,7 +10,7 @@ use model::{
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Piece;
-use crate::tables::{JobRecord, JobSummary};
+use crate::tables::{CsiDetails, CsiKey, JobRecord, JobSummary};
 
 /// The root of a state.
 #[derive(Serialize, Deserialize)]
@@ -34,6 +34,9 @@ pub(super) struct RootRow {
     /// Volumes of storage plugins.
     #[serde(default)]
     pub(super) csi_volumes: Vec<Arc<CsiVolume>>,
+    /// Their secrets and publications.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) csi_details: Vec<(CsiKey, Arc<CsiDetails>)>,
 }
 
 /// A version of a job.

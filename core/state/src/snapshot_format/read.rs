@@ -217,6 +217,7 @@ fn take_root(state: &mut State, root: RootRow) -> Indexes {
     state.node_pools.clear();
     root.quotas.into_iter().for_each(|quota| state.put_quota(Arc::unwrap_or_clone(quota)));
     root.csi_volumes.into_iter().for_each(|volume| state.put_csi_volume(volume));
+    root.csi_details.into_iter().for_each(|(key, details)| state.put_csi_details(key, details));
     Indexes::from_all(&root.indexes)
 }
 

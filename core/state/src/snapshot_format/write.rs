@@ -60,6 +60,7 @@ impl State {
             last_plans: self.last_plans,
             quotas: self.quotas().cloned().collect(),
             csi_volumes: self.csi().volumes().cloned().collect(),
+            csi_details: self.csi().all_details().map(|(key, one)| (key.clone(), Arc::clone(one))).collect(),
         };
         write_rows(out, Kind::Root, [root])?;
         write_rows(out, Kind::Namespaces, self.namespaces.values())?;

@@ -3,10 +3,12 @@
 //! Which those are follows from what their groups ask for and ends with them: nothing is claimed or released by itself.
 //! While a plan grows the scheduler goes on with a copy of the table, which costs nothing.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use imbl::{OrdMap, OrdSet};
-use model::{Alloc, AllocId, CsiVolume, Job, Name, NodeId, TaskGroup, VolumeRequest};
+use model::{Alloc, AllocId, CsiPublication, CsiVolume, Job, Name, NodeId, Sealed, TaskGroup, VolumeRequest};
+use serde::{Deserialize, Serialize};
 
 use crate::{State, Table};
 
@@ -28,16 +30,30 @@ pub struct CsiUse {
     pub writes: bool,
 }
 
+/// What the servers keep about a volume beside its public document.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct CsiDetails {
+    /// Its secrets.
+    pub secrets: Option<Sealed>,
+    /// Whether its controller attaches volumes to nodes; none until a controller has been seen.
+    pub attaches: Option<bool>,
+    /// Whether it has grown in a way that nodes have to complete.
+    pub expand_on_nodes: bool,
+    /// The nodes that may have it.
+    pub publications: BTreeMap<NodeId, Arc<CsiPublication>>,
+}
+
+static NO_DETAILS: CsiDetails =
+    CsiDetails { secrets: None, attaches: None, expand_on_nodes: false, publications: BTreeMap::new() };
+
 /// Volumes of storage plugins with their uses.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct CsiTable {
     volumes: OrdMap<CsiKey, Arc<CsiVolume>>,
+    details: OrdMap<CsiKey, Arc<CsiDetails>>,
     uses: OrdMap<(CsiKey, AllocId), CsiUse>,
     on_nodes: OrdSet<(NodeId, CsiKey, AllocId)>,
-}
-
-fn key_of(volume: &CsiVolume) -> CsiKey {
-    (Name::from(volume.namespace.as_str()), Name::from(volume.id.as_str()))
 }
 
 /// The volume that an allocation of a job asks for.
@@ -57,9 +73,27 @@ impl CsiTable {
         self.volumes.values()
     }
 
+    /// The secrets and publications of a volume.
+    #[must_use]
+    pub fn details(&self, volume: &CsiVolume) -> &CsiDetails {
+        self.details.get(&volume.key()).map_or(&NO_DETAILS, Arc::as_ref)
+    }
+
+    /// The details of every volume that has any.
+    pub fn all_details(&self) -> impl Iterator<Item = (&CsiKey, &Arc<CsiDetails>)> {
+        self.details.iter()
+    }
+
+    /// The volumes whose secrets a root key sealed.
+    pub fn sealed_by(&self, root: model::RootKeyId) -> impl Iterator<Item = &CsiKey> {
+        let is_sealed =
+            move |details: &CsiDetails| details.secrets.as_ref().is_some_and(|one| one.key == root);
+        self.details.iter().filter(move |(_, details)| is_sealed(details)).map(|(key, _)| key)
+    }
+
     /// The allocations that have a volume and are not over for their clients, by id.
     pub fn uses_of(&self, volume: &CsiVolume) -> impl Iterator<Item = (AllocId, &CsiUse)> {
-        let key = key_of(volume);
+        let key = volume.key();
         let all = self.uses.range((key.clone(), AllocId(0))..=(key, AllocId(u128::MAX)));
         all.map(|((_, alloc), one)| (*alloc, one))
     }
@@ -113,12 +147,22 @@ impl State {
     }
 
     pub(crate) fn put_csi_volume(&mut self, volume: Arc<CsiVolume>) {
-        self.csi.volumes.insert(key_of(&volume), volume);
+        self.csi.volumes.insert(volume.key(), volume);
+        self.indexes.set(Table::CsiVolumes, self.index);
+    }
+
+    pub(crate) fn put_csi_details(&mut self, key: CsiKey, details: Arc<CsiDetails>) {
+        if *details == NO_DETAILS {
+            self.csi.details.remove(&key);
+        } else {
+            self.csi.details.insert(key, details);
+        }
         self.indexes.set(Table::CsiVolumes, self.index);
     }
 
     pub(crate) fn remove_csi_volume(&mut self, volume: &CsiVolume) {
-        self.csi.volumes.remove(&key_of(volume));
+        self.csi.details.remove(&volume.key());
+        self.csi.volumes.remove(&volume.key());
         self.indexes.set(Table::CsiVolumes, self.index);
     }
 
@@ -131,7 +175,7 @@ impl State {
 
     /// The table with the uses of all allocations, counted one by one.
     pub(crate) fn counted_csi(&self) -> CsiTable {
-        let mut counted = CsiTable { volumes: self.csi.volumes.clone(), ..CsiTable::default() };
+        let mut counted = CsiTable { uses: OrdMap::new(), on_nodes: OrdSet::new(), ..self.csi.clone() };
         let live = self.allocs().filter(|alloc| !alloc.client_terminal());
         live.for_each(|alloc| counted.take_all_of(alloc));
         counted

@@ -4,6 +4,7 @@ mod acl;
 mod alloc;
 mod cluster;
 mod csi;
+mod csi_queue;
 mod deployment;
 mod eval;
 mod job;
@@ -19,7 +20,8 @@ mod volume;
 
 pub(crate) use acl::AclTables;
 pub use acl::StoredPolicy;
-pub use csi::{CsiKey, CsiTable, CsiUse};
+pub use csi::{CsiDetails, CsiKey, CsiTable, CsiUse};
+pub use csi_queue::CsiQueue;
 pub(crate) use job::parent_of;
 pub use job_record::{JobRecord, KEPT_SCALING_EVENTS, ScalingEvent};
 pub(crate) use links::JobLinks;

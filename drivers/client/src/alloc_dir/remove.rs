@@ -1,9 +1,10 @@
-//! Removing the directory of an allocation, with what is mounted in it. Everything here blocks.
+//! Removing the directory of an allocation. Everything here blocks.
 
 use std::fs;
 use std::io;
 
 use model::Name;
+use sandbox::mount_table::remove_tree;
 use sandbox::secrets;
 
 use super::layout::{AllocPaths, SHARED, check_task_name};
@@ -17,7 +18,7 @@ pub(crate) fn remove_secrets(paths: &AllocPaths, tasks: &[Name]) {
     }
 }
 
-/// Removes everything of an allocation; one that is gone is fine.
+/// Removes everything of an allocation; one that is gone is fine. It fails if anything but secrets is mounted there.
 pub(crate) fn remove_alloc(paths: &AllocPaths) -> io::Result<()> {
     let entries = match fs::read_dir(&paths.root) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
@@ -29,8 +30,5 @@ pub(crate) fn remove_alloc(paths: &AllocPaths) -> io::Result<()> {
             secrets::remove(&entry.path().join("secrets"))?;
         }
     }
-    match fs::remove_dir_all(&paths.root) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        other => other,
-    }
+    remove_tree(&paths.root)
 }

@@ -14,6 +14,7 @@ use super::run::Engine;
 use super::runner::{Ended, Runner};
 use crate::clock;
 use crate::credentials;
+use crate::csi;
 use crate::templates::{self, Notes};
 
 impl Engine {
@@ -86,6 +87,13 @@ impl Engine {
         let notes = Notes::new(self.sender.clone(), id, task);
         let mut followers = Vec::new();
         credentials::resume_tokens(&self.shared, &context, &notes);
+        if let Some(supervisor) = csi::supervise(&self.shared, &context, runner.created, notes.clone()) {
+            followers.push(self.operations.spawn(supervisor));
+        }
+        if !started && !spec.volume_mounts.is_empty() {
+            let repair = csi::repair(Arc::clone(&self.shared), Arc::clone(&context), notes.clone());
+            followers.push(self.operations.spawn(repair));
+        }
         if !spec.templates.is_empty() || spec.vault.is_some() {
             let following =
                 templates::watch(Arc::clone(&self.shared), Arc::clone(&context), notes.clone(), started);

@@ -10,12 +10,12 @@ use lifecycle::task::{self, Exit, Step};
 use model::{AllocId, Name, Nanos, TaskEventKind};
 use tokio::sync::oneshot;
 
-use crate::alloc_dir::{CreateError, create_alloc, remove_alloc, remove_secrets, take_data};
+use crate::alloc_dir::{CreateError, create_alloc, remove_or_postpone, remove_secrets, take_data};
 use crate::setup;
 use crate::shared::Shared;
 use crate::task::{AllocContext, resolve, unsupported_in_group};
 use crate::templates::Notes;
-use crate::{devices, migrate, network, services};
+use crate::{csi, devices, migrate, network, services};
 
 /// The allocation that another one replaces.
 pub(super) enum Previous {
@@ -107,15 +107,18 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, task: &N
         return failed(format!("driver {wanted:?} is not available on this node"), false);
     };
     let network = shared.networks.of(context.id);
-    let config = match resolve(&shared.config, &shared.node(), context, task, &*driver, network.as_ref()) {
+    let config = match resolve(shared, &shared.node(), context, task, &*driver, network.as_ref()) {
         Ok(config) => config,
         Err(error) => return failed(error.to_string(), false),
     };
     let isolation = driver.capabilities().fs_isolation;
-    let config = match devices::attach(shared, &context.assigned, config, isolation).await {
+    let mut config = match devices::attach(shared, &context.assigned, config, isolation).await {
         Ok(config) => config,
         Err(error) => return failed(error.to_string(), error.is_recoverable()),
     };
+    if let Err(error) = csi::add_to_task(&shared.config.state_dir, context, isolation, &mut config) {
+        return failed(error.to_string(), false);
+    }
     let id = config.id.clone();
     match driver.start(config).await {
         Ok(handle) => shared.db.put_handle(context.id, task, &handle),
@@ -193,8 +196,9 @@ async fn destroy_with(driver: &dyn Driver, id: &TaskId) {
     }
 }
 
-/// Removes the network and the secrets of an allocation that has ended.
+/// Removes the volumes, the network and the secrets of an allocation that has ended.
 pub(super) async fn cleanup(shared: &Arc<Shared>, context: Arc<AllocContext>) {
+    csi::end_alloc(shared, &context).await;
     network::release(shared, context.id).await;
     let Some(paths) = context.paths.clone() else { return };
     let tasks: Vec<Name> = context
@@ -212,7 +216,7 @@ pub(super) async fn remove(shared: &Arc<Shared>, context: Arc<AllocContext>) {
     network::release(shared, context.id).await;
     let Some(paths) = context.paths.clone() else { return };
     shared.show_dir(context.id, false);
-    if let Some(Err(error)) = shared.block(move || remove_alloc(&paths)).await {
+    if let Err(error) = remove_or_postpone(shared, paths).await {
         tracing::warn!(alloc = %context.id, %error, "cannot remove the directory of an allocation");
     }
 }

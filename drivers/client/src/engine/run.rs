@@ -159,8 +159,23 @@ impl Engine {
                 // Nothing waits for another any more.
                 self.go_on(id);
             }
-            self.tell(id, event.clone());
+            let group = self.runners.get(&id).and_then(|runner| runner.context.task_group());
+            if group.is_some_and(|group| group.csi_plugins().next().is_some()) {
+                self.tell_after_unmounts(id, event.clone());
+            } else {
+                self.tell(id, event.clone());
+            }
         }
+    }
+
+    /// Keeps a storage plugin running until it has unmounted the volumes of the other allocations.
+    fn tell_after_unmounts(&mut self, id: AllocId, event: Event) {
+        let (shared, sender) = (Arc::clone(&self.shared), self.sender.clone());
+        self.operations.spawn(async move {
+            let _ =
+                tokio::time::timeout(shared.config.max_kill_timeout, shared.csi_mounts.all_released()).await;
+            let _ = sender.send(Message::Alloc { id, event }).await;
+        });
     }
 
     fn tick(&mut self) {

@@ -149,6 +149,7 @@ fn storage_plugin(node: &Node) -> CsiNodePlugin {
         provider: Name::from("simulated"),
         version: Name::from("1.0.0"),
         max_volumes: 8,
+        instance: None,
         topology: node
             .meta
             .get("rack")

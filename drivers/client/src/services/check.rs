@@ -152,7 +152,7 @@ async fn ask_for(kind: &CheckKind) -> Outcome {
         CheckKind::Grpc { address, service, tls } => match grpc::ask(address, service, tls.as_ref()).await {
             Ok(None) => passed("grpc"),
             Ok(Some(reason)) => Outcome::failed(reason),
-            Err(error) => Outcome::failed(format!("grpc {address}: {}", chain(&error))),
+            Err(error) => Outcome::failed(format!("grpc {address}: {}", error.message)),
         },
         CheckKind::Script(_) => Outcome::failed("not a question".to_owned()),
         CheckKind::Unsupported(reason) => Outcome::failed(reason.clone()),
@@ -303,7 +303,8 @@ mod tests {
         assert!(connected.passing, "{connected:?}");
         let silent = made(spec(http(address.clone()), Duration::from_millis(20))).await;
         assert_eq!(silent, Outcome::failed("late".to_owned()));
-        drop(listener);
+        // Closing is not enough: a child that another test has just forked may still hold the socket.
+        rustix::net::shutdown(&listener, rustix::net::Shutdown::Read).expect("shutdown");
         let refused = made(spec(CheckKind::Tcp(address), Duration::from_secs(5))).await;
         assert!(!refused.passing && refused.output.contains("refused"), "{refused:?}");
     }

@@ -1,121 +1,39 @@
-//! The health protocol of gRPC: one call of `grpc.health.v1.Health/Check`.
-//!
-//! Its two messages have one field each, so they are written and read by hand. Limits: an answer of [`MAX_ANSWER`]
-//! bytes.
+//! Checks of gRPC services.
 
-use h2::client::handshake;
-use h2::{RecvStream, client::ResponseFuture};
-use hyper::Request;
-use hyper::body::Bytes;
-use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
+use std::time::Duration;
+
+use ::grpc::{Channel, Code, Status, health};
 
 use super::tls::{self, Tls};
 
-/// Bytes of an answer that are read.
-const MAX_ANSWER: usize = 1 << 10;
-/// What a service says of itself when it works.
-const SERVING: u8 = 1;
-
-/// Why a call could not be made.
-#[derive(Debug, thiserror::Error)]
-pub(super) enum CallError {
-    #[error("cannot connect")]
-    Connect(#[from] std::io::Error),
-    #[error("bad address")]
-    Address(#[from] hyper::http::Error),
-    #[error("no answer")]
-    Exchange(#[from] h2::Error),
-}
+/// The check's own timeout ends the call sooner.
+const LONGEST: Duration = Duration::from_secs(3600);
 
 /// Asks `host:port` whether a service works; an empty name means the whole server.
 ///
 /// # Errors
-/// Nobody answered. What was answered is in the result: nothing when the service works, otherwise why not.
-pub(super) async fn ask(
-    address: &str,
-    service: &str,
-    tls: Option<&Tls>,
-) -> Result<Option<String>, CallError> {
-    match tls {
-        None => call(TcpStream::connect(address).await?, &format!("http://{address}"), service).await,
+/// There is no connection. Otherwise the result is nothing when the service works, or why it does not.
+pub(super) async fn ask(address: &str, service: &str, tls: Option<&Tls>) -> Result<Option<String>, Status> {
+    let channel = match tls {
+        None => Channel::tcp(address).await?,
         Some(tls) => {
-            call(tls::connect(address, tls, "h2").await?, &format!("https://{address}"), service).await
+            let stream = tls::connect(address, tls, "h2").await;
+            let stream =
+                stream.map_err(|error| Status::new(Code::Unavailable, format!("cannot connect: {error}")))?;
+            Channel::over(stream, &format!("https://{address}")).await?
         }
-    }
-}
-
-async fn call<S: AsyncRead + AsyncWrite + Unpin>(
-    stream: S,
-    server: &str,
-    service: &str,
-) -> Result<Option<String>, CallError> {
-    let (sender, connection) = handshake(stream).await?;
-    let request = Request::post(format!("{server}/grpc.health.v1.Health/Check"))
-        .header("content-type", "application/grpc")
-        .header("te", "trailers")
-        .body(())?;
-    let call = async {
-        let mut sender = sender.ready().await?;
-        let (answer, mut body) = sender.send_request(request, false)?;
-        body.send_data(message(service), true)?;
-        read(answer).await
     };
-    // The connection ends with the call: both are dropped together.
-    tokio::pin!(call);
-    tokio::select! {
-        answer = &mut call => Ok(answer?),
-        ended = connection => {
-            ended?;
-            Ok(call.await?)
-        }
-    }
-}
-
-/// A message with the name of a service as its first field, after its length.
-fn message(service: &str) -> Bytes {
-    let name = &service.as_bytes()[..service.len().min(127)];
-    let mut bytes = vec![0; 5];
-    if let Ok(length @ 1..) = u8::try_from(name.len()) {
-        bytes.extend([0x0a, length]);
-        bytes.extend(name);
-    }
-    bytes[4] = u8::try_from(bytes.len() - 5).unwrap_or(0);
-    bytes.into()
-}
-
-async fn read(answer: ResponseFuture) -> Result<Option<String>, h2::Error> {
-    let answer = answer.await?;
-    let refusal = |headers: &hyper::HeaderMap| {
-        let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok()).map(str::to_owned);
-        let code = text("grpc-status").filter(|code| code != "0")?;
-        Some(format!("status {code}: {}", text("grpc-message").unwrap_or_default()))
-    };
-    if let Some(refusal) = refusal(answer.headers()) {
-        return Ok(Some(refusal));
-    }
-    let mut body: RecvStream = answer.into_body();
-    let mut bytes = Vec::new();
-    while let Some(piece) = body.data().await {
-        let piece = piece?;
-        body.flow_control().release_capacity(piece.len())?;
-        if bytes.len() + piece.len() > MAX_ANSWER {
-            return Ok(Some("the answer is too long".to_owned()));
-        }
-        bytes.extend_from_slice(&piece);
-    }
-    if let Some(refusal) = body.trailers().await?.as_ref().and_then(refusal) {
-        return Ok(Some(refusal));
-    }
-    Ok(match bytes.get(5..) {
-        Some([0x08, SERVING, ..]) => None,
-        Some([0x08, status, ..]) => Some(format!("the service says {status}, not SERVING")),
-        _ => Some("the service does not know".to_owned()),
+    Ok(match health::check(&channel, service, LONGEST).await {
+        Ok(health::SERVING) => None,
+        Ok(0) => Some("the service does not know".to_owned()),
+        Ok(status) => Some(format!("the service says {status}, not SERVING")),
+        Err(Status { code, message, .. }) => Some(format!("status {}: {message}", code as u8)),
     })
 }
 
 #[cfg(test)]
 mod tests {
+    use hyper::body::Bytes;
     use hyper::{HeaderMap, Response};
     use tokio::net::TcpListener;
 
@@ -144,7 +62,8 @@ mod tests {
                 body.send_trailers(trailers).expect("trailers");
                 asked
             };
-            let (asked, _) = tokio::join!(serve, async { while connection.accept().await.is_some() {} });
+            let (asked, _) =
+                tokio::join!(serve, async { while let Some(Ok(_)) = connection.accept().await {} });
             asked
         });
         (address, asked)

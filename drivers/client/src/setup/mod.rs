@@ -59,6 +59,7 @@ pub(crate) async fn run(
         }
         // A simulated node has no files.
         _ if context.paths.is_none() => Ok(()),
+        Step::Volumes => crate::csi::mount_all(shared, context, notes).await,
         Step::Identities => fetch_identities(shared, context, notes).await,
         Step::Tokens => fetch_tokens(shared, context, notes).await,
         Step::Payload => payload::write(shared, context, task).await,

@@ -6,6 +6,7 @@ use testkit::Names;
 
 use super::read::{StoredAlloc, StoredRestarts};
 use crate::credentials::Held;
+use crate::csi::MountRecord;
 use crate::network::Network;
 use crate::node::metadata::Dynamic;
 use crate::volumes::NodeVolume;
@@ -21,6 +22,7 @@ fn the_state_of_every_released_client_can_be_read() {
         .of::<Vec<Held>>()
         .of::<NodeVolume>()
         .of::<Network>()
+        .of::<MountRecord>()
         .of::<Dynamic>()
         .check("client");
 }

@@ -11,6 +11,7 @@ use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition};
 use serde::{Deserialize, Serialize};
 
 use crate::credentials::Held;
+use crate::csi::MountRecord;
 use crate::network::Network;
 use crate::volumes::NodeVolume;
 
@@ -127,6 +128,13 @@ pub(super) fn volumes(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<String, N
 pub(super) fn networks(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<AllocId, Network> {
     let network = |(id, value): (&str, &[u8])| Some((id.parse().ok()?, rmp_serde::from_slice(value).ok()?));
     below(entries, "network/").filter_map(network).collect()
+}
+
+/// Returns the mounts of CSI volumes among `entries`, by target.
+pub(super) fn csi_mounts(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<String, MountRecord> {
+    let record =
+        |(target, value): (&str, &[u8])| Some((target.to_owned(), rmp_serde::from_slice(value).ok()?));
+    below(entries, "csi/").filter_map(record).collect()
 }
 
 /// Returns the restarts that were recorded of an allocation's tasks.

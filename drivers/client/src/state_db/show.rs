@@ -6,7 +6,7 @@ use redb::Database;
 use serde_json::{Value, json};
 
 use super::open::{FILE, StateError, open_error};
-use super::read::{entries, recorded, volumes};
+use super::read::{csi_mounts, entries, recorded, volumes};
 
 /// Reads the state of a client in its state directory. Nothing is changed.
 ///
@@ -26,6 +26,7 @@ pub fn kept_state(state_dir: &Path) -> Result<Value, StateError> {
     };
     Ok(json!({
         "Allocations": recorded(&entries).into_iter().map(alloc).collect::<Vec<_>>(),
+        "CSIMounts": csi_mounts(&entries),
         "Volumes": volumes(&entries),
     }))
 }

@@ -15,8 +15,11 @@ use crate::node::metadata::Dynamic;
 
 use super::file::{Entries, StateFile, Writes};
 use super::open::StateError;
-use super::read::{Recorded, StoredAlloc, StoredRestarts, cluster, cluster_key, networks, recorded, volumes};
+use super::read::{
+    Recorded, StoredAlloc, StoredRestarts, cluster, cluster_key, csi_mounts, networks, recorded, volumes,
+};
 use crate::credentials::Held;
+use crate::csi::MountRecord;
 use crate::network::Network;
 use crate::templates::Change;
 use crate::volumes::NodeVolume;
@@ -102,6 +105,16 @@ impl StateDb {
     /// Records the network of an allocation, or forgets it.
     pub(crate) fn put_network(&self, alloc: AllocId, network: Option<&Network>) {
         self.put(format!("network/{alloc}"), network.and_then(encode));
+    }
+
+    /// Returns the mounts of CSI volumes that are recorded, by target.
+    pub(crate) fn read_csi_mounts(&self) -> BTreeMap<String, MountRecord> {
+        self.0.as_ref().map(|inner| csi_mounts(&inner.lock().entries)).unwrap_or_default()
+    }
+
+    /// Records the mount of a CSI volume, or forgets it.
+    pub(crate) fn put_csi_mount(&self, target: &str, record: Option<&MountRecord>) {
+        self.put(format!("csi/{target}"), record.and_then(encode));
     }
 
     /// Records which boot of the host this is; returns the one that was recorded.

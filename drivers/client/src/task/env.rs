@@ -51,6 +51,8 @@ pub(super) struct Inputs<'a> {
     pub(super) isolation: FsIsolation,
     /// The agent's own environment.
     pub(super) host: &'a Env,
+    /// Where it is to listen, if it is a storage plugin.
+    pub(super) csi_endpoint: Option<String>,
     /// Its network, if it has one of its own.
     pub(super) network: Option<&'a NetworkStatus>,
 }
@@ -60,6 +62,7 @@ pub(super) fn environment(inputs: &Inputs<'_>) -> Env {
     let mut env = Env::new();
     names(inputs, &mut env);
     limits(inputs, &mut env);
+    env.extend(inputs.csi_endpoint.clone().map(|endpoint| ("CSI_ENDPOINT".to_owned(), endpoint)));
     for port in &inputs.alloc.assigned.ports {
         add_port(port, &mut env);
         if let Some(network) = inputs.network {

@@ -1,10 +1,13 @@
 //! Resolved tasks: every reference replaced, ready for a driver.
 
 use std::collections::BTreeMap;
+use std::os::unix::fs::FileTypeExt;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use driver::{Driver, FsIsolation, LogConfig, Mount, Propagation, Resources, TaskConfig, TaskDirs, TaskPort};
+use driver::{
+    Device, Driver, FsIsolation, LogConfig, Mount, Propagation, Resources, TaskConfig, TaskDirs, TaskPort,
+};
 use model::{AssignedPort, Node, Task, VolumeMount};
 
 use super::context::AllocContext;
@@ -12,6 +15,7 @@ use super::env::{Inputs, environment};
 use super::interpolate::Scope;
 use super::long_metadata::take_long;
 use crate::Config;
+use crate::csi;
 use crate::network::Network;
 use crate::shared::Shared;
 use crate::templates::{TemplateError, env_of_templates};
@@ -106,6 +110,7 @@ fn job_environment(
         dirs: &alloc.paths.as_ref().map_or_else(nowhere, |paths| paths.task(name)),
         isolation,
         host: &host,
+        csi_endpoint: csi::endpoint_variable(&config.state_dir, alloc, task, isolation),
         network: network.and_then(|network| network.status.as_ref()),
     }))
 }
@@ -133,13 +138,14 @@ fn add_rendered(
 
 /// Resolves a task of an allocation on `node`.
 pub(crate) fn resolve(
-    config: &Config,
+    shared: &Shared,
     node: &Node,
     alloc: &AllocContext,
     name: &str,
     driver: &dyn Driver,
     network: Option<&Network>,
 ) -> Result<TaskConfig, ResolveError> {
+    let config = &shared.config;
     let no_such_task = || ResolveError::NoSuchTask(name.to_owned());
     let task = alloc.task(name).ok_or_else(no_such_task)?;
     let resources = resources(task, alloc, node);
@@ -158,7 +164,11 @@ pub(crate) fn resolve(
     // A simulated node claims drivers that it does not have: their tasks run for ever.
     let block = if task.driver == driver.name() { block } else { for_ever() };
     let user = Some(scope.text(&task.user)).filter(|user| !user.is_empty());
-    let mounts = if alloc.paths.is_some() { mounts(alloc, task, &scope, driver)? } else { Vec::new() };
+    let mounts = if alloc.paths.is_some() {
+        mounts(&shared.csi_mounts, alloc, task, &scope, driver)?
+    } else {
+        Vec::new()
+    };
     take_long(&mut env);
     Ok(TaskConfig {
         id: alloc.task_id(name),
@@ -173,7 +183,7 @@ pub(crate) fn resolve(
         labels: labels(node, alloc, name),
         cgroup_parent: config.cgroup_parent.clone(),
         mounts,
-        devices: Vec::new(),
+        devices: block_devices(&shared.csi_mounts, alloc, task),
         network: network.map(Network::of_tasks),
     })
 }
@@ -202,6 +212,7 @@ fn labels(node: &Node, alloc: &AllocContext, task: &str) -> BTreeMap<String, Str
 
 /// The volumes that a task mounts, with their paths on this node.
 fn mounts(
+    csi: &csi::Mounts,
     alloc: &AllocContext,
     task: &Task,
     scope: &Scope<'_>,
@@ -214,18 +225,21 @@ fn mounts(
     let mount = |mount: &VolumeMount| {
         let ask = asked.and_then(|asked| asked.get(&mount.volume));
         let source = ask.map(|ask| ask.source_of(alloc.index)).unwrap_or_default();
-        // This client runs no storage plugins: it has no volumes but those of its host.
-        let of_host = ask.filter(|ask| ask.volume_type != "csi");
-        let volume = of_host.and_then(|_| scope.node.host_volumes.get(&*source));
-        let volume = volume.ok_or_else(|| ResolveError::NoVolume {
+        let volume = ask.and_then(|ask| {
+            if ask.volume_type == "csi" {
+                return Some((csi.path_of(alloc, ask)?, ask.read_only));
+            }
+            let volume = scope.node.host_volumes.get(&*source)?;
+            Some((PathBuf::from(&*volume.path), ask.read_only || volume.read_only))
+        });
+        let (source, read_only) = volume.ok_or_else(|| ResolveError::NoVolume {
             name: mount.volume.clone(),
             source_name: source.to_string(),
         })?;
-        let read_only = mount.read_only || volume.read_only || ask.is_some_and(|ask| ask.read_only);
         Ok(Mount {
-            source: PathBuf::from(&*volume.path),
+            source,
             target: scope.text(&mount.destination),
-            read_only,
+            read_only: read_only || mount.read_only,
             propagation: match mount.propagation_mode.as_str() {
                 "host-to-task" => Propagation::HostToTask,
                 "bidirectional" => Propagation::Bidirectional,
@@ -235,6 +249,15 @@ fn mounts(
         })
     };
     task.volume_mounts.iter().map(mount).collect()
+}
+
+/// The mounted volumes of a task that are block devices, which it must be allowed to open.
+fn block_devices(csi: &csi::Mounts, alloc: &AllocContext, task: &Task) -> Vec<Device> {
+    let asks = task.volume_mounts.iter().filter_map(|mount| alloc.task_group()?.volumes.get(&mount.volume));
+    let paths =
+        asks.filter(|ask| ask.attachment_mode == "block-device").filter_map(|ask| csi.path_of(alloc, ask));
+    let devices = paths.filter(|path| path.metadata().is_ok_and(|found| found.file_type().is_block_device()));
+    devices.map(|path| Device::at(&path.to_string_lossy())).collect()
 }
 
 fn for_ever() -> driver::ConfigMap {

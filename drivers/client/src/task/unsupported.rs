@@ -14,7 +14,7 @@ pub(crate) fn unsupported_in_task(task: &Task) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use model::{CsiPlugin, Service};
+    use model::Service;
 
     use super::*;
 
@@ -22,8 +22,8 @@ mod tests {
     fn what_is_not_obeyed_is_named() {
         let mut task = Task::default();
         assert_eq!(unsupported_in_task(&task), None);
-        task.csi_plugin = Some(CsiPlugin::default());
-        assert_eq!(unsupported_in_task(&task).as_deref(), Some("csi_plugin blocks are not supported yet"));
+        task.schedule = Some(Default::default());
+        assert_eq!(unsupported_in_task(&task).as_deref(), Some("schedule blocks are not supported yet"));
 
         let mut group = TaskGroup::default();
         assert_eq!(unsupported_in_group(&group), None);

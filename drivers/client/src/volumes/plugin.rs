@@ -133,7 +133,7 @@ impl Plugin {
         match self {
             Self::Mkdir => {
                 let path = own_dir(config, volume)?;
-                match fs::remove_dir_all(&path) {
+                match sandbox::mount_table::remove_tree(&path) {
                     Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
                     other => other.map_err(|source| PluginError::Directory { path, source }),
                 }

@@ -342,9 +342,7 @@ async fn clean(record: &Record) {
 }
 
 fn remove(dir: &Path) {
-    if let Err(error) = fs::remove_dir_all(dir)
-        && error.kind() != std::io::ErrorKind::NotFound
-    {
+    if let Err(error) = client::remove_tree(dir) {
         tracing::warn!(dir = %dir.display(), %error, "cannot remove the directory of a dev cluster");
     }
 }

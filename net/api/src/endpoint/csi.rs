@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::jobs::list;
 use crate::call::{Query, segment};
-use crate::view::{CsiPluginView, CsiSnapshotsView, CsiVolumeView};
+use crate::view::{CsiExternalVolumesView, CsiPluginView, CsiSnapshotsView, CsiVolumeView};
 use crate::{ApiError, Client, Method, Reply, Request};
 
 /// Header with what a plugin must know and nobody else may.
@@ -53,7 +53,7 @@ impl CsiApi<'_> {
         self.client.json(Request::put(path(id, "/create"), Query::default(), body)).await
     }
 
-    /// Has the servers forget a volume; with `force` also one that is in use.
+    /// Has the servers forget a volume; with `force` also one that cannot be detached.
     pub async fn deregister(&self, id: &str, force: bool) -> Result<Reply<Value>, ApiError> {
         let query = if force { Query::default().with("force", "true") } else { Query::default() };
         self.client.json(Request::new(Method::DELETE, path(id, ""), query)).await
@@ -69,6 +69,11 @@ impl CsiApi<'_> {
     pub async fn detach(&self, id: &str, node: &str) -> Result<Reply<Value>, ApiError> {
         let query = Query::default().with("node", node);
         self.client.json(Request::new(Method::DELETE, path(id, "/detach"), query)).await
+    }
+
+    /// Lists the volumes that the storage of a plugin has.
+    pub async fn external(&self, query: Query) -> Result<Reply<CsiExternalVolumesView>, ApiError> {
+        self.client.json(Request::get("/v1/volumes/external", query)).await
     }
 
     /// Lists the snapshots that a plugin has.

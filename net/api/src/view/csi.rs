@@ -40,8 +40,64 @@ view! {
         attachment_mode: String,
         /// Size.
         capacity: u64,
+        /// Where it can be mounted.
+        topologies: Vec<CsiTopologyView>,
+        /// How it may be used; not in lists.
+        requested_capabilities: Vec<CsiCapabilityView>,
+        /// The nodes that may have it; not in lists.
+        publications: Vec<CsiPublicationView>,
         /// Who uses it; not in lists.
         allocations: Vec<AllocStub>,
+    }
+
+    /// A place from which a volume can be reached.
+    CsiTopologyView {
+        /// What the plugin says of nodes there.
+        segments: BTreeMap<String, String>,
+    }
+
+    /// One way of using a volume.
+    CsiCapabilityView {
+        /// How it is shared.
+        access_mode: String,
+        /// File system or block device.
+        attachment_mode: String,
+    }
+
+    /// A node that may have a volume.
+    CsiPublicationView {
+        /// The node.
+        #[serde(rename = "NodeID")]
+        node_id: String,
+        /// The plugin's name for it.
+        #[serde(rename = "ExternalNodeID")]
+        external_node_id: String,
+        /// How far publishing has got.
+        state: String,
+        /// Why the last attempt failed.
+        error: String,
+    }
+
+    /// Volumes in the storage of a plugin.
+    CsiExternalVolumesView {
+        /// The volumes.
+        volumes: Vec<CsiExternalVolumeView>,
+        /// Where the next page begins; empty at the end.
+        next_token: String,
+    }
+
+    /// A volume as its plugin describes it.
+    CsiExternalVolumeView {
+        /// The plugin's id for it.
+        #[serde(rename = "ExternalID")]
+        external_id: String,
+        /// Whether the plugin sees a problem.
+        is_abnormal: bool,
+        /// The problem.
+        status: String,
+        /// The nodes that it is attached to.
+        #[serde(rename = "PublishedExternalNodeIDs")]
+        nodes: Vec<String>,
     }
 
     /// A CSI plugin.
@@ -63,6 +119,10 @@ view! {
         nodes_healthy: u64,
         /// Nodes that there should be.
         nodes_expected: u64,
+        /// Its controllers by node; not in lists.
+        controllers: BTreeMap<String, serde_json::Value>,
+        /// Its node plugins by node; not in lists.
+        nodes: BTreeMap<String, serde_json::Value>,
         /// What runs it; not in lists.
         allocations: Vec<AllocStub>,
     }

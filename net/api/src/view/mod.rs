@@ -42,7 +42,10 @@ pub use cluster::{
     NamespaceCapabilitiesView, NamespaceNodePoolView, NamespaceView, NodePoolSchedulerView, NodePoolView,
     PreemptionView, SchedulerAnswer, SchedulerConfigView,
 };
-pub use csi::{CsiPluginView, CsiSnapshotView, CsiSnapshotsView, CsiVolumeView};
+pub use csi::{
+    CsiCapabilityView, CsiExternalVolumeView, CsiExternalVolumesView, CsiPluginView, CsiPublicationView,
+    CsiSnapshotView, CsiSnapshotsView, CsiTopologyView, CsiVolumeView,
+};
 pub use deployment::{DeploymentChange, DeploymentGroup, DeploymentView};
 pub use eval::{EvalView, PlanAnnotations, RelatedEval, TaskGroupUpdate};
 pub use explain::{

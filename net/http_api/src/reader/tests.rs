@@ -77,6 +77,10 @@ impl LocalClient for Files {
         unreachable!("only files are asked for")
     }
 
+    fn call_csi(&self, _: model::CsiRequest) -> BoxFuture<'_, Result<model::CsiResponse, model::CsiError>> {
+        unreachable!("only files are asked for")
+    }
+
     fn host_stats(&self) -> Value {
         unreachable!("only files are asked for")
     }

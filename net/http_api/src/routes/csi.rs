@@ -1,21 +1,24 @@
 //! `/v1/volume/csi/…`, `/v1/volumes/external`, `/v1/volumes/snapshot`, `/v1/plugins`: container storage.
 //!
-//! Volumes are data: registered, scheduled by, forgotten. Limits: plugins have no controllers yet, so that none can make,
-//! copy or delete a volume; whoever asks for it is told so.
+//! This file has the route table and the reads; the files `csi_*.rs` have what involves a plugin.
 
 use std::sync::Arc;
 
-use model::{CsiVolume, CsiVolumeDraft, Name};
-use serde_json::{Value, json};
+use model::CsiVolume;
+use model::document::GoMap;
+use serde_json::Value;
 use state::apply::CsiCommand;
-use state::{ApplyError, Command, Snapshot, Table};
+use state::{Command, Table};
 
-use super::job_writes::{field, not_applied};
+use super::csi_register::{create, register};
+use super::csi_remove::{delete, deregister, detach};
+use super::csi_storage::{create_snapshots, delete_snapshot, external_volumes, snapshots};
+use super::job_writes::not_applied;
 use super::reading::{Entry, Listing, found, in_namespace, object};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
+use crate::{ApiError, Call, Order, PageKey, Read, Reply, Route, views};
 
 const READ: &[Capability] = &[Capability::Namespace("csi-read-volume")];
 const LIST: &[Capability] = &[Capability::Namespace("csi-list-volume")];
@@ -48,10 +51,10 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         route(Method::Put, "/v1/volume/csi/*id/create", WRITE, leader, handler(create::<C>)),
         route(Method::Delete, "/v1/volume/csi/*id/delete", WRITE, leader, handler(delete::<C>)),
         route(Method::Delete, "/v1/volume/csi/*id/detach", MOUNT, leader, handler(detach::<C>)),
-        route(Method::Get, "/v1/volumes/external", LIST, region, handler(ask_controller::<C>)),
-        route(Method::Get, "/v1/volumes/snapshot", LIST, region, handler(ask_controller::<C>)),
-        route(Method::Write, "/v1/volumes/snapshot", WRITE, leader, handler(snapshot::<C>)),
-        route(Method::Delete, "/v1/volumes/snapshot", WRITE, leader, handler(ask_controller::<C>)),
+        route(Method::Get, "/v1/volumes/external", LIST, region, handler(external_volumes::<C>)),
+        route(Method::Get, "/v1/volumes/snapshot", LIST, region, handler(snapshots::<C>)),
+        route(Method::Write, "/v1/volumes/snapshot", WRITE, leader, handler(create_snapshots::<C>)),
+        route(Method::Delete, "/v1/volumes/snapshot", WRITE, leader, handler(delete_snapshot::<C>)),
         Route {
             filter: Filter::Entries,
             ..plugin("/v1/plugins", &[Capability::Plugin("list")], handler(plugins::<C>))
@@ -101,113 +104,22 @@ async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     .await
 }
 
-/// `PUT /v1/volume/csi/:id`
-async fn register<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
-    let volumes = wanted(&call, &call.backend.snapshot(), &body)?;
-    write(&call, CsiCommand::Register(volumes)).await
-}
-
-async fn write<C: Cluster>(call: &Call<C>, command: CsiCommand) -> Result<Reply, ApiError> {
+/// Commits a command and returns its index.
+pub(super) async fn commit<C: Cluster>(call: &Call<C>, command: CsiCommand) -> Result<u64, ApiError> {
     let applied = call.backend.propose(Command::Csi(command)).await?;
     applied.reply.as_ref().map_err(not_applied)?;
-    Ok(Reply::json(&json!({ "Index": applied.index }))?.with_meta(Meta::write(applied.index)))
+    Ok(applied.index)
 }
 
-/// Reads the volumes that a caller wants, and checks them.
-fn wanted<C: Cluster>(call: &Call<C>, state: &Snapshot, body: &Value) -> Result<Vec<CsiVolume>, ApiError> {
-    let given = field(body, "Volumes").and_then(Value::as_array).filter(|volumes| !volumes.is_empty());
-    let given = given.ok_or_else(|| ApiError::internal("missing volume definition"))?;
-    let plugins = views::csi_plugins(state);
-    let read = |given: &Value| {
-        let draft =
-            CsiVolumeDraft::from_json(given).map_err(|error| ApiError::bad_request(error.to_string()))?;
-        let mut volume = draft.resolve();
-        if volume.namespace.is_empty() {
-            volume.namespace.clone_from(&call.query.namespace);
-        }
-        call.authorized.require(On::Namespace(&volume.namespace))?;
-        let plugin = volume.plugin_id.as_str();
-        if !plugin.is_empty() && !plugins.contains_key(plugin) {
-            return Err(ApiError::internal(format!("no CSI plugin named: {plugin} could be found")));
-        }
-        let invalid = |problem| ApiError::internal(format!("volume validation failed: {problem}"));
-        volume.check().map_err(invalid)?;
-        if volume.name.is_empty() {
-            volume.name.clone_from(&volume.id);
-        }
-        if let Some(request) = volume.requested_topologies.as_ref().filter(|_| volume.topologies.is_empty()) {
-            volume.topologies.clone_from(&request.required);
-        }
-        Ok(volume)
-    };
-    given.iter().map(read).collect()
-}
-
-/// `DELETE /v1/volume/csi/:id`: `force` drops what allocations that ended left behind, which is nothing here.
-async fn deregister<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let volume = volume(&call)?;
-    let (namespace, id) = (Name::from(volume.namespace.as_str()), Name::from(volume.id.as_str()));
-    write(&call, CsiCommand::Deregister { namespace, id }).await
-}
-
-/// The volume that a path names.
-fn volume<C: Cluster>(call: &Call<C>) -> Result<Arc<CsiVolume>, ApiError> {
-    let state = call.backend.snapshot();
-    let known = state.csi().volume(&call.query.namespace, call.param("id"));
-    let index = state.indexes.of(Table::CsiVolumes);
-    found(call, known, index, "volume not found").cloned()
-}
-
-/// `PUT /v1/volume/csi/:id/create`
-async fn create<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
-    let volumes = wanted(&call, &call.backend.snapshot(), &body)?;
-    Err(no_controller(&volumes[0].plugin_id))
-}
-
-/// `DELETE /v1/volume/csi/:id/delete`
-async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    Err(no_controller(&volume(&call)?.plugin_id))
-}
-
-fn no_controller(plugin: &str) -> ApiError {
-    ApiError::internal(format!("CSI plugin {plugin} has no controller, which could make or delete volumes"))
-}
-
-/// `DELETE /v1/volume/csi/:id/detach`: a node lets go of a volume with the last allocation that has it there.
-async fn detach<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let node = call.query.raw.text("node");
-    if node.is_empty() {
-        return Err(ApiError::bad_request("detach requires node ID"));
-    }
-    let (volume, state) = (volume(&call)?, call.backend.snapshot());
-    let here = state.csi().uses_of(&volume).filter(|(_, one)| one.node.to_string() == node);
-    let allocs: Vec<_> = here.map(|(alloc, _)| alloc).collect();
-    if allocs.is_empty() {
-        return Ok(Reply::empty());
-    }
-    Err(not_applied(&ApplyError::VolumeInUse { volume: Name::from(volume.id.as_str()), allocs }))
-}
-
-/// What only the controller of a plugin knows or does: volumes outside of the cluster, and snapshots.
-async fn ask_controller<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let plugin = call.query.raw.text("plugin_id");
-    let state = call.backend.snapshot();
-    let known = views::csi_plugins(&state).contains_key(plugin);
-    Err(if known { no_controller(plugin) } else { ApiError::internal("no such plugin") })
-}
-
-/// `PUT /v1/volumes/snapshot`
-async fn snapshot<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
-    let first =
-        field(&body, "Snapshots").and_then(|snapshots| snapshots.get(0)).cloned().unwrap_or(json!({}));
-    let id = field(&first, "SourceVolumeID").and_then(Value::as_str).unwrap_or_default();
-    let state = call.backend.snapshot();
-    let volume = state.csi().volume(&call.query.namespace, id);
-    let volume = volume.ok_or_else(|| ApiError::internal(format!("no such volume {id:?}")))?;
-    Err(no_controller(&volume.plugin_id))
+/// The secrets in the header `X-Nomad-CSI-Secrets: key=value,key=value`.
+pub(super) fn header_secrets<C: Cluster>(call: &Call<C>) -> Result<GoMap, ApiError> {
+    let header = call.parts.headers.get("x-nomad-csi-secrets").map(|value| value.as_bytes());
+    let text = String::from_utf8_lossy(header.unwrap_or_default());
+    let pairs = text.split(',').filter(|pair| !pair.is_empty()).map(|pair| pair.split_once('='));
+    let secrets = pairs.map(|pair| pair.map(|(key, value)| (key.trim().to_owned(), value.to_owned())));
+    secrets
+        .collect::<Option<_>>()
+        .ok_or_else(|| ApiError::bad_request("X-Nomad-CSI-Secrets: expected key=value,key=value"))
 }
 
 /// `GET /v1/plugins`: nothing without a type, an empty body for one that is not known.
@@ -221,7 +133,7 @@ async fn plugins<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     listing
         .answer(|state| {
             let plugins = views::csi_plugins(state).into_iter();
-            let entry = |(id, nodes): (&str, Vec<_>)| {
+            let entry = |(id, nodes): (&str, _)| {
                 let stub = views::csi_plugin_stub(id, &nodes);
                 Entry { namespace: None, key: PageKey::Id(id.to_owned()), document: stub.clone(), stub }
             };
@@ -236,7 +148,10 @@ async fn one_plugin<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         let plugins = views::csi_plugins(state);
         let nodes = plugins.get(call.param("id"));
         let missing = || ApiError::not_found("plugin not found").with_meta(call.read_meta(0));
-        let value = views::csi_plugin(call.param("id"), nodes.ok_or_else(missing)?);
+        let may_read = |namespace: &str| {
+            call.authorized.allows(Capability::Namespace("read-job"), On::Namespace(namespace))
+        };
+        let value = views::csi_plugin(state, call.param("id"), nodes.ok_or_else(missing)?, may_read);
         Ok(Read { index: state.indexes.of(Table::Nodes), value })
     })
     .await

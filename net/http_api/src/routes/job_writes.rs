@@ -35,6 +35,7 @@ pub(super) async fn register<C: Cluster>(
     let (mut job, warnings) = prepare(call, draft)?;
     call.authorized.require(On::Namespace(&job.namespace))?;
     job_rights::check(&call.authorized, &job)?;
+    control::csi::check_canaries(&job).map_err(|error| ApiError::bad_request(error.to_string()))?;
     if let Some(access) = call.authorized.access() {
         job.nomad_token_id.clone_from(&access.accessor);
     }
@@ -133,6 +134,7 @@ pub(super) async fn plan<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiErro
     let (job, warnings) = prepare(&call, draft)?;
     call.authorized.require(On::Namespace(&job.namespace))?;
     job_rights::check(&call.authorized, &job)?;
+    control::csi::check_canaries(&job).map_err(|error| ApiError::bad_request(error.to_string()))?;
     let state = call.backend.snapshot();
     let seed = call.backend.random_id();
     let old = state.job(&job.key()).cloned();

@@ -34,6 +34,9 @@ mod allocations;
 mod client;
 mod client_allocs;
 mod csi;
+mod csi_register;
+mod csi_remove;
+mod csi_storage;
 mod deployments;
 mod diagnostics;
 mod elsewhere;
@@ -82,6 +85,7 @@ mod volumes;
 
 pub use alloc_data::{HEIR, heir_proof};
 pub use node_volumes::MadeVolume;
+pub(crate) use node_volumes::ask_node;
 
 pub(crate) use events::EVENT_STREAM;
 pub(crate) use job_writes::{field, job_draft, refused};

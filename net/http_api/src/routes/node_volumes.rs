@@ -1,21 +1,22 @@
-//! Making and deleting volumes on a node: what servers ask of its client, over the client's own connection.
+//! Host volumes and CSI plugins of a node: what servers ask of its client, over the client's own connection.
 //!
 //! Limits: nobody but a server may ask; the path is no part of the public API.
 
 use axum::body::Body;
 use axum::extract::Request;
 use http::{HeaderValue, StatusCode, header};
-use model::{DynamicVolume, DynamicVolumeDraft};
+use model::{DynamicVolume, DynamicVolumeDraft, NodeId};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use wire::Role;
 
+use super::elsewhere::answered_elsewhere;
 use crate::authorize::Scope;
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
 use crate::{ApiError, Call, Reply, Route, body};
 
-/// Longest answer of a client, in bytes.
-const MAX_ANSWER: usize = 64 << 10;
+/// Longest answer of a client, in bytes: a plugin may list thousands of volumes.
+const MAX_ANSWER: usize = 16 << 20;
 
 /// What is to be done with a volume on its node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,31 +70,47 @@ pub(super) async fn ask<C: Cluster>(
     action: Action,
     volume: &DynamicVolume,
 ) -> Result<MadeVolume, ApiError> {
-    let mut request = Request::new(Body::from(volume.to_json().to_string()));
+    ask_node(&*call.backend, volume.node(), action.word(), volume.to_json().to_string()).await
+}
+
+/// Sends JSON to the client of a node, through whichever server it is connected to.
+pub(crate) async fn ask_node<C: Cluster, T: DeserializeOwned>(
+    backend: &C,
+    node: NodeId,
+    action: &str,
+    json: String,
+) -> Result<T, ApiError> {
+    let mut request = Request::new(Body::from(json));
     *request.method_mut() = http::Method::PUT;
-    let uri = format!("/v1/client/volume/{}", action.word());
+    let uri = format!("/v1/client/volume/{action}?node_id={node}");
     *request.uri_mut() = uri.parse().map_err(|_| ApiError::internal("invalid URL"))?;
     request.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
-    let response = call.backend.to_node(volume.node(), request).await?;
+    let response = backend.to_node(node, request).await?;
     let status = response.status();
     let answer = body::collect_at_most(response.into_body(), MAX_ANSWER).await?;
     if status != StatusCode::OK {
         return Err(ApiError::internal(String::from_utf8_lossy(&answer).trim().to_owned()));
     }
-    serde_json::from_slice(&answer).map_err(|error| {
-        ApiError::internal(format!("cannot read the answer of node {}: {error}", volume.node_id))
-    })
+    serde_json::from_slice(&answer)
+        .map_err(|error| ApiError::internal(format!("cannot read the answer of node {node}: {error}")))
 }
 
 /// `PUT /v1/client/volume/:action`
 async fn carry_out<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let peer = call.authorized.caller().door.quic_peer();
-    if peer.is_none_or(|peer| peer.role != Role::Server) {
+    if !call.authorized.caller().is_agent() {
         return Err(ApiError::permission_denied());
+    }
+    if let Some(reply) = answered_elsewhere(&mut call).await? {
+        return Ok(reply);
+    }
+    let client = call.backend.local_client().ok_or_else(|| ApiError::internal("this agent is no client"))?;
+    if call.param("action") == "csi" {
+        let request = serde_json::from_slice(&call.take_body().await?);
+        let request = request.map_err(|error| ApiError::bad_request(error.to_string()))?;
+        return Reply::json(&client.call_csi(request).await);
     }
     let action = Action::ALL.into_iter().find(|action| action.word() == call.param("action"));
     let action = action.ok_or_else(ApiError::resource_not_found)?;
-    let client = call.backend.local_client().ok_or_else(|| ApiError::internal("this agent is no client"))?;
     let draft = DynamicVolumeDraft::from_json(&call.take_json().await?);
     let volume = draft.map_err(|error| ApiError::bad_request(error.to_string()))?.resolve();
     let made = match action {

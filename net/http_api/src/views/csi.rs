@@ -1,82 +1,21 @@
-//! Volumes of storage plugins, and what all nodes say of a plugin together.
+//! CSI volumes.
 
-use std::collections::BTreeMap;
-
-use model::{CsiNodePlugin, CsiVolume, Name, Node, NodeStatus};
+use model::{CsiVolume, Name};
 use serde_json::{Map, Value, json};
 use state::State;
 use state::tables::CsiUse;
 
-use super::{alloc_stub, list, strings};
-
-/// A storage plugin with the nodes that have it, by id.
-pub(crate) type PluginNodes<'a> = BTreeMap<&'a str, Vec<(&'a Node, &'a CsiNodePlugin)>>;
-
-/// Every storage plugin that a node has.
-pub(crate) fn csi_plugins(state: &State) -> PluginNodes<'_> {
-    let mut plugins = PluginNodes::new();
-    for node in state.nodes() {
-        for (id, plugin) in &node.csi_plugins {
-            plugins.entry(id).or_default().push((node, plugin));
-        }
-    }
-    plugins
-}
-
-/// What lists say of a plugin.
-pub(crate) fn csi_plugin_stub(id: &str, nodes: &[(&Node, &CsiNodePlugin)]) -> Value {
-    let mut stub = health(nodes);
-    stub["ID"] = id.into();
-    stub["CreateIndex"] = nodes.iter().map(|(node, _)| node.create_index).min().into();
-    stub["ModifyIndex"] = nodes.iter().map(|(node, _)| node.modify_index).max().into();
-    stub
-}
-
-/// One plugin with its nodes. No allocation runs it, and it has no controllers.
-pub(crate) fn csi_plugin(id: &str, nodes: &[(&Node, &CsiNodePlugin)]) -> Value {
-    let mut value = csi_plugin_stub(id, nodes);
-    let by_node = nodes.iter().map(|(node, plugin)| (node.id.to_string(), on_node(id, plugin, node)));
-    value["Nodes"] = by_node.collect::<Map<_, _>>().into();
-    value["Controllers"] = json!({});
-    value["Allocations"] = json!([]);
-    value["Version"] = nodes.first().map_or("", |(_, plugin)| &plugin.version).into();
-    value
-}
-
-/// The plugins of one node.
-pub(super) fn csi_of_node(node: &Node) -> Value {
-    let plugins = node.csi_plugins.iter();
-    plugins.map(|(id, plugin)| (id.to_string(), on_node(id, plugin, node))).collect::<Map<_, _>>().into()
-}
-
-fn on_node(id: &str, plugin: &CsiNodePlugin, node: &Node) -> Value {
-    json!({
-        "AllocID": "", "HealthDescription": if plugin.healthy { "healthy" } else { "unhealthy" },
-        "Healthy": plugin.healthy, "PluginID": id, "Provider": &*plugin.provider,
-        "ProviderVersion": &*plugin.version, "RequiresControllerPlugin": false,
-        "RequiresTopologies": !plugin.topology.is_empty(),
-        "NodeInfo": {
-            "AccessibleTopology": { "Segments": strings(&plugin.topology) }, "ID": node.id.to_string(),
-            "MaxVolumes": plugin.max_volumes,
-        },
-    })
-}
-
-/// Who made a plugin, and how many of its nodes can mount volumes.
-fn health(nodes: &[(&Node, &CsiNodePlugin)]) -> Value {
-    let healthy = nodes.iter().filter(|(node, plugin)| plugin.healthy && node.status == NodeStatus::Ready);
-    json!({
-        "ControllerRequired": false, "ControllersExpected": 0, "ControllersHealthy": 0,
-        "NodesExpected": nodes.len(), "NodesHealthy": healthy.count(),
-        "Provider": nodes.first().map_or("", |(_, plugin)| &*plugin.provider),
-    })
-}
+use super::csi_plugin::{Instances, Plugins, csi_plugins};
+use super::{alloc_stub, list};
 
 /// What lists say of a volume.
-pub(crate) fn csi_volume_stub(state: &State, volume: &CsiVolume, plugins: &PluginNodes<'_>) -> Value {
+pub(crate) fn csi_volume_stub(state: &State, volume: &CsiVolume, plugins: &Plugins<'_>) -> Value {
     let uses: Vec<&CsiUse> = state.csi().uses_of(volume).map(|(_, one)| one).collect();
-    let nodes = plugins.get(volume.plugin_id.as_str()).map_or(&[][..], Vec::as_slice);
-    let mut stub = health(nodes);
+    let mut stub = plugins.get(volume.plugin_id.as_str()).unwrap_or(&Instances::default()).health();
+    let needs_controller = state.csi().details(volume).attaches == Some(true);
+    if needs_controller {
+        stub["ControllerRequired"] = true.into();
+    }
     let way = |name: fn(&CsiUse) -> &Name| uses.first().map_or("", |one| name(one));
     let writers = uses.iter().filter(|one| one.writes).count();
     let whole = volume.to_json();
@@ -89,7 +28,8 @@ pub(crate) fn csi_volume_stub(state: &State, volume: &CsiVolume, plugins: &Plugi
     stub["AttachmentMode"] = way(|one| &one.attachment_mode).into();
     stub["CurrentReaders"] = (uses.len() - writers).into();
     stub["CurrentWriters"] = writers.into();
-    stub["Schedulable"] = (stub["NodesHealthy"] != 0).into();
+    stub["Schedulable"] =
+        (stub["NodesHealthy"] != 0 && (!needs_controller || stub["ControllersHealthy"] != 0)).into();
     stub["ResourceExhausted"] = "0001-01-01T00:00:00Z".into();
     stub
 }
@@ -119,7 +59,10 @@ pub(crate) fn csi_volume(state: &State, volume: &CsiVolume) -> Value {
     value["WriteAllocs"] = users(true).into();
     let allocs = state.csi().uses_of(volume).filter_map(|(alloc, _)| state.alloc(alloc));
     value["Allocations"] = list(allocs.map(|alloc| alloc_stub(alloc, false, true)).collect());
-    let version = plugins.get(volume.plugin_id.as_str()).and_then(|nodes| nodes.first());
-    value["ProviderVersion"] = version.map_or("", |(_, plugin)| &plugin.version).into();
+    value["ProviderVersion"] = plugins.get(volume.plugin_id.as_str()).map_or("", Instances::version).into();
+    let publications = state.csi().details(volume).publications.iter().map(|(node, one)| {
+        json!({ "NodeID": node.to_string(), "ExternalNodeID": one.external_node, "State": one.phase, "Error": one.error })
+    });
+    value["Publications"] = publications.collect();
     value
 }

@@ -3,7 +3,7 @@
 use model::{DrainStrategy, Node, NodeEvent, Timestamp};
 use serde_json::{Map, Value, json};
 
-use super::csi::csi_of_node;
+use super::csi_plugin::{csi_controllers_of_node, csi_of_node};
 use super::node_resources::{reserved, resources};
 use super::{strings, time};
 
@@ -11,7 +11,8 @@ use super::{strings, time};
 #[must_use]
 pub fn node(node: &Node) -> Value {
     json!({
-        "Attributes": strings(&node.attributes), "CSIControllerPlugins": {}, "CSINodePlugins": csi_of_node(node),
+        "Attributes": strings(&node.attributes), "CSIControllerPlugins": csi_controllers_of_node(node),
+        "CSINodePlugins": csi_of_node(node),
         "CgroupParent": "", "ComputedClass": format!("v1:{}", node.computed_class),
         "CreateIndex": node.create_index, "Datacenter": &*node.datacenter, "Drain": node.drain.is_some(),
         "DrainStrategy": node.drain.as_ref().map_or(Value::Null, drain), "Drivers": drivers(node),

@@ -24,7 +24,7 @@ use http_api::{
 };
 use keyring::{KeySource, Keyring};
 use model::document::GoMap;
-use model::{JobKind, NodeId, RootKeyId, Sealed, Timestamp, Variable, VariableKey};
+use model::{JobKind, NodeId, RootKeyId, Sealed, Timestamp, VariableKey};
 use serde_json::{Value, json};
 use state::apply::KeyringCommand;
 use state::watch::WatchKey;
@@ -45,6 +45,7 @@ pub(super) struct Fake {
     ids: Mutex<u128>,
     acl: AclSettings,
     logins: login::Pending,
+    volume_locks: http_api::csi::VolumeLocks,
     keyring: Keyring,
     /// Where the keyring is.
     _dir: tempfile::TempDir,
@@ -58,6 +59,7 @@ impl Fake {
         Fake {
             acl,
             logins: login::Pending::default(),
+            volume_locks: http_api::csi::VolumeLocks::default(),
             keyring: Keyring::open(dir.path()).unwrap(),
             _dir: dir,
             state: watch::Sender::new(Arc::new(State::default())),
@@ -161,6 +163,10 @@ impl Cluster for Fake {
 
     fn acl(&self) -> &AclSettings {
         &self.acl
+    }
+
+    fn volume_locks(&self) -> &http_api::csi::VolumeLocks {
+        &self.volume_locks
     }
 
     fn logins(&self) -> &login::Pending {
@@ -280,8 +286,8 @@ impl Secrets for Fake {
         })
     }
 
-    fn open_items(&self, variable: &Variable) -> Result<GoMap, ApiError> {
-        let plain = self.keyring.unseal(&variable.key.to_string(), &variable.items).unwrap();
+    fn unseal_items(&self, key: &VariableKey, sealed: &Sealed) -> Result<GoMap, ApiError> {
+        let plain = self.keyring.unseal(&key.to_string(), sealed).unwrap();
         Ok(serde_json::from_slice(&plain).unwrap())
     }
 

@@ -107,7 +107,11 @@ async fn a_volume_of_a_plugin_is_registered_and_shown_with_its_plugin() {
     let refused = world.put("/v1/volume/csi/v", &wrong).await.text;
     assert_eq!(refused, "volume validation failed: must include at least one capability");
     assert_eq!(world.put("/v1/volume/csi/v", &volume).await.status, 200);
-    assert_eq!(world.put("/v1/volume/csi/v", &volume).await.text, "volume exists: v");
+    assert_eq!(world.put("/v1/volume/csi/v", &volume).await.status, 200, "registering again updates it");
+    let mut other = volume.clone();
+    other["Volumes"][0]["ExternalID"] = "other".into();
+    let refused = world.put("/v1/volume/csi/v", &other).await.text;
+    assert_eq!(refused, "volume validation failed: external_id cannot be changed");
 
     let listed = &world.get("/v1/volumes?type=csi&plugin_id=ebs").await.json()[0];
     assert_eq!(

@@ -1,15 +1,10 @@
-//! Volumes of storage plugins (CSI) and the plugins of nodes, as data: what the scheduler and the API know of them.
-//!
-//! Limits: no client of this release runs a plugin, only simulated nodes say that they do. Volumes are registered, never
-//! made, and what only a plugin needs to know is refused.
+//! CSI volumes as users register them.
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
-
 use crate::document::GoMap;
 use crate::volume::{VolumeProblem, check_capabilities, check_parts, check_sizes};
-use crate::{MountOptions, Name, TaskGroup, VolumeCapability, VolumeRequest, document};
+use crate::{MountOptions, Name, TaskGroup, VariableKey, VolumeCapability, VolumeRequest, document};
 
 document! {
     /// A volume that the nodes of a storage plugin can mount.
@@ -32,7 +27,7 @@ document! {
         capabilities: Vec<VolumeCapability> = "RequestedCapabilities" val show,
         /// How it is mounted where a job does not say.
         mount_options: Option<MountOptions> = "MountOptions" ptr show,
-        /// What only the plugin may know; always empty.
+        /// Credentials for the plugin. Empty in the state, which keeps them sealed beside the volume.
         secrets: GoMap = "Secrets" val show,
         /// What the plugin was told when it made the volume.
         parameters: GoMap = "Parameters" val show,
@@ -77,22 +72,6 @@ document! {
     }
 }
 
-/// A storage plugin on one node.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[serde(default)]
-pub struct CsiNodePlugin {
-    /// Whether it can mount volumes now.
-    pub healthy: bool,
-    /// Who made it.
-    pub provider: Name,
-    /// Its version.
-    pub version: Name,
-    /// Volumes that it mounts on the node at most; 0 means any number.
-    pub max_volumes: u32,
-    /// Where the node is, as the plugin says.
-    pub topology: BTreeMap<Name, Name>,
-}
-
 impl CsiVolume {
     /// Checks what somebody wants to register.
     ///
@@ -105,8 +84,8 @@ impl CsiVolume {
         if self.plugin_id.is_empty() {
             return Err(VolumeProblem::NoPlugin);
         }
-        if !self.secrets.is_empty() {
-            return Err(VolumeProblem::Secrets);
+        if !self.clone_id.is_empty() && !self.snapshot_id.is_empty() {
+            return Err(VolumeProblem::TwoSources);
         }
         if self.capabilities.is_empty() {
             return Err(VolumeProblem::NoCapability);
@@ -116,9 +95,28 @@ impl CsiVolume {
             self.topologies.len(),
             self.parameters.len(),
             self.context.len(),
+            self.secrets.len(),
         ])?;
         check_capabilities(&self.capabilities, |_| true)?;
         check_sizes(self.min_bytes, self.max_bytes)
+    }
+
+    /// Its namespace and id.
+    #[must_use]
+    pub fn key(&self) -> (Name, Name) {
+        (Name::from(self.namespace.as_str()), Name::from(self.id.as_str()))
+    }
+
+    /// The id that its plugin is given.
+    #[must_use]
+    pub fn remote_id(&self) -> &str {
+        if self.external_id.is_empty() { &self.id } else { &self.external_id }
+    }
+
+    /// The name under which its secrets are sealed. No variable has it, because paths have no colon.
+    #[must_use]
+    pub fn secrets_key(&self) -> VariableKey {
+        VariableKey::new(self.namespace.as_str(), format!("csi:{}", self.id))
     }
 
     /// Whether a plugin that is there can mount it.
@@ -167,8 +165,8 @@ mod tests {
             (|volume| volume.capabilities[0].access_mode.clear(), "invalid access mode: \"\""),
             (|volume| volume.min_bytes = -1, "capacity_max (0) must be larger than capacity_min (-1)"),
             (
-                |volume| _ = volume.secrets.insert("key".into(), "s".into()),
-                "secrets are not supported: no client runs a storage plugin that needs them",
+                |volume| (volume.clone_id, volume.snapshot_id) = ("a".into(), "b".into()),
+                "only one of clone_id and snapshot_id is allowed",
             ),
         ] {
             assert_eq!(check(change), Err(text.to_owned()));

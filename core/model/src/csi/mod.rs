@@ -1,0 +1,11 @@
+//! Container Storage Interface (CSI): volumes, the plugins that nodes run, and what servers and clients tell each other.
+
+mod plugin;
+mod publication;
+mod request;
+mod volume;
+
+pub use plugin::*;
+pub use publication::*;
+pub use request::*;
+pub use volume::*;

@@ -1,0 +1,206 @@
+//! Mounting the volumes of an allocation, before each start of one of its tasks.
+//!
+//! Limits: a task waits for a volume for [`DEADLINE`]; then its restart policy applies.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use lifecycle::Phase;
+use model::{
+    CsiClaim, CsiError, CsiErrorKind, CsiPlugin, NodeCapability, TaskEventKind, VolumeRequest, csi_backoff,
+};
+use sandbox::mount_table::mounts_below;
+use tokio::time::{Instant, sleep};
+
+use super::layout;
+use super::node::NodeService;
+use super::records::{MountArguments, MountProgress, MountRecord};
+use crate::setup::SetupError;
+use crate::shared::Shared;
+use crate::task::AllocContext;
+use crate::templates::Notes;
+
+const DEADLINE: Duration = Duration::from_secs(10 * 60);
+/// Time between two requests for a claim.
+const PAUSE: Duration = Duration::from_millis(250);
+/// Shorter waits are not worth a task event.
+const NOTE_AFTER: Duration = Duration::from_secs(1);
+
+/// Mounts the CSI volumes of a task's group that are not mounted yet.
+pub(crate) async fn mount_all(
+    shared: &Arc<Shared>,
+    alloc: &AllocContext,
+    notes: &Notes,
+) -> Result<(), SetupError> {
+    // A task that cleans up has to run even if the volumes never came.
+    if alloc
+        .task(notes.task())
+        .is_some_and(|task| Phase::of(task) == Phase::Poststop && task.volume_mounts.is_empty())
+    {
+        return Ok(());
+    }
+    let Some(group) = alloc.task_group() else { return Ok(()) };
+    for ask in group.csi_volumes().collect::<Vec<_>>() {
+        mount(shared, alloc, ask, notes).await.map_err(|error| {
+            let message = format!("cannot mount CSI volume {}: {error}", ask.source_of(alloc.index)).into();
+            let recoverable = matches!(error.kind, CsiErrorKind::Transient | CsiErrorKind::Internal);
+            SetupError { kind: TaskEventKind::SetupFailure { message }, recoverable }
+        })?;
+    }
+    Ok(())
+}
+
+/// Claims the volumes of a running task of an earlier agent, and mounts again what the host has lost.
+pub(crate) async fn repair(shared: Arc<Shared>, alloc: Arc<AllocContext>, notes: Notes) {
+    if let Err(error) = mount_all(&shared, &alloc, &notes).await {
+        notes.note(error.kind).await;
+    }
+}
+
+async fn mount(
+    shared: &Arc<Shared>,
+    alloc: &AllocContext,
+    ask: &VolumeRequest,
+    notes: &Notes,
+) -> Result<(), CsiError> {
+    let id = ask.source_of(alloc.index);
+    // The mount of an earlier agent is claimed again: the volume may have moved to another node meanwhile.
+    if let Some(record) = shared.csi_mounts.get(&layout::target(alloc.id, &id, ask))
+        && record.arguments.is_some()
+        && is_intact(shared, &record).await
+    {
+        return Ok(());
+    }
+    let (started, mut failures, mut noted) = (Instant::now(), 0, String::new());
+    loop {
+        let (error, pause) = match claim(shared, alloc, ask).await {
+            Err(error) => (error, PAUSE),
+            Ok(record) => {
+                let Err(error) = attempt(shared, record).await else { return Ok(()) };
+                failures += 1;
+                (error, csi_backoff(failures))
+            }
+        };
+        if error.is_final(failures) || started.elapsed() >= DEADLINE {
+            return Err(error);
+        }
+        if started.elapsed() >= NOTE_AFTER && noted != error.message {
+            notes
+                .note(TaskEventKind::Setup {
+                    message: format!("Waiting for CSI volume {id}: {error}").into(),
+                })
+                .await;
+            noted = error.message;
+        }
+        sleep(pause).await;
+    }
+}
+
+/// Asks the servers for a volume, and returns the record that its mount starts with.
+async fn claim(shared: &Shared, alloc: &AllocContext, ask: &VolumeRequest) -> Result<MountRecord, CsiError> {
+    let grant = match shared.link.claim_volume(alloc.id, ask.source_of(alloc.index).into()).await {
+        Ok(CsiClaim::Granted(grant)) => *grant,
+        Ok(CsiClaim::Waiting(reason)) => return Err(CsiError::transient(reason)),
+        Ok(CsiClaim::Denied(reason)) => return Err(CsiError::rejected(reason)),
+        Err(error) => return Err(CsiError::transient(error.to_string())),
+    };
+    let (volume, key) = (&grant.volume, grant.volume.key());
+    let plugin = shared.csi_plugins.serving(&volume.plugin_id, CsiPlugin::is_node)?;
+    // Plugins may refuse a second target for a single-node volume.
+    let leaving = shared.csi_mounts.select(|other| other.ended && !other.forced && other.volume == key);
+    if let Some(other) = leaving.first().filter(|_| ask.access_mode.starts_with("single-node")) {
+        return Err(CsiError::transient(format!("it is still mounted for allocation {}", other.alloc)));
+    }
+    Ok(MountRecord {
+        alloc: alloc.id,
+        volume: key,
+        plugin: volume.plugin_id.clone(),
+        remote_id: volume.remote_id().to_owned(),
+        base: plugin.base,
+        staging: plugin
+            .info
+            .node_can(NodeCapability::Stage)
+            .then(|| layout::staging(&volume.namespace, &volume.id, ask)),
+        target: layout::target(alloc.id, &volume.id, ask),
+        read_only: ask.read_only,
+        progress: MountProgress::Staging,
+        ended: false,
+        forced: false,
+        error: None,
+        arguments: Some(Arc::new(MountArguments { access: volume.access_for(ask), grant })),
+    })
+}
+
+/// Tries once to mount a volume. If the task is stopped meanwhile the attempt runs to its end, so that the unmount cannot
+/// overtake it.
+async fn attempt(shared: &Arc<Shared>, new: MountRecord) -> Result<(), CsiError> {
+    let (shared, target) = (Arc::clone(shared), new.target.clone());
+    let lock = shared.csi_mounts.lock(&new.volume).await;
+    shared
+        .csi_mounts
+        .replace(&target, |old| Some(MountRecord { arguments: new.arguments.clone(), ..old.unwrap_or(new) }));
+    let work = tokio::spawn(async move {
+        let _lock = lock;
+        stage_and_publish(&shared, &target).await
+    });
+    work.await.map_err(|error| CsiError::transient(error.to_string()))?
+}
+
+async fn stage_and_publish(shared: &Shared, target: &str) -> Result<(), CsiError> {
+    let mounts = &shared.csi_mounts;
+    let ended = || CsiError::transient("it is being unmounted");
+    let record = mounts.get(target).filter(|record| !record.ended).ok_or_else(ended)?;
+    let arguments = record.arguments.as_deref().ok_or_else(ended)?;
+    // Another task of the allocation may have been first.
+    if is_intact(shared, &record).await {
+        return Ok(());
+    }
+    let service = NodeService::of(shared, &record)?;
+    let synced =
+        || async { shared.db.synced().await.map_err(|error| CsiError::transient(error.to_string())) };
+    // After a failed publish the stage is repeated: a restarted plugin may have forgotten it.
+    let is_staged = match mounts.staged_with(&record).into_iter().find(MountRecord::is_published) {
+        Some(other) => record.progress == MountProgress::Staging && is_intact(shared, &other).await,
+        None => false,
+    };
+    if !is_staged {
+        synced().await?;
+        service.stage(arguments).await?;
+    }
+    mounts.set_progress(target, MountProgress::Publishing);
+    synced().await?;
+    service.publish(arguments).await?;
+    let progress = inspect(shared, record.host_path()).await.ok_or_else(|| {
+        CsiError::rejected(format!(
+            "the plugin published it, but {} does not exist",
+            record.host_path().display()
+        ))
+    })?;
+    if arguments.grant.expand
+        && let Err(error) = service.expand(&arguments.grant.volume, &arguments.grant.secrets.0).await
+    {
+        // The data is usable at its old size.
+        tracing::warn!(volume = %record.volume.1, %error, "cannot grow the file system of a CSI volume");
+    }
+    mounts.set_progress(target, progress);
+    Ok(())
+}
+
+/// Whether a volume is still as its plugin published it. Only a mount shows that it has survived a reboot.
+async fn is_intact(shared: &Shared, record: &MountRecord) -> bool {
+    let is_doubtful = record.progress == MountProgress::Linked && shared.rebooted;
+    !record.ended && !is_doubtful && inspect(shared, record.host_path()).await == Some(record.progress)
+}
+
+/// What is at a target on the host.
+pub(super) async fn inspect(shared: &Shared, target: PathBuf) -> Option<MountProgress> {
+    let look = move || {
+        if mounts_below(&target).ok()?.is_empty() {
+            target.exists().then_some(MountProgress::Linked)
+        } else {
+            Some(MountProgress::Mounted)
+        }
+    };
+    shared.block(look).await.flatten()
+}
