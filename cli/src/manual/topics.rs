@@ -47,6 +47,11 @@ pub(crate) const TOPICS: [Topic; 13] = [
         text: include_str!("../../docs/consul.md"),
     },
     Topic {
+        name: "storage",
+        about: "Volumes that follow their jobs: CSI plugins, snapshots, failures",
+        text: include_str!("../../docs/storage.md"),
+    },
+    Topic {
         name: "explaining",
         about: "Why something runs where it does or not at all, and what would happen if",
         text: include_str!("../../docs/explaining.md"),

@@ -1,7 +1,7 @@
 //! `node status`.
 
 use api::view::{AllocView, NodeStub};
-use api::{ApiError, Client};
+use api::{ApiError, Client, Query};
 
 use super::find::{named_node, querying};
 use crate::commands::show::{self, NodeColumns, NodePage};
@@ -115,6 +115,12 @@ impl StatusArgs {
             stats: self.stats,
             ..NodePage::default()
         };
+        // The caller may be allowed to see nodes but not volumes.
+        if !page.node.csi_nodes.is_empty()
+            && let Ok(volumes) = client.csi().list(Query::default().with("node_id", id)).await
+        {
+            page.csi_volumes = volumes.value.into_iter().map(|volume| volume.id).collect();
+        }
         if !self.short && page.node.status == "ready" {
             // A node that does not answer is shown without its measurements.
             page.host = client.client().host_stats(id).await.ok().map(|reply| reply.value);

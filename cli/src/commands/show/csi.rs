@@ -1,6 +1,6 @@
 //! Volumes, plugins and snapshots of container storage.
 
-use api::view::{CsiPluginView, CsiSnapshotView, CsiVolumeView};
+use api::view::{CsiExternalVolumeView, CsiPluginView, CsiSnapshotView, CsiVolumeView};
 
 use super::alloc_table;
 use crate::format::{Clock, KeyValue, Length, Table, go_time, ibytes};
@@ -45,7 +45,66 @@ pub fn csi_volume(volume: &CsiVolumeView, clock: &Clock, length: Length, short: 
     if short {
         return block;
     }
-    format!("{block}\n\nAllocations\n{}", alloc_table(&volume.allocations, clock, length))
+    let details = volume_details(volume, length);
+    format!("{block}{details}\n\nAllocations\n{}", alloc_table(&volume.allocations, clock, length))
+}
+
+/// A table with its title; nothing if it has no rows.
+fn section(title: &str, table: &Table) -> String {
+    if table.is_empty() { String::new() } else { format!("\n\n{title}\n{}", table.render()) }
+}
+
+fn volume_details(volume: &CsiVolumeView, length: Length) -> String {
+    let mut topologies = Table::new(&["Topology", "Segments"]);
+    for (number, topology) in volume.topologies.iter().enumerate() {
+        let segments: Vec<_> =
+            topology.segments.iter().map(|(key, value)| format!("{key}={value}")).collect();
+        topologies.row([format!("{number:02}"), segments.join(", ")]);
+    }
+    let mut capabilities = Table::new(&["Access Mode", "Attachment Mode"]);
+    for one in &volume.requested_capabilities {
+        capabilities.row([one.access_mode.as_str(), &one.attachment_mode]);
+    }
+    let mut publications = Table::new(&["Node ID", "External Node ID", "State", "Error"]);
+    for one in &volume.publications {
+        publications.row([length.id(&one.node_id), &one.external_node_id, &one.state, &one.error]);
+    }
+    section("Topologies", &topologies)
+        + &section("Capabilities", &capabilities)
+        + &section("Publications", &publications)
+}
+
+/// Returns the volumes in the storage of a plugin as a table.
+#[must_use]
+pub fn csi_external_volumes(volumes: &[CsiExternalVolumeView]) -> String {
+    let mut table = Table::new(&["External ID", "Condition", "Nodes"]);
+    for volume in volumes {
+        let condition =
+            if volume.is_abnormal { format!("Abnormal ({})", volume.status) } else { "OK".to_owned() };
+        table.row([volume.external_id.clone(), condition, volume.nodes.join(",")]);
+    }
+    table.render()
+}
+
+/// The instances of a plugin: the unhealthy ones, or all of them along with whole ids.
+fn instances(plugin: &CsiPluginView, length: Length) -> Table {
+    let mut table = Table::new(&["Node ID", "Service", "Health", "Capabilities"]);
+    for (service, all) in [("Controller", &plugin.controllers), ("Node", &plugin.nodes)] {
+        for (node, one) in all.iter().filter(|(_, one)| length == Length::Full || one["Healthy"] != true) {
+            let flags = one[format!("{service}Info")].as_object().into_iter().flatten();
+            let set = flags.filter(|(_, value)| **value == true);
+            let names: Vec<_> = set
+                .map(|(name, _)| name.trim_start_matches("Supports").trim_start_matches("Requires"))
+                .collect();
+            table.row([
+                length.id(node),
+                service,
+                one["HealthDescription"].as_str().unwrap_or_default(),
+                &names.join(","),
+            ]);
+        }
+    }
+    table
 }
 
 /// Returns plugins as a table.
@@ -78,7 +137,8 @@ pub fn csi_plugin(plugin: &CsiPluginView, clock: &Clock, length: Length, short: 
     if short {
         return block;
     }
-    format!("{block}\n\nAllocations\n{}", alloc_table(&plugin.allocations, clock, length))
+    let instances = section("Instances", &instances(plugin, length));
+    format!("{block}{instances}\n\nAllocations\n{}", alloc_table(&plugin.allocations, clock, length))
 }
 
 /// Returns snapshots as a table.

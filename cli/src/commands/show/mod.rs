@@ -43,7 +43,9 @@ pub use checks::alloc_checks;
 pub use cluster::{
     namespace, namespace_list, node_pool, node_pool_list, pool_job_list, pool_node_list, scheduler_config,
 };
-pub use csi::{csi_plugin, csi_plugin_list, csi_snapshots, csi_volume, csi_volume_list};
+pub use csi::{
+    csi_external_volumes, csi_plugin, csi_plugin_list, csi_snapshots, csi_volume, csi_volume_list,
+};
 pub use deployment::deployment_list;
 pub use eval::{eval_list, eval_status};
 pub use explain::{explained, planned};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use api::view::{AllocView, HostStats, NodeView, ResourceUsage};
 
-use crate::format::{Clock, KeyValue, Length, NONE, Table, go_duration, ibytes, mebibytes};
+use crate::format::{Clock, KeyValue, Length, Table, go_duration, ibytes, mebibytes};
 
 /// Everything that is shown of a node.
 #[derive(Clone, Debug, Default)]
@@ -13,6 +13,8 @@ pub struct NodePage {
     pub node: NodeView,
     /// Its allocations.
     pub allocs: Vec<AllocView>,
+    /// Ids of the CSI volumes that they use.
+    pub csi_volumes: Vec<String>,
     /// Measurements of its host; `None` when it does not say.
     pub host: Option<HostStats>,
     /// What its running allocations use, of those that say.
@@ -82,7 +84,7 @@ fn head(page: &NodePage, full: bool) -> String {
     let volumes: Vec<&str> = node.host_volumes.keys().map(String::as_str).collect();
     head.add("Host Volumes", volumes.join(","))
         .add("Host Networks", names(&node.host_networks))
-        .add("CSI Volumes", NONE)
+        .add("CSI Volumes", page.csi_volumes.join(","))
         .add(if page.short { "Drivers" } else { "Driver Status" }, driver_summary(node))
         .render()
 }

@@ -13,7 +13,7 @@ pub(crate) struct DeregisterArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Forget it also while allocations use it
+    /// Forget it even if it cannot be detached from its last nodes
     #[arg(long)]
     force: bool,
 

@@ -10,6 +10,9 @@ use crate::format::{Length, OutputArgs};
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
+/// Pages of external volumes that are shown for one plugin.
+const MAX_PAGES: usize = 100;
+
 /// The types of volumes.
 #[derive(clap::ValueEnum, Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
@@ -43,7 +46,7 @@ pub(crate) struct StatusArgs {
     #[arg(long)]
     short: bool,
 
-    /// Show whole ids
+    /// Show whole ids, and list what the storage of each CSI plugin has
     #[arg(long)]
     verbose: bool,
 
@@ -93,6 +96,9 @@ impl StatusArgs {
             let table = (!reply.value.is_empty()).then(|| show::csi_volume_list(&reply.value));
             let title = ("Container Storage Interface", "No CSI volumes");
             self.section(context, title, &reply.raw, table)?;
+            if self.verbose && !self.output.is_machine() {
+                list_external(context, client).await;
+            }
         }
         if both {
             context.ui.print("");
@@ -130,5 +136,35 @@ impl StatusArgs {
             None => context.ui.warn(none),
         }
         Ok(())
+    }
+}
+
+/// Lists the storage of each plugin that the caller may see. A plugin that cannot list is only worth a warning.
+async fn list_external(context: &Context<'_>, client: &Client) {
+    let Ok(plugins) = client.csi().plugins(Query::default()).await else { return };
+    for plugin in plugins.value.iter().filter(|plugin| plugin.controllers_healthy > 0) {
+        let (mut volumes, mut next_token) = (Vec::new(), None);
+        for _ in 0..MAX_PAGES {
+            let query = Query { per_page: 500, next_token: next_token.take(), ..Query::default() };
+            match client.csi().external(query.with("plugin_id", plugin.id.clone())).await {
+                Ok(page) => {
+                    volumes.extend(page.value.volumes);
+                    next_token = Some(page.value.next_token).filter(|token| !token.is_empty());
+                }
+                Err(error) => {
+                    context.ui.warn(&format!("Cannot list the storage of plugin {}: {error}", plugin.id))
+                }
+            }
+            if next_token.is_none() {
+                break;
+            }
+        }
+        if !volumes.is_empty() {
+            context.ui.print(&format!(
+                "\nStorage of Plugin {}\n{}",
+                plugin.id,
+                show::csi_external_volumes(&volumes)
+            ));
+        }
     }
 }
