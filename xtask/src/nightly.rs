@@ -18,12 +18,13 @@ const SEEDS: &str = "1..20";
 /// A part with its name.
 type Part = (&'static str, fn() -> Result<()>);
 
-const PARTS: [Part; 21] = [
+const PARTS: [Part; 22] = [
     ("scheduler", || properties("scheduler")),
     ("jobspec", || properties("jobspec")),
     ("lives", || lives("lives_of", "NOMADCTL_LIVES", "2000")),
     ("kills", || lives("killed_agents", "NOMADCTL_KILLS", "100")),
     ("large-plans", || stage("large plans", tests("binary", "large_plans").env("NOMADCTL_NODES", "5000"))),
+    ("csi", csi),
     ("released", released::released),
     ("cgroup2", || cgroup2::cgroup2(&[])),
     ("web", || stage("web interface", tests("binary", "web_").env("NOMADCTL_WEB_FULL", "1"))),
@@ -93,6 +94,17 @@ fn properties(target: &str) -> Result<()> {
 /// Tests of tasks in great numbers: lives that must leave nothing, deaths of an agent that must cost no task.
 fn lives(filter: &str, variable: &str, count: &str) -> Result<()> {
     stage(filter, tests("client", filter).env(variable, count))
+}
+
+/// The test driver against `csi-sanity`, then volumes with real timeouts and fifty moves of a database.
+fn csi() -> Result<()> {
+    let mut sanity = std::process::Command::new("go");
+    sanity
+        .args(["test", "."])
+        .env("CGO_ENABLED", "0")
+        .current_dir(crate::run::root().join("testdata/csi-driver"));
+    stage("csi-sanity", &mut sanity)?;
+    stage("CSI volumes", tests("binary", "csi_").env("NOMADCTL_CSI_LONG", "1"))
 }
 
 fn simulation(seeds: &str) -> Result<()> {

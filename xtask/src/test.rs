@@ -17,7 +17,7 @@ pub(crate) enum Install {
 }
 
 /// What the tests of the drivers and of the real binary use, as (program, Debian package).
-const NEEDED: [(&str, &str); 14] = [
+const NEEDED: [(&str, &str); 16] = [
     ("python3", "python3"),
     ("curl", "curl"),
     ("chromium", "chromium"),
@@ -25,6 +25,8 @@ const NEEDED: [(&str, &str); 14] = [
     ("nginx", "nginx"),
     ("git", "git"),
     ("pg_virtualenv", "postgresql"),
+    ("go", "golang-go"),
+    ("mkfs.ext4", "e2fsprogs"),
     ("java", "default-jre-headless"),
     ("strace", "strace"),
     ("dockerd", "docker.io"),

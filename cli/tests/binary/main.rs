@@ -22,6 +22,7 @@ mod cluster;
 mod compatibility;
 mod crash;
 mod crowds;
+mod csi;
 mod dev;
 mod drains;
 mod drills;
@@ -70,6 +71,20 @@ fn main() -> std::process::ExitCode {
         ("a_version_without_progress_fails_at_its_deadline", rollout::progress_deadline_is_kept),
         ("a_drain_moves_two_allocations_at_a_time", drains::two_leave_at_a_time),
         ("a_drain_moves_everything_at_its_deadline", drains::all_leave_at_the_deadline),
+        ("csi_a_plugin_is_healthy_again_after_it_was_killed", csi::plugins::killed),
+        ("csi_a_node_plugin_alone_serves_registered_volumes", csi::plugins::without_controller),
+        ("csi_a_volume_is_unmounted_without_its_plugin", csi::plugins::stopped_too_early),
+        ("csi_the_mock_driver_gets_the_calls_that_it_expects", csi::plugins::mock_driver),
+        ("csi_the_example_of_the_manual_runs", csi::volumes::manual),
+        ("csi_data_outlives_its_job_and_secrets_stay_secret", csi::volumes::whole_cycle),
+        ("csi_writers_share_a_volume_as_its_mode_allows", csi::volumes::sharing),
+        ("csi_devices_options_expansion_clones_and_snapshots", csi::volumes::features),
+        ("csi_a_mount_keeps_the_directory_of_an_allocation", csi::volumes::mount_guard),
+        ("csi_an_agent_is_killed_between_any_two_steps", csi::failures::killed_agent),
+        ("csi_the_leader_dies_while_the_controller_works", csi::failures::killed_leader),
+        ("csi_a_volume_leaves_a_dead_node", csi::failures::dead_node),
+        ("csi_errors_of_a_plugin_are_retried_or_reported", csi::failures::plugin_errors),
+        ("csi_postgresql_keeps_its_data_through_drains", csi::postgres::drains),
         ("a_full_disk_passes", full_disk::a_node_goes_on_once_there_is_room),
         ("a_bridge_beside_dockerd_reaches_others_and_sees_them", bridges::others_are_reached_and_seen),
         ("the_manuals_podman_and_plugin_jobs_outlive_their_agent", plugins::examples_outlive_the_agent),

@@ -39,7 +39,16 @@ impl Hosts {
 
     /// Starts a cluster whose agents run another program than the one under test.
     pub(crate) fn of_program(program: PathBuf, name: &str, servers: usize, clients: usize) -> Self {
-        let dir = WorkDir::new(name);
+        Self::configured(program, WorkDir::new(name), (servers, clients), |part| part)
+    }
+
+    /// Starts a cluster; `edit` changes the `server` or `client` part of each configuration.
+    pub(crate) fn configured(
+        program: PathBuf,
+        dir: WorkDir,
+        (servers, clients): (usize, usize),
+        edit: impl Fn(String) -> String,
+    ) -> Self {
         let tls = |args: &[&str]| run(Command::new(binary()).args(args).current_dir(dir.path())).expect(0);
         tls(&["tls", "ca", "create"]);
         tls(&["tls", "cert", "create", "-server"]);
@@ -62,7 +71,7 @@ impl Hosts {
                     "client {{ enabled = true servers = [{addresses}] network_interface = \"lo\" }}\nplugin \"raw_exec\" {{ config {{ enabled = true }} }}\nplugin \"mock_driver\" {{}}"
                 )
             };
-            let config = hosts.config(&format!("{kind}-{number}"), kind, (http, rpc), "global", &part);
+            let config = hosts.config(&format!("{kind}-{number}"), kind, (http, rpc), "global", &edit(part));
             let process = Some(hosts.run(&config));
             let host = Host { http, rpc, config, process };
             if is_server { hosts.servers.push(host) } else { hosts.clients.push(host) }
