@@ -28,6 +28,7 @@ use wire::http::Door;
 use wire::{Endpoint, Http, Pool, Region};
 
 use crate::config::AgentConfig;
+use crate::contact::contact_of;
 use crate::diagnostics::runtime;
 use crate::expiry::Certificates;
 use crate::leaving::Leaving;
@@ -177,29 +178,6 @@ impl AgentBackend {
             tokio::time::sleep(PAUSE).await;
         }
         tokio::time::sleep(TO_ANSWER).await;
-    }
-}
-
-/// What a server says that has not heard of a leader since its start: the longest time that Nomad's clients can read.
-const NEVER_MS: u64 = 9_223_372_036_854;
-
-/// How fresh a server's state is. A leader that no quorum confirms, and one that is not heard of any more, count as
-/// unknown.
-fn contact_of(server: &Server) -> Contact {
-    const FRESH: Duration = Duration::from_secs(2);
-    let status = server.view().status;
-    let leads = status.leader.as_ref().is_some_and(|leader| leader.id == status.id);
-    let alone = status.members.iter().filter(|one| one.voter).count() <= 1;
-    let ago = match (leads, alone) {
-        (true, true) => Some(Duration::ZERO),
-        (true, false) => status.quorum_acked,
-        (false, _) => status.leader_heard,
-    };
-    let fresh = ago.is_some_and(|ago| ago <= FRESH);
-    let shown = if leads && fresh { Some(Duration::ZERO) } else { ago };
-    Contact {
-        known_leader: status.leader.is_some() && fresh,
-        last_contact_ms: shown.map_or(NEVER_MS, |ago| u64::try_from(ago.as_millis()).unwrap_or(NEVER_MS)),
     }
 }
 

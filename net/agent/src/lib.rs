@@ -15,6 +15,7 @@ mod client_figures;
 mod client_options;
 mod client_settings;
 pub mod config;
+mod contact;
 mod csi_publisher;
 pub mod dev;
 mod diagnostics;
