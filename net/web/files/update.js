@@ -15,11 +15,14 @@ function update(old, fresh) {
   }
 }
 
-// Elements with an id keep their identity wherever they move; the others are matched in order.
+// A button is known by its label, so that the one under the pointer or in focus never turns into another.
+const keyOf = (node) => node.id || (node.nodeName === "BUTTON" ? ` ${node.textContent}` : "");
+
+// Elements with a key keep their identity wherever they move; the others are matched in order.
 function updateChildren(old, fresh) {
-  const wanted = new Set([...fresh.children].map((child) => child.id));
-  for (const child of [...old.children]) if (child.id && !wanted.has(child.id)) child.remove();
-  const known = new Map([...old.children].map((child) => [child.id, child]));
+  const wanted = new Set([...fresh.children].map(keyOf));
+  for (const child of [...old.children]) if (keyOf(child) && !wanted.has(keyOf(child))) child.remove();
+  const known = new Map([...old.children].map((child) => [keyOf(child), child]));
   let at = old.firstChild;
   const dropWhile = (test) => {
     for (let dropped = at; at && test(); dropped = at) {
@@ -28,9 +31,9 @@ function updateChildren(old, fresh) {
     }
   };
   for (const child of [...fresh.childNodes]) {
-    const found = child.id ? known.get(child.id) : at && !at.id && at.nodeName === child.nodeName && at;
-    known.delete(child.id);
-    if (found && child.id) dropWhile(() => !at.id);
+    const found = keyOf(child) ? known.get(keyOf(child)) : at && !keyOf(at) && at.nodeName === child.nodeName && at;
+    known.delete(keyOf(child));
+    if (found && keyOf(child)) dropWhile(() => !keyOf(at));
     if (found && found === at) at = at.nextSibling;
     else old.insertBefore(found || child, at);
     if (found) update(found, child);
