@@ -81,6 +81,8 @@ fn start_servers() -> Hosts {
     let settings = r#"heartbeat_grace = "30m" min_heartbeat_ttl = "10m" job_max_count = 200000"#;
     for server in 0..3 {
         let config = std::fs::read_to_string(hosts.server_config(server)).unwrap();
+        // All nodes connect from one address.
+        let config = format!("{config}limits {{ rpc_max_conns_per_client = 0 }}\n");
         std::fs::write(hosts.server_config(server), config.replace(r#"heartbeat_grace = "2s""#, settings))
             .unwrap();
         hosts.replace_server(server);
