@@ -2,7 +2,7 @@
 
 // Opens a session, and returns the function that sends to it. The token goes in the first message.
 function openSession(path, signal, onOutput, onEnd) {
-  const socket = new WebSocket(address(`${path}&ws_handshake=true&prompt=true`, ["region"]).replace(/^http/, "ws"));
+  const socket = new WebSocket(address(`${path}&ws_handshake=true`, ["region"]).replace(/^http/, "ws"));
   const [decoder, early] = [new TextDecoder(), [{ version: 1, auth_token: token() }]];
   const send = (frame) => (socket.readyState ? socket.readyState === 1 && socket.send(JSON.stringify(frame)) : early.push(frame));
   let outcome = "";
