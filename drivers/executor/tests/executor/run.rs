@@ -148,8 +148,11 @@ fn status_and_stats_are_answered() {
     eventually("CPU time", || executor.stats().expect("stats").stats.cpu_ns > 10_000_000);
     let usage = executor.stats().expect("stats");
     assert!(usage.stats.pids >= 1 && usage.stats.memory_usage > 0, "{usage:?}");
-    let own = executor.processes(9).into_iter().find(|process| process.pid == task.pid).expect("its process");
-    assert!(own.user_ns + own.system_ns > 0 && own.rss > 0, "{own:?}");
+    // A process's times are rounded down to whole ticks, each by itself, so they lag behind the cgroup's nanoseconds.
+    eventually("a tick of the process", || {
+        let own = executor.processes(9).into_iter().find(|process| process.pid == task.pid);
+        own.is_some_and(|own| own.user_ns + own.system_ns > 0 && own.rss > 0)
+    });
     assert!(executor.processes(0).is_empty());
     executor.stop(2, Duration::ZERO).expect("stop");
     assert_eq!(ended(&executor), TaskExit { signal: 9, ..ended(&executor) });
