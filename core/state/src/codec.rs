@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::io;
 
+use model::link::AllocPush;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
 
@@ -121,6 +122,23 @@ pub fn decode(bytes: &[u8]) -> Result<Entry, DecodeError> {
     let mut rest = rest;
     let entry = rmp_serde::from_read(&mut rest)?;
     if rest.is_empty() { Ok(entry) } else { Err(DecodeError::Trailing { bytes: rest.len() }) }
+}
+
+/// Encodes the allocations that a client offers for adoption.
+///
+/// # Errors
+/// A value has no MessagePack form.
+pub fn encode_allocs(allocs: &AllocPush) -> Result<Vec<u8>, rmp_serde::encode::Error> {
+    let mut bytes = Vec::new();
+    rmp_serde::encode::write_named(&mut bytes, allocs).map(|()| bytes)
+}
+
+/// Decodes what [`encode_allocs`] wrote.
+///
+/// # Errors
+/// The bytes are something else.
+pub fn decode_allocs(mut bytes: &[u8]) -> Result<AllocPush, rmp_serde::decode::Error> {
+    rmp_serde::from_read(&mut bytes)
 }
 
 /// An entry of the log that this version cannot carry out. The log's checksums exclude damage: a newer version wrote it.

@@ -255,6 +255,16 @@ impl Client {
         answer.await.map_err(|_| ControlError::ShuttingDown)?
     }
 
+    /// Returns the allocations that run here for another cluster, with their jobs.
+    ///
+    /// # Errors
+    /// The client is shutting down.
+    pub async fn foreign_allocs(&self) -> Result<model::link::AllocPush, ControlError> {
+        let (reply, answer) = oneshot::channel();
+        self.send(Message::ListForeign(reply)).await?;
+        answer.await.map_err(|_| ControlError::ShuttingDown)
+    }
+
     /// Stops and forgets an allocation of another cluster, or all of them. Returns how many.
     ///
     /// # Errors

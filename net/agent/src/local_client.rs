@@ -11,6 +11,7 @@ use futures::future::BoxFuture;
 use http_api::TaskCommand;
 use http_api::cluster::{FileInfo, LocalClient, NodeMetadata};
 use http_api::routes::MadeVolume;
+use model::link::AllocPush;
 use model::{AllocId, CsiError, CsiRequest, CsiResponse, DynamicVolume, NodeId};
 use serde_json::Value;
 use wire::with_causes;
@@ -82,6 +83,10 @@ impl LocalClient for ApiClient {
 
     fn collect_garbage(&self, alloc: Option<AllocId>) -> BoxFuture<'_, Result<(), String>> {
         async move { self.0.collect_garbage(alloc).await.map_err(|error| error.to_string()) }.boxed()
+    }
+
+    fn foreign_allocs(&self) -> BoxFuture<'_, Result<AllocPush, String>> {
+        async move { self.0.foreign_allocs().await.map_err(|error| error.to_string()) }.boxed()
     }
 
     fn stop_foreign(&self, alloc: Option<AllocId>) -> BoxFuture<'_, Result<usize, String>> {

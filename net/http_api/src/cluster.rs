@@ -13,6 +13,7 @@ use axum::response::Response;
 use control::event_ring::{LoggedEvent, Missed};
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
+use model::link::AllocPush;
 use model::{
     AllocId, CsiError, CsiRequest, CsiResponse, DynamicVolume, EvalId, JobLimits, NodeId, Timestamp,
 };
@@ -244,6 +245,9 @@ pub trait LocalClient: Send + Sync {
 
     /// Removes the files of an allocation that has ended, or of all.
     fn collect_garbage(&self, alloc: Option<AllocId>) -> BoxFuture<'_, Result<(), String>>;
+
+    /// Returns the allocations that run here for another cluster, with their jobs.
+    fn foreign_allocs(&self) -> BoxFuture<'_, Result<AllocPush, String>>;
 
     /// Stops an allocation that runs for another cluster, or all of them, and returns how many.
     fn stop_foreign(&self, alloc: Option<AllocId>) -> BoxFuture<'_, Result<usize, String>>;

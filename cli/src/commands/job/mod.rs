@@ -1,6 +1,7 @@
 //! Jobs.
 
 mod action;
+mod adopt;
 mod allocs;
 mod deployments;
 mod dispatch;
@@ -46,6 +47,7 @@ use crate::context::Context;
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum JobCommand {
     Action(ActionArgs),
+    Adopt(adopt::AdoptArgs),
     Allocs(allocs::AllocsArgs),
     Deployments(deployments::DeploymentsArgs),
     Dispatch(dispatch::DispatchArgs),
@@ -77,6 +79,7 @@ impl JobCommand {
     pub(crate) async fn run(self, context: &Context<'_>) -> CommandResult {
         match self {
             JobCommand::Action(args) => args.run(context).await,
+            JobCommand::Adopt(args) => args.run(context).await,
             JobCommand::Allocs(args) => args.run(context).await,
             JobCommand::Deployments(args) => args.run(context).await,
             JobCommand::Dispatch(args) => args.run(context).await,

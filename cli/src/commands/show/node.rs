@@ -105,8 +105,9 @@ fn foreign(node: &NodeView, length: Length) -> Option<String> {
     }
     rows.into_iter().for_each(|row| table.row(row));
     Some(format!(
-        "Allocations of Another Cluster\n{}\nThey go on until a snapshot of that cluster is restored. To end them:\n\
-         nomadctl node stop-foreign {}",
+        "Allocations of Another Cluster\n{}\nThey go on until a snapshot of that cluster is restored. Without one:\n\
+         nomadctl job adopt -all               takes them over\n\
+         nomadctl node stop-foreign {}   ends them",
         table.render(),
         length.id(&node.id)
     ))

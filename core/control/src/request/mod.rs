@@ -4,6 +4,7 @@
 //! command is carried out is checked by `apply` again. One noun a file.
 
 pub mod acl;
+mod adopt;
 mod alloc;
 mod deployment;
 mod error;
@@ -15,6 +16,7 @@ mod plan;
 mod scale;
 mod volume;
 
+pub use adopt::{AdoptError, ForeignJob};
 pub use alloc::{StopAlloc, stop_alloc, update_allocs};
 pub use deployment::{fail_deployment, pause_deployment, promote_deployment, set_alloc_health};
 pub use error::RequestError;

@@ -50,6 +50,7 @@ impl Txn<'_> {
             Command::RestorePiece { id, number, piece } => self.restore_piece(*id, *number, piece),
             Command::RestoreCommit { id, pieces } => self.restore_commit(*id, *pieces),
             Command::RegisterJob(registration) => self.register_job(registration),
+            Command::AdoptJob(adoption) => self.adopt_job(adoption),
             Command::ScaleJob { key, group, event, registration } => {
                 self.scale_job(key, group, event, registration.as_deref())
             }
@@ -123,6 +124,7 @@ impl Txn<'_> {
             Command::SkipLaunch { key, slot } => self.skip_launch(key, *slot),
             Command::ReconcileSummaries => self.reconcile_summaries(),
             Command::RegisterJob(_)
+            | Command::AdoptJob(_)
             | Command::Quota(_)
             | Command::Csi(_)
             | Command::UpsertNamespace(_)

@@ -41,7 +41,7 @@ impl Cause {
             Command::ApplyPlans(_) => Self::Plan,
             Command::UpdateAllocs { .. } => Self::Reports,
             Command::SetAllocTransitions { .. } => Self::Transitions,
-            Command::RegisterJob(_) | Command::RegisterJobs(_) => Self::Registration,
+            Command::RegisterJob(_) | Command::RegisterJobs(_) | Command::AdoptJob(_) => Self::Registration,
             Command::DeregisterJob { .. } => Self::Deregistration,
             Command::UpsertEvals(_) => Self::Evaluations,
             Command::SetDeploymentStatus { .. } => Self::DeploymentStatus,

@@ -7,7 +7,9 @@ use model::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{AclCommand, CsiCommand, KeyringCommand, Piece, QuotaCommand, VariableCommand, VolumeCommand};
+use super::{
+    AclCommand, CsiCommand, JobAdoption, KeyringCommand, Piece, QuotaCommand, VariableCommand, VolumeCommand,
+};
 use crate::State;
 use crate::tables::ScalingEvent;
 
@@ -338,6 +340,8 @@ pub enum Command {
     Quota(QuotaCommand),
     /// Changes volumes of storage plugins.
     Csi(CsiCommand),
+    /// Takes over a job that clients run for another cluster.
+    AdoptJob(Box<JobAdoption>),
 }
 
 /// A job to register.

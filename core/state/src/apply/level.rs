@@ -39,6 +39,7 @@ impl Command {
             Self::Csi(command) => command.level(),
             Self::RegisterJob(registration) => registration.level(),
             Self::RegisterJobs(all) => all.iter().map(JobRegistration::level).max().unwrap_or(0),
+            Self::AdoptJob(_) => 1,
             Self::InitCluster { .. }
             | Self::SkipLaunch { .. }
             | Self::ScaleJob { .. }

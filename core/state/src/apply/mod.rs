@@ -1,6 +1,7 @@
 //! Every write there is, and how it changes the state. One noun a file.
 
 mod acl;
+mod adopt_job;
 mod alloc_updates;
 mod carry_out;
 mod cause;
@@ -31,6 +32,7 @@ mod variables;
 mod volumes;
 
 pub use acl::{AclChange, AclCommand};
+pub use adopt_job::{AdoptedAlloc, AdoptedVersion, JobAdoption};
 pub use cause::Cause;
 pub use command::{Command, Entry, GcBatch, JobRegistration, PlanCommit, PlanGroup, RegisteredBy, Table};
 pub use csi::{CsiCommand, CsiUpsert};

@@ -261,6 +261,9 @@ pub enum ApplyError {
     /// Something that is always there cannot be changed.
     #[error("{0} cannot be modified")]
     BuiltIn(Name),
+    /// A job of another cluster cannot be taken over, for this reason.
+    #[error("{0}")]
+    NotAdoptable(&'static str),
 }
 
 /// One thing that changed, for watchers, machines and the event stream.

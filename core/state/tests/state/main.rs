@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod acl;
+mod adoption;
 mod allocs;
 mod cluster;
 mod codec;

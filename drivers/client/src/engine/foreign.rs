@@ -1,19 +1,21 @@
 //! Foreign allocations in the engine: those that run here for another cluster than the one whose servers the client has met.
 //!
-//! New servers know nothing of it until a saved state is restored. It is kept as while no server answers, and its room
-//! counts as taken; once servers list it again, it goes on as if nothing had happened.
+//! New servers know nothing of it until a saved state is restored or its job is adopted. It is kept as while no server
+//! answers, and its room counts as taken; once servers list it, it goes on as if nothing had happened.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use lifecycle::alloc::Event;
 use lifecycle::ownership::was_of;
-use model::link::AllocPush;
-use model::{AllocId, Name};
+use model::link::{AllocPush, Assignment};
+use model::{AllocId, DesiredStatus, Name};
 
 use super::message::ControlError;
 use super::run::Engine;
 use super::runner::Runner;
 use crate::foreign::Foreign;
+use crate::task::AllocContext;
 
 impl Engine {
     /// Learns from a complete push whose servers these are, and which allocations are another cluster's.
@@ -34,10 +36,61 @@ impl Engine {
             changed |= std::mem::replace(&mut runner.foreign, !own) == own;
         }
         if changed {
-            self.tell_connection();
-            self.show_foreign();
-            self.log_foreign();
+            self.owners_changed();
         }
+    }
+
+    /// Learns from a push of changes which foreign allocations the servers have adopted, and returns them.
+    pub(super) fn note_adoptions(&mut self, push: &AllocPush) -> Vec<AllocId> {
+        let mut adopted = Vec::new();
+        for id in push.allocs.iter().map(|assignment| assignment.id) {
+            let Some(runner) = self.runners.get_mut(&id).filter(|runner| runner.foreign) else { continue };
+            // Indexes of two clusters cannot be compared.
+            (runner.foreign, runner.modify_index) = (false, 0);
+            runner.cluster = Name::clone(&self.cluster);
+            self.shared.db.put_cluster(Some(id), &self.cluster);
+            adopted.push(id);
+        }
+        if !adopted.is_empty() {
+            self.owners_changed();
+        }
+        adopted
+    }
+
+    fn owners_changed(&mut self) {
+        self.tell_connection();
+        self.show_foreign();
+        self.log_foreign();
+    }
+
+    /// Describes the foreign allocations that are meant to go on, for servers that may adopt them.
+    pub(super) fn foreign_allocs(&self) -> AllocPush {
+        let mut report = AllocPush::default();
+        let mut positions = BTreeMap::new();
+        for runner in self.foreign().filter(|runner| !runner.machine.is_over() && runner.stop_told.is_none())
+        {
+            let AllocContext { id, job, group, index, assigned, .. } = &*runner.context;
+            let job = *positions.entry((job.key(), job.create_index, job.version)).or_insert_with(|| {
+                report.jobs.push(Arc::clone(job));
+                u32::try_from(report.jobs.len() - 1).unwrap_or(u32::MAX)
+            });
+            report.allocs.push(Assignment {
+                id: *id,
+                job,
+                group: Name::clone(group),
+                index: *index,
+                desired: DesiredStatus::Run,
+                assigned: assigned.clone(),
+                previous: runner.previous,
+                deployment: None,
+                no_shutdown_delay: false,
+                alloc_modify_index: runner.modify_index,
+                created: runner.created,
+                waits: false,
+                missed: false,
+            });
+        }
+        report
     }
 
     /// Tells every allocation whether its servers can be reached.
@@ -84,7 +137,7 @@ impl Engine {
         tracing::warn!(
             allocations = count,
             "these servers are of a new or another cluster and do not know what runs here: it goes on until a snapshot \
-             of its own cluster is restored, or `nomadctl node stop-foreign` ends it"
+             of its own cluster is restored, `nomadctl job adopt` takes it over, or `nomadctl node stop-foreign` ends it"
         );
     }
 }

@@ -49,6 +49,8 @@ pub(crate) enum Message {
         /// Gets the answer.
         reply: oneshot::Sender<Result<(), ControlError>>,
     },
+    /// The servers ask what runs here for another cluster.
+    ListForeign(oneshot::Sender<model::link::AllocPush>),
     /// Somebody wants allocations of another cluster ended.
     StopForeign {
         /// The allocation; none means all of them.

@@ -25,9 +25,12 @@ impl Engine {
         if self.is_leaving() {
             return;
         }
-        if push.complete {
+        let adopted = if push.complete {
             self.meet(&push);
-        }
+            Vec::new()
+        } else {
+            self.note_adoptions(&push)
+        };
         for step in reconcile(&self.runners, Runner::local, &push) {
             match step {
                 Step::Forget(id) => self.forget(id),
@@ -52,6 +55,7 @@ impl Engine {
                 Step::Report(id) => self.report_again(id),
             }
         }
+        adopted.into_iter().for_each(|id| self.report_again(id));
         if push.complete {
             self.confirm();
         }

@@ -120,6 +120,7 @@ impl Engine {
             }
             Message::Collect { id, reply } => self.collect(id, reply),
             Message::CollectGarbage => self.collect_garbage(),
+            Message::ListForeign(reply) => drop(reply.send(self.foreign_allocs())),
             Message::StopForeign { id, reply } => {
                 // Who asked may have gone away.
                 let _ = reply.send(self.stop_foreign(id));

@@ -4,8 +4,8 @@ use serde_json::Value;
 
 use crate::call::{Query, segment};
 use crate::view::{
-    AutopilotConfigView, AutopilotHealth, LeadershipTransfer, RaftConfiguration, RootKeyView, RotationAnswer,
-    SchedulerAnswer,
+    AdoptedJob, AutopilotConfigView, AutopilotHealth, LeadershipTransfer, RaftConfiguration, RootKeyView,
+    RotationAnswer, SchedulerAnswer,
 };
 use crate::{ApiError, Body, Client, Method, Reply, Request, Response};
 
@@ -56,6 +56,11 @@ impl Client {
 }
 
 impl OperatorApi<'_> {
+    /// Takes over jobs that clients run for another cluster.
+    pub async fn adopt_jobs(&self, query: Query) -> Result<Reply<Vec<AdoptedJob>>, ApiError> {
+        self.client.json(Request::put("/v1/jobs/adopt", query, Value::Null)).await
+    }
+
     /// Reads who votes.
     pub async fn raft_configuration(&self, stale: bool) -> Result<Reply<RaftConfiguration>, ApiError> {
         let query = Query { stale, ..Query::default() };

@@ -5,6 +5,7 @@
 //! agent can be asked as well. Times are nanoseconds since the epoch unless they are texts.
 
 mod acl;
+mod adoption;
 mod agent;
 mod alloc;
 mod autopilot;
@@ -31,6 +32,7 @@ pub use acl::{
     AclAuthMethodView, AclBindingRuleView, AclLink, AclPolicyView, AclRoleView, AclTokenView,
     IntroductionView, JobAclView,
 };
+pub use adoption::AdoptedJob;
 pub use agent::{GossipKeys, JoinAnswer, Member, Members, RaftConfiguration, RaftServer};
 pub use alloc::{
     AddressPort, AllocDeployment, AllocStub, AllocView, AllocatedResources, CheckStatus, CpuView,

@@ -107,6 +107,10 @@ impl LocalClient for Files {
         unreachable!("only files are asked for")
     }
 
+    fn foreign_allocs(&self) -> BoxFuture<'_, Result<model::link::AllocPush, String>> {
+        unreachable!("only files are asked for")
+    }
+
     fn stop_foreign(&self, _: Option<AllocId>) -> BoxFuture<'_, Result<usize, String>> {
         unreachable!("only files are asked for")
     }

@@ -341,7 +341,7 @@ fn eval_priority<C: Cluster>(call: &Call<C>, priority: Option<i64>) -> Result<Op
     Ok(Some(u8::try_from(priority).unwrap_or(u8::MAX)))
 }
 
-fn boolean<C: Cluster>(call: &Call<C>, name: &str) -> Result<bool, ApiError> {
+pub(super) fn boolean<C: Cluster>(call: &Call<C>, name: &str) -> Result<bool, ApiError> {
     let Some(text) = call.query.raw.get(name) else { return Ok(false) };
     parse_bool(text).map_err(|error| {
         ApiError::internal(format!("Failed to parse value of {name:?} ({text}) as a bool: {error}"))

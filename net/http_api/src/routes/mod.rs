@@ -46,6 +46,7 @@ mod exec;
 mod explain;
 mod files;
 mod job;
+mod job_adoption;
 mod job_launches;
 mod job_queue;
 mod job_reads;
@@ -96,10 +97,11 @@ use crate::{Route, RouteTable};
 /// The table of all endpoints.
 #[must_use]
 pub fn all<C: Cluster>() -> RouteTable<C> {
-    let groups: [Vec<Route<C>>; 43] = [
+    let groups: [Vec<Route<C>>; 44] = [
         acl::routes(),
         jobs::routes(),
         job::routes(),
+        job_adoption::routes(),
         job_launches::routes(),
         job_scale::routes(),
         job_statuses::routes(),

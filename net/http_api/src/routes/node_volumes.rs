@@ -4,6 +4,7 @@
 
 use axum::body::Body;
 use axum::extract::Request;
+use bytes::Bytes;
 use http::{HeaderValue, StatusCode, header};
 use model::{DynamicVolume, DynamicVolumeDraft, NodeId};
 use serde::de::DeserializeOwned;
@@ -85,14 +86,24 @@ pub(crate) async fn ask_node<C: Cluster, T: DeserializeOwned>(
     let uri = format!("/v1/client/volume/{action}?node_id={node}");
     *request.uri_mut() = uri.parse().map_err(|_| ApiError::internal("invalid URL"))?;
     request.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
+    serde_json::from_slice(&answer_of_node(backend, node, request, MAX_ANSWER).await?)
+        .map_err(|error| ApiError::internal(format!("cannot read the answer of node {node}: {error}")))
+}
+
+/// Passes a request to the client of a node and reads its answer, of at most `limit` bytes.
+pub(super) async fn answer_of_node<C: Cluster>(
+    backend: &C,
+    node: NodeId,
+    request: Request,
+    limit: usize,
+) -> Result<Bytes, ApiError> {
     let response = backend.to_node(node, request).await?;
     let status = response.status();
-    let answer = body::collect_at_most(response.into_body(), MAX_ANSWER).await?;
+    let answer = body::collect_at_most(response.into_body(), limit).await?;
     if status != StatusCode::OK {
         return Err(ApiError::internal(String::from_utf8_lossy(&answer).trim().to_owned()));
     }
-    serde_json::from_slice(&answer)
-        .map_err(|error| ApiError::internal(format!("cannot read the answer of node {node}: {error}")))
+    Ok(answer)
 }
 
 /// `PUT /v1/client/volume/:action`
