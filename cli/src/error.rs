@@ -76,11 +76,23 @@ impl CommandError {
     /// A failed request, such as `Error querying jobs: …`, with hints for the common reasons.
     #[must_use]
     pub fn request(doing: &str, error: &api::ApiError) -> CommandError {
+        const HTTPS: &str = "For HTTPS, copy ca.pem, cli.pem and cli-key.pem of 'nomadctl tls init' to ~/.config/nomadctl, or give \
+                             -ca-cert, -client-cert and -client-key. An agent without tls { http = true } speaks http://.";
         let failed = CommandError::failed(format!("Error {doing}: {error}"));
         match error {
             api::ApiError::Connect { .. } if error.is_refused() => failed.hint(
                 "No agent listens there. Start one with 'nomadctl dev', or give -address or NOMAD_ADDR.",
             ),
+            api::ApiError::Connect { failure: api::ConnectFailure::Tls(_), .. } => failed.hint(HTTPS),
+            api::ApiError::Status { status: 400, text } if text.contains("to an HTTPS server") => {
+                failed.hint("Begin -address or NOMAD_ADDR with https://.")
+            }
+            // An agent that asks for a certificate says so after the handshake.
+            api::ApiError::Broken { url, reason, .. }
+                if url.starts_with("https:") && reason.contains("alert") =>
+            {
+                failed.hint(HTTPS)
+            }
             _ => failed,
         }
     }

@@ -123,6 +123,9 @@ pub enum ServerMessage {
         /// How often the cluster was recovered after most of its servers had been lost.
         #[serde(default)]
         generation: u64,
+        /// The server's clock; never from servers that do not say it.
+        #[serde(default)]
+        now: Timestamp,
     },
     /// Registration was refused; trying again is of no use.
     Refused {

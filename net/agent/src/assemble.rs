@@ -129,12 +129,12 @@ impl Agent {
         let backend = Arc::new(AgentBackend {
             gossip: gossip.clone(),
             trust: trust.clone(),
-            ..backend(&parts, (&region, &http_address), server.as_ref(), &servers, &endpoint)
+            ..backend(&parts, (&region, addresses), server.as_ref(), &servers, &endpoint)
         });
         watch_over(&mut tasks, &parts.config, &backend)?;
         let api = Api::new(api_config(&parts.config)?, routes::all::<AgentBackend>(), Arc::clone(&backend));
         listen(&mut tasks, &mut parts, &endpoint, &api);
-        tasks.spawn(listeners::accept(listener, server.clone(), gossip.clone(), trust.clone(), api.clone()));
+        tasks.spawn(listeners::accept(listener, Arc::clone(&backend), api.clone()));
         let mut agent = Self {
             name: parts.config.name.clone(),
             http_address: http_address.clone(),
@@ -248,7 +248,8 @@ fn endpoint_config(parts: &Parts) -> EndpointConfig {
         endpoint.limits =
             wire::limit::Limits { per_address, per_second: per_address, handshake, ..endpoint.limits };
     }
-    endpoint.admits = parts.trust.is_some() && parts.server.is_some();
+    endpoint.admits =
+        (parts.trust.is_some() && parts.server.is_some()) || trust::redeem::is_needed(&parts.config);
     endpoint
 }
 
@@ -273,7 +274,7 @@ fn http_bound(parts: &Parts) -> Result<SocketAddr, AgentError> {
 
 fn backend(
     parts: &Parts,
-    (region, http_address): (&Region, &str),
+    (region, addresses): (&Region, (&str, &str)),
     server: Option<&Server>,
     servers: &[String],
     endpoint: &Endpoint,
@@ -281,7 +282,7 @@ fn backend(
     let data_dir = parts.server.as_ref().map(|server| server.data_dir.as_path());
     AgentBackend {
         tokens: Tokens::new(&parts.config.acl, data_dir),
-        new_hosts: NewHosts::of(&parts.config, region, http_address, server),
+        new_hosts: NewHosts::of(&parts.config, region, addresses, server),
         socket: parts.socket.clone(),
         ..AgentBackend::new(
             region.clone(),
@@ -294,7 +295,7 @@ fn backend(
     }
 }
 
-/// Starts what runs beside the API: warnings about certificates, CSI publications, and the copying of what all regions share.
+/// Starts what runs beside the API: the care of certificates, CSI publications, and the copying of what all regions share.
 fn watch_over(
     tasks: &mut JoinSet<()>,
     config: &AgentConfig,
@@ -302,6 +303,9 @@ fn watch_over(
 ) -> Result<(), AgentError> {
     if !config.tls.insecure {
         tasks.spawn(expiry::watch(config.clone()));
+    }
+    if config.has_certificates() {
+        tasks.spawn(crate::renewal::run(Arc::clone(backend)));
     }
     if backend.server.is_some() {
         tasks.spawn(crate::csi_publisher::run(Arc::clone(backend)));

@@ -80,13 +80,18 @@ pub(crate) fn everybodys_ca() -> Result<ClusterCa, AgentError> {
 
 /// Writes a file that only its owner may read, whole or not at all: half of one would keep the next agent from starting.
 pub(crate) fn write_secret(path: &Path, text: &str) -> Result<(), AgentError> {
+    replace_file(path, text, 0o600)
+}
+
+/// Writes a file whole or not at all.
+pub(crate) fn replace_file(path: &Path, text: &str, mode: u32) -> Result<(), AgentError> {
     use std::io::Write as _;
     use std::os::unix::fs::OpenOptionsExt as _;
     let mut new = path.as_os_str().to_owned();
     new.push(".new");
     let write = || {
         let mut file =
-            fs::OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&new)?;
+            fs::OpenOptions::new().write(true).create(true).truncate(true).mode(mode).open(&new)?;
         file.write_all(text.as_bytes())?;
         file.sync_all()?;
         fs::rename(&new, path)

@@ -5,17 +5,15 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use gossip::Gossip;
 use http_api::Api;
 use http_api::listen::{self, TcpConfig};
-use server::Server;
 use tokio::net::{TcpListener, UnixListener};
 use tokio::task::JoinSet;
 use wire::Accepted;
-use wire::endpoint::Listener;
+use wire::endpoint::{Listener, Newcomer};
 
 use crate::backend::AgentBackend;
-use crate::trust::Trust;
+use crate::trust::redeem;
 
 /// Connections for HTTP over QUIC at a time; a further one is closed.
 const MAX_HTTP: usize = 4_096;
@@ -23,19 +21,14 @@ const MAX_HTTP: usize = 4_096;
 const MAX_NEWCOMERS: usize = 256;
 
 /// Takes connections until the endpoint is closed.
-pub(crate) async fn accept(
-    mut listener: Listener,
-    server: Option<Server>,
-    gossip: Option<Gossip>,
-    trust: Option<Arc<Trust>>,
-    api: Api<AgentBackend>,
-) {
+pub(crate) async fn accept(mut listener: Listener, backend: Arc<AgentBackend>, api: Api<AgentBackend>) {
+    let AgentBackend { server, gossip, .. } = &*backend;
     let mut http = JoinSet::new();
     let mut newcomers = JoinSet::new();
     while let Some(accepted) = listener.next().await {
         while http.try_join_next().is_some() {}
         while newcomers.try_join_next().is_some() {}
-        let rest = match &server {
+        let rest = match server {
             Some(server) => server.accept(accepted).await,
             None => Some(accepted),
         };
@@ -47,18 +40,24 @@ pub(crate) async fn accept(
                 http.spawn(listen::serve_quic(connection, api.clone()));
             }
             Some(Accepted::Gossip(connection)) if gossip.is_some() => {
-                if let Some(gossip) = &gossip {
+                if let Some(gossip) = gossip {
                     gossip.accept(connection).await;
                 }
             }
             Some(Accepted::Newcomer(newcomer)) if newcomers.len() < MAX_NEWCOMERS => {
-                if let Some(trust) = trust.clone() {
-                    newcomers.spawn(async move { trust.receive(newcomer).await });
-                }
+                newcomers.spawn(receive(Arc::clone(&backend), newcomer));
             }
             Some(other) => tracing::debug!(?other, "nobody here speaks this protocol"),
             None => {}
         }
+    }
+}
+
+async fn receive(backend: Arc<AgentBackend>, newcomer: Newcomer) {
+    match (&backend.trust, &backend.new_hosts) {
+        (Some(trust), _) => trust.receive(newcomer).await,
+        (None, Some(hosts)) => redeem::receive(hosts, newcomer).await,
+        (None, None) => {}
     }
 }
 

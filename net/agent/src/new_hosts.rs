@@ -1,4 +1,4 @@
-//! First certificates for new hosts.
+//! Certificates for hosts with a `tls` block: the first one for a token, later ones for the one before.
 //!
 //! ```text
 //!  operator ── asks a server that has the CA's key ──▶ token ── handed to the new host
@@ -16,11 +16,11 @@ use std::time::{Duration, Instant, SystemTime};
 use http::StatusCode;
 use http_api::{ApiError, Certified, NewHost};
 use server::Server;
-use wire::ca::{ClusterCa, JoinToken, LeafRequest};
+use wire::ca::{ClusterCa, JoinToken, LeafRequest, Presented};
 use wire::{Region, Role, with_causes};
 
 use crate::config::AgentConfig;
-use crate::trust::{self, Authority};
+use crate::trust::{self, Authority, redeem};
 
 /// Tokens that wait to be used.
 const MAX_TOKENS: usize = 1_024;
@@ -30,7 +30,7 @@ const MAX_TRIES: u8 = 5;
 /// Signs the certificates of new hosts.
 pub(crate) struct NewHosts {
     region: Region,
-    /// Address of this server's API, with its scheme.
+    /// Where tokens are redeemed, with its scheme.
     address: String,
     source: Source,
     waiting: Mutex<BTreeMap<String, Waiting>>,
@@ -56,7 +56,7 @@ impl NewHosts {
     pub(crate) fn of(
         config: &AgentConfig,
         region: &Region,
-        http_address: &str,
+        (rpc_address, http_address): (&str, &str),
         server: Option<&Server>,
     ) -> Option<Self> {
         let (ca, key) = (config.tls.ca_file.clone(), config.tls.ca_key_file.clone());
@@ -65,13 +65,12 @@ impl NewHosts {
             Some(server) if !config.tls.insecure => Source::Keyring { server: server.clone(), ca },
             Some(_) | None => return None,
         };
-        let scheme = if config.tls.http { "https" } else { "http" };
-        Some(Self {
-            region: region.clone(),
-            address: format!("{scheme}://{http_address}"),
-            source,
-            waiting: Mutex::default(),
-        })
+        let address = match config.tls.http {
+            _ if redeem::is_needed(config) => format!("{}{rpc_address}", redeem::QUIC),
+            true => format!("https://{http_address}"),
+            false => format!("http://{http_address}"),
+        };
+        Some(Self { region: region.clone(), address, source, waiting: Mutex::default() })
     }
 
     /// Makes a token for a host of a role.
@@ -104,6 +103,15 @@ impl NewHosts {
             host.address.map_or_else(|| "an unknown address".to_owned(), |address| address.to_string());
         tracing::info!("the new {} at {address} has got its certificate", invited.role);
         Ok(Certified { certificate, ca, proof })
+    }
+
+    /// Signs a certificate of this authority anew.
+    pub(crate) fn renew(&self, presented: &Presented) -> Result<String, ApiError> {
+        let signed = self.authority()?.prolong(presented, SystemTime::now());
+        let signed = signed.map_err(|error| ApiError::internal(with_causes(&error)))?;
+        signed.ok_or_else(|| {
+            ApiError::new(StatusCode::FORBIDDEN, "the certificate has expired, or is of another authority")
+        })
     }
 
     fn redeem(&self, host: &NewHost) -> Result<Waiting, ApiError> {
@@ -162,7 +170,7 @@ mod tests {
             fs::write(dir.join(name), text).unwrap();
             *slot = dir.join(name).to_string_lossy().into_owned();
         }
-        NewHosts::of(&config, &Region::new("eu").unwrap(), "10.0.0.1:4646", None).unwrap()
+        NewHosts::of(&config, &Region::new("eu").unwrap(), ("10.0.0.1:4647", "10.0.0.1:4646"), None).unwrap()
     }
 
     fn asking(token: &JoinToken, request: &str) -> NewHost {

@@ -12,11 +12,12 @@ use gossip::{KeyOrder, KeyReport, Status};
 use http_api::cluster::Cluster as _;
 use http_api::{
     ApiError, Certified, Departure, Joined, Listed, Membership, NewHost, Operations, RegionAuthority,
-    Rollover,
+    Renewal, Rollover,
 };
 use keyring::KeySource;
 use server::{MembershipFailure, RestoreError};
-use wire::Role;
+use wire::ca::Presented;
+use wire::{PeerIdentity, Role};
 
 use crate::backend::AgentBackend;
 use crate::new_hosts::{NO_KEY, NewHosts};
@@ -32,7 +33,7 @@ fn internal(error: impl std::fmt::Display) -> ApiError {
 }
 
 impl AgentBackend {
-    fn new_hosts(&self) -> Result<&NewHosts, ApiError> {
+    pub(crate) fn new_hosts(&self) -> Result<&NewHosts, ApiError> {
         self.new_hosts.as_ref().ok_or_else(|| ApiError::internal(NO_KEY))
     }
 
@@ -140,6 +141,14 @@ impl Operations for AgentBackend {
 
     fn certify_host(&self, host: &NewHost) -> Result<Certified, ApiError> {
         self.new_hosts()?.certify(host)
+    }
+
+    fn renew_certificate(
+        &self,
+        shown: (&PeerIdentity, &Presented),
+        member: &Renewal,
+    ) -> Result<String, ApiError> {
+        crate::renewal::sign(self, shown, member)
     }
 
     fn hold(&self, given: &Membership) -> Result<(), ApiError> {

@@ -54,6 +54,12 @@ impl Reload {
         let _ = self.certificates.set(certificates);
     }
 
+    /// Uses what the files of a `tls` block hold now.
+    pub(crate) fn use_certificates(&self, config: &AgentConfig) -> Result<(), AgentError> {
+        let used = self.certificates.get().filter(|_| config.has_certificates());
+        used.map_or(Ok(()), |certificates| certificates.renew(config))
+    }
+
     /// Reads the configuration and applies what can change. A configuration that is wrong changes nothing.
     ///
     /// # Errors
@@ -61,9 +67,7 @@ impl Reload {
     pub(crate) fn run(&self) -> Result<(), AgentError> {
         let Some(source) = &self.source else { return Ok(()) };
         let config = source()?;
-        if let Some(certificates) = self.certificates.get().filter(|_| config.has_certificates()) {
-            certificates.renew(&config)?;
-        }
+        self.use_certificates(&config)?;
         telemetry::log::set_level(config.log_settings()?.level);
         tracing::info!(level = config.log_level, "the configuration was read again");
         Ok(())

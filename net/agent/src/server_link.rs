@@ -188,8 +188,7 @@ impl QuicLink {
             return Err(CallFailure::Unavailable("the server's version does not know this yet".to_owned()));
         }
         let message = ToServer(message);
-        let call = wire::frame::call(&connection, &message, CLIENT_FRAME);
-        match tokio::time::timeout(CALL_LIMIT, call).await {
+        match tokio::time::timeout(CALL_LIMIT, wire::frame::call(&connection, &message, CLIENT_FRAME)).await {
             Ok(Ok(FromServer(message @ ServerMessage::Registered { .. }))) => {
                 if let ServerMessage::Registered { cluster, generation, .. } = &message
                     && self.met.get().is_some_and(|met| !met.may_obey(cluster, *generation))
@@ -305,7 +304,8 @@ impl QuicLink {
     }
 
     fn learn(&self, registered: &ServerMessage) {
-        let ServerMessage::Registered { servers, newest, .. } = registered else { return };
+        let ServerMessage::Registered { servers, newest, now, .. } = registered else { return };
+        crate::clock_check::compare(*now);
         let mut state = self.state();
         state.version = (*newest).clamp(OLDEST_LINK_VERSION, LINK_VERSION);
         if !servers.is_empty() {

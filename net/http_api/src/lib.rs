@@ -52,7 +52,7 @@ pub use error::ApiError;
 pub use exec::{CommandInput, CommandOutput, TaskCommand};
 pub use guard::{Guard, GuardError};
 pub use operations::{
-    Certified, Departure, Joined, Listed, Membership, NewHost, Operations, RegionAuthority, Rollover,
+    Certified, Departure, Joined, Listed, Membership, NewHost, Operations, RegionAuthority, Renewal, Rollover,
 };
 pub use page::{Order, Page, PageKey, paginate};
 pub use query::Query;

@@ -11,9 +11,10 @@ use control::rollover::{Stage, Step};
 use futures::future::BoxFuture;
 use gossip::{KeyOrder, KeyReport};
 use keyring::KeySource;
+use model::{NodeId, SecretId};
 use serde::{Deserialize, Serialize};
-
-use wire::Role;
+use wire::ca::Presented;
+use wire::{PeerIdentity, Role};
 
 use crate::ApiError;
 
@@ -68,6 +69,20 @@ pub struct Membership {
     /// A new certificate for the member's key, PEM, if it needs one.
     #[serde(default)]
     pub certificate: Option<String>,
+}
+
+/// An agent that wants its certificate renewed, as the cluster knows it.
+#[derive(Clone, Serialize, Deserialize)]
+pub enum Renewal {
+    /// A server, by its id in consensus.
+    Server(u64),
+    /// A client.
+    Client {
+        /// Its node.
+        node: NodeId,
+        /// Proves that it is that node.
+        secret: SecretId,
+    },
 }
 
 /// A region on its way from one authority to another.
@@ -126,6 +141,13 @@ pub trait Operations: Send + Sync {
 
     /// Signs the certificate of a new host that has a token.
     fn certify_host(&self, host: &NewHost) -> Result<Certified, ApiError>;
+
+    /// Signs the certificate anew that a member has shown on its connection; only where the key of the authority is.
+    fn renew_certificate(
+        &self,
+        shown: (&PeerIdentity, &Presented),
+        member: &Renewal,
+    ) -> Result<String, ApiError>;
 
     /// Returns the authority that signs the certificates of this region.
     fn region_authority(&self) -> Result<RegionAuthority, ApiError>;

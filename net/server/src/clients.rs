@@ -359,6 +359,7 @@ impl Session {
             newest: LINK_VERSION,
             cluster: model::Name::clone(&self.context.store.snapshot().cluster_id),
             generation: self.context.calls.consensus.status().generation,
+            now: std::time::SystemTime::now().into(),
         })
     }
 

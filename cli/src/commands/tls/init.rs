@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use api::{Address, Client, ClientConfig, Request};
+use http_api::Certified;
 use serde_json::{Value, json};
 use wire::ca::{CaRequest, ClusterCa, JoinToken, LeafRequest, key_and_request};
 use wire::{Region, Role};
@@ -80,23 +81,20 @@ fn found(region: &str, dir: &Path) -> Result<(), CommandError> {
 
 /// Has a key of this host certified by the server that made the token.
 async fn join(token: &JoinToken, dir: &Path) -> Result<(), CommandError> {
-    let unusable = |text: String| CommandError::failed(format!("Error: {text}"));
     // Looked for first, since the token is good for one certificate.
     let files = ["ca.pem", "agent.pem", "agent-key.pem"].map(|name| path(dir, name));
     file::expect_absent(&files.each_ref().map(String::as_str))
         .map_err(|error| error.hint("The token was not used. Give another folder with -dir."))?;
     let (key, request) = key_and_request().map_err(|error| file::failed(&error))?;
-    let address = Address::parse(&token.address).map_err(|error| unusable(error.to_string()))?;
-    let mut config = ClientConfig::new(address);
-    // The server proves by the token who it is; there is no certificate yet to check it with.
-    config.tls.skip_verify = true;
-    let client = Client::new(config).map_err(|error| unusable(error.to_string()))?;
-    let body = json!({ "Token": token.id, "Request": request, "Proof": token.prove(&["request", &request]) });
-    let asked = client.json::<Value>(Request::put("/v1/tls/certificate", api::Query::default(), body)).await;
-    let reply = asked.map_err(|error| CommandError::request("asking for a certificate", &error))?.value;
-    let text = |name: &str| reply[name].as_str().unwrap_or_default();
-    let (certificate, ca) = (text("Certificate"), text("CA"));
-    if !token.is_proof(&["certificate", certificate, ca], text("Proof")) {
+    let Certified { certificate, ca, proof } = match token.address.strip_prefix(agent::QUIC) {
+        Some(address) => {
+            let asked = agent::redeem(address, token, &request).await;
+            asked.map_err(|error| CommandError::failed(format!("Error asking for a certificate: {error}")))?
+        }
+        None => redeem_over_http(token, &request).await?,
+    };
+    let (certificate, ca) = (certificate.as_str(), ca.as_str());
+    if !token.is_proof(&["certificate", certificate, ca], &proof) {
         return Err(unusable(format!(
             "{} does not know the token: it is another server than made it",
             token.address
@@ -104,6 +102,23 @@ async fn join(token: &JoinToken, dir: &Path) -> Result<(), CommandError> {
     }
     file::write_new((&path(dir, "ca.pem"), ca), 0o644)?;
     write(dir, "agent", certificate, &key)
+}
+
+async fn redeem_over_http(token: &JoinToken, request: &str) -> Result<Certified, CommandError> {
+    let address = Address::parse(&token.address).map_err(unusable)?;
+    let mut config = ClientConfig::new(address);
+    // The server proves by the token who it is; there is no certificate yet to check it with.
+    config.tls.skip_verify = true;
+    let client = Client::new(config).map_err(unusable)?;
+    let body = json!({ "Token": token.id, "Request": request, "Proof": token.prove(&["request", request]) });
+    let asked = client.json::<Value>(Request::put("/v1/tls/certificate", api::Query::default(), body)).await;
+    let reply = asked.map_err(|error| CommandError::request("asking for a certificate", &error))?.value;
+    let text = |name: &str| reply[name].as_str().unwrap_or_default().to_owned();
+    Ok(Certified { certificate: text("Certificate"), ca: text("CA"), proof: text("Proof") })
+}
+
+fn unusable(reason: impl std::fmt::Display) -> CommandError {
+    CommandError::failed(format!("Error: {reason}"))
 }
 
 fn path(dir: &Path, name: &str) -> String {

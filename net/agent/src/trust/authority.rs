@@ -169,6 +169,22 @@ impl Authority {
         signed.map(|own| self.chain(own)).map_err(certificate_error)
     }
 
+    /// The same for a certificate in a file, which keeps its lifetime; none if it has ended or is another authority's.
+    pub(crate) fn prolong(
+        &self,
+        presented: &Presented,
+        now: SystemTime,
+    ) -> Result<Option<String>, AgentError> {
+        const DAY_S: i64 = 24 * 3_600;
+        let info = presented.info().map_err(certificate_error)?;
+        let held = super::tend::holding(&info, "");
+        if held.signed_by != name_of(self.signs.cert_pem()) || held.ends <= now.into() {
+            return Ok(None);
+        }
+        let life = u32::try_from((info.not_after_s - info.not_before_s) / DAY_S).unwrap_or(0).max(1);
+        self.signs.renew(presented, self.days(now).min(life), now).map(Some).map_err(certificate_error)
+    }
+
     /// The authority after a step of its rollover, which the caller has permitted.
     pub(super) fn after(&self, step: Step, now: SystemTime) -> Result<Self, AgentError> {
         let load = |pair: &PemPair| ClusterCa::load(&pair.cert_pem, &pair.key_pem).map_err(certificate_error);

@@ -27,6 +27,9 @@ impl Trust {
     async fn answer(&self, address: IpAddr, question: Question) -> Answer {
         match question {
             Question::Who => {}
+            Question::Redeem { .. } => {
+                return Answer::Refused("this server takes join tokens over HTTP".to_owned());
+            }
             Question::Certify(application) => match self.certify(address, &application).await {
                 Ok(certified) => return Answer::Certified(Box::new(certified)),
                 Err(reason) => {

@@ -21,7 +21,20 @@ pub(super) enum Question {
         /// Its port for agents.
         port: u16,
     },
+    /// Has a join token, and wants the certificate that it is good for.
+    Redeem {
+        /// Which token.
+        token: String,
+        /// Its signing request, PEM.
+        request: String,
+        /// Proof that it knows the token's secret.
+        proof: String,
+    },
 }
+
+/// What is said of a server with a `tls` block to a host without a certificate.
+pub(super) const NEEDS_TOKEN: &str = "it talks only to agents that have a certificate, as with a tls block or in the first \
+                                      release: make a token there ('nomadctl tls token') and use it here ('nomadctl tls init -token')";
 
 /// A host that wants a certificate.
 #[derive(Serialize, Deserialize)]
@@ -64,6 +77,15 @@ pub(super) enum Answer {
     This(This),
     /// The certificate.
     Certified(Box<Certified>),
+    /// The certificate that a join token was good for.
+    Redeemed {
+        /// The certificate, PEM.
+        certificate: String,
+        /// That of the authority, PEM.
+        ca: String,
+        /// Proof that the server knows the token's secret.
+        proof: String,
+    },
     /// There is none, with the reason for people.
     Refused(String),
 }

@@ -9,7 +9,7 @@
 //! ```
 //! Purpose: agents always speak mutual TLS, also those that nobody gave certificates. What a certificate is worth is decided
 //! elsewhere; who gets one in `control::admission`.
-//! Limits: an agent with a `tls` block takes no part: it neither asks nor is asked. The first authority stays, or another one
+//! Limits: an agent with a `tls` block takes no part, but for `redeem`. The first authority stays, or another one
 //! that it vouches for.
 
 mod authority;
@@ -17,6 +17,7 @@ mod desk;
 mod hold;
 mod membership;
 mod message;
+pub(crate) mod redeem;
 mod rotate;
 mod seek;
 pub(crate) mod tend;

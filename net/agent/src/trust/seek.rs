@@ -15,7 +15,7 @@ use wire::{Backoff, DialError, Role, with_causes};
 use super::Trust;
 use super::authority::{Authority, name_of};
 use super::membership::{FILE, Membership, each, fingerprint};
-use super::message::{ANSWERED, ASKED, Answer, Application, Question, This};
+use super::message::{ANSWERED, ASKED, Answer, Application, NEEDS_TOKEN, Question, This};
 
 /// Longest pause between two looks.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -124,7 +124,7 @@ impl Trust {
         match self.ask(address, &Question::Who).await? {
             Answer::This(this) => Ok(Met { address, this }),
             Answer::Refused(reason) => Err(reason),
-            Answer::Certified(_) => Err("it gave an unexpected answer".to_owned()),
+            Answer::Certified(_) | Answer::Redeemed { .. } => Err("it gave an unexpected answer".to_owned()),
         }
     }
 
@@ -154,7 +154,9 @@ impl Trust {
         let certified = match answer {
             Answer::Certified(certified) => *certified,
             Answer::Refused(reason) => return Err(reason),
-            Answer::This(_) => return Err("it gave an unexpected answer".to_owned()),
+            Answer::This(_) | Answer::Redeemed { .. } => {
+                return Err("it gave an unexpected answer".to_owned());
+            }
         };
         if let Some(keys) = &keys
             && !keys.understand_over(ANSWERED, &certified.said(), &certified.proofs)
@@ -280,11 +282,7 @@ impl Trust {
 /// Words why a server gave no answer to a host without a certificate.
 fn explain(error: &AskError) -> String {
     match error {
-        AskError::Dial(DialError::WrongProtocol { .. }) => {
-            "it talks only to agents that have a certificate, as with a tls block or in the first release: make a token there \
-             ('nomadctl tls token') and use it here ('nomadctl tls init -token')"
-                .to_owned()
-        }
+        AskError::Dial(DialError::WrongProtocol { .. }) => NEEDS_TOKEN.to_owned(),
         error => with_causes(error),
     }
 }

@@ -91,7 +91,7 @@ fn take_back(server: &Server, saved: &[u8]) -> Result<(), AgentError> {
 }
 
 /// What a certificate shows of its holder.
-pub(super) fn holding(certificate: &CertInfo, trusts: &str) -> Holding {
+pub(crate) fn holding(certificate: &CertInfo, trusts: &str) -> Holding {
     let at = |seconds: i64| Timestamp(seconds.saturating_mul(1_000_000_000));
     Holding {
         signed_by: certificate.issuer_common_name.clone(),

@@ -80,7 +80,7 @@ fn the_manual_says_who_gets_in() {
         ("anybody", "anywhere", "an expired certificate", shows(true, DAY * 400, false)),
         ("anybody", "anywhere", "a certificate of the last authority", shows(true, DAY, true)),
         ("root", "the server itself", "nothing", invites(Inviter::OwnSocket)),
-        ("operator", "anywhere", "a management token", invites(Inviter::Management)),
+        ("operator", "anywhere", "a management token", ["-", invites(Inviter::Management)[1]]),
         ("anybody else", "anywhere", "nothing", invites(Inviter::Other)),
         ("page in a browser", "anywhere", "a name of its own", browses()),
     ];

@@ -16,6 +16,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
+use tokio_rustls::server::TlsStream;
 use tower::Service;
 use wire::http::Door;
 use wire::limit::{Counter, Limits, Permit};
@@ -84,11 +85,26 @@ async fn converse<S>(
     // Only costs latency where it fails.
     let _ = stream.set_nodelay(true);
     let Some(acceptor) = acceptor else { return connection::serve(stream, service, door).await };
-    match tokio::time::timeout(limit, acceptor.accept(stream)).await {
+    match tokio::time::timeout(limit, handshake(&acceptor, stream)).await {
         Ok(Ok(stream)) => connection::serve(stream, service, door).await,
         Ok(Err(error)) => tracing::debug!(%error, peer = ?peer_of(&door), "a TLS handshake failed"),
         Err(_) => tracing::debug!(peer = ?peer_of(&door), "a TLS handshake took too long"),
     }
+}
+
+/// Does the TLS handshake. A client that speaks plain HTTP is told so, in the words of Go's servers.
+async fn handshake(acceptor: &TlsAcceptor, mut stream: TcpStream) -> std::io::Result<TlsStream<TcpStream>> {
+    const PLAIN: &[u8] = b"HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n";
+    let mut first = [0];
+    // A method begins with a capital, a handshake with byte 22.
+    if stream.peek(&mut first).await? == 0 || !first[0].is_ascii_uppercase() {
+        return acceptor.accept(stream).await;
+    }
+    stream.write_all(PLAIN).await?;
+    stream.shutdown().await?;
+    // Closing with the request unread would reset the connection before the answer is seen.
+    tokio::io::copy(&mut stream, &mut tokio::io::sink()).await?;
+    Err(std::io::Error::other("the client speaks plain HTTP"))
 }
 
 fn peer_of(door: &Door) -> Option<SocketAddr> {

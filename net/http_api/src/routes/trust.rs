@@ -1,5 +1,6 @@
 //! `/v1/tls/…`: the authority of the region, and how a new host gets its first certificate. Not part of Nomad's API.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use control::admission::{Inviter, may_invite};
@@ -8,13 +9,15 @@ use http::StatusCode;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 use wire::Role;
+use wire::ca::Presented;
 use wire::http::Door;
 
 use super::job_writes::field;
+use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Method, Reach, handler};
-use crate::{ApiError, Call, Membership, NewHost, Reply, Route};
+use crate::{ApiError, Call, Membership, NewHost, Renewal, Reply, Route};
 
 /// Longest time that a token may be valid.
 const MAX_TTL: Duration = Duration::from_secs(24 * 3600);
@@ -53,6 +56,11 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             // Only servers are heard.
             scope: Scope::Open,
             ..route(Method::Write, "/v1/tls/membership", &[], Reach::Agent, handler(membership::<C>))
+        },
+        Route {
+            // The certificate of the connection is the permission.
+            scope: Scope::Open,
+            ..route(Method::Write, "/v1/tls/renewal", &[], Reach::Agent, handler(renewal::<C>))
         },
         Route {
             scope: Scope::Open,
@@ -104,6 +112,17 @@ async fn membership<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let given = Membership::deserialize(&body);
     call.backend.hold(&given.map_err(|error| ApiError::bad_request(error.to_string()))?)?;
     Ok(Reply::empty())
+}
+
+/// `PUT /v1/tls/renewal`: an agent gets the certificate of its connection signed anew, as PEM.
+async fn renewal<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+    let peer = call.authorized.caller().door.quic_peer().cloned();
+    let shown = peer.zip(call.parts.extensions.get::<Arc<Presented>>().cloned());
+    let (peer, presented) = shown.ok_or_else(ApiError::permission_denied)?;
+    let member: Result<Renewal, _> = serde_json::from_slice(&call.take_body().await?);
+    let member = member.map_err(|error| ApiError::bad_request(error.to_string()))?;
+    let certificate = call.backend.renew_certificate((&peer, &presented), &member)?;
+    Ok(Reply::new(ReplyBody::Bytes("application/x-pem-file", certificate.into())))
 }
 
 /// `GET /v1/tls/token`: where this host's root gets one without a token of ACLs.

@@ -18,7 +18,7 @@ const SECRET: usize = 24;
 pub struct JoinToken {
     /// Tells the server which token is meant.
     pub id: String,
-    /// Address of the HTTP API of the server that made it, with its scheme.
+    /// Where the server that made it redeems it, with the scheme.
     pub address: String,
     secret: [u8; SECRET],
 }

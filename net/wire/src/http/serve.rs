@@ -25,6 +25,7 @@ use tower::{Service, ServiceExt};
 
 use super::Door;
 use super::headers::MAX_HEAD;
+use crate::ca::Presented;
 use crate::streams::OpenStream;
 use crate::{Client, Connection, Http, Protocol};
 
@@ -38,7 +39,8 @@ pub trait CarriesHttp: Protocol {}
 impl CarriesHttp for Http {}
 impl CarriesHttp for Client {}
 
-/// Serves HTTP until the connection ends. Every request carries a [`Door`] extension with the peer's identity.
+/// Serves HTTP until the connection ends. Every request carries a [`Door`] extension with the peer's identity,
+/// and its certificate as an `Arc` of [`Presented`].
 pub async fn accept_loop<P, S>(connection: Connection<P>, service: S)
 where
     P: CarriesHttp,
@@ -46,12 +48,13 @@ where
     S::Future: Send,
 {
     let door = Door::Quic(Arc::new(connection.peer().clone()));
+    let peer = (door, connection.presented().map(Arc::new));
     let mut running = JoinSet::new();
     loop {
         tokio::select! {
             stream = connection.accept_stream() => {
                 let Some((send, recv, open)) = stream else { return };
-                running.spawn(exchange(send, Counted { recv, _open: open }, service.clone(), door.clone()));
+                running.spawn(exchange(send, Counted { recv, _open: open }, service.clone(), peer.clone()));
             }
             Some(_) = running.join_next() => {}
         }
@@ -76,8 +79,12 @@ impl AsyncRead for Counted {
 
 /// Runs one exchange. A peer may finish its sending side early and still gets its answer, while one that resets
 /// the stream or stops reading cancels the handler.
-async fn exchange<S>(send: SendStream, recv: Counted, service: S, door: Door)
-where
+async fn exchange<S>(
+    send: SendStream,
+    recv: Counted,
+    service: S,
+    (door, presented): (Door, Option<Arc<Presented>>),
+) where
     S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + 'static,
     S::Future: Send,
 {
@@ -86,6 +93,9 @@ where
     let service = service_fn(move |request: Request<Incoming>| {
         let mut request = request.map(Body::new);
         request.extensions_mut().insert(door.clone());
+        if let Some(presented) = &presented {
+            request.extensions_mut().insert(Arc::clone(presented));
+        }
         service.clone().oneshot(request)
     });
     let mut builder = http1::Builder::new();

@@ -439,6 +439,14 @@ impl Operations for Fake {
         Ok(format!("a token for a {role}"))
     }
 
+    fn renew_certificate(
+        &self,
+        _: (&wire::PeerIdentity, &wire::ca::Presented),
+        _: &http_api::Renewal,
+    ) -> Result<String, ApiError> {
+        Err(ApiError::permission_denied())
+    }
+
     fn hold(&self, _: &Membership) -> Result<(), ApiError> {
         Ok(())
     }
