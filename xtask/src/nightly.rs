@@ -57,8 +57,8 @@ const SERVERS: [&[&str]; 3] = [
 const CLIENTS: [&[&str]; 2] = [
     // A drain is called off, another one ends at its deadline; clients are away and come back.
     &["a_drain_moves_everything", "one_process_is_left", "a_silent_client"],
-    // New servers take a saved state.
-    &["new_servers_find_everything"],
+    // New servers take a saved state, or adopt what runs.
+    &["new_servers_find_everything", "new_servers_adopt"],
 ];
 
 /// Drills of what has to be looked after. What the log says of all this is part of each.

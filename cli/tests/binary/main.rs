@@ -13,6 +13,8 @@
 )]
 
 mod absence;
+mod admission;
+mod adoption;
 mod bad_input;
 mod batch;
 mod bridges;
@@ -52,6 +54,7 @@ mod separate;
 mod servers;
 mod sessions;
 mod states;
+mod strict_setup;
 mod trust;
 mod upgrade;
 mod web;
@@ -118,6 +121,10 @@ fn main() -> std::process::ExitCode {
         ("regions_without_a_tls_block_are_told_of_each_other", open::regions_are_told_of_each_other),
         ("a_region_without_a_tls_block_gets_a_new_authority", open::a_region_gets_a_new_authority),
         ("clients_without_a_tls_block_know_a_restored_cluster", open::clients_know_a_restored_cluster),
+        ("usual_configurations_form_clusters", open::usual_configurations_form_clusters),
+        ("the_manual_says_who_gets_in", admission::the_table_of_the_manual_holds),
+        ("tls_acls_and_https_are_set_up_in_any_order", strict_setup::every_order_works),
+        ("certificates_of_tls_init_renew_themselves", strict_setup::old_certificates_renew_themselves),
         ("strangers_hear_what_lets_them_in", open::strangers_hear_what_helps),
         ("bad_input_is_refused_and_changes_nothing", bad_input::refused),
         ("what_released_versions_stored_opens", formats::released_data_open),
@@ -129,6 +136,7 @@ fn main() -> std::process::ExitCode {
         ("a_service_manager_is_told_and_upgrades_its_agent", drills::service_manager),
         ("a_saved_state_comes_up_on_a_fresh_cluster", servers::snapshot_moves_to_a_fresh_cluster),
         ("new_servers_find_everything_that_runs", restores::new_servers_find_everything),
+        ("new_servers_adopt_what_runs", adoption::jobs_go_on_without_a_restart),
         ("servers_come_and_go", servers::servers_come_and_go),
         ("a_running_server_that_is_told_to_leave_is_leaving", servers::running_server_is_leaving),
         ("servers_find_each_other_at_other_addresses", servers::servers_move),

@@ -12,10 +12,10 @@ use crate::wires::Wires;
 use crate::work_dir::WorkDir;
 
 /// Hosts whose agents have no `tls` block.
-struct Open {
+pub(crate) struct Open {
     agents: BTreeMap<&'static str, Running>,
-    wires: Wires,
-    dir: WorkDir,
+    pub(crate) wires: Wires,
+    pub(crate) dir: WorkDir,
 }
 
 const SERVERS: [(&str, u8); 3] = [("s1", 11), ("s2", 12), ("s3", 13)];
@@ -37,7 +37,7 @@ plugin "raw_exec" {
 }"#;
 
 impl Open {
-    fn new(name: &str) -> Self {
+    pub(crate) fn new(name: &str) -> Self {
         Self { agents: BTreeMap::new(), wires: Wires::new(), dir: WorkDir::new(name) }
     }
 
@@ -48,7 +48,7 @@ impl Open {
     }
 
     /// Starts an agent with the few lines that people write.
-    fn start(&mut self, name: &'static str, part: &str) {
+    pub(crate) fn start(&mut self, name: &'static str, part: &str) {
         let text =
             format!("name     = \"{name}\"\ndata_dir = \"{}/{name}\"\n{part}\n", self.dir.path().display());
         let file = self.dir.write(&format!("{name}.hcl"), &text);
@@ -62,7 +62,7 @@ impl Open {
         }
     }
 
-    fn agent(&mut self, name: &str) -> &mut Running {
+    pub(crate) fn agent(&mut self, name: &str) -> &mut Running {
         self.agents.get_mut(name).unwrap()
     }
 
@@ -70,11 +70,11 @@ impl Open {
         self.agents.remove(name).unwrap().kill();
     }
 
-    fn nomadctl(&self, host: &str, args: &[&str]) -> Finished {
+    pub(crate) fn nomadctl(&self, host: &str, args: &[&str]) -> Finished {
         self.wires.run(host, &binary(), args, &[])
     }
 
-    fn get(&self, host: &str, path: &str) -> Value {
+    pub(crate) fn get(&self, host: &str, path: &str) -> Value {
         let url = format!("http://127.0.0.1:4646{path}");
         let done = self.wires.run(host, Path::new("curl"), &["-sS", "--max-time", "10", &url], &[]);
         serde_json::from_str(&done.stdout).unwrap_or(Value::Null)
@@ -351,4 +351,26 @@ pub(crate) fn strangers_hear_what_helps() {
     let ask = ["-sS", "-X", "PUT", "-d", "{\"Role\":\"client\"}", "http://10.77.0.11:4646/v1/tls/token"];
     let refused = open.wires.run("far", Path::new("curl"), &ask, &[]).stdout;
     assert!(refused.contains("only root on the server itself"), "{refused}");
+}
+
+/// Each pair of configurations in `testdata/clusters`, none with a `tls` block, forms a cluster of two hosts and runs a job.
+pub(crate) fn usual_configurations_form_clusters() {
+    let all = std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../testdata/clusters")).unwrap();
+    let folders: Vec<_> = all.map(|entry| entry.unwrap().path()).collect();
+    assert!(folders.len() >= 12, "{folders:?}");
+    for folder in folders {
+        let mut open = Open::new("usual");
+        for (host, last) in [("server", 11), ("client", 21)] {
+            let file = ["hcl", "json"].map(|kind| folder.join(host).with_extension(kind));
+            let file = file.iter().find(|file| file.exists()).unwrap().to_str().unwrap();
+            let data = format!("-data-dir={}/{host}", open.dir.path().display());
+            open.wires.host(host, 0, last);
+            open.agents
+                .insert(host, open.wires.start(host, open.dir.path(), &["agent", "-config", file, &data]));
+        }
+        open.await_voters("server", 1);
+        let (alloc, _) = open.sleeper("server");
+        open.nomadctl("server", &["job", "stop", "-detach", "sleep"]).expect(0);
+        eventually(SETTLE, || task_pids(&alloc).is_empty().then_some(()));
+    }
 }
