@@ -10,6 +10,7 @@ use wire::{Credentials, Region, Role, with_causes};
 
 use crate::config::AgentConfig;
 use crate::error::AgentError;
+use crate::trust;
 
 /// Where an agent of the first release without a `tls` block kept the authority that it made for itself.
 pub(crate) const OWN_CA: &str = "own-ca.pem";
@@ -64,6 +65,23 @@ pub(crate) const OWN_DAYS: u32 = 1_825;
 pub(crate) fn issue(ca: &ClusterCa, role: Role, region: &Region) -> Result<Credentials, AgentError> {
     let request = LeafRequest { days: OWN_DAYS, ..LeafRequest::new(role, region.clone()) };
     Credentials::issue(ca, &request, SystemTime::now()).map_err(certificate_error)
+}
+
+/// The authority among those of a PEM text that a key belongs to; the others stay in its text, behind it.
+///
+/// # Errors
+/// The texts cannot be read, or nobody who trusts these authorities would take what the key signs.
+pub fn authority_in(trusted: &str, key: &str, region: &Region) -> Result<ClusterCa, String> {
+    let all: Vec<String> = trust::each(trusted).collect();
+    for own in &all {
+        let others: String = all.iter().filter(|other| *other != own).map(String::as_str).collect();
+        let ca = ClusterCa::load(&format!("{own}{others}"), key).map_err(|error| with_causes(&error))?;
+        // Loading does not compare key and certificate.
+        if issue(&ca, Role::Server, region).is_ok_and(|one| one.are_vouched_for_by(own, SystemTime::now())) {
+            return Ok(ca);
+        }
+    }
+    Err("the key belongs to none of these authorities, or to one that has expired".to_owned())
 }
 
 /// A new authority that lives in memory.

@@ -58,6 +58,7 @@ mod tokens;
 mod trust;
 
 pub use address_template::host_addresses;
+pub use certificates::authority_in;
 pub use client::{COMPATIBLE_WITH, kept_state, remove_tree};
 pub use error::AgentError;
 pub use expiry::{Expiry, expiries};

@@ -16,9 +16,10 @@ use std::time::{Duration, Instant, SystemTime};
 use http::StatusCode;
 use http_api::{ApiError, Certified, NewHost};
 use server::Server;
-use wire::ca::{ClusterCa, JoinToken, LeafRequest, Presented};
+use wire::ca::{JoinToken, LeafRequest, Presented};
 use wire::{Region, Role, with_causes};
 
+use crate::certificates::authority_in;
 use crate::config::AgentConfig;
 use crate::trust::{self, Authority, redeem};
 
@@ -135,8 +136,10 @@ impl NewHosts {
         };
         match &self.source {
             Source::Files { ca, key } => {
-                let loaded = ClusterCa::load(&read(ca)?, &read(key)?);
-                loaded.map(Authority::new).map_err(|error| ApiError::internal(with_causes(&error)))
+                let loaded = authority_in(&read(ca)?, &read(key)?, &self.region);
+                let unusable =
+                    |reason| ApiError::internal(format!("cannot sign with {key} for {ca}: {reason}"));
+                loaded.map(Authority::new).map_err(unusable)
             }
             Source::Keyring { server, ca } => {
                 let kept = trust::authority_of(server);
@@ -155,7 +158,7 @@ pub(crate) const NO_KEY: &str = "this agent cannot sign certificates: it has no 
 
 #[cfg(test)]
 mod tests {
-    use wire::ca::{CaRequest, key_and_request};
+    use wire::ca::{CaRequest, ClusterCa, key_and_request};
     use wire::{Credentials, PeerIdentity};
 
     use super::*;
@@ -180,6 +183,28 @@ mod tests {
             proof: token.prove(&["request", request]),
             address: Some([10, 0, 0, 9].into()),
         }
+    }
+
+    #[test]
+    fn the_authority_of_the_key_signs_while_a_cluster_moves_to_a_new_one() {
+        let dir = tempfile::tempdir().unwrap();
+        let hosts = inviting(dir.path());
+        let write = |name: &str, text: &str| fs::write(dir.path().join(name), text).unwrap();
+        let new = ClusterCa::create(&CaRequest::default(), SystemTime::now()).unwrap().to_pem();
+        let old = fs::read_to_string(dir.path().join("ca.pem")).unwrap();
+
+        write("ca.pem", &new.cert_pem);
+        let refused = hosts.invite(Role::Client, Duration::from_secs(60)).unwrap_err();
+        assert!(refused.text().contains("the key belongs to none"), "{}", refused.text());
+
+        write("ca.pem", &format!("{old}{}", new.cert_pem));
+        write("ca-key.pem", &new.key_pem);
+        let token: JoinToken = hosts.invite(Role::Client, Duration::from_secs(60)).unwrap().parse().unwrap();
+        let (key, request) = key_and_request().unwrap();
+        let certified = hosts.certify(&asking(&token, &request)).unwrap();
+        let credentials = Credentials::from_pem(&certified.ca, &certified.certificate, &key).unwrap();
+        assert!(credentials.are_vouched_for_by(&new.cert_pem, SystemTime::now()));
+        assert_eq!(trust::each(&certified.ca).count(), 2, "the new host trusts both");
     }
 
     #[test]
