@@ -352,6 +352,23 @@ fn any_request_can_be_sent_and_any_status_is_exit_0() {
 }
 
 #[test]
+fn a_new_first_server_keeps_the_authority_of_the_lost_one() {
+    let folder = tempfile::tempdir().unwrap();
+    let init = || run(&["tls", "init", "-dir", folder.path().to_str().unwrap()]);
+    let read = |name: &str| std::fs::read_to_string(folder.path().join(name)).unwrap();
+    assert!(init().out.contains("Keep a copy of ca.pem and ca-key.pem"));
+    let authority = read("ca.pem");
+    assert!(init().err.contains("agent.pem already exists"));
+    for name in ["agent.pem", "agent-key.pem", "cli.pem", "cli-key.pem"] {
+        std::fs::remove_file(folder.path().join(name)).unwrap();
+    }
+    assert!(init().out.contains("ca_key_file"));
+    assert_eq!(read("ca.pem"), authority);
+    let own = wire::Credentials::from_pem(&authority, &read("agent.pem"), &read("agent-key.pem")).unwrap();
+    assert!(own.are_vouched_for_by(&authority, std::time::SystemTime::now()));
+}
+
+#[test]
 fn certificates_are_made_described_and_never_overwritten() {
     let folder = tempfile::tempdir().unwrap();
     let run_in = |words: &[&str]| {

@@ -19,6 +19,9 @@ use crate::{CommandError, CommandResult, Exit};
 /// On the first server it makes an authority, a certificate for the server and one for the command line. On every other host
 /// it takes a token that 'nomadctl tls token' has printed, makes a key that never leaves the host, and has it certified. Then
 /// it prints the tls block for the agent's configuration.
+///
+/// Keep a copy of ca.pem and ca-key.pem. Where the folder has these two, their authority is used: so a new host takes the
+/// place of a first server that was lost.
 #[derive(clap::Args, Debug)]
 pub(crate) struct InitArgs {
     /// Token of 'nomadctl tls token'; without one this is the first server
@@ -59,15 +62,28 @@ impl InitArgs {
     }
 }
 
-/// Makes an authority and the first certificates.
+/// Makes the first certificates, and an authority unless the folder has one.
 fn found(region: &str, dir: &Path) -> Result<(), CommandError> {
     let region = Region::new(region).map_err(|error| CommandError::failed(format!("Error: {error}")))?;
     let now = SystemTime::now();
     let unmade = |error| file::failed(&error);
-    let ca = ClusterCa::create(&CaRequest::default(), now).map_err(unmade)?;
-    let own = ca.to_pem();
-    write(dir, "ca", &own.cert_pem, &own.key_pem)?;
+    let [own, own_key, trusted, key] =
+        ["agent.pem", "agent-key.pem", "ca.pem", "ca-key.pem"].map(|name| path(dir, name));
+    file::expect_absent(&[own.as_str(), own_key.as_str()])?;
+    let is_kept = Path::new(&trusted).exists() && Path::new(&key).exists();
+    let ca = if is_kept {
+        agent::authority_in(&file::read(&trusted)?, &file::read(&key)?, &region)
+            .map_err(|reason| unusable(format!("cannot sign with {key} for {trusted}: {reason}")))?
+    } else {
+        let ca = ClusterCa::create(&CaRequest::default(), now).map_err(unmade)?;
+        let pair = ca.to_pem();
+        write(dir, "ca", &pair.cert_pem, &pair.key_pem)?;
+        ca
+    };
     for (name, role) in [("agent", Role::Server), ("cli", Role::Cli)] {
+        if role == Role::Cli && is_kept && dir.join("cli.pem").exists() {
+            continue;
+        }
         let mut request = LeafRequest::new(role, region.clone());
         if role == Role::Server {
             // So that HTTPS works at the address of this host, too.
@@ -144,6 +160,9 @@ fn block(dir: &Path, has_ca_key: bool) -> String {
     lines.push("}".to_owned());
     if has_ca_key {
         lines.push("\n    'nomadctl tls token' then prints a token for each further host.".to_owned());
+        lines.push(
+            "    Keep a copy of ca.pem and ca-key.pem elsewhere: no host can join without them.".to_owned(),
+        );
     }
     lines.join("\n")
 }
