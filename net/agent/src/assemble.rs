@@ -302,7 +302,7 @@ fn watch_over(
     backend: &Arc<AgentBackend>,
 ) -> Result<(), AgentError> {
     if !config.tls.insecure {
-        tasks.spawn(expiry::watch(config.clone()));
+        tasks.spawn(expiry::watch(config.clone(), backend.reload.clone()));
     }
     if config.has_certificates() {
         tasks.spawn(crate::renewal::run(Arc::clone(backend)));

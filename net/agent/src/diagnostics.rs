@@ -25,7 +25,7 @@ impl Diagnostics for AgentBackend {
     fn metrics(&self) -> BoxFuture<'_, Report> {
         async move {
             let client = self.local.get().map(|client| &**client);
-            let certificates = self.certificates.expiries(&self.config);
+            let certificates = self.certificates.expiries(&self.reload.in_force(&self.config));
             let gauges = figures::gauges(&self.config, &certificates, self.server.as_ref(), client).await;
             let mut report = metrics::report(gauges);
             report.retain(|series| self.config.telemetry.shows(&series.name));

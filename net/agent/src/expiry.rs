@@ -12,6 +12,7 @@ use model::{Nanos, Timestamp};
 use wire::ca::CertInfo;
 
 use crate::config::AgentConfig;
+use crate::reload::Reload;
 use crate::trust;
 
 /// How long before its end a certificate is worth a warning.
@@ -116,9 +117,9 @@ impl Certificates {
 }
 
 /// Warns in the log, twice a day, for as long as the agent runs.
-pub(crate) async fn watch(config: AgentConfig) {
+pub(crate) async fn watch(config: AgentConfig, reload: Reload) {
     loop {
-        for expiry in expiries(&config) {
+        for expiry in expiries(&reload.in_force(&config)) {
             if let Some(warning) = expiry.warning(SystemTime::now().into()) {
                 tracing::warn!("{warning}");
             }

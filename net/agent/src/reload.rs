@@ -3,12 +3,12 @@
 //! What can change without a restart: the level of the log, and the contents of the files of the `tls` block. Everything else
 //! is said to need one.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use tokio::sync::watch;
 use wire::{Endpoint, with_causes};
 
-use crate::config::{AgentConfig, ConfigError};
+use crate::config::{AgentConfig, ConfigError, TlsSection};
 use crate::error::AgentError;
 use crate::run::{credentials, http_tls};
 
@@ -20,6 +20,8 @@ pub(crate) type Source = dyn Fn() -> Result<AgentConfig, ConfigError> + Send + S
 pub struct Reload {
     source: Option<Arc<Source>>,
     certificates: Arc<OnceLock<Certificates>>,
+    /// The `tls` block that was read last, once one was read again.
+    tls: Arc<Mutex<Option<TlsSection>>>,
 }
 
 /// Where an agent uses its certificates.
@@ -46,12 +48,18 @@ impl Certificates {
 impl Reload {
     /// Reads the configuration by `source`.
     pub fn new(source: impl Fn() -> Result<AgentConfig, ConfigError> + Send + Sync + 'static) -> Self {
-        Self { source: Some(Arc::new(source)), certificates: Arc::default() }
+        Self { source: Some(Arc::new(source)), ..Self::default() }
     }
 
     /// Tells where the certificates are used; once, when the agent is assembled.
     pub(crate) fn renews(&self, certificates: Certificates) {
         let _ = self.certificates.set(certificates);
+    }
+
+    /// The configuration that an agent started with, but with the certificate files that it uses now.
+    pub(crate) fn in_force(&self, first: &AgentConfig) -> AgentConfig {
+        let tls = self.tls.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        AgentConfig { tls: tls.unwrap_or_else(|| first.tls.clone()), ..first.clone() }
     }
 
     /// Uses what the files of a `tls` block hold now.
@@ -69,7 +77,33 @@ impl Reload {
         let config = source()?;
         self.use_certificates(&config)?;
         telemetry::log::set_level(config.log_settings()?.level);
-        tracing::info!(level = config.log_level, "the configuration was read again");
+        if config.has_certificates() {
+            *self.tls.lock().unwrap_or_else(PoisonError::into_inner) = Some(config.tls.clone());
+        }
+        tracing::info!(
+            level = config.log_level,
+            "the configuration was read again: log level and certificates count now, all else after a restart"
+        );
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn certificates_in_other_files_are_the_ones_that_are_looked_after() {
+        let naming = |folder: &str| {
+            let [ca_file, cert_file, key_file] = ["ca", "cert", "key"].map(|name| format!("{folder}/{name}"));
+            let tls = TlsSection { ca_file, cert_file, key_file, ..TlsSection::default() };
+            AgentConfig { tls, ..AgentConfig::default() }
+        };
+        let (first, next) = (naming("old"), naming("new"));
+        let reload = Reload::new(move || Ok(next.clone()));
+        let in_backend = reload.clone();
+        assert_eq!(in_backend.in_force(&first).tls.cert_file, "old/cert");
+        reload.run().unwrap();
+        assert_eq!(in_backend.in_force(&first).tls.cert_file, "new/cert");
     }
 }

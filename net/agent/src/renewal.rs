@@ -19,6 +19,7 @@ use wire::{Credentials, PeerIdentity, Role, with_causes};
 
 use crate::backend::AgentBackend;
 use crate::certificates::replace_file;
+use crate::config::AgentConfig;
 use crate::trust;
 
 /// Time between two looks at the certificate, and the longest between two attempts.
@@ -34,7 +35,8 @@ const ANSWER: usize = 16 << 10;
 pub(crate) async fn run(backend: Arc<AgentBackend>) {
     let mut pause = FIRST_PAUSE;
     loop {
-        if is_due(&backend.config.tls.cert_file) && !renew(&backend).await {
+        let config = backend.reload.in_force(&backend.config);
+        if is_due(&config.tls.cert_file) && !renew(&backend, &config).await {
             tokio::time::sleep(pause).await;
             pause = (pause * 2).min(LOOK);
         } else {
@@ -50,7 +52,7 @@ fn is_due(file: &str) -> bool {
 }
 
 /// Asks one server after the other; tells whether one has signed.
-async fn renew(backend: &AgentBackend) -> bool {
+async fn renew(backend: &AgentBackend, config: &AgentConfig) -> bool {
     let (member, servers) = match (&backend.server, backend.local.get()) {
         (Some(server), _) => {
             (Renewal::Server(server.id().0), backend.servers().into_iter().map(|one| one.address).collect())
@@ -70,8 +72,8 @@ async fn renew(backend: &AgentBackend) -> bool {
                 continue;
             }
         };
-        let file = &backend.config.tls.cert_file;
-        match install(backend, &certificate) {
+        let file = &config.tls.cert_file;
+        match install(backend, config, &certificate) {
             Ok(()) => tracing::info!(file, "this agent has got a new certificate"),
             Err(error) => tracing::warn!(
                 file,
@@ -97,8 +99,8 @@ async fn ask(backend: &AgentBackend, address: &str, member: &Renewal) -> Result<
 }
 
 /// Puts a certificate in the place of the first one of the file, whose mode and further contents stay.
-fn install(backend: &AgentBackend, certificate: &str) -> Result<(), String> {
-    let tls = &backend.config.tls;
+fn install(backend: &AgentBackend, config: &AgentConfig, certificate: &str) -> Result<(), String> {
+    let tls = &config.tls;
     let read = |path: &str| fs::read_to_string(path).map_err(|error| format!("cannot read {path}: {error}"));
     let (ca, before, key) = (read(&tls.ca_file)?, read(&tls.cert_file)?, read(&tls.key_file)?);
     let old = trust::each(&before).next().ok_or("the file has no certificate")?;
@@ -110,7 +112,7 @@ fn install(backend: &AgentBackend, certificate: &str) -> Result<(), String> {
     let path = fs::canonicalize(&tls.cert_file).map_err(|error| error.to_string())?;
     let mode = fs::metadata(&path).map_err(|error| error.to_string())?.permissions().mode();
     replace_file(&path, &text, mode).map_err(|error| with_causes(&error))?;
-    backend.reload.use_certificates(&backend.config).map_err(|error| with_causes(&error))
+    backend.reload.use_certificates(config).map_err(|error| with_causes(&error))
 }
 
 /// Signs the certificate anew that a member of the cluster has shown on its connection.
