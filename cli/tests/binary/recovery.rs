@@ -42,6 +42,14 @@ pub(crate) fn two_of_three_are_lost() {
             && refused.stderr.contains("nomadctl operator raft recover");
         names_the_way.then_some(())
     });
+    eventually(SETTLE, || {
+        let metrics = get(&hosts.http(last), "/v1/metrics");
+        let alarm =
+            metrics["Gauges"].as_array()?.iter().find(|one| one["Name"] == "nomad.raft.has_leader")?;
+        let leader = get(&hosts.http(last), "/v1/status/leader");
+        let is_dead = lost.iter().any(|lost| leader == get_own_address(&hosts, *lost));
+        (alarm["Value"].as_f64()? < 1.0 && !is_dead).then_some(())
+    });
 
     let config = format!("-config={}", hosts.server_config(last));
     let recover = ["operator", "raft", "recover", "-yes", &config];

@@ -9,12 +9,13 @@ use model::{DeploymentStatus, NodeStatus};
 use server::Server;
 use telemetry::metrics::Gauges;
 
+use crate::contact::contact_of;
 use crate::expiry::Expiry;
 
 /// The group of servers as this one sees it, and the clients.
 pub(crate) fn of_server(server: &Server, all: &mut Gauges) {
     let status = server.view().status;
-    all.count("nomad.raft.has_leader", usize::from(status.leader.is_some()));
+    all.count("nomad.raft.has_leader", usize::from(contact_of(server).known_leader));
     // A leader counts the time since a majority answered, any other server the time since it heard the leader.
     if let Some(ago) = status.quorum_acked.or(status.leader_heard) {
         all.add("nomad.raft.leader.lastContact", milliseconds(ago));

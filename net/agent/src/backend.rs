@@ -364,7 +364,9 @@ impl Cluster for AgentBackend {
     fn servers(&self) -> Vec<ServerInfo> {
         let Some(server) = &self.server else { return Vec::new() };
         let view = server.view();
-        let leader = view.status.leader.as_ref().map(|leader| leader.id);
+        // Consensus names a lost leader until there is another, which without a quorum is for ever.
+        let is_lost = view.status.leader_heard.is_some_and(|ago| ago >= LEADER_PATIENCE);
+        let leader = view.status.leader.as_ref().filter(|_| !is_lost).map(|leader| leader.id);
         let silent = Duration::from_secs(3);
         view.status
             .members
