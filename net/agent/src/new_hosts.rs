@@ -154,7 +154,8 @@ impl NewHosts {
 }
 
 /// What an agent says that cannot sign.
-pub(crate) const NO_KEY: &str = "this agent cannot sign certificates: it has no tls.ca_key_file";
+pub(crate) const NO_KEY: &str = "this agent cannot sign certificates: it has no tls.ca_key_file; ask the server on which \
+                                 'nomadctl tls init' made the authority, or if that is lost see 'nomadctl help production'";
 
 #[cfg(test)]
 mod tests {

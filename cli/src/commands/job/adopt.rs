@@ -14,6 +14,9 @@ use crate::{CommandError, CommandResult, Exit};
 /// and system jobs with the new servers, and no task is restarted. Wait until all clients have joined: instances that
 /// are missing are started. Create namespaces, node pools, variables and volumes first.
 ///
+/// A job that was being released goes on to its newest version. A template that lists the services of a job that is not
+/// adopted yet changes, which may restart its task: prefer -all.
+///
 /// Exits with 2 if a job was left out.
 #[derive(clap::Args, Debug)]
 pub(crate) struct AdoptArgs {
