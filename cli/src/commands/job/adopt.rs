@@ -14,7 +14,7 @@ use crate::{CommandError, CommandResult, Exit};
 /// and system jobs with the new servers, and no task is restarted. Wait until all clients have joined: instances that
 /// are missing are started. Create namespaces, node pools, variables and volumes first.
 ///
-/// A job that was being released goes on to its newest version. A template that lists the services of a job that is not
+/// A rolling update goes on to its newest version; canaries are not adopted. A template that lists the services of a job that is not
 /// adopted yet changes, which may restart its task: prefer -all.
 ///
 /// Exits with 2 if a job was left out.
@@ -55,7 +55,11 @@ impl AdoptArgs {
             );
         }
         context.ui.print(&self.output.render(&reply.raw)?.unwrap_or_else(|| self.table(&reply.value)));
-        Ok(if reply.value.iter().all(|job| job.refusal.is_empty()) { Exit::OK } else { Exit::LEFT_OUT })
+        if reply.value.iter().all(|job| job.refusal.is_empty()) {
+            return Ok(Exit::OK);
+        }
+        context.ui.warn("What is left out keeps running; 'nomadctl node stop-foreign NODE' ends it.");
+        Ok(Exit::LEFT_OUT)
     }
 
     fn table(&self, jobs: &[AdoptedJob]) -> String {

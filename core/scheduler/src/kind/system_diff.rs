@@ -51,6 +51,7 @@ impl SystemScope<'_> {
         let mut diff = SystemDiff::default();
         let mut filters = Filters::new();
         let mut taken: BTreeSet<Slot> = BTreeSet::new();
+        let mut staying: BTreeSet<Slot> = BTreeSet::new();
         let mut ended: BTreeMap<Slot, Arc<Alloc>> = BTreeMap::new();
         for alloc in allocs {
             let slot = (alloc.node, alloc.group.clone(), alloc.index);
@@ -62,7 +63,12 @@ impl SystemScope<'_> {
                 }
                 continue;
             }
-            let class = self.classify(&alloc, &mut filters);
+            let mut class = self.classify(&alloc, &mut filters);
+            // An allocation that was adopted late may find its place taken.
+            let stays = matches!(class, SystemClass::Ignore | SystemClass::Update);
+            if stays && alloc.client != ClientStatus::Unknown && !staying.insert(slot.clone()) {
+                class = SystemClass::Stop;
+            }
             let leaves = matches!(class, SystemClass::Stop | SystemClass::Migrate | SystemClass::Lost);
             if !leaves || for_good || !self.is_usable(alloc.node) {
                 taken.insert(slot);

@@ -23,6 +23,22 @@ fn every_node_gets_one() {
 }
 
 #[test]
+fn of_two_on_one_node_one_is_stopped() {
+    check(
+        r##"
+        node a
+        job logs system
+        alloc logs 0 a running
+        alloc logs 0 a running id=b
+        eval logs job-register
+        "##,
+        &expect![[r#"
+            stop logs/b "alloc not needed due to job update"
+        "#]],
+    );
+}
+
+#[test]
 fn a_node_that_left_the_datacenters_stops_it() {
     check(
         r##"

@@ -36,7 +36,9 @@ impl Engine {
             changed |= std::mem::replace(&mut runner.foreign, !own) == own;
         }
         if changed {
-            self.owners_changed();
+            self.tell_connection();
+            self.show_foreign();
+            self.log_foreign();
         }
     }
 
@@ -52,23 +54,21 @@ impl Engine {
             adopted.push(id);
         }
         if !adopted.is_empty() {
-            self.owners_changed();
+            self.tell_connection();
+            self.show_foreign();
+            tracing::info!(allocations = adopted.len(), "the servers have adopted allocations of this node");
         }
         adopted
-    }
-
-    fn owners_changed(&mut self) {
-        self.tell_connection();
-        self.show_foreign();
-        self.log_foreign();
     }
 
     /// Describes the foreign allocations that are meant to go on, for servers that may adopt them.
     pub(super) fn foreign_allocs(&self) -> AllocPush {
         let mut report = AllocPush::default();
         let mut positions = BTreeMap::new();
-        for runner in self.foreign().filter(|runner| !runner.machine.is_over() && runner.stop_told.is_none())
-        {
+        // A canary that nobody has promoted must not become its job's newest version.
+        let goes_on =
+            |runner: &&Runner| !runner.machine.is_over() && runner.stop_told.is_none() && !runner.canary;
+        for runner in self.foreign().filter(goes_on) {
             let AllocContext { id, job, group, index, assigned, .. } = &*runner.context;
             let job = *positions.entry((job.key(), job.create_index, job.version)).or_insert_with(|| {
                 report.jobs.push(Arc::clone(job));
