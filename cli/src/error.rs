@@ -87,6 +87,9 @@ impl CommandError {
             api::ApiError::Status { status: 400, text } if text.contains("to an HTTPS server") => {
                 failed.hint("Begin -address or NOMAD_ADDR with https://.")
             }
+            api::ApiError::Broken { reason, .. } if reason.contains("CertificateExpired") => {
+                failed.hint("The command line's certificate has expired: 'nomadctl tls cert create -cli' makes a new one.")
+            }
             // An agent that asks for a certificate says so after the handshake.
             api::ApiError::Broken { url, reason, .. }
                 if url.starts_with("https:") && reason.contains("alert") =>

@@ -145,5 +145,26 @@ fn log_rejected(addr: SocketAddr, error: &RejectError) {
     {
         return tracing::debug!(%addr, "a connection was given up by the other side");
     }
+    let error = without_times(error.to_string());
     tracing::warn!(%addr, %error, "a connection was refused");
+}
+
+/// Cuts the Unix times out of a complaint about a certificate's dates: with them no line would count as a repetition.
+fn without_times(error: String) -> String {
+    match error.split_once(": verification time") {
+        Some((what, _)) => format!("{what}; check its dates and the clocks of both hosts"),
+        None => error,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn complaints_about_dates_are_equal_at_any_time() {
+        let at = |now: u32| {
+            super::without_times(format!("certificate expired: verification time {now} (UNIX), but …"))
+        };
+        assert_eq!(at(1), at(2));
+        assert_eq!(at(1), "certificate expired; check its dates and the clocks of both hosts");
+    }
 }
