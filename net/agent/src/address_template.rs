@@ -121,10 +121,11 @@ fn evaluate(host: &[HostAddress], chain: &str) -> Result<String, String> {
     }
 }
 
-/// The words of each step; quotes keep spaces and bars together.
+/// The words of each step; quotes and backticks keep spaces and bars together.
 fn words(chain: &str) -> Result<Vec<Vec<String>>, String> {
+    const QUOTES: [char; 2] = ['"', '`'];
     let mut steps = vec![Vec::new()];
-    for (number, part) in chain.split('"').enumerate() {
+    for (number, part) in chain.split(QUOTES).enumerate() {
         let step = steps.last_mut().expect("there is one from the start");
         if number % 2 == 1 {
             step.push(part.to_owned());
@@ -134,7 +135,7 @@ fn words(chain: &str) -> Result<Vec<Vec<String>>, String> {
         step.extend(parts.next().into_iter().flat_map(str::split_whitespace).map(str::to_owned));
         steps.extend(parts.map(|part| part.split_whitespace().map(str::to_owned).collect()));
     }
-    if chain.matches('"').count() % 2 == 1 { Err("a quote is not closed".to_owned()) } else { Ok(steps) }
+    if chain.matches(QUOTES).count() % 2 == 1 { Err("a quote is not closed".to_owned()) } else { Ok(steps) }
 }
 
 fn source(host: &[HostAddress], step: &[String]) -> Result<Chain, String> {
@@ -249,6 +250,7 @@ mod tests {
             ("{{ GetPrivateIP }}", "10.1.2.3"),
             ("{{GetPublicIP}}:5000", "203.0.113.7:5000"),
             ("{{ GetInterfaceIP \"docker\\d\" }}", "172.17.0.1"),
+            ("{{ GetInterfaceIP `docker0` }}", "172.17.0.1"),
             ("{{ GetDefaultInterfaces | attr \"name\" }}", "eth0"),
             (
                 "{{ GetAllInterfaces | include \"network\" \"10.0.0.0/8|172.16.0.0/12\" | join \"address\" \" \" }}",
