@@ -11,8 +11,8 @@ const MAX_BODY: u64 = 64 << 20;
 
 /// Send any request to the API
 ///
-/// Prints the body of the answer, whatever its status; the exit code is 0 as soon as there is an answer. Without -X
-/// the method is GET, or POST with stdin as its body when stdin is a file or a pipe.
+/// Prints the body of the answer, whatever its status; the exit code is 0 as soon as there is an answer. A file or
+/// pipe on stdin is the body of a PUT, POST or PATCH. Without -X the method is POST if there is one, and else GET.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ApiArgs {
     #[command(flatten)]
@@ -88,7 +88,8 @@ impl ApiArgs {
     }
 
     fn request(&self, context: &Context<'_>) -> Result<Request, CommandError> {
-        let body = if self.method.is_none() && context.ui.has_input() {
+        let has_body = |name: &str| ["PUT", "POST", "PATCH"].iter().any(|one| one.eq_ignore_ascii_case(name));
+        let body = if self.method.as_deref().is_none_or(has_body) && context.ui.has_input() {
             let read = context.ui.read_input(MAX_BODY);
             Some(read.map_err(|error| CommandError::failed(format!("Error reading stdin: {error}")))?)
         } else {
