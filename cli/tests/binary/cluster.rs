@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
+pub(crate) use crate::process::free_port;
 use crate::process::{Running, eventually, nomadctl, run};
 use crate::work_dir::WorkDir;
 
@@ -104,11 +105,6 @@ pub(crate) fn running(address: &str, job: &str) -> Vec<Value> {
 pub(crate) fn get(address: &str, path: &str) -> Value {
     let done = run(Command::new("curl").args(["-sS", "--max-time", "10"]).arg(format!("{address}{path}")));
     serde_json::from_str(&done.stdout).unwrap_or(Value::Null)
-}
-
-/// A port that is free now.
-pub(crate) fn free_port() -> u16 {
-    std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
 }
 
 /// A process of a task, with what its environment says.

@@ -1,10 +1,11 @@
 //! Programs: run to their end, or started and watched. Only what a test started is ever killed, by its pid.
 
 use std::io::{BufRead, BufReader};
+use std::net::{TcpListener, UdpSocket};
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
 
@@ -180,6 +181,18 @@ pub(crate) fn signal(pid: u32, name: &str) {
 pub(crate) fn is_alive(pid: u32) -> bool {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
     stat.rsplit_once(") ").is_some_and(|(_, rest)| !rest.starts_with('Z'))
+}
+
+/// A port that is free for TCP and UDP and was not given out before. It lies below those that tasks and outgoing connections
+/// get, which could take it before its agent starts, or while that is away.
+pub(crate) fn free_port() -> u16 {
+    static NEXT: AtomicU32 = AtomicU32::new(0);
+    let candidate =
+        || 10_000 + (std::process::id().wrapping_mul(613) + NEXT.fetch_add(1, Ordering::Relaxed)) % 10_000;
+    let is_free = |port: &u16| {
+        TcpListener::bind(("0.0.0.0", *port)).is_ok() && UdpSocket::bind(("0.0.0.0", *port)).is_ok()
+    };
+    std::iter::repeat_with(|| u16::try_from(candidate()).unwrap()).find(is_free).unwrap()
 }
 
 /// Tries until there is an answer.

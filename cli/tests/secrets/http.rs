@@ -1,23 +1,8 @@
 //! JSON over HTTP on loopback.
 
-use std::net::{TcpListener, UdpSocket};
-use std::sync::atomic::{AtomicU32, Ordering};
-
 use serde_json::Value;
 
-/// A free port below the ephemeral range, so that no outgoing connection takes it while its server restarts.
-pub(crate) fn free_port() -> u16 {
-    static NEXT: AtomicU32 = AtomicU32::new(0);
-    let next = || {
-        10_000
-            + u16::try_from((std::process::id() * 101 + NEXT.fetch_add(1, Ordering::Relaxed)) % 9_000)
-                .unwrap()
-    };
-    let is_free = |port: &u16| {
-        TcpListener::bind(("127.0.0.1", *port)).is_ok() && UdpSocket::bind(("127.0.0.1", *port)).is_ok()
-    };
-    std::iter::repeat_with(next).find(is_free).unwrap()
-}
+pub(crate) use crate::process::free_port;
 
 /// The API of a server, with a token.
 #[derive(Clone)]
