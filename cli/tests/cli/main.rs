@@ -28,6 +28,7 @@ mod usage;
 mod validate;
 mod variables;
 mod volumes;
+mod waiting;
 mod what_if;
 
 use nomadctl::format::Clock;

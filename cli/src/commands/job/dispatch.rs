@@ -95,7 +95,7 @@ impl DispatchArgs {
             context.ui.print("");
         }
         if waits {
-            return self.wait.run(&client, context, child, self.json).await;
+            return self.wait.run(&client, context, (child, &answer.eval_id), self.json).await;
         }
         Monitor::new(&client, context, length).follow(&answer.eval_id).await
     }

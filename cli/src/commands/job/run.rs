@@ -126,7 +126,7 @@ impl RunArgs {
             self.report(&client, context, &file, &reply.value).await?
         };
         if self.wait.is_wanted() {
-            return self.wait.run(&client, context, id, self.json_output).await;
+            return self.wait.run(&client, context, (id, &reply.value.eval_id), self.json_output).await;
         }
         Ok(exit)
     }

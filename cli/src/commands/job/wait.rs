@@ -1,18 +1,24 @@
 //! `-wait` of `job run` and `job dispatch`: waiting for a batch job and reporting how it ended.
+//!
+//! Limits: an agent that is away or has no leader is asked again for [`PATIENCE`].
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use api::view::{AllocStub, JobView};
-use api::{ApiError, Client, JobQuery, Query};
+use api::{ApiError, Client, JobQuery, Query, Reply};
 
 use super::ended::{Ended, last_attempts, task_exit_code};
 use crate::commands::alloc::{Target, print_log};
 use crate::commands::show;
 use crate::context::Context;
+use crate::follow::{EvalMonitor, Verdict};
+use crate::format::Length;
 use crate::{CommandError, CommandResult, Exit};
 
 /// Time between two looks at the job.
 const PAUSE: Duration = Duration::from_millis(250);
+/// How long a question may fail before the waiting ends. The job goes on through the restart of an agent, and so should this.
+const PATIENCE: Duration = Duration::from_mins(2);
 
 /// Whether and how a command waits for its job.
 #[derive(clap::Args, Debug, Default)]
@@ -36,13 +42,15 @@ impl WaitArgs {
     }
 
     /// Waits until a job is over and reports how it ended. With `json`, stdout is taken and everything goes to stderr.
+    /// `eval_id` is empty when the request made no evaluation.
     pub(super) async fn run(
         &self,
         client: &Client,
         context: &Context<'_>,
-        id: &str,
+        (id, eval_id): (&str, &str),
         json: bool,
     ) -> CommandResult {
+        let asked_at = await_evaluation(client, context, eval_id).await;
         let mut job = read(client, id).await?;
         // A new version of a batch job runs everything again, so what older versions did says nothing about it.
         let oldest = if job.job_type == "batch" && job.parent_id.is_empty() { job.version } else { 0 };
@@ -50,8 +58,10 @@ impl WaitArgs {
             tokio::time::sleep(PAUSE).await;
             job = read(client, id).await?;
         }
-        let summary = client.jobs().summary(id).await.map_err(waiting)?.value;
-        let mut allocs = client.jobs().allocations(id, JobQuery::Current).await.map_err(waiting)?.value;
+        let summary = patiently(|| async move { client.jobs().summary(id).await }).await.map_err(waiting)?;
+        let allocs =
+            patiently(|| async move { client.jobs().allocations(id, JobQuery::Current).await }).await;
+        let mut allocs = allocs.map_err(waiting)?;
         allocs.retain(|alloc| alloc.job_version >= oldest);
         let last = last_attempts(&job, &allocs);
         if !json {
@@ -59,6 +69,11 @@ impl WaitArgs {
         }
         if self.logs {
             print_logs(client, context, &last, if json { Target::Err } else { Target::Out }).await;
+        }
+        if !last.is_empty() && last.iter().all(|alloc| alloc.create_index < asked_at) {
+            context
+                .ui
+                .warn(&format!("Job {id:?} was not started again: this is the result of its earlier run"));
         }
         let ended = Ended::of(&job, &allocs);
         let Some(shortfall) = ended.shortfall() else { return Ok(Exit::OK) };
@@ -79,12 +94,52 @@ fn waiting(error: ApiError) -> CommandError {
     CommandError::request("waiting for the job", &error)
 }
 
+/// Asks until there is an answer or a refusal.
+async fn patiently<T, F>(ask: impl Fn() -> F) -> Result<T, ApiError>
+where
+    F: Future<Output = Result<Reply<T>, ApiError>>,
+{
+    let started = Instant::now();
+    loop {
+        match ask().await {
+            Err(error) if may_pass(&error) && started.elapsed() < PATIENCE => {}
+            answer => return answer.map(|reply| reply.value),
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
+fn may_pass(error: &ApiError) -> bool {
+    matches!(
+        error,
+        ApiError::Connect { .. } | ApiError::Broken { .. } | ApiError::Status { status: 429 | 500..=599, .. }
+    )
+}
+
+/// Says why the job cannot start yet, if that is so, and returns the index at which its evaluation was made; 0 if that is
+/// not known.
+async fn await_evaluation(client: &Client, context: &Context<'_>, id: &str) -> u64 {
+    while !id.is_empty() && !context.ui.is_closed() {
+        let asked = patiently(|| async move { client.evals().info(id, Query::default()).await }).await;
+        // The result does not depend on it.
+        let Ok(eval) = asked else { break };
+        if eval.status != "pending" {
+            if let Some((Verdict::Unplaced, lines)) = EvalMonitor::new(Length::Short).verdict(&eval) {
+                context.ui.warn(&lines.join("\n"));
+            }
+            return eval.create_index;
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+    0
+}
+
 async fn read(client: &Client, id: &str) -> Result<JobView, CommandError> {
-    match client.jobs().info(id, Query::default()).await {
+    match patiently(|| async move { client.jobs().info(id, Query::default()).await }).await {
         Err(error) if error.status() == Some(404) => {
             Err(CommandError::failed(format!("Job {id:?} was purged: how it ended is not known")))
         }
-        job => Ok(job.map_err(waiting)?.value),
+        job => job.map_err(waiting),
     }
 }
 

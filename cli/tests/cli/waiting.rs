@@ -1,0 +1,60 @@
+//! `job run -wait`: what is said while a batch job is awaited, and at its end.
+
+use nomadctl::Environment;
+use serde_json::{Value, json};
+
+use crate::agent::Agent;
+use crate::{Ran, run_with};
+
+const FILE: &str = r#"job "once" {
+  type = "batch"
+  group "g" {
+    task "t" {
+      driver = "mock_driver"
+      config { run_for = "1s" }
+    }
+  }
+}
+"#;
+const OVER: &str = r#"{"ID":"once","Type":"batch","Status":"dead","TaskGroups":[{"Name":"g","Count":1}]}"#;
+
+/// Waits for a job whose evaluation has index 5 and whose allocation was made at index `placed` and succeeded.
+fn waited(failed_groups: &Value, job: &[(u16, &str)], placed: u64) -> Ran {
+    let eval = json!({ "ID": "e1", "Status": "complete", "CreateIndex": 5, "FailedTGAllocs": failed_groups });
+    let allocs = json!([{
+        "ID": "a1", "Name": "once.g[0]", "DesiredStatus": "run", "ClientStatus": "complete", "CreateIndex": placed,
+    }]);
+    let (eval, allocs) = (eval.to_string(), allocs.to_string());
+    let mut answers = vec![
+        ("PUT /v1/jobs", 200, r#"{"EvalID":"e1"}"#),
+        ("GET /v1/evaluation/e1", 200, eval.as_str()),
+        ("GET /v1/job/once/summary", 200, "{}"),
+        ("GET /v1/job/once/allocations", 200, allocs.as_str()),
+    ];
+    answers.extend(job.iter().map(|&(status, body)| ("GET /v1/job/once", status, body)));
+    let agent = Agent::start(&answers);
+    run_with(&["job", "run", "-wait", "-address", &agent.address, "-"], Environment::default(), FILE)
+}
+
+#[test]
+fn waiting_outlasts_an_agent_that_cannot_answer_but_not_a_refusal() {
+    let ran = waited(&json!({}), &[(502, "Bad Gateway"), (200, OVER)], 6);
+    assert_eq!((ran.code, ran.err.as_str()), (0, ""));
+    assert_eq!(waited(&json!({}), &[(403, "Permission denied"), (200, OVER)], 6).code, 1);
+}
+
+#[test]
+fn who_waits_hears_why_the_job_cannot_start() {
+    let full =
+        json!({ "g": { "NodesEvaluated": 1, "NodesExhausted": 1, "DimensionExhausted": { "memory": 1 } } });
+    let ran = waited(&full, &[(200, OVER)], 6);
+    assert_eq!(ran.code, 0);
+    assert!(ran.err.contains("* Dimension \"memory\" exhausted on 1 nodes"), "{}", ran.err);
+}
+
+#[test]
+fn the_result_of_an_earlier_run_is_called_so() {
+    let ran = waited(&json!({}), &[(200, OVER)], 4);
+    assert_eq!(ran.code, 0);
+    assert_eq!(ran.err, "Job \"once\" was not started again: this is the result of its earlier run\n");
+}
