@@ -18,12 +18,17 @@ const FILE: &str = r#"job "once" {
 "#;
 const OVER: &str = r#"{"ID":"once","Type":"batch","Status":"dead","TaskGroups":[{"Name":"g","Count":1}]}"#;
 
-/// Waits for a job whose evaluation has index 5 and whose allocation was made at index `placed` and succeeded.
-fn waited(failed_groups: &Value, job: &[(u16, &str)], placed: u64) -> Ran {
-    let eval = json!({ "ID": "e1", "Status": "complete", "CreateIndex": 5, "FailedTGAllocs": failed_groups });
-    let allocs = json!([{
+/// An allocation that was made at an index and succeeded.
+fn done(placed: u64) -> Value {
+    json!({
         "ID": "a1", "Name": "once.g[0]", "DesiredStatus": "run", "ClientStatus": "complete", "CreateIndex": placed,
-    }]);
+    })
+}
+
+/// Waits for a job of one allocation, whose evaluation has index 5.
+fn waited(failed_groups: &Value, job: &[(u16, &str)], alloc: &Value) -> Ran {
+    let eval = json!({ "ID": "e1", "Status": "complete", "CreateIndex": 5, "FailedTGAllocs": failed_groups });
+    let allocs = json!([alloc]);
     let (eval, allocs) = (eval.to_string(), allocs.to_string());
     let mut answers = vec![
         ("PUT /v1/jobs", 200, r#"{"EvalID":"e1"}"#),
@@ -38,23 +43,59 @@ fn waited(failed_groups: &Value, job: &[(u16, &str)], placed: u64) -> Ran {
 
 #[test]
 fn waiting_outlasts_an_agent_that_cannot_answer_but_not_a_refusal() {
-    let ran = waited(&json!({}), &[(502, "Bad Gateway"), (200, OVER)], 6);
+    let ran = waited(&json!({}), &[(502, "Bad Gateway"), (200, OVER)], &done(6));
     assert_eq!((ran.code, ran.err.as_str()), (0, ""));
-    assert_eq!(waited(&json!({}), &[(403, "Permission denied"), (200, OVER)], 6).code, 1);
+    assert_eq!(waited(&json!({}), &[(403, "Permission denied"), (200, OVER)], &done(6)).code, 1);
 }
 
 #[test]
 fn who_waits_hears_why_the_job_cannot_start() {
     let full =
         json!({ "g": { "NodesEvaluated": 1, "NodesExhausted": 1, "DimensionExhausted": { "memory": 1 } } });
-    let ran = waited(&full, &[(200, OVER)], 6);
+    let ran = waited(&full, &[(200, OVER)], &done(6));
     assert_eq!(ran.code, 0);
     assert!(ran.err.contains("* Dimension \"memory\" exhausted on 1 nodes"), "{}", ran.err);
 }
 
 #[test]
 fn the_result_of_an_earlier_run_is_called_so() {
-    let ran = waited(&json!({}), &[(200, OVER)], 4);
+    let ran = waited(&json!({}), &[(200, OVER)], &done(4));
     assert_eq!(ran.code, 0);
     assert_eq!(ran.err, "Job \"once\" was not started again: this is the result of its earlier run\n");
+}
+
+#[test]
+fn work_that_ran_out_of_time_is_no_success() {
+    let mut alloc = done(6);
+    alloc["ClientDescription"] = "allocation exceeded max_run_duration".into();
+    let ran = waited(&json!({}), &[(200, OVER)], &alloc);
+    assert_eq!(ran.code, 1);
+    assert!(
+        ran.err.ends_with("1 stopped of 1 wanted; allocation exceeded max_run_duration\n"),
+        "{}",
+        ran.err
+    );
+}
+
+#[test]
+fn a_task_that_never_ran_says_why() {
+    let mut alloc = done(6);
+    alloc["ClientStatus"] = "failed".into();
+    alloc["TaskStates"] = json!({ "t": { "Failed": true, "Events": [
+        { "Type": "Driver Failure", "DisplayMessage": "no such program" },
+        { "Type": "Not Restarting", "DisplayMessage": "Error was unrecoverable" },
+    ] } });
+    let ran = waited(&json!({}), &[(200, OVER)], &alloc);
+    assert_eq!(ran.code, 2);
+    assert!(ran.err.ends_with("1 failed of 1 wanted; task \"t\": no such program\n"), "{}", ran.err);
+}
+
+#[test]
+fn a_result_is_not_promised_to_who_does_not_wait() {
+    let agent = Agent::start(&[]);
+    for flag in ["-exit-code", "-logs"] {
+        let words = ["job", "dispatch", "-detach", flag, "-address", &agent.address, "once"];
+        let ran = run_with(&words, Environment::default(), "");
+        assert_eq!((ran.code, ran.err.as_str()), (1, "-exit-code and -logs cannot be used with -detach\n"));
+    }
 }

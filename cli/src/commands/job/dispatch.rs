@@ -66,6 +66,9 @@ pub(crate) struct DispatchArgs {
 
 impl DispatchArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        if self.detach && self.wait.wants_results() {
+            return Err(CommandError::failed("-exit-code and -logs cannot be used with -detach"));
+        }
         let request = DispatchRequest {
             payload: self.payload(context)?,
             meta: meta(&self.meta)?,

@@ -6,6 +6,9 @@ use std::collections::BTreeMap;
 
 use api::view::{AllocStub, JobView};
 
+/// How a client describes an allocation that it cut off. Its status is `complete` all the same, as in Nomad.
+const EXPIRED: &str = "allocation exceeded max_run_duration";
+
 /// Wanted allocations by how the last of each ended.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Ended {
@@ -40,6 +43,18 @@ pub(super) fn task_exit_code<'a>(allocs: &[&'a AllocStub]) -> Option<(&'a str, u
     })
 }
 
+/// What the client says of the first allocation that it cut off, or of the first task that failed.
+pub(super) fn cause(allocs: &[&AllocStub]) -> Option<String> {
+    // These follow every failure and name none.
+    const AFTERMATH: [&str; 4] = ["Not Restarting", "Alloc Unhealthy", "Killed", "Terminated"];
+    if allocs.iter().any(|alloc| alloc.client_description == EXPIRED) {
+        return Some(EXPIRED.to_owned());
+    }
+    let (task, state) = allocs.iter().flat_map(|alloc| &alloc.task_states).find(|(_, state)| state.failed)?;
+    let event = state.events.iter().rfind(|event| !AFTERMATH.contains(&event.kind.as_str()))?;
+    (event.kind != "Started").then(|| format!("task {task:?}: {}", event.display_message))
+}
+
 impl Ended {
     /// Looks at all allocations of a job.
     pub(super) fn of(job: &JobView, allocs: &[AllocStub]) -> Self {
@@ -50,7 +65,7 @@ impl Ended {
         for alloc in last {
             match (alloc.client_status.as_str(), alloc.desired_status.as_str()) {
                 ("failed" | "lost", _) => ended.failed += 1,
-                ("complete", "run") => ended.succeeded += 1,
+                ("complete", "run") if alloc.client_description != EXPIRED => ended.succeeded += 1,
                 _ => ended.stopped += 1,
             }
         }

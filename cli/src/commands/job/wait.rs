@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use api::view::{AllocStub, JobView};
 use api::{ApiError, Client, JobQuery, Query, Reply};
 
-use super::ended::{Ended, last_attempts, task_exit_code};
+use super::ended::{Ended, cause, last_attempts, task_exit_code};
 use crate::commands::alloc::{Target, print_log};
 use crate::commands::show;
 use crate::context::Context;
@@ -39,6 +39,11 @@ pub(super) struct WaitArgs {
 impl WaitArgs {
     pub(super) const fn is_wanted(&self) -> bool {
         self.wait || self.exit_code || self.logs
+    }
+
+    /// Whether more is asked for than `-wait`, which `job dispatch -detach` has always overruled.
+    pub(super) const fn wants_results(&self) -> bool {
+        self.exit_code || self.logs
     }
 
     /// Waits until a job is over and reports how it ended. With `json`, stdout is taken and everything goes to stderr.
@@ -79,9 +84,9 @@ impl WaitArgs {
         let Some(shortfall) = ended.shortfall() else { return Ok(Exit::OK) };
         let how = if job.stop { "was stopped" } else { "did not succeed" };
         let code = task_exit_code(&last);
-        let task =
-            code.map(|(task, code)| format!("; task {task:?} exited with code {code}")).unwrap_or_default();
-        context.ui.warn(&format!("Job {id:?} {how}: {shortfall}{task}"));
+        let why = code.map(|(task, code)| format!("task {task:?} exited with code {code}"));
+        let why = why.or_else(|| cause(&last)).map(|why| format!("; {why}")).unwrap_or_default();
+        context.ui.warn(&format!("Job {id:?} {how}: {shortfall}{why}"));
         Ok(match code {
             Some((_, code)) if self.exit_code => Exit(code.into()),
             _ if ended.has_failures() => Exit::UNPLACED,
