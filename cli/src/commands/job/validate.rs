@@ -65,7 +65,9 @@ fn checked_here(file: &JobFile) -> Result<ValidateResponse, CommandError> {
     // Whether there is a Vault, and how high priorities may be, only a server knows.
     let limits =
         JobLimits { refuse_vault: false, max_priority: JobLimits::HIGHEST_PRIORITY, ..JobLimits::default() };
-    let report = draft.admit("global").validate_within(&limits);
+    let job = draft.admit("global");
+    let mut report = job.validate_within(&limits);
+    report.warnings.extend(job.unsupported().iter().map(ToString::to_string));
     let warnings = report.warnings.iter().map(|warning| format!("* {warning}"));
     let count = report.warnings.len();
     let heading = format!("{count} {}:\n", if count == 1 { "warning" } else { "warnings" });

@@ -40,7 +40,6 @@ pub(super) async fn register<C: Cluster>(
         job.nomad_token_id.clone_from(&access.accessor);
     }
     let key = job.key();
-    let unsupported: Vec<String> = job.unsupported().iter().map(ToString::to_string).collect();
     let eval = call.backend.eval_id();
     let (submission, source_warning) = submission(body, &job, call.backend.job_limits().max_source_bytes)?;
     let enforce = field(body, "EnforceIndex").and_then(Value::as_bool).unwrap_or(false);
@@ -58,7 +57,7 @@ pub(super) async fn register<C: Cluster>(
     let now = call.backend.now();
     let command = request::register_job(&state, now, call.backend.region(), request).map_err(refused)?;
     let (command, too_large) = fit(Entry { now, command }, call.backend.feature_level());
-    let warnings = [warnings, unsupported, source_warning, too_large].concat();
+    let warnings = [warnings, source_warning, too_large].concat();
     let answer = commit(call, command, &key, eval).await?;
     let mut body = answer.body();
     body["Warnings"] = join_warnings(&warnings).into();
@@ -239,7 +238,14 @@ pub(super) fn prepare<C: Cluster>(call: &Call<C>, draft: JobDraft) -> Result<(Jo
     if let Some(text) = report.error_text() {
         return Err(ApiError::internal(text));
     }
-    Ok((job, report.warnings))
+    let warnings = with_unsupported(&job, report.warnings);
+    Ok((job, warnings))
+}
+
+/// Adds to warnings what a job asks for that clients cannot do: people check their files before they move them.
+pub(super) fn with_unsupported(job: &Job, mut warnings: Vec<String>) -> Vec<String> {
+    warnings.extend(job.unsupported().iter().map(ToString::to_string));
+    warnings
 }
 
 /// Fills in the defaults that this server has; returns the canonical job, and the limits that it has to keep.

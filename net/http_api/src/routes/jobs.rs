@@ -157,6 +157,6 @@ async fn validate<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
         "DriverConfigValidated": true,
         "Error": text.unwrap_or_default(),
         "ValidationErrors": errors,
-        "Warnings": join_warnings(&report.warnings),
+        "Warnings": join_warnings(&job_writes::with_unsupported(&job, report.warnings)),
     }))
 }

@@ -102,3 +102,18 @@ async fn a_write_to_an_unclean_path_stays_a_write() {
     assert_eq!(world.put("/v1/job//scale", &json!({})).await.status, 307);
     assert_eq!(world.get("/v1//jobs").await.status, 301);
 }
+
+#[tokio::test]
+async fn what_clients_cannot_do_is_told_before_a_job_is_registered() {
+    let world = World::empty();
+    let task = json!({
+        "Name": "t", "Driver": "mock_driver", "Config": { "run_for": "1h" },
+        "Resources": { "Networks": [{ "MBits": 1, "DynamicPorts": [{ "Label": "h" }] }] },
+    });
+    let body =
+        json!({ "Job": { "ID": "old", "Type": "batch", "TaskGroups": [{ "Name": "g", "Tasks": [task] }] } });
+    for path in ["/v1/validate/job", "/v1/job/old/plan", "/v1/jobs"] {
+        let answer = world.put(path, &body).await;
+        assert_eq!(answer.text.matches("blocks are not supported yet").count(), 1, "{path}: {}", answer.text);
+    }
+}
