@@ -201,6 +201,14 @@ fn a_plan_exits_with_0_without_changes_and_with_1_for_others() {
 }
 
 #[test]
+fn an_unchanged_job_is_no_drift_also_when_no_differences_are_shown() {
+    let plan = r#"{"Diff":{"Type":"None"},"Annotations":{"DesiredTGUpdates":{"g":{"Place":1}}}}"#;
+    let agent = Agent::start(&[("PUT /v1/job/quick/plan", 200, plan)]);
+    assert_eq!(with_file(&agent, &["job", "plan", "-diff=false"], JOB).code, 0);
+    assert!(agent.asked()[0].contains(r#""Diff":true"#), "{:?}", agent.asked());
+}
+
+#[test]
 fn validation_reports_errors_and_goes_on_without_an_agent() {
     let good = r#"{"DriverConfigValidated":true,"ValidationErrors":null,"Error":"","Warnings":""}"#;
     let bad =

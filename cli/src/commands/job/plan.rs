@@ -59,8 +59,9 @@ impl PlanArgs {
         for warning in &file.warnings {
             context.ui.warn(&format!("Warning: {warning}"));
         }
-        let options =
-            PlanOptions { diff: self.diff, policy_override: self.policy_override, explain: self.verbose };
+        // The exit code needs the differences also where the page leaves them out.
+        let diff = self.diff || !(self.json_output || self.template.is_some());
+        let options = PlanOptions { diff, policy_override: self.policy_override, explain: self.verbose };
         let reply = file
             .scope(&client)
             .jobs()
