@@ -129,6 +129,24 @@ fn volumes_of_plugins_are_listed_shown_and_forgotten() {
 }
 
 #[test]
+fn the_id_of_a_csi_volume_never_deletes_a_host_volume_that_begins_like_it() {
+    let host = r#"[{"ID":"db7977d8-c9ac-d656-4292-288f289ee280","Name":"photos"}]"#;
+    let deleted = |id: &str, of_plugins: &str| {
+        let agent = Agent::start(&[
+            ("GET /v1/volumes", 200, host),
+            ("GET /v1/volumes", 200, of_plugins),
+            ("GET /v1/volumes", 200, host),
+        ]);
+        run(&["volume", "delete", "-address", &agent.address, id]);
+        agent.asked().into_iter().find(|line| line.starts_with("DELETE")).unwrap_or_default()
+    };
+    assert!(deleted("db", LISTED).starts_with("DELETE /v1/volume/csi/db/delete"));
+    // Nor when the command is repeated, or its variable is empty.
+    assert_eq!([deleted("db", "[]"), deleted("", LISTED)], ["", ""]);
+    assert!(deleted("db7977d8", "[]").starts_with("DELETE /v1/volume/host/db7977d8-"));
+}
+
+#[test]
 fn snapshots_of_volumes_are_made_listed_and_deleted() {
     let snapshots = r#"{"Snapshots":[{"ID":"snap-1","ExternalSourceVolumeID":"vol-1","SizeBytes":1048576,
         "CreateTime":1795363800,"IsReady":true}],"NextToken":"n"}"#;

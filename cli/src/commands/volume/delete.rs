@@ -10,6 +10,8 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Characters of a UUID.
 const WHOLE_ID: usize = 36;
+/// Characters of a UUID that lists show. Fewer may be a name, or an empty variable, that matches one by chance.
+const SHORT_ID: usize = 8;
 
 /// Delete a volume with everything in it
 ///
@@ -46,6 +48,11 @@ impl DeleteArgs {
             let is_whole = self.id.len() == WHOLE_ID;
             let id =
                 if is_whole { self.id.clone() } else { find_host(&client, &self.id, Length::Short).await? };
+            let is_vague = self.id.is_empty() || (self.kind.is_none() && self.id.len() < SHORT_ID);
+            let question = format!("{:?} matches the host volume {id}. Delete it with its data?", self.id);
+            if is_vague && !context.ui.confirm(&question) {
+                return Err(CommandError::failed("Nothing was deleted"));
+            }
             client.volumes().delete(&id, self.force).await
         } else {
             client.csi().delete(&self.id, &self.secrets.secrets()?).await

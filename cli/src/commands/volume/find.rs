@@ -23,9 +23,15 @@ pub(super) async fn find_csi(client: &Client, prefix: &str) -> Result<String, Co
     only(&found, prefix, |volume| &volume.id, show::csi_volume_list, none)
 }
 
-/// Whether a volume of a host has this id, or is the only one whose id begins so.
+/// Whether a volume of a host is meant. The whole id of a CSI volume, such as `db`, goes before the beginning of a UUID.
 pub(super) async fn is_of_host(client: &Client, prefix: &str) -> Result<bool, CommandError> {
-    Ok(!hosts(client, prefix).await?.is_empty())
+    let found = hosts(client, prefix).await?;
+    if found.is_empty() || found.iter().any(|volume| volume.id == prefix) {
+        return Ok(!found.is_empty());
+    }
+    let asked = client.csi().list(Query::prefix(prefix)).await;
+    let of_plugins = asked.map_err(|error| CommandError::request("querying volumes", &error))?.value;
+    Ok(of_plugins.iter().all(|volume| volume.id != prefix))
 }
 
 async fn hosts(client: &Client, prefix: &str) -> Result<Vec<VolumeView>, CommandError> {
