@@ -71,7 +71,11 @@ pub(crate) fn whole_cycle() {
     let existing = format!("external_id = \"vol-db\"\n{secrets}\n");
     let as_device = existing.clone() + &capability(SINGLE, "block-device");
     assert_refused(storage.volume("register", "db", &as_device), "a directory is not a block device");
+    storage.volume("register", "alias", &existing).expect(0);
+    assert_refused(storage.volume("create", "db", secrets), "belongs to volume \"alias\"");
     storage.volume("register", "db", &existing).expect(0);
+    assert_refused(storage.cli("volume delete alias"), "belongs to volume \"db\"");
+    storage.cli("volume deregister alias").expect(0);
     assert_eq!(storage.output(&batch("reader", "db", "cat /data/log")), "writer\n");
     storage.cli("volume delete db").expect(0);
     assert!(!storage.path("volumes/vol-db").exists() && storage.list("/v1/volumes?type=csi").is_empty());

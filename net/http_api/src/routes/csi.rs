@@ -8,7 +8,7 @@ use model::CsiVolume;
 use model::document::GoMap;
 use serde_json::Value;
 use state::apply::CsiCommand;
-use state::{Command, Table};
+use state::{Command, State, Table};
 
 use super::csi_register::{create, register};
 use super::csi_remove::{delete, deregister, detach};
@@ -109,6 +109,19 @@ pub(super) async fn commit<C: Cluster>(call: &Call<C>, command: CsiCommand) -> R
     let applied = call.backend.propose(Command::Csi(command)).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     Ok(applied.index)
+}
+
+/// Says which other volume has the same storage, if one does. Those of other namespaces are not named.
+pub(super) fn shared_storage(state: &State, volume: &CsiVolume) -> Option<String> {
+    let storage = volume.remote_id();
+    let other = state.csi().volumes().find(|other| {
+        other.plugin_id == volume.plugin_id && other.remote_id() == storage && other.key() != volume.key()
+    })?;
+    Some(if other.namespace == volume.namespace {
+        format!("the storage {storage:?} belongs to volume {:?}", other.id)
+    } else {
+        format!("the storage {storage:?} belongs to a volume of another namespace")
+    })
 }
 
 /// The secrets in the header `X-Nomad-CSI-Secrets: key=value,key=value`.

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use state::apply::{CsiCommand, CsiUpsert};
 use state::{ApplyError, State};
 
-use super::csi::commit;
+use super::csi::{commit, shared_storage};
 use super::job_writes::{field, not_applied};
 use crate::authorize::On;
 use crate::cluster::Cluster;
@@ -186,13 +186,18 @@ async fn create_storage<C: Cluster>(state: &State, plugin: &Plugin<'_, C>) -> Re
     }
     let made = plugin.call(ControllerCall::Create).await?.volumes.pop().filter(|made| !made.id.is_empty());
     let made = made.ok_or_else(|| ApiError::internal("CreateVolume: the plugin returned no volume"))?;
-    Ok(CsiVolume {
+    let made = CsiVolume {
         external_id: made.id,
         capacity: made.capacity,
         context: made.context,
         topologies: made.topologies,
         ..volume.clone()
-    })
+    };
+    // The other volume may have been registered, or renamed since it was created.
+    if let Some(shared) = shared_storage(state, &made) {
+        return Err(invalid(format!("{shared}: choose another name than {:?}", made.name)));
+    }
+    Ok(made)
 }
 
 async fn expand<C: Cluster>(

@@ -8,7 +8,7 @@ use state::apply::CsiCommand;
 use state::{ApplyError, Table};
 use tokio::sync::OwnedMutexGuard;
 
-use super::csi::{commit, header_secrets};
+use super::csi::{commit, header_secrets, shared_storage};
 use super::job_writes::not_applied;
 use super::reading::found;
 use crate::cluster::Cluster;
@@ -31,6 +31,9 @@ pub(super) async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError>
     let mut plugin = Plugin::of(&*call.backend, &volume)?;
     plugin.secrets.extend(header_secrets(&call)?);
     plugin.require(ControllerCapability::CreateDelete, "deleting volumes")?;
+    if let Some(shared) = shared_storage(&call.backend.snapshot(), &volume) {
+        return Err(ApiError::internal(format!("{shared}: deregister one of the two instead")));
+    }
     release_all(&call, &volume, false).await?;
     if let Err(error) = plugin.call(ControllerCall::Delete).await
         && error.kind != CsiErrorKind::NotFound
