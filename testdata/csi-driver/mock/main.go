@@ -38,10 +38,14 @@ func main() {
 		node.EXPECT().NodeStageVolume(all, all).Return(nil, fail(codes.Aborted)),
 		node.EXPECT().NodeStageVolume(all, all).Return(&csi.NodeStageVolumeResponse{}, nil),
 		node.EXPECT().NodePublishVolume(all, all).DoAndReturn(func(_ any, r *csi.NodePublishVolumeRequest) (*csi.NodePublishVolumeResponse, error) {
-			return &csi.NodePublishVolumeResponse{}, os.Mkdir(r.TargetPath, 0o755)
+			// An empty directory would be taken for a mount that is missing.
+			return &csi.NodePublishVolumeResponse{}, os.MkdirAll(r.TargetPath+"/content", 0o755)
 		}),
 		node.EXPECT().NodeUnpublishVolume(all, all).Return(nil, fail(codes.Unavailable)),
-		node.EXPECT().NodeUnpublishVolume(all, all).Return(nil, fail(codes.NotFound)),
+		node.EXPECT().NodeUnpublishVolume(all, all).DoAndReturn(func(_ any, r *csi.NodeUnpublishVolumeRequest) (*csi.NodeUnpublishVolumeResponse, error) {
+			os.Remove(r.TargetPath + "/content")
+			return nil, fail(codes.NotFound)
+		}),
 		node.EXPECT().NodeUnstageVolume(all, all).Do(func(_, _ any) { fmt.Println("done") }).Return(nil, fail(codes.NotFound)),
 	)
 	mock := driver.NewMockCSIDriver(&driver.MockCSIDriverServers{Identity: identity, Node: node})

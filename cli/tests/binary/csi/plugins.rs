@@ -72,6 +72,22 @@ pub(crate) fn mock_driver() {
     until(|| storage.cli(&format!("alloc logs {}", id(&mock))).stdout == "done\n");
     assert_eq!(mock["TaskStates"]["t"]["Restarts"], 0);
     storage.finish();
+    mounts_that_miss_the_host_are_refused();
+}
+
+/// As under a driver that does not pass mounts on: the task must not get the empty directory instead.
+fn mounts_that_miss_the_host_are_refused() {
+    let storage = Storage::new(1, 1);
+    let (driver, dir) = (PROGRAMS.join("csi-driver"), storage.path(""));
+    let args = json!(["--mount", driver, "-storage", dir, "-node", "client-0", "-bare"]);
+    let config = json!({ "command": "/usr/bin/unshare", "args": args });
+    storage.submit(&jobs::plugin("node", "raw_exec", &config)).expect(0);
+    storage.await_plugins("NodesHealthy");
+    create_share(&storage);
+    storage.volume("register", "share", "").expect(0);
+    storage.submit(&batch("writer", "share", "echo lost > /data/log")).expect(0);
+    assert_has(&events(&storage.ended("writer")), "nothing is mounted at");
+    storage.finish();
 }
 
 /// The agent unmounts the volume itself, on request or after a while, and tells the plugin when that is back.

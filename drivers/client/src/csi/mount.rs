@@ -2,7 +2,8 @@
 //!
 //! Limits: a task waits for a volume for [`DEADLINE`]; then its restart policy applies.
 
-use std::path::PathBuf;
+use std::fs;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -177,6 +178,15 @@ async fn stage_and_publish(shared: &Shared, target: &str) -> Result<(), CsiError
             record.host_path().display()
         ))
     })?;
+    let path = record.host_path();
+    // Tasks would write to the node's own disk, and the data would stay behind when they move.
+    if progress == MountProgress::Linked && shared.block(move || is_empty(&path)).await != Some(false) {
+        let message = format!(
+            "the plugin published it, but nothing is mounted at {}: its mounts must reach the host",
+            record.host_path().display()
+        );
+        return Err(CsiError { kind: CsiErrorKind::Internal, message });
+    }
     if arguments.grant.expand
         && let Err(error) = service.expand(&arguments.grant.volume, &arguments.grant.secrets.0).await
     {
@@ -191,6 +201,15 @@ async fn stage_and_publish(shared: &Shared, target: &str) -> Result<(), CsiError
 async fn is_intact(shared: &Shared, record: &MountRecord) -> bool {
     let is_doubtful = record.progress == MountProgress::Linked && shared.rebooted;
     !record.ended && !is_doubtful && inspect(shared, record.host_path()).await == Some(record.progress)
+}
+
+/// Whether a target is only the directory or file that a plugin makes to mount on.
+fn is_empty(target: &Path) -> bool {
+    match fs::symlink_metadata(target) {
+        Ok(found) if found.is_dir() => fs::read_dir(target).is_ok_and(|mut entries| entries.next().is_none()),
+        Ok(found) => found.is_file() && found.len() == 0,
+        Err(_) => true,
+    }
 }
 
 /// What is at a target on the host.
