@@ -6,7 +6,7 @@ use std::process::Command;
 use serde_json::Value;
 
 use super::is_long;
-use super::jobs::{batch, service};
+use super::jobs::{batch, service, task};
 use super::storage::{Storage, assert_has, events, id, until};
 use crate::cluster::task_pids;
 use crate::process::{run, signal};
@@ -107,6 +107,33 @@ pub(crate) fn dead_node() {
     storage.stop("service");
     storage.released();
     assert_eq!(storage.read(LOG), "service\nservice\n");
+    storage.finish();
+    a_lost_writer_ends_before_the_next_job_starts();
+}
+
+/// For the servers the volume is free, but the node comes back with the old task still running.
+fn a_lost_writer_ends_before_the_next_job_starts() {
+    let mut storage = with_volume(Storage::with(1, 1, "5s", None));
+    let mut old = service("old", "db");
+    task(&mut old)["Config"]["args"][1] =
+        "trap '' TERM; echo first >> /data/log; until [ -e /data/go ]; do sleep 0.1; done; echo last >> /data/log".into();
+    task(&mut old)["KillSignal"] = "SIGTERM".into();
+    task(&mut old)["KillTimeout"] = 30_000_000_000_u64.into();
+    storage.submit(&old).expect(0);
+    storage.running("old", &Value::Null);
+    until(|| storage.read(LOG) == "first\n");
+    fs::write(storage.path("dead-client-0"), "").unwrap();
+    storage.hosts.kill_client("client-0");
+    assert_eq!(storage.ended("old")["ClientStatus"], "lost");
+    storage.stop("old");
+    storage.submit(&batch("next", "db", "echo next >> /data/log")).expect(0);
+    storage.hosts.start_client("client-0");
+    until(|| {
+        storage.allocs("next").iter().any(|alloc| events(alloc).contains("still mounted for allocation"))
+    });
+    fs::write(storage.path("volumes/vol-db/go"), "").unwrap();
+    assert_eq!(storage.ended("next")["ClientStatus"], "complete");
+    assert_eq!(storage.read(LOG), "first\nlast\nnext\n");
     storage.finish();
 }
 

@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use lifecycle::Phase;
 use model::{
-    CsiClaim, CsiError, CsiErrorKind, CsiPlugin, NodeCapability, TaskEventKind, VolumeRequest, csi_backoff,
+    CsiClaim, CsiError, CsiErrorKind, CsiPlugin, NodeCapability, Sharing, TaskEventKind, VolumeRequest,
+    Writers, csi_backoff,
 };
 use sandbox::mount_table::mounts_below;
 use tokio::time::{Instant, sleep};
@@ -108,9 +109,16 @@ async fn claim(shared: &Shared, alloc: &AllocContext, ask: &VolumeRequest) -> Re
     };
     let (volume, key) = (&grant.volume, grant.volume.key());
     let plugin = shared.csi_plugins.serving(&volume.plugin_id, CsiPlugin::is_node)?;
-    // Plugins may refuse a second target for a single-node volume.
-    let leaving = shared.csi_mounts.select(|other| other.ended && !other.forced && other.volume == key);
-    if let Some(other) = leaving.first().filter(|_| ask.access_mode.starts_with("single-node")) {
+    let writes_alone =
+        !ask.read_only && Sharing::of(&ask.access_mode).is_some_and(|mode| mode.writers == Writers::One);
+    let in_the_way = shared.csi_mounts.select(|other| {
+        // Plugins may refuse a second target for a single-node volume.
+        let leaves = other.ended && ask.access_mode.starts_with("single-node");
+        // One that the servers gave up as lost writes until it has stopped.
+        let still_writes = writes_alone && !other.ended && !other.read_only && other.alloc != alloc.id;
+        other.volume == key && !other.forced && (leaves || still_writes)
+    });
+    if let Some(other) = in_the_way.first() {
         return Err(CsiError::transient(format!("it is still mounted for allocation {}", other.alloc)));
     }
     Ok(MountRecord {
