@@ -118,12 +118,16 @@ pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> 
         }
         Mark::Wait => why::of_job(state, &key),
         Mark::Busy => {
-            let deployment = state.latest_deployment(&key).filter(|one| one.status.is_active())?;
+            let held = state.allocs_of_job(&key).find_map(|alloc| holdup(alloc));
+            let Some(deployment) = state.latest_deployment(&key).filter(|one| one.status.is_active()) else {
+                return held;
+            };
+            let held = held.map(|text| format!("; {text}")).unwrap_or_default();
             let (healthy, total) = deployment.groups.values().fold((0, 0), |(healthy, total), group| {
                 (healthy + group.healthy, total + group.desired_total)
             });
             let waits = if deployment.requires_promotion() { ", canaries wait to be promoted" } else { "" };
-            Some(format!("version {}: {healthy} of {total} healthy{waits}", deployment.job_version))
+            Some(format!("version {}: {healthy} of {total} healthy{waits}{held}", deployment.job_version))
         }
         Mark::Lost => Some("a client does not answer".to_owned()),
         Mark::Ok | Mark::Done => None,
@@ -142,6 +146,21 @@ pub(crate) fn trouble(alloc: &Alloc) -> Option<String> {
         count => format!(", {count} restarts"),
     };
     Some(format!("task {name:?} {text}{restarts}"))
+}
+
+/// Says what a task waits for before it starts: the data of a template, a token, an image.
+pub(crate) fn holdup(alloc: &Alloc) -> Option<String> {
+    if alloc.is_terminal() {
+        return None;
+    }
+    alloc.tasks.iter().filter(|(_, task)| task.state == RunState::Pending).find_map(|(name, task)| {
+        let (TaskEventKind::Hook { message, .. } | TaskEventKind::Driver { message }) =
+            &task.events.last()?.kind
+        else {
+            return None;
+        };
+        Some(format!("task {name:?} has not started: {message}"))
+    })
 }
 
 /// Tells whether a task has failed by itself, as opposed to being restarted or stopped on request.

@@ -199,6 +199,32 @@ fn an_allocation_says_how_it_ended() {
     );
 }
 
+/// The text of the summary of the job `web`.
+fn summary(state: &State) -> String {
+    let key = JobKey::new("default", "web");
+    text(&read(&|_| true, |reader| web::job(state, reader, &ask(&[]), &key, None).expect("the job exists")))
+}
+
+#[test]
+fn a_job_that_cannot_start_says_what_it_waits_for() {
+    let job = testkit::job("web");
+    let mut alloc = testkit::alloc(&Arc::new(job.clone()), 0, &node());
+    let mut task = model::TaskState::pending();
+    let kind = TaskEventKind::Hook {
+        kind: "Template".into(),
+        message: "Missing: db".into(),
+        details: Default::default(),
+    };
+    task.events = vec![TaskEvent { time: NOW, kind }];
+    alloc.tasks = Arc::new([(model::Name::from("web"), task)].into_iter().collect());
+    let state = Builder::new().now(NOW).index(9).node(node()).job(job).alloc(alloc).build();
+    let reason = "task \"web\" has not started: Missing: db";
+    let list = text(&read(&|_| true, |reader| web::jobs(&state, reader, &ask(&[]))));
+    assert!(list.contains(reason), "{list}");
+    // Below the heading, and in the row of the allocation.
+    assert_eq!(summary(&state).matches(reason).count(), 2);
+}
+
 #[test]
 fn foreign_text_never_becomes_markup() {
     const EVIL: &str = "<img src=x onerror=alert(1)>\"'";

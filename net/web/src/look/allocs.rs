@@ -8,7 +8,7 @@ use model::Alloc;
 use serde_json::json;
 
 use super::{Action, List, Mark, alloc_link, job_link, node_link, of_alloc, task_path};
-use crate::condition::{crashed_task, trouble};
+use crate::condition::{crashed_task, holdup, trouble};
 use crate::{Question, Reader, Right};
 
 /// What the list is about, and need not be said in every row.
@@ -29,11 +29,11 @@ pub(crate) fn newest_first<'a>(allocs: impl Iterator<Item = &'a Arc<Alloc>>) -> 
     allocs
 }
 
-/// What is wrong with an allocation that fails or was restarted; nothing for those that ended as they should.
+/// What is wrong with an allocation that fails, was restarted or cannot start; nothing for those that ended as they should.
 fn why(alloc: &Alloc, mark: Mark) -> Option<String> {
     let restarted = || alloc.tasks.values().any(|task| task.restarts > 0);
     let concerns = mark == Mark::Bad || (matches!(mark, Mark::Ok | Mark::Busy) && restarted());
-    if concerns { trouble(alloc) } else { None }
+    if concerns { trouble(alloc) } else { holdup(alloc) }
 }
 
 /// A table of allocations with its pages.

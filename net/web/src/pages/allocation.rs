@@ -6,7 +6,7 @@ use serde_json::json;
 use state::State;
 
 use super::{Missing, evaluations, exec, files, group, logs, services};
-use crate::condition::{has_crashed, trouble};
+use crate::condition::{has_crashed, holdup, trouble};
 use crate::frame::{Section, page};
 use crate::look::{
     Action, Mark, alloc_link, clock, encode, field, heading, job_link, many, node_link, of_alloc, status,
@@ -94,7 +94,7 @@ fn head(reader: &Reader<'_>, alloc: &Alloc) -> Markup {
     html! {
         p .path { a href="/ui/jobs" { "Jobs" } " / " (job_link(&alloc.job_key(), &alloc.job.name)) " / " }
         (heading(&alloc.name(), status(mark, word), actions))
-        @if let Some(text) = trouble(alloc).filter(|_| mark != Mark::Done) { p .sentence { (text) } }
+        @if let Some(text) = trouble(alloc).filter(|_| mark != Mark::Done).or_else(|| holdup(alloc)) { p .sentence { (text) } }
         @if !alloc.reason.text().is_empty() { p .muted { (alloc.reason.text()) } }
     }
 }
