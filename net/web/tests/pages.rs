@@ -226,6 +226,18 @@ fn a_job_that_cannot_start_says_what_it_waits_for() {
 }
 
 #[test]
+fn a_job_that_was_reverted_leads_to_the_release_that_failed() {
+    let version = |version| model::Job { version, ..testkit::job("web") };
+    let mut release = testkit::deployment(1, &version(1));
+    release.status = model::DeploymentStatus::Failed;
+    let at = |current| {
+        summary(&Builder::new().now(NOW).index(9).job(version(current)).deployment(release.clone()).build())
+    };
+    assert!(at(2).contains("The release of version 1 failed"), "{}", at(2));
+    assert!(!at(3).contains("The release of version 1 failed"));
+}
+
+#[test]
 fn foreign_text_never_becomes_markup() {
     const EVIL: &str = "<img src=x onerror=alert(1)>\"'";
     let mut job = testkit::job("web");

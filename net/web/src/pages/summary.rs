@@ -8,8 +8,8 @@ use state::State;
 use super::{deployments, group, job_actions, jobs, logs, placement};
 use crate::condition::{crashed_task, trouble};
 use crate::look::{
-    Mark, Of, alloc_link, alloc_table, bar, encode, external_link, markdown, newest_first, of_alloc, shape,
-    table, task_path,
+    Mark, Of, alloc_link, alloc_table, bar, encode, external_link, job_path, markdown, newest_first,
+    of_alloc, shape, table, task_path, when,
 };
 use crate::{Question, Reader};
 
@@ -35,6 +35,7 @@ pub(super) fn summary(
         @if let Some(explained) = explained { (placement::waiting(reader, explained)) }
         @if let Some(release) = release { (deployments::card(state, reader, release, true)) }
         @else if let Some(alloc) = failed { section .card.bad { (failure(reader, alloc)) } }
+        (taken_back(state, job))
         h2 { "Groups" }
         (groups(state, reader, job))
         @if job.is_periodic() || job.is_parameterized() {
@@ -43,6 +44,24 @@ pub(super) fn summary(
         } @else {
             h2 { "Allocations" }
             (alloc_table(reader, question, Of::Job, &allocs))
+        }
+    }
+}
+
+/// The release before this version, if it failed: after a revert nothing else on the page tells of it.
+fn taken_back(state: &State, job: &Job) -> Markup {
+    let key = job.key();
+    let failed = state.deployments_of_job(&key).find(|one| {
+        one.status == DeploymentStatus::Failed
+            && one.job_version + 1 == job.version
+            && one.job_create_index == job.create_index
+    });
+    html! {
+        @if let Some(one) = failed {
+            p .card {
+                "The release of version " (one.job_version) " failed " (when(one.modify_time)) ": " (one.description) ". "
+                a href={ (job_path(&key)) "/deployments?id=" (one.id) } { "What failed?" }
+            }
         }
     }
 }
