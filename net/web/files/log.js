@@ -85,8 +85,14 @@ widgets.log = async (place, signal) => {
 
 widgets.tail = async (place, signal) => {
   const read = async (type) => (await request(`${place.dataset.source}&plain=true&type=${type}&origin=end&offset=2000`, { signal })).text();
-  const text = (await read("stderr")) || (await read("stdout")) || "The task has logged nothing.";
-  place.textContent = printable(text).trimEnd().split("\n").slice(-8).join("\n");
+  // Either stream may hold the last words; the other must not hide them.
+  const streams = [["stdout", await read("stdout")], ["stderr", await read("stderr")]].filter(([, text]) => text.trim());
+  const lines = streams.flatMap(([name, text]) => [
+    streams.length > 1 ? element("span", { className: "muted" }, `── ${name}\n`) : "",
+    printable(text).trimEnd().split("\n").slice(-8 / streams.length).join("\n"),
+    "\n",
+  ]);
+  place.replaceChildren(...(streams.length ? lines.slice(0, -1) : ["The task has logged nothing."]));
 };
 
 handlers.download = async ({ dataset }) => {

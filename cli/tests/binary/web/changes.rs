@@ -89,11 +89,12 @@ pub(super) fn release() {
     let browser = Browser::start(site.address());
     browser.open("jobs/web@default/deployments");
     await_release(&site, &browser, 0, "successful");
-    site.run(&job("web", CRASHING, &group("1m"), ""));
+    site.run(&job("web", &format!("echo last words; {CRASHING}"), &group("1m"), ""));
     timed("failure shown", 2_000.0, || {
         browser.see("exited with 3");
         browser.until("$('.tail').textContent.endsWith('address already in use')");
     });
+    browser.see("── stdout\nlast words");
     await_release(&site, &browser, 1, "failed");
     browser.screenshots("release");
     browser.confirm("Go back to version 0");

@@ -104,7 +104,7 @@ pub(super) fn monitor(reader: &Reader<'_>, question: &Question, agent: &str) -> 
     }
 }
 
-/// The last lines of a task that failed: of stderr if it wrote any, otherwise of stdout. Fetched again after each event.
+/// The last lines of a task that failed: of both streams. Fetched again after each event.
 pub(super) fn tail(alloc: &Alloc, task: &str) -> Markup {
     let last_event = alloc.tasks.get(task).and_then(|task| task.events.last()).map(|event| event.time.0);
     html! { pre .source.tail data-widget="tail" data-source=(source(alloc, task)) data-event=[last_event] {} }
