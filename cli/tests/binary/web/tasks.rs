@@ -83,6 +83,10 @@ pub(super) fn client_data() {
     browser.see("Following");
     site.run(&job("render", TICKING, "", super::site::TOO_LARGE));
     browser.see("job render");
+    // A release that waits for a check names it.
+    site.run(&job("stuck", TICKING, &CHECKED.replace("task_states", "checks"), ""));
+    browser.open("jobs/stuck");
+    browser.until("$('#release #checks').innerText.includes('failure')");
     browser.assert_clean(&[]);
 }
 

@@ -138,10 +138,11 @@ fn facts(state: &State, reader: &Reader<'_>, alloc: &Alloc) -> Markup {
 }
 
 /// Results of health checks, which only the client has.
-fn checks(state: &State, alloc: &Alloc) -> Markup {
+pub(super) fn checks(state: &State, alloc: &Alloc) -> Markup {
     html! {
         @if !state.services_of_alloc(alloc.id).is_empty() {
             div #checks data-widget="checks" data-source={ "/v1/client/allocation/" (alloc.id) "/checks" } hidden {
+                h3 { "Health checks of " (alloc_link(alloc)) }
                 (table(&["Status", "Check", "Service", "Output"], html! {}))
             }
         }

@@ -5,11 +5,11 @@
 use std::sync::Arc;
 
 use maud::{Markup, html};
-use model::{Alloc, Deployment, DeploymentGroup, DeploymentStatus, Job};
+use model::{Alloc, ClientStatus, Deployment, DeploymentGroup, DeploymentStatus, Job};
 use serde_json::json;
 use state::State;
 
-use super::{job_actions, summary, versions};
+use super::{allocation, job_actions, summary, versions};
 use crate::condition::crashed_task;
 use crate::look::{
     Action, Mark, Of, alloc_table, bar, clock, job_path, newest_first, of_alloc, of_deployment, shape,
@@ -57,6 +57,12 @@ pub(super) fn card(state: &State, reader: &Reader<'_>, one: &Deployment, is_curr
     let (mark, word) = of_deployment(one);
     let allocs = newest_first(state.allocs_of_job(&one.job));
     let failed = allocs.iter().filter(|alloc| alloc.deployment == one.id && health(alloc).0 == Mark::Bad);
+    // A release that hangs on a health check shows no failure until its deadline, and then none that names the check.
+    let unproven = allocs.iter().find(|alloc| {
+        let runs =
+            alloc.deployment == one.id && alloc.client == ClientStatus::Running && !alloc.is_terminal();
+        runs && health(alloc).0 != Mark::Ok
+    });
     let waits = state
         .job_summary(&one.job)
         .is_some_and(|summary| summary.groups.values().any(|group| group.queued > 0));
@@ -76,6 +82,7 @@ pub(super) fn card(state: &State, reader: &Reader<'_>, one: &Deployment, is_curr
             }
             (table(&heads, html! { @for (name, group) in one.groups.iter().take(ROWS) { (row(one, name, group, &allocs)) } }))
             @for alloc in failed.take(MAX_FAILURES) { (summary::failure(reader, alloc)) }
+            @if let Some(alloc) = unproven { (allocation::checks(state, alloc)) }
         }
     }
 }
