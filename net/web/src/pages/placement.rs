@@ -1,5 +1,7 @@
 //! Explanation of a missing placement: how many nodes each rule left over, what would help, and every node.
 
+use std::collections::BTreeMap;
+
 use api::view::{ExplainView, GroupExplainedView, NodeExplainedView};
 use api::words;
 use maud::{Markup, html};
@@ -88,17 +90,29 @@ fn reasons(group: &GroupExplainedView) -> Markup {
     }
 }
 
+/// The nodes that each rule removed. Those removed for being like an earlier one are not counted by rule, so the rules are then one step.
+fn rules(filtered: &BTreeMap<String, u64>) -> Vec<(String, u64)> {
+    const SAME_CLASS: &str = "computed class ineligible";
+    let named: Vec<&str> =
+        filtered.keys().map(|rule| rule.trim()).filter(|rule| *rule != SAME_CLASS).collect();
+    if named.is_empty() || !filtered.contains_key(SAME_CLASS) {
+        return filtered.iter().map(|(rule, nodes)| (rule.trim().to_owned(), *nodes)).collect();
+    }
+    vec![(named.join(" and "), filtered.values().sum())]
+}
+
 /// How many nodes are left after each kind of rule.
 fn sieve(group: &GroupExplainedView) -> Markup {
     let metric = &group.metric;
-    let rules =
-        metric.constraint_filtered.iter().map(|(rule, nodes)| (format!("left after {}", rule.trim()), nodes));
+    let rules = rules(&metric.constraint_filtered)
+        .into_iter()
+        .map(|(rule, nodes)| (format!("left after {rule}"), nodes));
     let room = metric
         .dimension_exhausted
         .iter()
-        .map(|(dimension, nodes)| (format!("left after {dimension}"), nodes));
+        .map(|(dimension, nodes)| (format!("left after {dimension}"), *nodes));
     let steps = rules.chain(room).scan(metric.nodes_evaluated, |left, (text, nodes)| {
-        *left = left.saturating_sub(*nodes);
+        *left = left.saturating_sub(nodes);
         Some((*left, text))
     });
     let pool = if metric.node_pool.is_empty() { "default" } else { &metric.node_pool };
@@ -178,5 +192,19 @@ fn row(reader: &Reader<'_>, one: &NodeExplainedView) -> Markup {
             td { (amount(&one.fill.cpu)) } td { (amount(&one.fill.memory)) } td { (amount(&one.fill.disk)) }
             td .number { (one.group_allocs) }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nodes_like_one_that_was_ruled_out_count_for_its_rule() {
+        let counted = |pairs: [(&str, u64); 2]| pairs.map(|(rule, nodes)| (rule.to_owned(), nodes));
+        let alike = counted([("gpu = 1", 1), ("computed class ineligible", 299)]);
+        assert_eq!(rules(&BTreeMap::from(alike)), [("gpu = 1".to_owned(), 300)]);
+        let apart = counted([("gpu = 1", 1), ("rack = r1", 2)]);
+        assert_eq!(rules(&BTreeMap::from(apart.clone())), apart);
     }
 }
