@@ -53,6 +53,9 @@ pub(crate) fn condition(state: &State, job: &Job, now: Timestamp) -> (Mark, &'st
     if job.stop {
         return if counts.running > 0 { (Mark::Busy, "stopping") } else { (Mark::Done, "stopped") };
     }
+    if last_launch(state, job).is_some_and(|launch| condition(state, launch, now).0 == Mark::Bad) {
+        return (Mark::Bad, "last launch failed");
+    }
     if job.is_periodic() || job.is_parameterized() {
         return if counts.children > 0 { (Mark::Ok, "running") } else { (Mark::Ok, "waiting for launch") };
     }
@@ -82,6 +85,16 @@ pub(crate) fn condition(state: &State, job: &Job, now: Timestamp) -> (Mark, &'st
     (Mark::Ok, "running")
 }
 
+/// The newest job that a periodic one has launched; their ids end with the time.
+fn last_launch<'a>(state: &'a State, job: &Job) -> Option<&'a Job> {
+    if !job.is_periodic() {
+        return None;
+    }
+    let key = job.key();
+    let newest = state.job_children(&key).max()?.clone();
+    state.job(&newest).map(|launch| &**launch)
+}
+
 fn is_blocked(state: &State, key: &JobKey) -> bool {
     state.evals_of_job(key).any(|eval| eval.status == EvalStatus::Blocked)
 }
@@ -106,7 +119,7 @@ fn fails(alloc: &Alloc, now: Timestamp) -> bool {
 
 /// Returns why a job is as it is, if there is more to say than its word.
 pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> Option<String> {
-    let key = job.key();
+    let key = last_launch(state, job).unwrap_or(job).key();
     match mark {
         Mark::Bad => {
             let mut failing = state.allocs_of_job(&key).filter(|alloc| fails(alloc, now));

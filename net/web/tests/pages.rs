@@ -238,6 +238,24 @@ fn a_job_that_was_reverted_leads_to_the_release_that_failed() {
 }
 
 #[test]
+fn a_periodic_job_needs_attention_while_its_last_launch_has_failed() {
+    let listed = |failed: u32| {
+        let parent = model::Job { periodic: Some(Default::default()), ..testkit::batch_job("nightly") };
+        let mut builder = Builder::new().now(NOW).index(9).node(node()).job(parent);
+        for time in [1, 2] {
+            let id = format!("nightly/periodic-{time}");
+            let launch = Arc::new(model::Job { parent_id: "nightly".to_owned(), ..testkit::batch_job(&id) });
+            let alloc = testkit::finished(testkit::alloc(&launch, 0, &node()), time == failed, NOW);
+            builder = builder.job(launch).alloc(alloc);
+        }
+        let state = builder.build();
+        text(&read(&|_| true, |reader| web::overview(&state, reader)))
+    };
+    assert!(listed(2).contains("last launch failed nightly"), "{}", listed(2));
+    assert!(!listed(1).contains("last launch failed"));
+}
+
+#[test]
 fn foreign_text_never_becomes_markup() {
     const EVIL: &str = "<img src=x onerror=alert(1)>\"'";
     let mut job = testkit::job("web");

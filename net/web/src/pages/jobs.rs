@@ -135,7 +135,7 @@ fn list(state: &State, reader: &Reader<'_>, question: &Question, rows: &[Row<'_>
 pub(super) fn running(state: &State, job: &Job) -> Markup {
     let counts = counts(state, job);
     if job.is_periodic() || job.is_parameterized() {
-        return html! { (counts.children) " launched" };
+        return html! { (counts.children) " active" };
     }
     let parts = [
         (Mark::Ok, counts.running),
