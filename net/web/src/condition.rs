@@ -73,6 +73,9 @@ pub(crate) fn condition(state: &State, job: &Job, now: Timestamp) -> (Mark, &'st
         }
         Some(_) | None => {}
     }
+    if job.job_type == "system" && counts.wanted == 0 && job.status != JobStatus::Pending.as_str() {
+        return (Mark::Wait, "waiting for a client");
+    }
     if job.status == JobStatus::Dead.as_str() {
         return (Mark::Done, "ended");
     }

@@ -256,6 +256,13 @@ fn a_periodic_job_needs_attention_while_its_last_launch_has_failed() {
 }
 
 #[test]
+fn a_system_job_that_no_client_takes_has_not_ended() {
+    let job = model::Job { status: "dead".to_owned(), ..testkit::system_job("web") };
+    let page = summary(&Builder::new().now(NOW).index(9).job(job).build());
+    assert!(page.contains("◆waiting for a client"), "{page}");
+}
+
+#[test]
 fn foreign_text_never_becomes_markup() {
     const EVIL: &str = "<img src=x onerror=alert(1)>\"'";
     let mut job = testkit::job("web");

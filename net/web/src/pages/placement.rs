@@ -24,7 +24,7 @@ pub(super) fn waiting(reader: &Reader<'_>, explained: &ExplainView) -> Markup {
         @for group in waiting {
             section .card.wait aria-label=(format!("Why group {} waits", group.group)) {
                 h2 {
-                    (shape(Mark::Wait)) "Group " (group.group) " is waiting: " (group.live) " of " (wanted(explained, group)) " placed"
+                    (shape(Mark::Wait)) "Group " (group.group) " is waiting: " (placed(explained, group))
                 }
                 p { (words::nowhere(&explained.kind, group)) ". One allocation asks for " (words::ask(group)) "." }
                 (reasons(group))
@@ -51,7 +51,7 @@ pub(super) fn placement(reader: &Reader<'_>, question: &Question, explained: Opt
         @for group in groups {
             section {
                 h2 {
-                    "Group " (group.group) ": " (group.live) " of " (wanted(explained, group)) " placed" @if group.queued > 0 {
+                    "Group " (group.group) ": " (placed(explained, group)) @if group.queued > 0 {
                         ", " (group.queued) " waiting"
                     }
                 }
@@ -76,9 +76,13 @@ fn job_key(explained: &ExplainView) -> JobKey {
     JobKey::new(explained.namespace.as_str(), explained.job_id.as_str())
 }
 
-fn wanted(explained: &ExplainView, group: &GroupExplainedView) -> String {
+fn placed(explained: &ExplainView, group: &GroupExplainedView) -> String {
     let everywhere = matches!(explained.kind.as_str(), "system" | "sysbatch");
-    if everywhere { "one on each node".to_owned() } else { group.count.to_string() }
+    if everywhere {
+        format!("{} placed", group.live)
+    } else {
+        format!("{} of {} placed", group.live, group.count)
+    }
 }
 
 /// The reasons with the node that came closest to each.
