@@ -263,6 +263,22 @@ fn a_system_job_that_no_client_takes_has_not_ended() {
 }
 
 #[test]
+fn a_job_that_lost_an_allocation_shows_the_gap_and_the_next_attempt() {
+    let job =
+        Arc::new(model::Job { task_groups: vec![testkit::group("web", 2)].into(), ..testkit::job("web") });
+    let mut retry = testkit::eval(1, &job);
+    (retry.status, retry.wait_until) = (model::EvalStatus::Pending, NOW);
+    let mut failed = testkit::finished(testkit::alloc(&job, 0, &node()), true, NOW);
+    failed.followup_eval = retry.id;
+    let (runs, key) = (testkit::running(testkit::alloc(&job, 1, &node()), NOW), job.key());
+    let state =
+        Builder::new().now(NOW).index(9).node(node()).job(job).eval(retry).allocs([failed, runs]).build();
+    let page = read(&|_| true, |reader| web::job(&state, reader, &ask(&[]), &key, None).unwrap());
+    assert!(text(&page).contains("Next attempt 2023-11-14 22:13:20 UTC."), "{}", text(&page));
+    assert!(page.html.contains(r#"class="ok" x="0" width="50""#), "{}", page.html);
+}
+
+#[test]
 fn foreign_text_never_becomes_markup() {
     const EVIL: &str = "<img src=x onerror=alert(1)>\"'";
     let mut job = testkit::job("web");

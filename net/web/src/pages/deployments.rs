@@ -81,7 +81,7 @@ pub(super) fn card(state: &State, reader: &Reader<'_>, one: &Deployment, is_curr
                 @if waits && one.status.is_active() { ". " a href={ (job_path(&one.job)) "/placement" } { "Why are allocations waiting?" } }
             }
             (table(&heads, html! { @for (name, group) in one.groups.iter().take(ROWS) { (row(one, name, group, &allocs)) } }))
-            @for alloc in failed.take(MAX_FAILURES) { (summary::failure(reader, alloc)) }
+            @for alloc in failed.take(MAX_FAILURES) { (summary::failure(state, reader, alloc)) }
             @if let Some(alloc) = unproven { (allocation::checks(state, alloc)) }
         }
     }

@@ -2,7 +2,7 @@
 
 use api::view::ExplainView;
 use maud::{Markup, html};
-use model::{Alloc, DeploymentStatus, GroupSummary, Job};
+use model::{Alloc, DeploymentStatus, EvalStatus, GroupSummary, Job};
 use state::State;
 
 use super::{deployments, group, job_actions, jobs, logs, placement};
@@ -34,7 +34,7 @@ pub(super) fn summary(
         (description(reader, job))
         @if let Some(explained) = explained { (placement::waiting(reader, explained)) }
         @if let Some(release) = release { (deployments::card(state, reader, release, true)) }
-        @else if let Some(alloc) = failed { section .card.bad { (failure(reader, alloc)) } }
+        @else if let Some(alloc) = failed { section .card.bad { (failure(state, reader, alloc)) } }
         (taken_back(state, job))
         h2 { "Groups" }
         (groups(state, reader, job))
@@ -67,13 +67,17 @@ fn taken_back(state: &State, job: &Job) -> Markup {
 }
 
 /// How an allocation failed, with the last lines of its log.
-pub(super) fn failure(reader: &Reader<'_>, alloc: &Alloc) -> Markup {
+pub(super) fn failure(state: &State, reader: &Reader<'_>, alloc: &Alloc) -> Markup {
+    let retry = state.eval(alloc.followup_eval).filter(|eval| {
+        alloc.next.is_none() && eval.status == EvalStatus::Pending && !eval.wait_until.is_never()
+    });
     let task = crashed_task(alloc).filter(|_| reader.may_read_logs(&alloc.job.namespace));
     html! {
         div .title {
             p {
                 (shape(Mark::Bad)) (alloc_link(alloc)) " on " (alloc.node_name) ": "
                 (trouble(alloc).unwrap_or_else(|| of_alloc(alloc).1.to_owned()))
+                @if let Some(eval) = retry { ". Next attempt " (when(eval.wait_until)) "." }
             }
             @if let Some(task) = task { div .actions { a .button href={ (task_path(alloc, task)) "/logs" } { "Logs" } } }
         }
@@ -115,7 +119,7 @@ fn groups(state: &State, reader: &Reader<'_>, job: &Job) -> Markup {
                     @if job.kind().is_system() { "each node" } @else { (group.count) }
                     @if let Some(action) = job_actions::scale(reader, job, group) { " " (action) }
                 }
-                td { span .fill { (bar(&parts(&counts))) (counts.running) } }
+                td { span .fill { (bar(&parts(&counts, if job.kind().is_system() { 0 } else { group.count }))) (counts.running) } }
                 td .number { (counts.queued) } td .number { (counts.failed) } td .number { (counts.lost) }
                 td { (group::reserved(group)) }
             }
@@ -127,11 +131,15 @@ fn groups(state: &State, reader: &Reader<'_>, job: &Job) -> Markup {
     }
 }
 
-fn parts(counts: &GroupSummary) -> [(Mark, u64); 4] {
+/// The parts of a group's bar; what is missing of `wanted` stays empty.
+fn parts(counts: &GroupSummary, wanted: i64) -> [(Mark, u64); 5] {
+    let present: u64 =
+        [counts.running, counts.starting, counts.unknown, counts.queued].into_iter().map(u64::from).sum();
     [
         (Mark::Ok, counts.running.into()),
         (Mark::Busy, counts.starting.into()),
         (Mark::Lost, counts.unknown.into()),
         (Mark::Wait, counts.queued.into()),
+        (Mark::Done, u64::try_from(wanted).unwrap_or(0).saturating_sub(present)),
     ]
 }
