@@ -5,6 +5,8 @@
   const boxes = parts.filter((part) => part.checkVisibility() && !part.closest("table")).map((part) => [part, part.getBoundingClientRect()]);
   const name = (part) => part.outerHTML.slice(0, 80);
   const problems = document.documentElement.scrollWidth > width ? ["the page scrolls sideways"] : [];
+  const scrolls = (table) => table.offsetWidth > table.parentNode.clientWidth + 1;
+  if ($$("table:has(td:first-child > .clock)").some(scrolls)) problems.push("events are beyond the edge");
   for (const [at, [part, box]] of boxes.entries()) {
     if (box.left < 0 || box.right > width + 1) problems.push(`outside: ${name(part)}`);
     if (!part.matches("input, select, .scroll") && part.scrollWidth > part.clientWidth + 1) problems.push(`cut: ${name(part)}`);
