@@ -170,9 +170,10 @@ pub(crate) fn holdup(alloc: &Alloc) -> Option<String> {
         return None;
     }
     alloc.tasks.iter().filter(|(_, task)| task.state == RunState::Pending).find_map(|(name, task)| {
-        let (TaskEventKind::Hook { message, .. } | TaskEventKind::Driver { message }) =
-            &task.events.last()?.kind
-        else {
+        // Missing its deadline does not change what it waits for.
+        let mut kinds = task.events.iter().map(|event| &event.kind);
+        let last = kinds.rfind(|kind| !matches!(kind, TaskEventKind::AllocUnhealthy { .. }))?;
+        let (TaskEventKind::Hook { message, .. } | TaskEventKind::Driver { message }) = last else {
             return None;
         };
         Some(format!("task {name:?} has not started: {message}"))

@@ -215,7 +215,8 @@ fn a_job_that_cannot_start_says_what_it_waits_for() {
         message: "Missing: db".into(),
         details: Default::default(),
     };
-    task.events = vec![TaskEvent { time: NOW, kind }];
+    let late = TaskEventKind::AllocUnhealthy { message: "too late".into() };
+    task.events = vec![TaskEvent { time: NOW, kind }, TaskEvent { time: NOW, kind: late }];
     alloc.tasks = Arc::new([(model::Name::from("web"), task)].into_iter().collect());
     let state = Builder::new().now(NOW).index(9).node(node()).job(job).alloc(alloc).build();
     let reason = "task \"web\" has not started: Missing: db";
