@@ -123,22 +123,23 @@ fn fails(alloc: &Alloc, now: Timestamp) -> bool {
 /// Returns why a job is as it is, if there is more to say than its word.
 pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> Option<String> {
     let key = last_launch(state, job).unwrap_or(job).key();
+    let held = || state.allocs_of_job(&key).find_map(|alloc| holdup(alloc));
+    let and_held = || held().map(|text| format!("; {text}")).unwrap_or_default();
     match mark {
         Mark::Bad => {
             let mut failing = state.allocs_of_job(&key).filter(|alloc| fails(alloc, now));
             failing.find_map(|alloc| trouble(alloc)).or_else(|| {
                 let failed =
                     state.latest_deployment(&key).filter(|one| one.status == DeploymentStatus::Failed)?;
-                Some(format!("version {}: {}", failed.job_version, failed.description))
+                Some(format!("version {}: {}{}", failed.job_version, failed.description, and_held()))
             })
         }
         Mark::Wait => why::of_job(state, &key),
         Mark::Busy => {
-            let held = state.allocs_of_job(&key).find_map(|alloc| holdup(alloc));
             let Some(deployment) = state.latest_deployment(&key).filter(|one| one.status.is_active()) else {
-                return held;
+                return held();
             };
-            let held = held.map(|text| format!("; {text}")).unwrap_or_default();
+            let held = and_held();
             let (healthy, total) = deployment.groups.values().fold((0, 0), |(healthy, total), group| {
                 (healthy + group.healthy, total + group.desired_total)
             });

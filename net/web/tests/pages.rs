@@ -218,12 +218,16 @@ fn a_job_that_cannot_start_says_what_it_waits_for() {
     let late = TaskEventKind::AllocUnhealthy { message: "too late".into() };
     task.events = vec![TaskEvent { time: NOW, kind }, TaskEvent { time: NOW, kind: late }];
     alloc.tasks = Arc::new([(model::Name::from("web"), task)].into_iter().collect());
-    let state = Builder::new().now(NOW).index(9).node(node()).job(job).alloc(alloc).build();
+    let mut release = testkit::deployment(1, &job);
+    release.status = model::DeploymentStatus::Failed;
+    let builder = || Builder::new().now(NOW).index(9).node(node()).job(job.clone()).alloc(alloc.clone());
+    let state = builder().build();
     let reason = "task \"web\" has not started: Missing: db";
     let list = text(&read(&|_| true, |reader| web::jobs(&state, reader, &ask(&[]))));
     assert!(list.contains(reason), "{list}");
     // Below the heading, and in the row of the allocation.
     assert_eq!(summary(&state).matches(reason).count(), 2);
+    assert_eq!(summary(&builder().deployment(release).build()).matches(reason).count(), 2);
 }
 
 #[test]
