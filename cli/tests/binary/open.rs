@@ -221,6 +221,25 @@ pub(crate) fn regions_are_told_of_each_other() {
         (open.get("w1", "/v1/regions") == serde_json::json!(["east", "west"])).then_some(())
     });
     eventually(SETTLE, || open.get("e1", "/v1/jobs?region=west").is_array().then_some(()));
+    regions_of_one_host_join(&mut open);
+}
+
+/// Servers on one host need not be told, unless one has ACLs.
+fn regions_of_one_host_join(open: &mut Open) {
+    open.wires.host("d1", 0, 13);
+    for (region, port, acls) in [("a", 4646, false), ("b", 5646, false), ("c", 6646, true)] {
+        let ports = format!("ports {{\nhttp = {port}\nrpc = {}\nserf = {}\n}}", port + 1, port + 2);
+        let data_dir = format!("data_dir = \"{}/{region}\"", open.dir.path().display());
+        let text = format!("region = \"{region}\"\n{data_dir}\n{ports}\nacl {{ enabled = {acls} }}\n");
+        let file = open.dir.write(&format!("{region}.hcl"), &text);
+        let words = ["agent", "-server", "-bootstrap-expect=1", "-config", file.to_str().unwrap()];
+        let running = open.wires.start("d1", open.dir.path(), &words);
+        open.agents.insert(region, running);
+    }
+    let join = |address: &str| open.nomadctl("d1", &["server", "join", address]);
+    eventually(SETTLE, || (join("127.0.0.1:5648").code == 0).then_some(()));
+    eventually(SETTLE, || (open.get("d1", "/v1/regions") == serde_json::json!(["a", "b"])).then_some(()));
+    eventually(SETTLE, || join("127.0.0.1:6648").stderr.contains("nomadctl tls ca export").then_some(()));
 }
 
 impl Open {

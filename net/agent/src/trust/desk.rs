@@ -38,6 +38,11 @@ impl Trust {
                     return Answer::Refused(reason);
                 }
             },
+            Question::Federate { region, authority } => {
+                return self
+                    .receive_guest(address, &region, authority)
+                    .map_or_else(Answer::Refused, Answer::Federated);
+            }
             Question::Call { region, port } => {
                 if region == self.region && self.rules.is_near(address) && !*self.trusted.borrow() {
                     if !follows_call(&self.told_addresses().await, address) {

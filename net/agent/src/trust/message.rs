@@ -30,6 +30,13 @@ pub(super) enum Question {
         /// Proof that it knows the token's secret.
         proof: String,
     },
+    /// A server on the same host wants to exchange authorities with one of another region.
+    Federate {
+        /// Its region.
+        region: Region,
+        /// The authority of that region, PEM.
+        authority: String,
+    },
 }
 
 /// What is said of a server with a `tls` block to a host without a certificate.
@@ -88,6 +95,8 @@ pub(super) enum Answer {
     },
     /// There is none, with the reason for people.
     Refused(String),
+    /// The authority of its region, PEM, in return for that of another.
+    Federated(String),
 }
 
 /// A server, as it introduces itself to strangers.

@@ -14,6 +14,7 @@
 
 mod authority;
 mod desk;
+mod guests;
 mod hold;
 mod membership;
 mod message;
@@ -67,6 +68,8 @@ pub(crate) struct Trust {
     told: Vec<String>,
     /// Files with the authorities of other regions.
     regions: BTreeMap<String, String>,
+    /// Authorities that servers of other regions on this host gave it.
+    guests: Mutex<BTreeMap<Region, String>>,
     /// Where servers may be that have one.
     places: watch::Sender<Vec<String>>,
     /// Why there is no certificate yet.
@@ -103,6 +106,7 @@ impl Trust {
             kept: Mutex::new(start.bond(role, region)),
             told: places.clone(),
             regions: config.tls.regions.clone(),
+            guests: Mutex::default(),
             places: watch::Sender::new(places),
             problem: Mutex::new("no server was found yet".to_owned()),
             trusted,
@@ -159,7 +163,11 @@ impl Trust {
 
     /// Uses a certificate from now on, and keeps it.
     fn belong(&self, membership: &Membership) -> Result<(), AgentError> {
-        let credentials = with_regions(membership.credentials()?, &self.regions)?;
+        let mut credentials = with_regions(membership.credentials()?, &self.regions)?;
+        let guests = self.guests().clone();
+        for (region, authority) in guests {
+            credentials = credentials.trusting(region, &authority).map_err(certificate_error)?;
+        }
         // What cannot be used is not kept.
         self.endpoint.replace_credentials(&credentials).map_err(certificate_error)?;
         membership.save(&self.data_dir)?;

@@ -57,6 +57,8 @@ pub async fn redeem(address: &str, token: &JoinToken, request: &str) -> Result<C
     match endpoint.ask_stranger(server, &question).await.map_err(|error| with_causes(&error))?.0 {
         Answer::Redeemed { certificate, ca, proof } => Ok(Certified { certificate, ca, proof }),
         Answer::Refused(reason) => Err(reason),
-        Answer::This(_) | Answer::Certified(_) => Err("it gave an unexpected answer".to_owned()),
+        Answer::This(_) | Answer::Certified(_) | Answer::Federated(_) => {
+            Err("it gave an unexpected answer".to_owned())
+        }
     }
 }

@@ -124,11 +124,13 @@ impl Trust {
         match self.ask(address, &Question::Who).await? {
             Answer::This(this) => Ok(Met { address, this }),
             Answer::Refused(reason) => Err(reason),
-            Answer::Certified(_) | Answer::Redeemed { .. } => Err("it gave an unexpected answer".to_owned()),
+            Answer::Certified(_) | Answer::Redeemed { .. } | Answer::Federated(_) => {
+                Err("it gave an unexpected answer".to_owned())
+            }
         }
     }
 
-    async fn ask(&self, address: SocketAddr, question: &Question) -> Result<Answer, String> {
+    pub(super) async fn ask(&self, address: SocketAddr, question: &Question) -> Result<Answer, String> {
         let asked = self.endpoint.ask_stranger(address, question).await;
         asked.map(|(answer, _)| answer).map_err(|error| explain(&error))
     }
@@ -154,7 +156,7 @@ impl Trust {
         let certified = match answer {
             Answer::Certified(certified) => *certified,
             Answer::Refused(reason) => return Err(reason),
-            Answer::This(_) | Answer::Redeemed { .. } => {
+            Answer::This(_) | Answer::Redeemed { .. } | Answer::Federated(_) => {
                 return Err("it gave an unexpected answer".to_owned());
             }
         };
@@ -262,7 +264,7 @@ impl Trust {
                 return Ok(());
             };
             if met.this.region != self.region {
-                return Ok(());
+                return self.federate(met.address, &met.this.region).await;
             }
             if met.this.authority.is_some() {
                 return self.difference(address).await.map_or(Ok(()), Err);
