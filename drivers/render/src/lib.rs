@@ -8,6 +8,7 @@
 #![forbid(unsafe_code)]
 #![warn(missing_docs)]
 
+mod binary;
 mod functions;
 mod go_time;
 mod kinds;
@@ -20,6 +21,7 @@ mod template;
 #[cfg(test)]
 mod tests;
 
+pub use binary::{from_bytes, to_bytes};
 pub use go_time::go_time;
 pub use need::{Answer, Instance, Need, Place, ServiceName, VariableName};
 pub use query::{ConsulEndpoint, ConsulQuery, VaultOperation, VaultQuery};

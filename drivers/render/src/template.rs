@@ -37,7 +37,7 @@ pub struct Template {
 /// What came out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rendered {
-    /// The text; only worth something when nothing is unknown or missing.
+    /// The text, for [`crate::to_bytes`]; only worth something when nothing is unknown or missing.
     pub text: String,
     /// Everything that was read.
     pub needs: BTreeSet<Need>,

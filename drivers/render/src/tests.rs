@@ -220,6 +220,17 @@ fn templates_shape_data() {
 }
 
 #[test]
+fn base64_carries_any_bytes_and_may_be_folded() {
+    let keystore = show("{{ base64Decode \"/u3+\\n7QA=\\n\" }}", false);
+    assert_eq!(crate::to_bytes(&keystore), [0xfe, 0xed, 0xfe, 0xed, 0]);
+    check(&[
+        ("{{ base64Decode `/u3+7QA=` | base64URLEncode }}", "_u3-7QA="),
+        ("{{ sprig_b64dec `/u3+7QA=` | sprig_b64enc }}", "/u3+7QA="),
+        ("{{ base64Decode `/w==` | sha256Hex | sprig_trunc 8 }}", "a8100ae6"),
+    ]);
+}
+
+#[test]
 fn what_is_wrong_is_said() {
     check(&[
         ("{{ .a", "error: line 1: unclosed action"),

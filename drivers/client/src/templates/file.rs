@@ -12,12 +12,12 @@ use super::MAX_FILE;
 
 /// Reads a text below a root.
 pub(super) fn read(root: &Root, path: &Path, links: Links) -> io::Result<String> {
-    let mut text = String::new();
+    let mut bytes = Vec::new();
     let file = root.open_file(path, links)?;
-    if file.take(MAX_FILE + 1).read_to_string(&mut text)? as u64 > MAX_FILE {
+    if file.take(MAX_FILE + 1).read_to_end(&mut bytes)? as u64 > MAX_FILE {
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, format!("more than {MAX_FILE} bytes")));
     }
-    Ok(text)
+    Ok(render::from_bytes(&bytes))
 }
 
 /// Who may do what with a file.
@@ -49,7 +49,7 @@ pub(crate) fn write(root: &Path, path: &Path, text: &str, rights: &Rights) -> io
     let dir = root.create_dir(parent, 0o777)?;
     let hidden = format!(".{name}.new");
     let mut file = dir.replace_file(&hidden, 0o600)?;
-    if let Err(error) = file.write_all(text.as_bytes()) {
+    if let Err(error) = file.write_all(&render::to_bytes(text)) {
         // Half a file would keep a full disk full; the error says enough if it stays.
         let _ = dir.remove_file(&hidden);
         return Err(error);
@@ -59,4 +59,19 @@ pub(crate) fn write(root: &Path, path: &Path, text: &str, rights: &Rights) -> io
     fchmod(&file, Mode::from_raw_mode(rights.mode & 0o777))?;
     drop(file);
     Ok(renameat(dir.as_fd(), &*hidden, dir.as_fd(), name)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_binary_file_is_written_and_read_unchanged() {
+        let dir = tempfile::tempdir().unwrap();
+        let (path, bytes) = (Path::new("keystore"), [0xfe_u8, 0xed, 0, b'a']);
+        let text = render::from_bytes(&bytes);
+        write(dir.path(), path, &text, &Rights { mode: 0o600, uid: None, gid: None }).unwrap();
+        assert_eq!(std::fs::read(dir.path().join(path)).unwrap(), bytes);
+        assert_eq!(read(&Root::open(dir.path()).unwrap(), path, Links::Refused).unwrap(), text);
+    }
 }

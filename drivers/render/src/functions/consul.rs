@@ -135,7 +135,7 @@ fn keys(
 }
 
 fn decoded(entry: &Json) -> String {
-    String::from_utf8_lossy(&STANDARD.decode(text(&entry["Value"])).unwrap_or_default()).into_owned()
+    crate::from_bytes(&STANDARD.decode(text(&entry["Value"])).unwrap_or_default())
 }
 
 fn health(world: &World, of: &Arguments<'_>, endpoint: Endpoint) -> Result<Value, TemplateError> {

@@ -11,17 +11,16 @@ use crate::sprig::{Arguments, Function};
 use crate::template::World;
 
 pub(super) const FUNCTIONS: [(&str, Function); 9] = [
-    ("base64Decode", |of| decoded(of, STANDARD.decode(of.text(0)?))),
-    ("base64Encode", |of| of.answer(STANDARD.encode(of.text(0)?))),
-    ("base64URLDecode", |of| decoded(of, URL_SAFE.decode(of.text(0)?))),
-    ("base64URLEncode", |of| of.answer(URL_SAFE.encode(of.text(0)?))),
+    ("base64Decode", |of| decoded(of, STANDARD.decode(unfolded(of)?))),
+    ("base64Encode", |of| of.answer(STANDARD.encode(of.bytes(0)?))),
+    ("base64URLDecode", |of| decoded(of, URL_SAFE.decode(unfolded(of)?))),
+    ("base64URLEncode", |of| of.answer(URL_SAFE.encode(of.bytes(0)?))),
     ("hmacSHA256Hex", |of| {
-        let mut mac =
-            Hmac::<Sha256>::new_from_slice(of.text(1)?.as_bytes()).map_err(|error| of.failed(error))?;
-        mac.update(of.text(0)?.as_bytes());
+        let mut mac = Hmac::<Sha256>::new_from_slice(&of.bytes(1)?).map_err(|error| of.failed(error))?;
+        mac.update(&of.bytes(0)?);
         of.answer(hex::encode(mac.finalize().into_bytes()))
     }),
-    ("md5sum", |of| of.answer(hex::encode(md5::Md5::digest(of.text(0)?)))),
+    ("md5sum", |of| of.answer(hex::encode(md5::Md5::digest(of.bytes(0)?)))),
     ("parseJSON", |of| {
         let text = of.text(0)?;
         let text = if text.is_empty() { "{}" } else { &text };
@@ -34,7 +33,7 @@ pub(super) const FUNCTIONS: [(&str, Function); 9] = [
         let value: serde_json::Value = yaml_serde::from_str(text).map_err(|error| of.failed(error))?;
         gotmpl::to_value(&value)
     }),
-    ("sha256Hex", |of| of.answer(hex::encode(Sha256::digest(of.text(0)?)))),
+    ("sha256Hex", |of| of.answer(hex::encode(Sha256::digest(of.bytes(0)?)))),
 ];
 
 /// Functions that write a value in a data format.
@@ -58,9 +57,14 @@ fn json(world: &World, of: &Arguments<'_>) -> Result<serde_json::Value, Template
     Ok(world.records.json(of.value(0)?, str::to_owned))
 }
 
+/// Go skips line breaks, which the program `base64` puts in.
+fn unfolded(of: &Arguments<'_>) -> Result<String, TemplateError> {
+    Ok(of.text(0)?.replace(['\r', '\n'], ""))
+}
+
 fn decoded(of: &Arguments<'_>, bytes: Result<Vec<u8>, base64::DecodeError>) -> Result<Value, TemplateError> {
     let bytes = bytes.map_err(|error| of.failed(error))?;
-    of.answer(String::from_utf8_lossy(&bytes).into_owned())
+    of.answer(crate::from_bytes(&bytes))
 }
 
 fn escaped(json: &str) -> String {

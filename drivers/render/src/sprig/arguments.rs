@@ -38,6 +38,11 @@ impl<'a> Arguments<'a> {
         self.value(at).map(text_of)
     }
 
+    /// Returns an argument as the bytes that its text stands for.
+    pub(crate) fn bytes(&self, at: usize) -> Result<Vec<u8>, TemplateError> {
+        self.text(at).map(|text| crate::to_bytes(&text))
+    }
+
     /// Returns an argument as a whole number; text is read, what is no number is 0.
     pub(crate) fn int(&self, at: usize) -> Result<i64, TemplateError> {
         self.value(at).map(int_of)

@@ -25,10 +25,11 @@ pub(super) const FUNCTIONS: [(&str, Function); 18] = [
             serde_json::from_str(&of.text(0)?).map_err(|error| of.failed(error))?;
         gotmpl::to_value(&value)
     }),
-    ("b64enc", |of| of.answer(STANDARD.encode(of.text(0)?))),
+    ("b64enc", |of| of.answer(STANDARD.encode(of.bytes(0)?))),
     ("b64dec", |of| {
-        let bytes = STANDARD.decode(of.text(0)?).map_err(|error| of.failed(error))?;
-        of.answer(String::from_utf8_lossy(&bytes).into_owned())
+        let bytes =
+            STANDARD.decode(of.text(0)?.replace(['\r', '\n'], "")).map_err(|error| of.failed(error))?;
+        of.answer(crate::from_bytes(&bytes))
     }),
     ("kindOf", |of| of.answer(kind(of.value(0)?).to_owned())),
     ("typeOf", |of| of.answer(kind(of.value(0)?).to_owned())),
