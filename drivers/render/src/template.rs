@@ -32,6 +32,8 @@ pub struct Template {
     pub error_on_missing_key: bool,
     /// The file that it is rendered to; `pkiCert` issues one certificate for each.
     pub destination: String,
+    /// The variables of the environment that hold a token or another secret.
+    pub secret_variables: BTreeSet<String>,
 }
 
 /// What came out.
@@ -72,6 +74,9 @@ pub(crate) struct World {
     pub(crate) kinds: Kinds,
     pub(crate) records: Records,
     pub(crate) destination: String,
+    secret_variables: BTreeSet<String>,
+    /// Whether one of them was read.
+    read_secret_variable: AtomicBool,
     /// Whether the error that ended the rendering is known to quote no data.
     error_is_public: AtomicBool,
     pub(crate) error_on_missing_key: bool,
@@ -87,6 +92,12 @@ struct Read {
 }
 
 impl World {
+    /// Returns a variable of the environment.
+    pub(crate) fn variable(&self, name: &str) -> Option<&str> {
+        self.read_secret_variable.fetch_or(self.secret_variables.contains(name), Ordering::Relaxed);
+        self.env.get(name).map(String::as_str)
+    }
+
     /// Returns what is known of a need, and remembers that it was read.
     pub(crate) fn answer(&self, need: Need) -> Option<&Answer> {
         let answer = self.answers.get(&need);
@@ -168,6 +179,8 @@ pub fn render(
         kinds: Kinds::default(),
         records: Records::default(),
         destination: template.destination.clone(),
+        secret_variables: template.secret_variables.clone(),
+        read_secret_variable: AtomicBool::new(false),
         error_is_public: AtomicBool::new(false),
         error_on_missing_key: template.error_on_missing_key,
         line: AtomicUsize::new(1),
@@ -181,7 +194,9 @@ pub fn render(
         // The functions answered with nothing: what came of that means nothing.
         Err(error) if !complete && !is_syntax(&error) => String::new(),
         Err(error) => {
-            let may_leak = read.needs.iter().any(is_secret) && !world.error_is_public.load(Ordering::Relaxed);
+            let read_secret =
+                read.needs.iter().any(is_secret) || world.read_secret_variable.load(Ordering::Relaxed);
+            let may_leak = read_secret && !world.error_is_public.load(Ordering::Relaxed);
             let error = if may_leak { withhold(error, template) } else { error };
             return Err(explain(error, world.line.load(Ordering::Relaxed)));
         }
@@ -190,8 +205,9 @@ pub fn render(
 }
 
 fn is_secret(need: &Need) -> bool {
-    matches!(need, Need::Vault(_))
+    matches!(need, Need::Vault(_) | Need::Variable(_))
         || matches!(need, Need::Consul(query) if query.endpoint == ConsulEndpoint::CaLeaf)
+        || matches!(need, Need::File(path) if path.split('/').any(|part| part == "secrets"))
 }
 
 /// Reduces an error to the name of its function: the rest may quote a secret, in any encoding.
@@ -200,6 +216,10 @@ fn withhold(error: TemplateError, template: &Template) -> TemplateError {
         TemplateError::Exec(problem) => problem.clone(),
         TemplateError::MissingKey { .. }
         | TemplateError::UndefinedFunction(_)
+        | TemplateError::UndefinedTemplate(_)
+        | TemplateError::UndefinedVariable(_)
+        | TemplateError::NotIterable(_)
+        | TemplateError::RangeIterLimit
         | TemplateError::ArgCount { .. }
         | TemplateError::IndexOutOfRange { .. } => return error,
         other => other.to_string(),

@@ -63,9 +63,14 @@ fn answers() -> BTreeMap<Need, Answer> {
 }
 
 fn show(text: &str, missing_key: bool) -> String {
-    let template =
-        Template { text: text.to_owned(), error_on_missing_key: missing_key, ..Template::default() };
-    let env = [("NAME", "web"), ("NOMAD_NAMESPACE", "default"), ("NOMAD_REGION", "global")];
+    let template = Template {
+        text: text.to_owned(),
+        error_on_missing_key: missing_key,
+        secret_variables: ["PASSWORD".to_owned()].into(),
+        ..Template::default()
+    };
+    let env =
+        [("NAME", "web"), ("PASSWORD", "x("), ("NOMAD_NAMESPACE", "default"), ("NOMAD_REGION", "global")];
     let env = Arc::new(env.map(|(name, value)| (name.to_owned(), value.to_owned())).into());
     match render(&template, &env, &Arc::new(answers()), &["md5sum".to_owned()]) {
         Err(error) => format!("error: {error}"),
@@ -186,6 +191,18 @@ fn errors_name_their_line() {
             "{{ define \"t\" }}\n{{ 1 | len }}{{ end }}{{ template \"t\" }}",
             "error: line 2: len: cannot take length of 1",
         ),
+    ]);
+}
+
+#[test]
+fn errors_quote_no_secret_of_a_variable_or_the_environment() {
+    let withheld =
+        "error: line 1: regexMatch failed (details are withheld because the template reads secrets)";
+    check(&[
+        ("{{ regexMatch (env `PASSWORD`) `a` }}", withheld),
+        ("{{ regexMatch (print `(` (nomadVar `nomad/jobs/j`).password) `a` }}", withheld),
+        ("{{ range env `PASSWORD` }}{{ end }}", "error: line 1: cannot range over string"),
+        ("{{ sprig_fail (env `NAME`) }}", "error: line 1: web"),
     ]);
 }
 

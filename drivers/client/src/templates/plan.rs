@@ -1,6 +1,6 @@
 //! The templates of a task, with every reference replaced.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -88,6 +88,7 @@ pub(super) struct Plan {
     pub(super) templates: Vec<Planned>,
     pub(super) task: String,
     env: Arc<BTreeMap<String, String>>,
+    secret_variables: BTreeSet<String>,
     denied: Vec<String>,
     open_files: bool,
 }
@@ -117,7 +118,11 @@ impl Plan {
             };
             Ok(Planned { spec: spec.clone(), destination: place(&spec.destination)?, source })
         };
+        let is_secret = |(name, value): &(&String, &String)| {
+            name.contains("_TOKEN") || context.given.redact(task, (*value).clone()) != **value
+        };
         Ok(Some(Self {
+            secret_variables: scene.env.iter().filter(is_secret).map(|(name, _)| name.clone()).collect(),
             templates: spec.templates.iter().map(planned).collect::<Result<_, Outside>>()?,
             paths: paths.clone(),
             task: task.to_owned(),
@@ -146,6 +151,7 @@ impl Plan {
             right: planned.spec.right_delimiter.clone(),
             error_on_missing_key: planned.spec.error_on_missing_key,
             destination: planned.destination.to_string_lossy().into_owned(),
+            secret_variables: self.secret_variables.clone(),
         };
         render(&template, &self.env, &known.answers(), &self.denied).map_err(|problem| {
             TemplateError::Render { destination: planned.spec.destination.clone(), problem }

@@ -13,15 +13,15 @@ use crate::template::World;
 pub(super) type Source = fn(&World, &Arguments<'_>) -> Result<Value, TemplateError>;
 
 pub(super) const FUNCTIONS: [(&str, Source); 11] = [
-    ("env", |world, of| Ok(text(world.env.get(&of.text(0)?).map_or("", String::as_str)))),
+    ("env", |world, of| Ok(text(world.variable(&of.text(0)?).unwrap_or_default()))),
     ("envOrDefault", |world, of| {
-        let found = world.env.get(&of.text(0)?).filter(|value| !value.is_empty());
+        let found = world.variable(&of.text(0)?).filter(|value| !value.is_empty());
         found.map_or_else(|| of.value(1).cloned(), |value| Ok(text(value)))
     }),
     ("mustEnv", |world, of| {
         let name = of.text(0)?;
-        let missing = || of.failed(format!("the task has no environment variable {name:?}"));
-        world.env.get(&name).map(|value| text(value)).ok_or_else(missing)
+        let missing = || world.public(of.failed(format!("the task has no environment variable {name:?}")));
+        world.variable(&name).map(text).ok_or_else(missing)
     }),
     ("file", |world, of| {
         let need = Need::File(of.text(0)?);
@@ -41,7 +41,7 @@ pub(super) const FUNCTIONS: [(&str, Source); 11] = [
                 let namespace = if place.namespace.is_empty() { own } else { &place.namespace };
                 return Ok(world.kinds.variable(&place, namespace, items));
             }
-            Some(Answer::Denied) => return Err(of.failed("permission denied")),
+            Some(Answer::Denied) => return Err(world.public(of.failed("permission denied"))),
             Some(_) => world.miss(need),
             None => {}
         }
