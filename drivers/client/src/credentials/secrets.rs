@@ -1,10 +1,10 @@
 //! The `secret` blocks of a task: values from variables, Vault or a plugin, for `${secret.name.key}`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::lookup::{Finding, LookUp, Question};
-use model::{Name, SecretBlock, TaskEventKind};
+use model::{Name, SecretBlock, Task, TaskEventKind};
 use render::{VaultOperation, VaultQuery};
 use serde_json::Value;
 
@@ -15,6 +15,9 @@ use crate::shared::Shared;
 use crate::task::{AllocContext, NO_SECRETS, Scene, Scope};
 use crate::templates::{Notes, ask};
 use crate::watchers::read_secret;
+
+/// References that one event names.
+const MAX_NAMED: usize = 5;
 
 /// A variable that the task may not read.
 #[derive(Debug, thiserror::Error)]
@@ -68,8 +71,28 @@ pub(crate) async fn fetch(
             );
         }
     }
+    let unknown = unknown_references(task, &secrets).join(", ");
+    if !unknown.is_empty() {
+        let message = format!("Not replaced, because no secret of the task has such a key: {unknown}");
+        notes.note(TaskEventKind::Setup { message: Name::from(message) }).await;
+    }
     context.given.put_secrets(&task.name, secrets);
     Ok(())
+}
+
+/// The references that stay as they are written. Unnoticed, one of them would become a password.
+fn unknown_references(task: &Task, secrets: &BTreeMap<String, String>) -> Vec<String> {
+    let config = task.config.as_ref().map(|config| config.0.to_string());
+    let artifacts = task.artifacts.iter().flat_map(|artifact| {
+        artifact.options.values().chain(artifact.headers.values()).chain([&artifact.source])
+    });
+    let texts = task.env.values().chain(config.as_ref()).chain(artifacts);
+    let keys: BTreeSet<&str> = texts
+        .flat_map(|text| text.split("${secret.").skip(1))
+        .filter_map(|rest| Some(rest.split_once('}')?.0.trim()))
+        .filter(|key| !secrets.contains_key(*key))
+        .collect();
+    keys.into_iter().take(MAX_NAMED).map(|key| format!("${{secret.{key}}}")).collect()
 }
 
 /// Reads a secret once, with the retries that templates have.
@@ -157,5 +180,18 @@ async fn from_variables(
             notes.note(TaskEventKind::Setup { message: Name::from(message) }).await;
         }
         newer_than = found.index;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_mistyped_key_is_named() {
+        let mut task = Task::default();
+        task.env.insert("URL".to_owned(), "${secret.db.user}:${secret.db.pasword}@${HOST}".to_owned());
+        let secrets = BTreeMap::from([("db.user".to_owned(), "u".to_owned())]);
+        assert_eq!(unknown_references(&task, &secrets), ["${secret.db.pasword}"]);
     }
 }
