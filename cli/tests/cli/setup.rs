@@ -71,3 +71,20 @@ fn vault_gets_a_method_a_role_and_a_policy_that_names_the_method() {
     let policy = "kv/data/{{identity.entity.aliases.auth_jwt_7.metadata.nomad_namespace}}";
     assert!(vault.asked().concat().contains(policy), "{:?}", vault.asked());
 }
+
+#[test]
+fn a_method_that_trusts_another_cluster_is_pointed_out() {
+    let vault = Agent::start(&[
+        ("GET /v1/sys/auth", 200, r#"{"data":{"jwt-nomad/":{"accessor":"auth_jwt_7"}}}"#),
+        (
+            "GET /v1/auth/jwt-nomad/config",
+            200,
+            r#"{"data":{"jwks_url":"https://old/keys","jwks_ca_pem":""}}"#,
+        ),
+        ("GET /v1/sys/policies/acl/nomad-workloads", 200, "{}"),
+        ("GET /v1/auth/jwt-nomad/role/nomad-workloads", 200, "{}"),
+    ]);
+    let ran = setup(&["vault", "-y", "-jwks-url", "https://new/keys"], &vault);
+    assert_eq!((ran.code, written(&vault).len()), (0, 0), "{}{}", ran.out, ran.err);
+    assert!(ran.out.contains("is left as it is, although it differs in jwks_url\n"), "{}", ran.out);
+}

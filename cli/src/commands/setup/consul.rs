@@ -3,7 +3,7 @@
 use api::{ApiError, Method, segment};
 use serde_json::{Value, json};
 
-use super::{METHOD, TrustArgs, checked, done, fields};
+use super::{METHOD, TrustArgs, checked, done, fields, kept};
 use crate::commands::neighbour::{Neighbour, Told};
 use crate::context::Context;
 use crate::{CommandError, CommandResult, Exit};
@@ -16,6 +16,8 @@ const ROLE: &str = "nomad-tasks-default";
 const RULE: &str = "binding-rule";
 /// What tasks may read. Consul hides the instances of a service from those who may not read their nodes.
 const READABLE: [&str; 3] = ["key_prefix", "service_prefix", "node_prefix"];
+/// The fields that decide who logs in, and what they may read.
+const COMPARED: [&str; 4] = ["/Config/JWKSURL", "/Config/JWKSCACert", "/Config/BoundAudiences", "/Rules"];
 
 /// Have Consul trust the identities of tasks and services
 ///
@@ -129,11 +131,12 @@ async fn check(consul: &Neighbour, context: &Context<'_>, objects: &[Object]) ->
 
 async fn create(consul: &Neighbour, context: &Context<'_>, objects: &[Object]) -> Result<(), ApiError> {
     for object in objects {
-        let is_new = object.find(consul).await?.is_none();
-        if is_new {
+        if let Some(found) = object.find(consul).await? {
+            kept(context, &object.title, &found, &object.body, &COMPARED);
+        } else {
             consul.ask(Method::PUT, &format!("/v1/acl/{}", object.kind), object.body.clone()).await?;
+            done(context, &object.title, true, "Created");
         }
-        done(context, &object.title, is_new, "Created");
     }
     Ok(())
 }

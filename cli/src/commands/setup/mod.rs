@@ -8,6 +8,8 @@ mod vault;
 
 use std::path::PathBuf;
 
+use serde_json::Value;
+
 use crate::context::Context;
 use crate::{CommandError, CommandResult};
 
@@ -69,6 +71,11 @@ impl TrustArgs {
         context
             .ui
             .print(&format!("To be {verb} {program}, unless that is so already:\n\n{}\n", lines.join("\n")));
+        if self.destroy {
+            context
+                .ui
+                .print("All else in that auth method goes with it, and running tasks lose their tokens.\n");
+        }
         let may = self.yes || context.ui.confirm("Go on?");
         if !may {
             context.ui.print("Nothing was changed.");
@@ -86,9 +93,25 @@ fn done(context: &Context<'_>, what: &str, is_new: bool, verb: &str) {
     });
 }
 
+/// Says that a thing exists, and which of the fields at `pointers` are not as they would have been written.
+fn kept(context: &Context<'_>, what: &str, found: &Value, wanted: &Value, pointers: &[&str]) {
+    let differs = |pointer: &&str| {
+        found.pointer(pointer).zip(wanted.pointer(pointer)).is_some_and(|(found, wanted)| found != wanted)
+    };
+    let other: Vec<&str> =
+        pointers.iter().copied().filter(differs).filter_map(|pointer| pointer.rsplit('/').next()).collect();
+    if other.is_empty() {
+        done(context, what, false, "");
+    } else {
+        context
+            .ui
+            .print(&format!("[!] {what} is left as it is, although it differs in {}", other.join(", ")));
+    }
+}
+
 /// The fields of an object, one a line.
-fn fields(object: &serde_json::Value) -> String {
-    let line = |(key, value): (&String, &serde_json::Value)| match value.as_str() {
+fn fields(object: &Value) -> String {
+    let line = |(key, value): (&String, &Value)| match value.as_str() {
         Some(text) if text.contains('\n') => {
             format!("{key}:\n  {}\n", text.trim().replace("\n\n", "\n").replace('\n', "\n  "))
         }

@@ -3,7 +3,7 @@
 use api::{ApiError, Method, Query, Request};
 use serde_json::{Value, json};
 
-use super::{METHOD, TrustArgs, checked, done, fields};
+use super::{METHOD, TrustArgs, checked, done, fields, kept};
 use crate::commands::neighbour::{Neighbour, Told};
 use crate::context::Context;
 use crate::format::OutputArgs;
@@ -14,6 +14,8 @@ use crate::{CommandError, CommandResult, Exit};
 const MOUNT: &str = "jwt-nomad";
 /// How long a token of Vault is valid without being renewed.
 const PERIOD: &str = "30m";
+/// The fields that decide who logs in, and what they may read.
+const COMPARED: [&str; 5] = ["/jwks_url", "/jwks_ca_pem", "/policy", "/user_claim", "/bound_audiences"];
 
 /// Have Vault trust the identities of tasks
 ///
@@ -90,11 +92,12 @@ impl VaultArgs {
             vault.ask(Method::POST, &format!("/v1/sys/auth/{MOUNT}"), method).await?;
         }
         for (title, method, path, body) in self.objects(ca, &accessor(vault).await?.unwrap_or_default()) {
-            let is_new = vault.find(&path).await?.is_none();
-            if is_new {
+            if let Some(found) = vault.find(&path).await? {
+                kept(context, &title, &found["data"], &body, &COMPARED);
+            } else {
                 vault.ask(method, &path, body).await?;
+                done(context, &title, true, "Created");
             }
-            done(context, &title, is_new, "Created");
         }
         Ok(())
     }
