@@ -70,6 +70,7 @@ fn vault_gets_a_method_a_role_and_a_policy_that_names_the_method() {
     assert_eq!((ran.code, written(&vault).len()), (0, 4), "{}{}", ran.out, ran.err);
     let policy = "kv/data/{{identity.entity.aliases.auth_jwt_7.metadata.nomad_namespace}}";
     assert!(vault.asked().concat().contains(policy), "{:?}", vault.asked());
+    assert!(vault.asked().concat().contains(r#""user_claim":"/sub""#), "namespaces must not share a user");
 }
 
 #[test]

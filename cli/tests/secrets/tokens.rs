@@ -20,6 +20,8 @@ pub(crate) fn a_token_lives_as_long_as_its_task() {
     assert_eq!(web.dir.join("secrets/vault_token").metadata().unwrap().permissions().mode() & 0o777, 0o600);
     let read = |job| bao.api.with_token(&token).status(&format!("secret/data/default/{job}/db"));
     assert_eq!(["web", "other"].map(read), [200, 403]);
+    let list = |job| bao.api.with_token(&token).status(&format!("secret/metadata/default/{job}?list=true"));
+    assert_eq!(["web", "other"].map(list), [200, 403]);
     assert_eq!(bao.token(&named.await_start(1))["meta"]["who"], "named/t@default");
     assert_eq!(hidden.await_start(1) + &hidden.read("secrets/vault_token"), "");
     assert!(!hidden.read("local/env").contains("of-the-agent"));

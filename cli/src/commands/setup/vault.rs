@@ -73,8 +73,10 @@ impl VaultArgs {
         let claims = json!({
             "nomad_namespace": "nomad_namespace", "nomad_job_id": "nomad_job_id", "nomad_task": "nomad_task",
         });
+        // Vault keeps one set of claims for each user, that of the last login. With the id of the job as the user, a job of
+        // the same name in another namespace would read this one's secrets.
         let role = json!({
-            "role_type": "jwt", "bound_audiences": ["vault.io"], "user_claim": "/nomad_job_id",
+            "role_type": "jwt", "bound_audiences": ["vault.io"], "user_claim": "/sub",
             "user_claim_json_pointer": true, "claim_mappings": claims, "token_type": "service",
             "token_policies": [METHOD], "token_period": PERIOD, "token_explicit_max_ttl": 0,
         });
@@ -165,15 +167,16 @@ async fn accessor(vault: &Neighbour) -> Result<Option<String>, ApiError> {
     Ok(methods.get("data").and_then(of).or_else(|| of(&methods)))
 }
 
-/// Lets a task read what lies below its namespace and job.
+/// Lets a task read and list what lies below its namespace and job.
 fn policy(kv: &str, accessor: &str) -> String {
     let claim = |name: &str| format!("{{{{identity.entity.aliases.{accessor}.metadata.{name}}}}}");
     let own = format!("{}/{}", claim("nomad_namespace"), claim("nomad_job_id"));
-    [format!("{kv}/data/{own}/*"), format!("{kv}/data/{own}")]
-        .iter()
-        .map(|path| format!("path \"{path}\" {{\n  capabilities = [\"read\"]\n}}\n"))
-        .collect::<Vec<_>>()
-        .join("\n")
+    let rules = [
+        (format!("{kv}/data/{own}/*"), "read"),
+        (format!("{kv}/data/{own}"), "read"),
+        (format!("{kv}/metadata/{own}/*"), "list"),
+    ];
+    rules.map(|(path, right)| format!("path \"{path}\" {{\n  capabilities = [\"{right}\"]\n}}\n")).join("\n")
 }
 
 #[cfg(test)]
