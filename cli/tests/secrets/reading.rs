@@ -146,6 +146,7 @@ pub(crate) fn failures_show_no_secret() {
             "secret `pki/issue/web` (print `ttl=` .)",
             "vault.write(pki/issue/web): Vault responded with 400",
         ),
+        ("path", "secret (print `kv/` (env `VAULT_TOKEN`))", "failed: vault.read(kv/${VAULT_TOKEN})"),
         ("field", "(secret `secret/a`).data", "can't evaluate field data"),
     ] {
         agent.run(job, &[VAULT, &with(action)]).await_failure(message);

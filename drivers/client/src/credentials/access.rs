@@ -127,6 +127,20 @@ impl Access {
         env
     }
 
+    /// Replaces the tokens in a message by the names of their variables.
+    pub(super) fn redact(&self, mut message: String) -> String {
+        let tokens = [
+            (self.vault_token().map(|held| held.token), "${VAULT_TOKEN}"),
+            (self.get(|tokens| tokens.consul.clone()), "${CONSUL_HTTP_TOKEN}"),
+        ];
+        for (token, name) in tokens {
+            if let Some(token) = token.filter(|token| !token.reveal().is_empty()) {
+                message = message.replace(token.reveal(), name);
+            }
+        }
+        message
+    }
+
     /// What keeps the Vault token valid.
     pub(super) fn renewer(&self) -> MutexGuard<'_, Option<Background>> {
         self.renewer.lock().unwrap_or_else(PoisonError::into_inner)

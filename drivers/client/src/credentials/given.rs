@@ -96,10 +96,12 @@ impl TaskCredentials {
         self.lock().get_mut(task)?.access.take()
     }
 
-    /// Replaces the values of a task's secrets in a message by their references.
+    /// Replaces a task's tokens and the values of its secrets in a message by their references.
     pub(crate) fn redact(&self, task: &str, message: String) -> String {
         /// Shorter values would match parts of ordinary words.
         const SHORTEST: usize = 4;
+        let access = self.lock().get(task).and_then(|given| given.access.clone());
+        let message = access.iter().fold(message, |message, access| access.redact(message));
         let secrets = self.secrets(task);
         let mut secrets: Vec<_> = secrets.iter().filter(|(_, value)| value.len() >= SHORTEST).collect();
         secrets.sort_by_key(|(_, value)| std::cmp::Reverse(value.len()));

@@ -21,6 +21,7 @@ impl Missing {
     /// Names what is missing or failing, unless the last event did. Fails once the retries of a need are used up.
     pub(super) async fn report(
         &mut self,
+        context: &AllocContext,
         notes: &Notes,
         known: &TemplateData,
         rendered: &[Rendered],
@@ -45,7 +46,8 @@ impl Missing {
             message += &format!(": {}", reasons.into_iter().take(MAX_NAMED).collect::<Vec<_>>().join("; "));
         }
         if !message.is_empty() && message != self.0 {
-            notes.note(template_event(format!("Missing: {message}"))).await;
+            let text = context.given.redact(notes.task(), format!("Missing: {message}"));
+            notes.note(template_event(text)).await;
         }
         self.0 = message;
         Ok(())
