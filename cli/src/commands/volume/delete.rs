@@ -48,7 +48,11 @@ impl DeleteArgs {
             let is_whole = self.id.len() == WHOLE_ID;
             let id =
                 if is_whole { self.id.clone() } else { find_host(&client, &self.id, Length::Short).await? };
-            let is_vague = self.id.is_empty() || (self.kind.is_none() && self.id.len() < SHORT_ID);
+            // Without plugins no name can be meant, and scripts that give a short prefix go on working.
+            let may_be_name = self.kind.is_none()
+                && self.id.len() < SHORT_ID
+                && !client.csi().plugins(api::Query::default()).await.is_ok_and(|all| all.value.is_empty());
+            let is_vague = self.id.is_empty() || may_be_name;
             let question = format!("{:?} matches the host volume {id}. Delete it with its data?", self.id);
             if is_vague && !context.ui.confirm(&question) {
                 return Err(CommandError::failed("Nothing was deleted"));
