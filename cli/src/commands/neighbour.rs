@@ -68,8 +68,11 @@ impl Neighbour {
             .token
             .clone()
             .or_else(|| env.get("VAULT_TOKEN").or_else(|| env.get("BAO_TOKEN")).map(str::to_owned));
+        // Where `vault login` and `bao login` leave it.
+        let token = token.or_else(|| read_token(&PathBuf::from(env.get("HOME")?).join(".vault-token")).ok());
         let mut config = config(address, false)?;
         config.tls = tls(told, env, "VAULT");
+        config.tls.ca_cert = config.tls.ca_cert.take().or_else(|| env.get("BAO_CACERT").map(PathBuf::from));
         config.tls.skip_verify = env.switch("VAULT_SKIP_VERIFY").unwrap_or(false);
         let mut vault = Neighbour::new(config, "x-vault-token", token)?;
         let namespace = env.get("VAULT_NAMESPACE").map(str::to_owned);
@@ -130,4 +133,19 @@ fn read_token(file: &std::path::Path) -> Result<String, CommandError> {
     let text = std::fs::read_to_string(file)
         .map_err(|error| CommandError::failed(format!("Error reading {}: {error}", file.display())))?;
     Ok(text.trim().to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_token_of_the_last_login_is_used_unless_one_is_given() {
+        let home = tempfile::tempdir().unwrap();
+        std::fs::write(home.path().join(".vault-token"), "kept\n").unwrap();
+        let env = Environment::of([("HOME", home.path().to_str().unwrap())]);
+        let token = |told: &Told| Neighbour::vault(told, &env).unwrap().headers.remove(0).1;
+        assert_eq!(token(&Told::default()), "kept");
+        assert_eq!(token(&Told { token: Some("given".to_owned()), ..Told::default() }), "given");
+    }
 }
