@@ -128,8 +128,10 @@ fn a_lost_writer_ends_before_the_next_job_starts() {
     storage.stop("old");
     storage.submit(&batch("next", "db", "echo next >> /data/log")).expect(0);
     storage.hosts.start_client("client-0");
+    // The client holds it back, or the servers do if the controller was away with the node and has not detached it.
     until(|| {
         storage.allocs("next").iter().any(|alloc| events(alloc).contains("still mounted for allocation"))
+            || storage.get("/v1/volume/csi/db").to_string().contains("has not unmounted it yet")
     });
     fs::write(storage.path("volumes/vol-db/go"), "").unwrap();
     assert_eq!(storage.ended("next")["ClientStatus"], "complete");
