@@ -133,11 +133,19 @@ async fn place<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 /// `PUT /v1/tls/token`
 async fn token<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let caller = call.authorized.caller();
-    // The socket of a task takes nobody without a token.
-    let inviter = match (call.authorized.access(), &caller.door) {
-        (Some(_), _) if call.authorized.is_management() => Inviter::Management,
-        (_, Door::Unix) if caller.token.is_none() => Inviter::OwnSocket,
-        _ => Inviter::Other,
+    let inviter = match (&caller.token, &caller.door) {
+        // The route is open, so nobody has looked at the token yet. Without ACLs there is no access.
+        (Some(_), _) => {
+            let permit = call.backend.authenticate(caller).await?;
+            if permit.access().is_some() && permit.is_management() {
+                Inviter::Management
+            } else {
+                Inviter::Other
+            }
+        }
+        // The socket of a task takes nobody without a token.
+        (None, Door::Unix) => Inviter::OwnSocket,
+        (None, Door::Tcp { .. } | Door::Quic(_)) => Inviter::Other,
     };
     if !may_invite(inviter) {
         return Err(ApiError::new(StatusCode::FORBIDDEN, NOT_INVITING));

@@ -247,6 +247,7 @@ fn checks_later(path: &str) -> bool {
     path.ends_with("/exec")
         || path.ends_with("/action")
         || matches!(path, "/v1/tls/certificate" | "/v1/tls/membership" | "/v1/tls/token")
+        || matches!(path, "/v1/tls/renewal" | "/v1/client/foreign/report")
         || path == "/v1/acl/token/onetime/exchange"
         || path.starts_with("/v1/client/volume/")
 }

@@ -87,6 +87,8 @@ async fn a_volume_that_nobody_uses_is_deleted() {
     assert_eq!((answer.status, answer.json()["Index"].as_u64()), (200, Some(answer.index)));
     assert_eq!(world.get(&path).await.status, 404);
     assert_eq!(world.put("/v1/client/volume/create", &json!({})).await.status, 403, "only servers may");
+    assert_eq!(world.get("/v1/client/foreign/report").await.status, 403, "only servers may");
+    assert_eq!(world.put("/v1/tls/renewal", &json!({})).await.status, 403, "only agents may");
 }
 
 #[tokio::test]
