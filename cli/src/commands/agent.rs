@@ -180,7 +180,7 @@ impl AgentArgs {
         let leave = (config.leave_on_interrupt, config.leave_on_terminate);
         let runtime = super::runtime::many_threads()?;
         let signal = runtime
-            .block_on(run_agent(config, reload, |report| context.ui.print(&describe(report))))
+            .block_on(run_agent(config, reload, &|report| context.ui.print(&describe(report))))
             .map_err(|error| failed(&error))?;
         if self.dev {
             // Whatever is left belongs to nobody.

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use driver::signal::Signal;
-use driver::{ExecRequest, ExecSession, TaskError, TaskId};
+use driver::{BoxFuture, ExecRequest, ExecSession, TaskError, TaskId};
 use lifecycle::alloc::Event;
 use lifecycle::task::STOP_MARGIN;
 use model::{
@@ -83,8 +83,8 @@ impl Client {
     ///
     /// # Errors
     /// A directory that cannot be used or is in use, a host that cannot be fingerprinted.
-    pub async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Self, StartError> {
-        start::start(config, link).await
+    pub fn start(config: Config, link: Arc<dyn ServerLink>) -> BoxFuture<'static, Result<Self, StartError>> {
+        Box::pin(start::start(config, link))
     }
 
     pub(crate) fn new(shared: Arc<Shared>, inbox: mpsc::Sender<Message>, loops: Loops) -> Self {

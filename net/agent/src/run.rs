@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use client::ShutdownMode;
+use futures::future::LocalBoxFuture;
 use http_api::listen::{TlsFiles, tls_config};
 use model::JobKind;
 use server::WorkerSettings;
@@ -42,10 +43,18 @@ pub struct AgentReport {
 ///
 /// # Errors
 /// The configuration is wrong, a port or directory is taken, or the server stopped for good.
-pub async fn run_agent(
+pub fn run_agent(
+    config: AgentConfig,
+    reload: Reload,
+    started: &dyn Fn(&AgentReport),
+) -> LocalBoxFuture<'_, Result<StopSignal, AgentError>> {
+    Box::pin(run(config, reload, started))
+}
+
+async fn run(
     mut config: AgentConfig,
     reload: Reload,
-    started: impl FnOnce(&AgentReport),
+    started: &dyn Fn(&AgentReport),
 ) -> Result<StopSignal, AgentError> {
     config.check()?;
     if config.name.is_empty() {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use control::autopilot::GroupHealth;
 use control::{BrokerOptions, ServerOptions};
+use futures::future::BoxFuture;
 use keyring::Keyring;
 use raft::{Config, Consensus, NodeInfo, RealDisk};
 use state::{FEATURE_LEVEL, codec};
@@ -73,7 +74,11 @@ impl Server {
     ///
     /// # Errors
     /// The data directory is another's, damaged or in use.
-    pub async fn start(config: ServerConfig, endpoint: Endpoint) -> Result<Self, StartError> {
+    pub fn start(config: ServerConfig, endpoint: Endpoint) -> BoxFuture<'static, Result<Self, StartError>> {
+        Box::pin(Self::assemble(config, endpoint))
+    }
+
+    async fn assemble(config: ServerConfig, endpoint: Endpoint) -> Result<Self, StartError> {
         let (region, store) = (Region::new(&config.region)?, Arc::new(Store::default()));
         let disk = open(&config.data_dir).await?;
         let (consensus, book) = consensus(&config, &endpoint, &region, &store, Arc::clone(&disk)).await?;

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use client::{Roots, ShutdownMode, sweep_leftovers};
+use futures::future::LocalBoxFuture;
 use gossip::Gossip;
 use model::NodeStatus;
 use tokio::net::TcpListener;
@@ -77,7 +78,11 @@ impl DevCluster {
     ///
     /// # Errors
     /// A port is taken, a directory cannot be used, or the cluster is not ready in time.
-    pub async fn start(options: DevOptions) -> Result<Self, AgentError> {
+    pub fn start(options: DevOptions) -> LocalBoxFuture<'static, Result<Self, AgentError>> {
+        Box::pin(Self::launch(options))
+    }
+
+    async fn launch(options: DevOptions) -> Result<Self, AgentError> {
         options.check()?;
         let started = Instant::now();
         // First of all, so that nothing was touched when the port is taken.
@@ -241,7 +246,11 @@ impl DevCluster {
     }
 
     /// Carries out orders from other terminals until the user ends it.
-    pub async fn stop_requested(&mut self) -> StopSignal {
+    pub fn stop_requested(&mut self) -> LocalBoxFuture<'_, StopSignal> {
+        Box::pin(self.obey_until_stopped())
+    }
+
+    async fn obey_until_stopped(&mut self) -> StopSignal {
         let mut stop = std::pin::pin!(stop_requested());
         loop {
             let given = tokio::select! {
