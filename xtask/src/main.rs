@@ -12,6 +12,7 @@ mod compat;
 mod crash;
 mod dist;
 mod fix;
+mod lanes;
 mod nightly;
 mod python;
 mod released;

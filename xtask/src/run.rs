@@ -19,6 +19,13 @@ pub(crate) fn cargo(args: &[&str]) -> Command {
     command
 }
 
+/// `cargo test` for the whole workspace, with test programs that are quick to build.
+pub(crate) fn workspace_tests(args: &[&str]) -> Command {
+    let mut command = cargo(&["test", "--profile", "ci", "--workspace"]);
+    command.args(args).env("RUSTC_WRAPPER", root().join("xtask/rustc-for-tests"));
+    command
+}
+
 /// The tests of one target whose names contain `filter`, built as `cargo xtask test` builds them: alone their packages would
 /// have fewer features, and so all they stand on would be compiled again.
 pub(crate) fn tests(target: &str, filter: &str) -> Command {

@@ -13,11 +13,13 @@ pub(crate) fn sim(args: &[&str]) -> Result<()> {
     stage("simulation", &mut cargo(&command))
 }
 
-/// The same with the simulator that `cargo test` has just built for the whole workspace. Built by itself, it would have its
+/// The simulator that `cargo test` has just built for the whole workspace. Built by itself, it would have its
 /// dependencies with fewer features, and so compile them all again.
-pub(crate) fn sim_as_tested(args: &[&str]) -> Result<()> {
+pub(crate) fn as_tested(args: &[&str]) -> Result<Command> {
     // This program lies in `debug` of the folder that cargo builds into, wherever that is.
     let own = std::env::current_exe()?;
     let target = own.ancestors().nth(2).context("this program lies in no folder of cargo's")?;
-    stage("simulation", Command::new(target.join("ci/sim")).args(args))
+    let mut simulator = Command::new(target.join("ci/sim"));
+    simulator.args(args);
+    Ok(simulator)
 }
