@@ -3,10 +3,11 @@
 //! Limits: one function decides, and every page uses it, so that no two contradict each other.
 
 use model::{
-    Alloc, ClientStatus, DeploymentStatus, EvalStatus, Job, JobKey, JobStatus, Nanos, RunState,
-    TaskEventKind, TaskState, Timestamp,
+    Alloc, ClientStatus, DeploymentStatus, Job, JobStatus, Nanos, RunState, TaskEventKind, TaskState,
+    Timestamp,
 };
 use state::State;
+use state::tables::JobWork;
 
 use crate::look::Mark;
 use crate::why;
@@ -29,8 +30,12 @@ pub(crate) struct Counts {
 
 /// Counts the allocations of a job.
 pub(crate) fn counts(state: &State, job: &Job) -> Counts {
-    let mut counts = Counts::default();
-    if let Some(summary) = state.job_summary(&job.key()) {
+    counts_of(state.work_of(job))
+}
+
+fn counts_of(work: JobWork<'_>) -> Counts {
+    let (job, mut counts) = (work.job, Counts::default());
+    if let Some(summary) = work.summary {
         for group in summary.groups.values() {
             counts.queued += u64::from(group.queued);
             counts.starting += u64::from(group.starting);
@@ -48,8 +53,12 @@ pub(crate) fn counts(state: &State, job: &Job) -> Counts {
 
 /// Returns how a job is, with the word for it.
 pub(crate) fn condition(state: &State, job: &Job, now: Timestamp) -> (Mark, &'static str) {
-    let key = job.key();
-    let counts = counts(state, job);
+    condition_of(state, state.work_of(job), now)
+}
+
+/// The same for a job whose records are at hand, as they are in a list of all jobs.
+pub(crate) fn condition_of(state: &State, work: JobWork<'_>, now: Timestamp) -> (Mark, &'static str) {
+    let (job, counts) = (work.job, counts_of(work));
     if job.stop {
         return if counts.running > 0 { (Mark::Busy, "stopping") } else { (Mark::Done, "stopped") };
     }
@@ -59,14 +68,14 @@ pub(crate) fn condition(state: &State, job: &Job, now: Timestamp) -> (Mark, &'st
     if job.is_periodic() || job.is_parameterized() {
         return if counts.children > 0 { (Mark::Ok, "running") } else { (Mark::Ok, "waiting for launch") };
     }
-    if state.allocs_of_job(&key).any(|alloc| fails(alloc, now)) {
+    if work.allocs().any(|alloc| fails(alloc, now)) {
         return (Mark::Bad, "failing");
     }
     let lacks = counts.queued > 0 || counts.running + counts.starting < counts.wanted;
-    if lacks && is_blocked(state, &key) {
+    if lacks && work.is_blocked() {
         return (Mark::Wait, "waiting for room");
     }
-    match state.latest_deployment(&key) {
+    match work.latest_deployment() {
         Some(one) if one.status.is_active() => return (Mark::Busy, "releasing"),
         Some(one) if one.status == DeploymentStatus::Failed && one.job_version == job.version => {
             return (Mark::Bad, "release failed");
@@ -96,10 +105,6 @@ fn last_launch<'a>(state: &'a State, job: &Job) -> Option<&'a Job> {
     let key = job.key();
     let newest = state.job_children(&key).max()?.clone();
     state.job(&newest).map(|launch| &**launch)
-}
-
-fn is_blocked(state: &State, key: &JobKey) -> bool {
-    state.evals_of_job(key).any(|eval| eval.status == EvalStatus::Blocked)
 }
 
 /// Tells whether an allocation that is wanted fails now: it did and was not replaced, or its tasks are restarted.

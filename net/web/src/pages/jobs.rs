@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use maud::{Markup, Render, html};
 use model::{Job, JobKey, Timestamp};
 use state::State;
+use state::tables::JobWork;
 
 use super::job_actions;
-use crate::condition::{condition, counts, sentence};
+use crate::condition::{condition_of, counts, sentence};
 use crate::frame::{Section, page};
 use crate::look::{List, Mark, bar, heading, job_link, status};
 use crate::{Page, Question, Reader, Right};
@@ -20,9 +21,9 @@ pub(super) struct Row<'a> {
 }
 
 impl<'a> Row<'a> {
-    fn of(state: &State, reader: &Reader<'_>, job: &'a Job) -> Self {
-        let (mark, word) = condition(state, job, reader.now);
-        Self { job, mark, word }
+    fn of(state: &State, reader: &Reader<'_>, work: JobWork<'a>) -> Self {
+        let (mark, word) = condition_of(state, work, reader.now);
+        Self { job: work.job, mark, word }
     }
 }
 
@@ -40,7 +41,7 @@ pub fn jobs(state: &State, reader: &Reader<'_>, question: &Question) -> Page {
 /// The jobs that a periodic or parameterized one has launched, the newest first.
 pub(super) fn children(state: &State, reader: &Reader<'_>, question: &Question, parent: &JobKey) -> Markup {
     let children = state.job_children(parent).filter_map(|key| state.job(key));
-    let mut rows: Vec<_> = children.map(|job| Row::of(state, reader, job)).collect();
+    let mut rows: Vec<_> = children.map(|job| Row::of(state, reader, state.work_of(job))).collect();
     rows.sort_by_key(|row| std::cmp::Reverse(row.job.create_index));
     list(state, reader, question, &rows)
 }
@@ -49,13 +50,13 @@ pub(super) fn children(state: &State, reader: &Reader<'_>, question: &Question, 
 pub(super) fn visible<'a>(state: &'a State, reader: &Reader<'_>, with_children: bool) -> Vec<Row<'a>> {
     let mut seen: (&str, bool) = ("", false);
     let mut rows = Vec::new();
-    for job in state.jobs().filter(|job| with_children || job.parent_id.is_empty()) {
-        if seen.0 != job.namespace {
-            let namespace = job.namespace.as_str();
+    for work in state.jobs_with_work().filter(|work| with_children || work.job.parent_id.is_empty()) {
+        if seen.0 != work.job.namespace {
+            let namespace = work.job.namespace.as_str();
             seen = (namespace, reader.shows(namespace) && reader.may(Right::ListJobs(namespace)));
         }
         if seen.1 {
-            rows.push(Row::of(state, reader, job));
+            rows.push(Row::of(state, reader, work));
         }
     }
     rows.sort_by_key(|row| row.mark);
@@ -78,8 +79,8 @@ pub(super) fn first_steps() -> Markup {
 /// The statuses with their counts, each a filter.
 fn chips(question: &Question, rows: &[Row<'_>]) -> Markup {
     let mut counts: BTreeMap<(Mark, &str), usize> = BTreeMap::new();
-    for row in rows {
-        *counts.entry((row.mark, row.word)).or_default() += 1;
+    for alike in rows.chunk_by(|one, next| (one.mark, one.word) == (next.mark, next.word)) {
+        *counts.entry((alike[0].mark, alike[0].word)).or_default() += alike.len();
     }
     let current = |word: &str| (question.text("status") == word).then_some("true");
     html! {

@@ -1,0 +1,103 @@
+//! A job with what belongs to it: its summary, allocations, evaluations and deployments.
+//!
+//! Limits: listing all jobs is a merge join of three tables that have the same order, with no lookup by key.
+
+use std::iter::Peekable;
+use std::sync::Arc;
+
+use model::{Alloc, Deployment, EvalStatus, Job, JobKey};
+
+use super::{JobLinks, JobSummary};
+use crate::State;
+
+/// A job with what belongs to it.
+#[derive(Clone, Copy, Debug)]
+pub struct JobWork<'a> {
+    /// The job.
+    pub job: &'a Job,
+    /// How many of its allocations are in which state.
+    pub summary: Option<&'a JobSummary>,
+    links: Option<&'a JobLinks>,
+    state: &'a State,
+}
+
+impl<'a> JobWork<'a> {
+    /// Its allocations, by id.
+    pub fn allocs(self) -> impl Iterator<Item = &'a Arc<Alloc>> {
+        let state = self.state;
+        self.links.into_iter().flat_map(|links| &links.allocs).filter_map(move |id| state.allocs.get(id))
+    }
+
+    /// Its newest deployment.
+    #[must_use]
+    pub fn latest_deployment(self) -> Option<&'a Arc<Deployment>> {
+        let deployments = self.links?.deployments.iter().filter_map(|id| self.state.deployments.get(id));
+        deployments.max_by_key(|deployment| (deployment.create_index, deployment.id))
+    }
+
+    /// Whether one of its evaluations waits for room.
+    #[must_use]
+    pub fn is_blocked(self) -> bool {
+        let ids = self.links.filter(|links| links.open_evals > 0).into_iter().flat_map(|links| &links.evals);
+        ids.filter_map(|id| self.state.evals.get(id)).any(|eval| eval.status == EvalStatus::Blocked)
+    }
+}
+
+impl State {
+    /// What belongs to one job.
+    #[must_use]
+    pub fn work_of<'a>(&'a self, job: &'a Job) -> JobWork<'a> {
+        let key = job.key();
+        let summary = self.job_summaries.get(&key).map(|summary| &**summary);
+        JobWork { job, summary, links: self.job_links.get(&key), state: self }
+    }
+
+    /// Every job with what belongs to it, by namespace and id.
+    pub fn jobs_with_work(&self) -> impl Iterator<Item = JobWork<'_>> {
+        let mut summaries = self.job_summaries.iter().peekable();
+        let mut links = self.job_links.iter().peekable();
+        self.jobs.iter().map(move |(key, job)| JobWork {
+            job,
+            summary: advance_to(&mut summaries, key).map(|summary| &**summary),
+            links: advance_to(&mut links, key),
+            state: self,
+        })
+    }
+}
+
+/// Skips the entries before `key`, and takes its value if it has one.
+fn advance_to<'a, V: 'a>(
+    entries: &mut Peekable<impl Iterator<Item = (&'a JobKey, &'a V)>>,
+    key: &JobKey,
+) -> Option<&'a V> {
+    loop {
+        let order = Ord::cmp(entries.peek()?.0, key);
+        if order.is_gt() {
+            return None;
+        }
+        let (_, value) = entries.next()?;
+        if order.is_eq() {
+            return Some(value);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Builder;
+
+    #[test]
+    fn each_job_gets_its_own_allocations_even_beside_those_of_a_purged_one() {
+        let [idle, purged, busy, last] = ["a", "b", "c", "d"].map(|id| Arc::new(testkit::job(id)));
+        let node = testkit::node(1);
+        let allocs = [(&purged, 0), (&busy, 0), (&busy, 1)].map(|(job, at)| testkit::alloc(job, at, &node));
+        let state = Builder::new().node(node).job(idle).job(busy).job(last).allocs(allocs).build();
+        let counted: Vec<_> =
+            state.jobs_with_work().map(|work| (work.job.id.as_str(), work.allocs().count())).collect();
+        assert_eq!(counted, [("a", 0), ("c", 2), ("d", 0)]);
+        for work in state.jobs_with_work() {
+            assert_eq!(work.summary, state.work_of(work.job).summary);
+        }
+    }
+}
