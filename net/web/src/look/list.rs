@@ -4,13 +4,12 @@
 //! Limits: one list per page; only the rows of the current page are rendered; a menu has at most [`MAX_OPTIONS`] options.
 
 use std::borrow::Cow;
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use maud::{Markup, Render, html};
 use model::Timestamp;
 
-use super::{Mark, cut, field, pager, status, when};
+use super::{Mark, cut, field, natural, pager, status, when};
 use crate::Question;
 
 const MAX_OPTIONS: usize = 100;
@@ -202,10 +201,9 @@ impl<'a> Grid<'a> {
             rows.retain(|at| chosen.is_empty() || (column.key)(*at).1 == chosen);
         }
         let sort = question.text("sort");
-        match self.named(sort.trim_start_matches('-')) {
-            Some(column) if sort.starts_with('-') => rows.sort_by_cached_key(|at| Reverse((column.key)(*at))),
-            Some(column) => rows.sort_by_cached_key(|at| (column.key)(*at)),
-            None => {}
+        if let Some(column) = self.named(sort.trim_start_matches('-')) {
+            let shown = question.page().saturating_add(1).saturating_mul(question.rows());
+            rows = column.sorted(&rows, sort.starts_with('-'), shown);
         }
         html! {
             div #list {
@@ -225,10 +223,11 @@ impl<'a> Grid<'a> {
 
     fn menu(&self, column: &Column<'a>, rows: &[usize]) -> Markup {
         let chosen = self.question.text(&column.name);
-        let mut counts = BTreeMap::from([(Cow::Borrowed(chosen), 0_usize)]);
+        let mut counts: BTreeMap<Cow<'_, str>, usize> = BTreeMap::new();
         for at in rows {
             *counts.entry((column.key)(*at).1).or_default() += 1;
         }
+        counts.entry(Cow::Borrowed(chosen)).or_default();
         counts.remove("");
         html! {
             @if !chosen.is_empty() || counts.values().any(|count| *count < rows.len()) {
@@ -275,6 +274,21 @@ impl<'a> Grid<'a> {
 }
 
 impl Column<'_> {
+    /// Orders rows by this column, but only the first `shown`: the rest follow in any order.
+    fn sorted(&self, rows: &[usize], descending: bool, shown: usize) -> Vec<usize> {
+        let mut keyed: Vec<(Key<'_>, usize)> = rows.iter().map(|at| ((self.key)(*at), *at)).collect();
+        let compare = |(one, at): &(Key<'_>, usize), (other, other_at): &(Key<'_>, usize)| {
+            let order = one.0.cmp(&other.0).then_with(|| natural(&one.1, &other.1));
+            (if descending { order.reverse() } else { order }).then(at.cmp(other_at))
+        };
+        let shown = shown.min(keyed.len());
+        if shown < keyed.len() {
+            keyed.select_nth_unstable_by(shown, compare);
+        }
+        keyed[..shown].sort_unstable_by(compare);
+        keyed.into_iter().map(|(_, at)| at).collect()
+    }
+
     fn class(&self) -> Option<&str> {
         Some(self.class.trim_end()).filter(|class| !class.is_empty())
     }

@@ -10,6 +10,7 @@ mod list;
 mod many;
 mod mark;
 mod markdown;
+mod order;
 mod pager;
 mod time;
 
@@ -25,5 +26,6 @@ pub(crate) use list::List;
 pub(crate) use many::many;
 pub(crate) use mark::{Mark, of_alloc, of_deployment, of_node, shape, status};
 pub(crate) use markdown::markdown;
+pub(crate) use order::natural;
 pub(crate) use pager::{cut, pager};
 pub(crate) use time::{clock, when};

@@ -1,5 +1,6 @@
 //! Clients: how each is and how full.
 
+use std::cmp::Ordering;
 use std::sync::Arc;
 
 use api::words::mebibytes;
@@ -10,7 +11,7 @@ use state::columns::Room;
 
 use super::client::{drain, eligibility};
 use crate::frame::{Section, page};
-use crate::look::{List, Mark, bar, figure, fill, heading, node_link, of_node, percent};
+use crate::look::{List, Mark, bar, figure, fill, heading, natural, node_link, of_node, percent};
 use crate::{Page, Question, Reader, Right};
 
 /// How much of a resource is reserved.
@@ -81,6 +82,11 @@ impl Totals {
     }
 }
 
+/// The order of clients: those that need attention first.
+pub(super) fn by_status_and_name(one: &Node, other: &Node) -> Ordering {
+    of_node(one).0.cmp(&of_node(other).0).then_with(|| natural(&one.name, &other.name))
+}
+
 /// The list of clients. `meta=KEY=VALUE` and `volume=NAME` in the address narrow it further.
 #[must_use]
 pub fn clients(state: &State, reader: &Reader<'_>, question: &Question) -> Page {
@@ -90,7 +96,7 @@ pub fn clients(state: &State, reader: &Reader<'_>, question: &Question) -> Page 
             && (volume.is_empty() || node.host_volumes.contains_key(volume))
     });
     let mut rows: Vec<_> = nodes.map(|node| (node, Totals::of(state, [node]))).collect();
-    rows.sort_by_key(|row| (of_node(row.0).0, &*row.0.name));
+    rows.sort_by(|(one, _), (other, _)| by_status_and_name(one, other));
     let list = List::new(question, "clients", &rows, |row| row.0.id.to_string())
         .status(|row| of_node(row.0))
         .column(

@@ -6,7 +6,7 @@ use maud::{Markup, html};
 use state::State;
 
 use super::activity;
-use super::clients::Totals;
+use super::clients::{Totals, by_status_and_name};
 use super::jobs::{self, Row};
 use crate::frame::{Section, page};
 use crate::look::{Mark, bar, encode, figure, heading, node_link, of_node, shape, status, table};
@@ -21,7 +21,7 @@ pub fn overview(state: &State, reader: &Reader<'_>) -> Page {
     let troubled = &jobs[..jobs.partition_point(|row| row.mark < Mark::Ok)];
     let sees_nodes = reader.may(Right::ReadNodes);
     let mut nodes: Vec<_> = state.nodes().filter(|node| sees_nodes && of_node(node).0 != Mark::Ok).collect();
-    nodes.sort_by_key(|node| (of_node(node).0, node.name.clone()));
+    nodes.sort_by(|one, other| by_status_and_name(one, other));
     let main = html! {
         (heading("Overview", html! { span .muted { "region " (reader.region) } }, jobs::run_button(state, reader)))
         div .figures.excerpt { (job_figure(&jobs)) @if sees_nodes { (client_figures(state)) } }

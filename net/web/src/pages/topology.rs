@@ -11,7 +11,7 @@ use state::State;
 
 use super::clients::Totals;
 use crate::frame::{Section, page};
-use crate::look::{Mark, encode, field, heading, many, of_node, shape, table};
+use crate::look::{Mark, encode, field, heading, many, natural, of_node, shape, table};
 use crate::{Page, Question, Reader, Right};
 
 const CELLS: usize = 1_000;
@@ -157,7 +157,7 @@ const fn level(full: u64) -> usize {
 
 fn group(by: &str, name: &str, places: &mut [Place<'_>], each: usize, named: bool) -> Markup {
     if each == 1 {
-        places.sort_by(|a, b| (&a.node.name, a.node.id).cmp(&(&b.node.name, b.node.id)));
+        places.sort_by(|a, b| natural(&a.node.name, &b.node.name));
     } else {
         places.sort_by_key(|place| (of_node(place.node).0, std::cmp::Reverse(place.full), place.node.id));
     }
