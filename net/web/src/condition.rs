@@ -68,8 +68,9 @@ pub(crate) fn condition_of(state: &State, work: JobWork<'_>, now: Timestamp) -> 
     if job.is_periodic() || job.is_parameterized() {
         return if counts.children > 0 { (Mark::Ok, "running") } else { (Mark::Ok, "waiting for launch") };
     }
-    if work.allocs().any(|alloc| fails(alloc, now)) {
-        return (Mark::Bad, "failing");
+    if work.allocs().any(|alloc| fails(job, alloc, now)) {
+        let is_over = job.kind().is_batch() && job.status == JobStatus::Dead.as_str();
+        return (Mark::Bad, if is_over { "failed" } else { "failing" });
     }
     let lacks = counts.queued > 0 || counts.running + counts.starting < counts.wanted;
     if lacks && work.is_blocked() {
@@ -108,7 +109,7 @@ fn last_launch<'a>(state: &'a State, job: &Job) -> Option<&'a Job> {
 }
 
 /// Tells whether an allocation that is wanted fails now: it did and was not replaced, or its tasks are restarted.
-fn fails(alloc: &Alloc, now: Timestamp) -> bool {
+fn fails(job: &Job, alloc: &Alloc, now: Timestamp) -> bool {
     if alloc.desired.is_terminal() || !alloc.next.is_none() {
         return false;
     }
@@ -119,7 +120,11 @@ fn fails(alloc: &Alloc, now: Timestamp) -> bool {
         })
     };
     match alloc.client {
-        ClientStatus::Failed => true,
+        // A new version of batch work runs anew, and neither stops nor replaces what failed before.
+        ClientStatus::Failed => {
+            !job.kind().is_batch()
+                || (alloc.job.create_index, alloc.job.version) == (job.create_index, job.version)
+        }
         ClientStatus::Pending | ClientStatus::Running => restarts(),
         ClientStatus::Complete | ClientStatus::Lost | ClientStatus::Unknown => false,
     }
@@ -127,12 +132,13 @@ fn fails(alloc: &Alloc, now: Timestamp) -> bool {
 
 /// Returns why a job is as it is, if there is more to say than its word.
 pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> Option<String> {
-    let key = last_launch(state, job).unwrap_or(job).key();
+    let job = last_launch(state, job).unwrap_or(job);
+    let key = job.key();
     let held = || state.allocs_of_job(&key).find_map(|alloc| holdup(alloc));
     let and_held = || held().map(|text| format!("; {text}")).unwrap_or_default();
     match mark {
         Mark::Bad => {
-            let mut failing = state.allocs_of_job(&key).filter(|alloc| fails(alloc, now));
+            let mut failing = state.allocs_of_job(&key).filter(|alloc| fails(job, alloc, now));
             failing.find_map(|alloc| trouble(alloc)).or_else(|| {
                 let failed =
                     state.latest_deployment(&key).filter(|one| one.status == DeploymentStatus::Failed)?;

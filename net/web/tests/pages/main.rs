@@ -1,5 +1,6 @@
 //! Pages as text: what a reader sees, line by line, without the markup.
 
+mod jobs;
 mod lists;
 
 use std::sync::Arc;
