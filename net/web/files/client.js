@@ -33,6 +33,25 @@ widgets.checks = (place, signal) => {
   return poll(signal, 3000, load, () => (place.hidden = true));
 };
 
+// The rows of a list take turns, so that together they hold one connection and ask at most ten times a second.
+let checksTurn = Promise.resolve();
+
+widgets.failingChecks = (place, signal) => {
+  const load = async () => {
+    for (const id of place.dataset.allocs.split(" ")) {
+      if (signal.aborted || document.hidden) return;
+      const checks = await get(`/v1/client/allocation/${id}/checks`, AbortSignal.timeout(2000)).catch(() => null);
+      const failing = Object.values(checks ?? {}).find((check) => check.Status === "failure");
+      const textContent = failing && `check "${failing.Check}" fails in ${id.slice(0, 8)}: ${failing.Output.slice(0, 200)}`;
+      if (failing) Object.assign(place, { hidden: false, textContent });
+      await sleep(100);
+      if (failing) return;
+    }
+    place.hidden = true;
+  };
+  return poll(signal, 10000, () => (checksTurn = checksTurn.then(load, load)), () => (place.hidden = true));
+};
+
 const [MAX_ENTRIES, MAX_TEXT, MAX_IMAGE] = [1000, 256 << 10, 8 << 20];
 
 function size(bytes) {

@@ -3,8 +3,8 @@
 //! Limits: one function decides, and every page uses it, so that no two contradict each other.
 
 use model::{
-    Alloc, ClientStatus, DeploymentStatus, Job, JobStatus, Nanos, RunState, TaskEventKind, TaskState,
-    Timestamp,
+    Alloc, ClientStatus, DeploymentStatus, Job, JobStatus, Nanos, RunState, Service, TaskEventKind,
+    TaskState, Timestamp,
 };
 use state::State;
 use state::tables::JobWork;
@@ -83,6 +83,9 @@ pub(crate) fn condition_of(state: &State, work: JobWork<'_>, now: Timestamp) -> 
         }
         Some(_) | None => {}
     }
+    if work.allocs().any(|alloc| is_unhealthy(alloc)) {
+        return (Mark::Bad, "unhealthy");
+    }
     if job.job_type == "system" && counts.wanted == 0 && job.status != JobStatus::Pending.as_str() {
         return (Mark::Wait, "waiting for a client");
     }
@@ -134,16 +137,17 @@ fn fails(job: &Job, alloc: &Alloc, now: Timestamp) -> bool {
 pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> Option<String> {
     let job = last_launch(state, job).unwrap_or(job);
     let key = job.key();
-    let held = || state.allocs_of_job(&key).find_map(|alloc| holdup(alloc));
+    let held = || state.allocs_of_job(&key).find_map(|alloc| holdup(alloc).or_else(|| missed_checks(alloc)));
     let and_held = || held().map(|text| format!("; {text}")).unwrap_or_default();
     match mark {
         Mark::Bad => {
             let mut failing = state.allocs_of_job(&key).filter(|alloc| fails(job, alloc, now));
-            failing.find_map(|alloc| trouble(alloc)).or_else(|| {
+            let release = || {
                 let failed =
                     state.latest_deployment(&key).filter(|one| one.status == DeploymentStatus::Failed)?;
                 Some(format!("version {}: {}{}", failed.job_version, failed.description, and_held()))
-            })
+            };
+            failing.find_map(|alloc| trouble(alloc)).or_else(release).or_else(held)
         }
         Mark::Wait => why::of_job(state, &key),
         Mark::Busy => {
@@ -160,6 +164,29 @@ pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> 
         Mark::Lost => Some("a client does not answer".to_owned()),
         Mark::Ok | Mark::Done => None,
     }
+}
+
+/// Tells whether an allocation runs on although its client has found it unhealthy.
+fn is_unhealthy(alloc: &Alloc) -> bool {
+    alloc.client == ClientStatus::Running
+        && !alloc.desired.is_terminal()
+        && alloc.health.is_some_and(|health| health.healthy == Some(false))
+}
+
+/// The services of an allocation that have health checks.
+pub(crate) fn checked_services(alloc: &Alloc) -> impl Iterator<Item = &Service> {
+    let services = alloc
+        .task_group()
+        .into_iter()
+        .flat_map(|group| group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services)));
+    services.filter(|service| !service.checks.is_empty())
+}
+
+/// Blames the checks of an unhealthy allocation whose tasks have given no cause.
+fn missed_checks(alloc: &Alloc) -> Option<String> {
+    let is_up = |task: &TaskState| task.state != RunState::Pending && task.restarts == 0 && !task.failed;
+    (is_unhealthy(alloc) && alloc.tasks.values().all(is_up) && checked_services(alloc).next().is_some())
+        .then(|| format!("the health checks of {} did not pass in time", alloc.name()))
 }
 
 /// Says what is wrong with an allocation: the last failure of its tasks.

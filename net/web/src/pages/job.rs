@@ -116,6 +116,7 @@ fn head(state: &State, reader: &Reader<'_>, job: &Job, said: bool) -> Markup {
         @if let Some(why) = sentence(state, job, mark, reader.now).filter(|_| !(said && mark == Mark::Wait)) {
             p .sentence { (why) }
         }
+        (super::jobs::failing_checks(state, reader, job))
         p .facts {
             span { (job.job_type) }
             @if let Some(periodic) = &job.periodic {

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use maud::{Markup, Render, html};
-use model::{Job, JobKey, Timestamp};
+use model::{ClientStatus, Job, JobKey, Timestamp};
 use state::State;
 use state::tables::JobWork;
 
 use super::job_actions;
-use crate::condition::{condition_of, counts, sentence};
+use crate::condition::{checked_services, condition_of, counts, sentence};
 use crate::frame::{Section, page};
 use crate::look::{List, Mark, bar, heading, job_link, status};
 use crate::{Page, Question, Reader, Right};
@@ -97,7 +97,23 @@ fn chips(question: &Question, rows: &[Row<'_>]) -> Markup {
 pub(super) fn name(state: &State, reader: &Reader<'_>, row: &Row<'_>) -> Markup {
     let why = sentence(state, row.job, row.mark, reader.now)
         .filter(|_| reader.may(Right::ReadJob(&row.job.namespace)));
-    html! { (job_link(&row.job.key(), &row.job.name)) @if let Some(why) = why { span .why title=(why) { (why) } } }
+    html! { (job_link(&row.job.key(), &row.job.name)) @if let Some(why) = why { span .why title=(why) { (why) } } (failing_checks(state, reader, row.job)) }
+}
+
+/// The place for a health check that fails now. Only clients know the results, so the script asks them, for a few allocations.
+pub(super) fn failing_checks(state: &State, reader: &Reader<'_>, job: &Job) -> Markup {
+    const MAX_ASKED: usize = 10;
+    let asked = state.work_of(job).allocs().filter(|alloc| {
+        alloc.client == ClientStatus::Running
+            && !alloc.desired.is_terminal()
+            && checked_services(alloc).any(|service| service.provider == "nomad")
+    });
+    let ids: Vec<String> = asked.take(MAX_ASKED).map(|alloc| alloc.id.to_string()).collect();
+    html! {
+        @if !ids.is_empty() && reader.may(Right::ReadJob(&job.namespace)) {
+            span .why.signed.bad data-widget="failingChecks" data-allocs=(ids.join(" ")) hidden {}
+        }
+    }
 }
 
 fn list(state: &State, reader: &Reader<'_>, question: &Question, rows: &[Row<'_>]) -> Markup {

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use model::Job;
+use model::{Check, DeploymentHealth, Job, Service};
 use state::Builder;
 
-use super::{NOW, node, summary};
+use super::{NOW, ask, node, read, summary, text};
 
 #[test]
 fn a_batch_job_that_is_over_has_failed_only_if_its_last_version_did() {
@@ -18,4 +18,25 @@ fn a_batch_job_that_is_over_has_failed_only_if_its_last_version_did() {
     let succeeded = testkit::finished(testkit::alloc(&version(1), 1, &node()), false, NOW);
     let page = summary(&builder(1).alloc(succeeded).build());
     assert!(page.contains("\nweb\n○ended\n"), "{page}");
+}
+
+#[test]
+fn the_list_tells_of_health_checks_that_fail() {
+    let mut group = testkit::group("web", 1);
+    let checks = vec![Check::default()];
+    group.services = vec![Service { provider: "nomad".to_owned(), checks, ..Service::default() }];
+    let job = Arc::new(Job {
+        task_groups: vec![group].into(),
+        status: "running".to_owned(),
+        ..testkit::job("web")
+    });
+    let mut alloc = testkit::running(testkit::alloc(&job, 0, &node()), NOW);
+    alloc.health = Some(DeploymentHealth { healthy: Some(false), time: NOW, canary: false, modify_index: 9 });
+    let asked = format!("data-allocs=\"{}\"", alloc.id);
+    let state = Builder::new().now(NOW).index(9).node(node()).job(job).alloc(alloc).build();
+    let page = read(&|_| true, |reader| web::jobs(&state, reader, &ask(&[])));
+    let row = "✕unhealthy web the health checks of web.web[0] did not pass in time";
+    assert!(text(&page).contains(row) && page.html.contains(&asked), "{}", page.html);
+    let may_list = |right: web::Right<'_>| matches!(right, web::Right::ListJobs(_));
+    assert!(!read(&may_list, |reader| web::jobs(&state, reader, &ask(&[]))).html.contains(&asked));
 }
