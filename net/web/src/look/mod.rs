@@ -3,6 +3,7 @@
 mod action;
 mod allocs;
 mod bar;
+mod changes;
 pub(crate) mod field;
 mod layout;
 mod link;
@@ -17,7 +18,8 @@ mod time;
 pub(crate) use action::Action;
 pub(crate) use allocs::{Of, alloc_table, newest_first};
 pub(crate) use bar::{bar, fill, percent};
-pub(crate) use layout::{breadcrumb, diff, figure, heading, table, tabs, usage_charts};
+pub(crate) use changes::changes;
+pub(crate) use layout::{breadcrumb, figure, heading, table, tabs, usage_charts};
 pub(crate) use link::{
     alloc_link, encode, encode_path, external_link, job_api, job_link, job_name, job_path, node_link,
     split_namespace, task_path,

@@ -1,14 +1,14 @@
 //! Running a job: its text, what would happen, and then doing it.
 
 use api::view::PlanResponse;
-use api::words::{Detail, job_diff, why_lines};
+use api::words::why_lines;
 use maud::{Markup, html};
 use model::{Job, JobKey, VariableKey};
 use state::State;
 
 use super::{Missing, suggestion, variables, versions};
 use crate::frame::{Section, page};
-use crate::look::{Action, Mark, breadcrumb, diff, encode, field, job_path, shape, split_namespace};
+use crate::look::{Action, Mark, breadcrumb, changes, encode, field, job_path, shape, split_namespace};
 use crate::{Page, Question, Reader, Right};
 
 /// What a new job may begin with.
@@ -119,7 +119,6 @@ fn templates(state: &State, reader: &Reader<'_>, question: &Question) -> Markup 
 /// What a plan says: what would not be placed and why, and every difference.
 #[must_use]
 pub fn plan(plan: &PlanResponse) -> String {
-    let tree = plan.diff.as_ref().map(|diff| job_diff(diff, Detail::Folded)).unwrap_or_default();
     let html = html! {
         @if plan.failed_tg_allocs.is_empty() {
             p .card.ok { (shape(Mark::Ok)) "All allocations would be placed." }
@@ -134,7 +133,7 @@ pub fn plan(plan: &PlanResponse) -> String {
         @if !plan.warnings.trim().is_empty() { p .text { "Warnings: " (plan.warnings.trim()) } }
         @if !plan.next_periodic_launch.is_empty() { p { "It would be launched at " (plan.next_periodic_launch) "." } }
         h2 { "What would change" }
-        (diff(&tree))
+        @if let Some(diff) = &plan.diff { (changes(diff.clone())) }
     };
     html.into_string()
 }

@@ -2,14 +2,13 @@
 
 use std::sync::Arc;
 
-use api::words::{Detail, job_diff};
 use maud::{Markup, html};
 use model::{Job, JobKey, JobSubmission, Timestamp};
 use serde_json::json;
 use state::State;
 
 use super::job_actions::revert;
-use crate::look::{Action, cut, diff, encode, field, job_api, job_name, job_path, pager, when};
+use crate::look::{Action, changes, cut, encode, field, job_api, job_name, job_path, pager, when};
 use crate::{Question, Reader, Right};
 
 /// Longest text of a job that is shown, in bytes.
@@ -85,9 +84,9 @@ fn actions(reader: &Reader<'_>, job: &Job, newest: u64) -> Markup {
 
 /// What changed between two versions, as `job history -p` prints it.
 pub(super) fn difference(old: &Job, new: &Job) -> Markup {
-    let changes = serde_json::to_vec(&model::diff::job_diff(Some(old), Some(new), None));
-    match changes.and_then(|json| serde_json::from_slice(&json)) {
-        Ok(changes) => diff(&job_diff(&changes, Detail::Folded)),
+    let json = serde_json::to_vec(&model::diff::job_diff(Some(old), Some(new), None));
+    match json.and_then(|json| serde_json::from_slice(&json)) {
+        Ok(diff) => changes(diff),
         Err(error) => html! { p .error { "The versions cannot be compared: " (error) } },
     }
 }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use model::{Check, DeploymentHealth, Job, Service};
+use serde_json::json;
 use state::Builder;
 
 use super::{NOW, ask, node, read, summary, text};
@@ -39,4 +40,17 @@ fn the_list_tells_of_health_checks_that_fail() {
     assert!(text(&page).contains(row) && page.html.contains(&asked), "{}", page.html);
     let may_list = |right: web::Right<'_>| matches!(right, web::Right::ListJobs(_));
     assert!(!read(&may_list, |reader| web::jobs(&state, reader, &ask(&[]))).html.contains(&asked));
+}
+
+#[test]
+fn differences_show_durations_with_their_units_and_counts_without() {
+    let field =
+        |name: &str| json!([{ "Type": "Edited", "Name": name, "Old": "5000000000", "New": "90000000000" }]);
+    let object = |name: &str, inner: &str| json!({ "Type": "Edited", "Name": name, "Fields": field(inner) });
+    let objects = [object("Update", "MinHealthyTime"), object("Scaling", "Max")];
+    let group = json!({ "Type": "Edited", "Name": "web", "Objects": objects });
+    let plan = json!({ "Diff": { "Type": "Edited", "ID": "web", "TaskGroups": [group] } });
+    let html = web::plan(&serde_json::from_value(plan).unwrap()).replace("&quot;", "").replace("&gt;", ">");
+    assert!(html.contains("MinHealthyTime: 5s => 1m30s"), "{html}");
+    assert!(html.contains("Max: 5000000000 => 90000000000"), "{html}");
 }
