@@ -5,9 +5,6 @@
 use api::view::Metric;
 use api::words::main_reason;
 
-/// What nodes are counted as when a node like them was ruled out before.
-const SAME_CLASS: &str = "computed class ineligible";
-
 /// Returns one line per fact, each beginning with `prefix`.
 #[must_use]
 pub fn metric_lines(metric: &Metric, prefix: &str) -> Vec<String> {
@@ -44,7 +41,7 @@ pub fn metric_lines(metric: &Metric, prefix: &str) -> Vec<String> {
 
 /// Counts nodes by constraint; those of a ruled-out class count for their real reason if the agent names it.
 fn constraints(metric: &Metric) -> Vec<(&String, u64)> {
-    if metric.nearest_miss.is_empty() || !metric.constraint_filtered.contains_key(SAME_CLASS) {
+    if metric.nearest_miss.is_empty() || !metric.constraint_filtered.contains_key(Metric::SAME_CLASS) {
         return metric.constraint_filtered.iter().map(|(reason, nodes)| (reason, *nodes)).collect();
     }
     metric.nearest_miss.iter().filter(|miss| !miss.exhausted).map(|miss| (&miss.reason, miss.nodes)).collect()

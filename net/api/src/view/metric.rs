@@ -100,3 +100,8 @@ view! {
         norm_score: f64,
     }
 }
+
+impl Metric {
+    /// The key of `constraint_filtered` that counts nodes like one that was ruled out before. The API has no other sign of it.
+    pub const SAME_CLASS: &'static str = "computed class ineligible";
+}

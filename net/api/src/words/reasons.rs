@@ -152,7 +152,7 @@ pub fn over_quota(metric: &Metric) -> Option<String> {
 
 fn filter_reason(constraint: &str) -> String {
     match constraint {
-        "computed class ineligible" => "of a class that an earlier check ruled out".to_owned(),
+        Metric::SAME_CLASS => "of a class that an earlier check ruled out".to_owned(),
         "distinct_hosts" => "already runs an allocation of this job (distinct_hosts)".to_owned(),
         text if text.starts_with("missing ") => format!("without {}", text.trim_start_matches("missing ")),
         text => format!("failed constraint {text:?}"),

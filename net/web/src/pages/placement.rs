@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use api::view::{ExplainView, GroupExplainedView, NodeExplainedView};
+use api::view::{ExplainView, GroupExplainedView, Metric, NodeExplainedView};
 use api::words;
 use maud::{Markup, html};
 use model::JobKey;
@@ -96,10 +96,9 @@ fn reasons(group: &GroupExplainedView) -> Markup {
 
 /// The nodes that each rule removed. Those removed for being like an earlier one are not counted by rule, so the rules are then one step.
 fn rules(filtered: &BTreeMap<String, u64>) -> Vec<(String, u64)> {
-    const SAME_CLASS: &str = "computed class ineligible";
     let named: Vec<&str> =
-        filtered.keys().map(|rule| rule.trim()).filter(|rule| *rule != SAME_CLASS).collect();
-    if named.is_empty() || !filtered.contains_key(SAME_CLASS) {
+        filtered.keys().map(|rule| rule.trim()).filter(|rule| *rule != Metric::SAME_CLASS).collect();
+    if named.is_empty() || !filtered.contains_key(Metric::SAME_CLASS) {
         return filtered.iter().map(|(rule, nodes)| (rule.trim().to_owned(), *nodes)).collect();
     }
     vec![(named.join(" and "), filtered.values().sum())]
