@@ -41,20 +41,18 @@ pub(super) async fn follow<C: Cluster>(
     source: Source,
 ) -> Result<Reply, ApiError> {
     let (address, have) = (address(&call), call.query.raw.text("have"));
+    let opened = have.is_empty().then(Instant::now);
     let deadline = Instant::now() + call.query.wait.min(MAX_WAIT);
     let tables = [tables, &[Table::Namespaces]].concat();
     let topics: Vec<WatchKey> = tables.iter().copied().map(WatchKey::from).collect();
     let (slot, knew_leader) = (cache.slot(&address), call.backend.contact().known_leader);
     loop {
         let mut cached = slot.lock().await;
-        let (state, now) = (call.backend.snapshot(), Instant::now());
+        let (now, state) = (Instant::now(), call.backend.snapshot());
         authorize_object(&call, &state, source)?;
         let index = state.indexes.newest(&tables);
-        // Who opens a page gets the present; who follows it waits until it has rested.
         let is_usable = |page: &Arc<Rendered>| {
-            let is_recent =
-                (page.index == index && now < page.expires) || (!have.is_empty() && now < page.rests_until);
-            is_recent && page.access.as_ref() == call.authorized.access()
+            page.is_recent(index, now, opened) && page.access.as_ref() == call.authorized.access()
         };
         let page = if let Some(page) = cached.clone().filter(is_usable) {
             page
@@ -63,7 +61,15 @@ pub(super) async fn follow<C: Cluster>(
             let rests_until = Instant::now() + rest(source, now.elapsed(), Arc::strong_count(&slot));
             let expires = now + if matches!(source, Source::Servers) { TICK / 2 } else { MAX_AGE };
             let access = call.authorized.access().cloned();
-            Arc::clone(cached.insert(Arc::new(Rendered { access, index, hash, body, rests_until, expires })))
+            Arc::clone(cached.insert(Arc::new(Rendered {
+                access,
+                index,
+                hash,
+                body,
+                taken: now,
+                rests_until,
+                expires,
+            })))
         };
         drop(cached);
         if page.hash != have || now >= deadline || knew_leader != call.backend.contact().known_leader {
