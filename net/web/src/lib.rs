@@ -30,7 +30,7 @@ pub use frame::Page;
 pub use pages::*;
 pub use policy::policy;
 pub use question::Question;
-pub use reader::{Account, Reader, Right};
+pub use reader::{Account, Expression, Reader, Record, Right};
 pub use shell::shell;
 pub use terminal::Screen;
 

@@ -1,6 +1,6 @@
 //! The reader of a page: what they may see, and where they are.
 
-use model::{TaskEvent, Timestamp};
+use model::{Alloc, Job, Node, TaskEvent, Timestamp};
 use serde_json::Value;
 use state::State;
 
@@ -44,6 +44,20 @@ pub enum Account {
     Token(String),
 }
 
+/// Something that a filter expression can be about.
+#[derive(Clone, Copy, Debug)]
+pub enum Record<'a> {
+    /// A job.
+    Job(&'a Job),
+    /// A client.
+    Node(&'a Node),
+    /// An allocation.
+    Alloc(&'a Alloc),
+}
+
+/// A filter expression of the API: tells whether a record matches, or why it cannot be evaluated.
+pub type Expression<'a> = &'a dyn Fn(Record<'_>) -> Result<bool, String>;
+
 /// Who reads a page, and where.
 #[derive(Clone, Copy)]
 pub struct Reader<'a> {
@@ -59,6 +73,8 @@ pub struct Reader<'a> {
     pub settings: &'a Value,
     /// The namespace that lists are about; `*` for all.
     pub namespace: &'a str,
+    /// What they typed into the filter of a list, if it is an expression.
+    pub expression: Option<Expression<'a>>,
     /// The present.
     pub now: Timestamp,
     /// Says what a task event is, and what happened.

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::{Action, List, Mark, alloc_link, job_link, node_link, of_alloc, task_path};
 use crate::condition::{crashed_task, holdup, trouble};
-use crate::{Question, Reader, Right};
+use crate::{Question, Reader, Record, Right};
 
 /// What the list is about, and need not be said in every row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,6 +57,7 @@ pub(crate) fn alloc_table(
         }
     };
     List::new(question, "allocations", allocs, |alloc| alloc.id.to_string())
+        .records(reader, |alloc| Record::Alloc(alloc))
         .status(|alloc| of_alloc(alloc))
         .column("Allocation", |alloc| alloc.id.to_string(), |alloc| name(alloc))
         .wide()

@@ -1,6 +1,7 @@
 //! Lists: tables that are filtered, sorted and paged by the address, and whose rows can be selected.
 //!
 //! `q` holds words and `column=value` terms, `sort` a column (`-column` for descending), and each menu has its column's name.
+//! In lists of jobs, clients and allocations, `q` may be a filter expression instead, for up to [`MAX_EVALUATED`] rows.
 //! Limits: one list per page; only the rows of the current page are rendered; a menu has at most [`MAX_OPTIONS`] options.
 
 use std::borrow::Cow;
@@ -10,9 +11,11 @@ use maud::{Markup, Render, html};
 use model::Timestamp;
 
 use super::{Mark, cut, field, natural, pager, status, when};
-use crate::Question;
+use crate::{Question, Reader, Record};
 
 const MAX_OPTIONS: usize = 100;
+/// An expression needs the JSON of each row, at every rendering.
+const MAX_EVALUATED: usize = 10_000;
 
 /// A function of a row's position. Rows of any type share the code that works on these.
 type ByRow<'a, T> = Box<dyn Fn(usize) -> T + 'a>;
@@ -36,6 +39,7 @@ struct Grid<'a> {
     id: ByRow<'a, String>,
     columns: Vec<Column<'a>>,
     selection: Option<(ByRow<'a, Markup>, Markup)>,
+    expression: Option<ByRow<'a, Result<bool, String>>>,
 }
 
 /// A list, built column by column. Rows keep their order until the reader sorts them.
@@ -55,7 +59,15 @@ impl<'a, T> List<'a, T> {
         let id = Box::new(move |at: usize| id(&rows[at]));
         Self {
             rows,
-            grid: Grid { question, noun, len: rows.len(), id, columns: Vec::new(), selection: None },
+            grid: Grid {
+                question,
+                noun,
+                len: rows.len(),
+                id,
+                columns: Vec::new(),
+                selection: None,
+                expression: None,
+            },
         }
     }
 
@@ -154,6 +166,15 @@ impl<'a, T> List<'a, T> {
         self
     }
 
+    /// Lets the reader filter by an expression about the `record` of each row.
+    pub(crate) fn records(mut self, reader: &Reader<'a>, record: fn(&'a T) -> Record<'a>) -> Self {
+        let rows = self.rows;
+        if let Some(matches) = reader.expression {
+            self.grid.expression = Some(Box::new(move |at: usize| matches(record(&rows[at]))));
+        }
+        self
+    }
+
     fn class(mut self, class: &str) -> Self {
         if let Some(column) = self.grid.columns.last_mut() {
             column.class = format!("{class} {}", column.class);
@@ -182,6 +203,9 @@ impl<'a> Grid<'a> {
     fn search(&self) -> Vec<usize> {
         const MAX_TERMS: usize = 8;
         let mut rows: Vec<usize> = (0..self.len).collect();
+        if self.expression.is_some() {
+            return rows;
+        }
         for term in self.question.text("q").to_lowercase().split_whitespace().take(MAX_TERMS) {
             let narrowed = term.split_once('=').and_then(|(name, text)| Some((self.named(name)?, text)));
             let (columns, text) =
@@ -189,6 +213,18 @@ impl<'a> Grid<'a> {
             rows.retain(|at| columns.iter().any(|column| (column.key)(*at).1.to_lowercase().contains(text)));
         }
         rows
+    }
+
+    /// Keeps the rows that match the expression, if there is one.
+    fn evaluate(&self, rows: Vec<usize>) -> Result<Vec<usize>, String> {
+        let Some(matches) = &self.expression else { return Ok(rows) };
+        if rows.len() > MAX_EVALUATED {
+            return Err(format!(
+                "An expression can filter up to {MAX_EVALUATED} {}. Narrow the list with a menu first.",
+                self.noun
+            ));
+        }
+        rows.into_iter().filter_map(|at| matches(at).map(|kept| kept.then_some(at)).transpose()).collect()
     }
 
     fn markup(&self) -> Markup {
@@ -200,6 +236,10 @@ impl<'a> Grid<'a> {
             let chosen = question.text(&column.name);
             rows.retain(|at| chosen.is_empty() || (column.key)(*at).1 == chosen);
         }
+        let (mut rows, problem) = match self.evaluate(rows) {
+            Ok(rows) => (rows, None),
+            Err(problem) => (Vec::new(), Some(problem)),
+        };
         let sort = question.text("sort");
         if let Some(column) = self.named(sort.trim_start_matches('-')) {
             let shown = question.page().saturating_add(1).saturating_mul(question.rows());
@@ -213,6 +253,7 @@ impl<'a> Grid<'a> {
                     }
                 }
                 @if self.len == 0 { p .none { "There are no " (self.noun) "." } }
+                @else if let Some(problem) = &problem { p .error { (problem) } }
                 @else if rows.is_empty() { p .none { "No " (self.noun) " match. " a href="?" { "Show all" } } }
                 @else { (self.table(cut(&rows, question))) }
                 (pager(rows.len(), question))

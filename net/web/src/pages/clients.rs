@@ -12,7 +12,7 @@ use state::columns::Room;
 use super::client::{drain, eligibility};
 use crate::frame::{Section, page};
 use crate::look::{List, Mark, bar, figure, fill, heading, natural, node_link, of_node, percent};
-use crate::{Page, Question, Reader, Right};
+use crate::{Page, Question, Reader, Record, Right};
 
 /// How much of a resource is reserved.
 #[derive(Clone, Copy, Default)]
@@ -98,6 +98,7 @@ pub fn clients(state: &State, reader: &Reader<'_>, question: &Question) -> Page 
     let mut rows: Vec<_> = nodes.map(|node| (node, Totals::of(state, [node]))).collect();
     rows.sort_by(|(one, _), (other, _)| by_status_and_name(one, other));
     let list = List::new(question, "clients", &rows, |row| row.0.id.to_string())
+        .records(reader, |row| Record::Node(row.0))
         .status(|row| of_node(row.0))
         .column(
             "Client",

@@ -11,7 +11,7 @@ use super::job_actions;
 use crate::condition::{checked_services, condition_of, counts, sentence};
 use crate::frame::{Section, page};
 use crate::look::{List, Mark, bar, heading, job_link, status};
-use crate::{Page, Question, Reader, Right};
+use crate::{Page, Question, Reader, Record, Right};
 
 /// A job with its condition.
 pub(super) struct Row<'a> {
@@ -120,6 +120,7 @@ fn list(state: &State, reader: &Reader<'_>, question: &Question, rows: &[Row<'_>
     let differ = |same: fn(&Job, &Job) -> bool| rows.iter().any(|row| !same(row.job, rows[0].job));
     let datacenters = |row: &Row<'_>| row.job.datacenters.join(", ");
     List::new(question, "jobs", rows, |row| format!("{}@{}", row.job.id, row.job.namespace))
+        .records(reader, |row| Record::Job(row.job))
         .status(|row| (row.mark, row.word))
         .column("Job", |row| format!("{} {}", row.job.name, row.job.id), |row| name(state, reader, row))
         .wide()

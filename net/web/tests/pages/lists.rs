@@ -2,6 +2,7 @@
 
 use model::Node;
 use state::{Builder, State};
+use web::{Expression, Reader, Record};
 
 use super::{NOW, ask, node, read, text};
 
@@ -23,4 +24,17 @@ fn clients_are_ordered_by_the_numbers_in_their_names() {
     assert_eq!(listed("client", "2"), Vec::from_iter(11..=20));
     assert_eq!(listed("-client", "1"), Vec::from_iter((16..=25).rev()));
     assert_eq!(listed("-client", "99"), [5, 4, 3, 2, 1]);
+}
+
+#[test]
+fn an_expression_takes_the_place_of_the_words_of_a_filter() {
+    let (state, question) = (fleet(3), ask(&[("q", "Name == \"node-2\"")]));
+    let listed = |expression: Expression<'_>| {
+        text(&read(&|_| true, |reader| {
+            web::clients(&state, &Reader { expression: Some(expression), ..*reader }, &question)
+        }))
+    };
+    let page = listed(&|record| Ok(matches!(record, Record::Node(node) if &*node.name == "node-2")));
+    assert!(page.contains("node-2") && !page.contains("node-1"), "{page}");
+    assert!(listed(&|_| Err("no such field".to_owned())).contains("no such field"));
 }

@@ -21,6 +21,7 @@ fn read(may: &dyn Fn(Right<'_>) -> bool, page: impl FnOnce(&Reader<'_>) -> Page)
         regions: &["global".to_owned()],
         settings: &serde_json::Value::Null,
         namespace: "*",
+        expression: None,
         now: NOW,
         words: |event| (String::new(), format!("{:?}", event.kind)),
     })

@@ -2,16 +2,17 @@
 //!
 //! Limits: pages are rendered beside the runtime, [`AT_ONCE`] at a time.
 
-use serde_json::json;
+use serde_json::{Value, json};
 use state::{Snapshot, State};
 use tokio::sync::Semaphore;
-use web::{Missing, Page, Question, Reader, Right};
+use web::{Missing, Page, Question, Reader, Record, Right};
 
 use super::Source;
 use super::cache::Address;
 use crate::answer::Compressed;
 use crate::authorize::{Capability, On};
 use crate::cluster::{Cluster, ServerInfo};
+use crate::filter::Filter;
 use crate::routes::explain;
 use crate::routes::members::member;
 use crate::routes::reading::job_key;
@@ -37,6 +38,13 @@ pub(super) async fn render<C: Cluster>(
     let permit = RUNNING.acquire().await;
     let work = tokio::task::spawn_blocking(move || {
         let _permit = permit;
+        // What does not read as an expression is words to look for.
+        let filter = Filter::parse(address.question.text("q")).ok();
+        let matches = |record: Record<'_>| match &filter {
+            Some(filter) => filter.matches(&document(record)).map_err(|error| error.to_string()),
+            None => Ok(true),
+        };
+        let expression: web::Expression<'_> = &matches;
         let reader = Reader {
             may: &|right| allows(&authorized, right),
             account: &address.account,
@@ -44,6 +52,7 @@ pub(super) async fn render<C: Cluster>(
             regions: &backend.regions(),
             settings: &backend.agent().config["UI"],
             namespace: &address.namespace,
+            expression: filter.is_some().then_some(expression),
             now: backend.now(),
             words: views::event_words,
         };
@@ -54,6 +63,15 @@ pub(super) async fn render<C: Cluster>(
         (hash, Compressed::new(body.to_string().as_bytes()))
     });
     work.await.map_err(|_| ApiError::internal("the page could not be rendered"))
+}
+
+/// What an expression sees of a record: the same as in the lists of the API.
+fn document(record: Record<'_>) -> Value {
+    match record {
+        Record::Job(job) => job.to_json(),
+        Record::Node(node) => views::node(node),
+        Record::Alloc(alloc) => views::whole_alloc(alloc),
+    }
 }
 
 async fn prepare<C: Cluster>(
