@@ -13,7 +13,7 @@
 use std::time::{Duration, Instant};
 
 use control::whatif::{Hypothesis, Selector, WhatIf, WhatIfError, what_if};
-use model::{JobKey, JobLimits, Timestamp};
+use model::{JobKey, JobLimits, NodeId, Timestamp};
 use serde_json::Value;
 use state::State;
 
@@ -71,6 +71,12 @@ impl WhatIfQuestion {
                 Hypothesis::Scale { job, group: text("Group"), count }
             }
         }))
+    }
+
+    /// The nodes that it would drain; none for other questions.
+    pub(crate) fn drained(&self, state: &State) -> Vec<NodeId> {
+        let Hypothesis::Drain(selector) = &self.0 else { return Vec::new() };
+        selector.select(state).unwrap_or_default()
     }
 
     /// Answers on a copy of `state`; `seed` is random.

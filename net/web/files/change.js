@@ -43,6 +43,11 @@ const procedures = {
       await restartAndWait(alloc);
     }
   },
+  // All are closed first, so that nothing moves to a client whose turn is still to come.
+  async drainAll(_, { Nodes, ...drain }) {
+    for (const id of Nodes) await call("POST", `/v1/node/${id}/eligibility`, { Eligibility: "ineligible" });
+    for (const id of Nodes) await call("POST", `/v1/node/${id}/drain`, drain);
+  },
   // The API would overwrite what has the same name.
   async create(path, body) {
     const list = path.startsWith("/v1/acl") ? "/v1/acl/policies" : "/v1/namespaces";

@@ -31,6 +31,10 @@ impl Action {
         Self { method: "DELETE", ..Self::post(label, path).dangerous() }
     }
 
+    pub(crate) fn label(self, label: String) -> Self {
+        Self { label, ..self }
+    }
+
     /// Sets the JSON body, to which the fields are added.
     pub(crate) fn body(self, body: Value) -> Self {
         Self { body: Some(body.to_string()), ..self }

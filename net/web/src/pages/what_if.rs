@@ -3,18 +3,21 @@
 use api::view::{AmountView, MoveView, NamedNode, UnplacedView, WhatIfView};
 use api::words;
 use maud::{Markup, Render, html};
-use model::JobKey;
+use model::{JobKey, NodeId};
 use serde_json::{Value, json};
 use state::State;
 
+use super::client::drain;
 use crate::frame::{Section, page};
-use crate::look::{List, Mark, field, fill, heading, job_link, shape, split_namespace, table, tabs};
-use crate::{Page, Question, Reader};
+use crate::look::{List, Mark, field, fill, heading, job_link, many, shape, split_namespace, table, tabs};
+use crate::{Page, Question, Reader, Right};
 
 const KINDS: [(&str, &str); 4] =
     [("drain", "Drain clients"), ("lose", "Lose clients"), ("add", "Add clients"), ("scale", "Scale a job")];
 /// Groups without room that are explained.
 const MAX_UNPLACED: usize = 20;
+/// Clients that one button drains; the page holds their ids.
+const MAX_DRAINED: usize = 1_000;
 
 fn kind(question: &Question) -> &'static str {
     KINDS.into_iter().map(|(kind, _)| kind).find(|kind| *kind == question.text("ask")).unwrap_or("drain")
@@ -51,13 +54,14 @@ fn selector(text: &str) -> Value {
     selector
 }
 
-/// The form, and the answer to its [`hypothesis`] or the reason why there is none.
+/// The form, and the answer to its [`hypothesis`] or the reason why there is none. `drained` are the clients of a drain.
 #[must_use]
 pub fn what_if(
     state: &State,
     reader: &Reader<'_>,
     question: &Question,
     answer: Option<Result<WhatIfView, String>>,
+    drained: &[NodeId],
 ) -> Page {
     let kind = kind(question);
     let text = |label: &str, name: &str| field::required(label, name, question.text(name));
@@ -81,11 +85,28 @@ pub fn what_if(
             Some(Err(error)) => { p .excerpt.error { (error) } }
             Some(Ok(view)) => {
                 div .excerpt { (outcome(view)) }
+                (drain_button(reader, drained))
                 @if !view.moves.is_empty() { h2 { "Allocations" } (moves(question, &view.moves)) }
             }
         }
     };
     page(state, reader, Section::WhatIf, "What if", &main)
+}
+
+/// Does what was simulated.
+fn drain_button(reader: &Reader<'_>, nodes: &[NodeId]) -> Markup {
+    if !reader.may(Right::WriteNodes) || !(1..=MAX_DRAINED).contains(&nodes.len()) {
+        return html! {};
+    }
+    let ids: Vec<String> = nodes.iter().map(ToString::to_string).collect();
+    let clients = many(ids.len() as u64, "client");
+    let action = drain(reader, "", &clients)
+        .label(format!("Drain {clients}"))
+        .preview(false, "")
+        .body(json!({ "Nodes": ids }))
+        .procedure("drainAll")
+        .then("/ui/clients");
+    html! { div .actions { (action) } }
 }
 
 fn outcome(view: &WhatIfView) -> Markup {

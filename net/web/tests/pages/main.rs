@@ -383,6 +383,19 @@ fn a_what_if_address_becomes_a_question_once_it_is_complete() {
     assert_eq!(body(&[("drain", "n1, n2 pool=gpu meta.rack=r2")]), Some(selector));
 }
 
+#[test]
+fn a_simulated_drain_can_be_carried_out_by_those_who_may_drain() {
+    let (state, nodes) = (cluster(), [node().id]);
+    let page = |may: &dyn Fn(Right<'_>) -> bool, nodes: &[model::NodeId]| {
+        let answer = Some(Ok(web::WhatIfView::default()));
+        read(may, |reader| web::what_if(&state, reader, &ask(&[("drain", "node-1")]), answer, nodes)).html
+    };
+    let html = page(&|_| true, &nodes);
+    assert!(html.contains(">Drain 1 client<") && html.contains(&nodes[0].to_string()), "{html}");
+    assert!(!page(&|right| right != Right::WriteNodes, &nodes).contains("drainAll"));
+    assert!(!page(&|_| true, &[]).contains("drainAll"));
+}
+
 /// A colour's share of light, as contrast is counted.
 fn light(colour: &str) -> f64 {
     let part = |at: usize| f64::from(u8::from_str_radix(&colour[at..at + 2], 16).expect("a colour")) / 255.0;

@@ -16,7 +16,7 @@ use crate::filter::Filter;
 use crate::routes::explain;
 use crate::routes::members::member;
 use crate::routes::reading::job_key;
-use crate::what_if::DraftNamespace;
+use crate::what_if::{DraftNamespace, WhatIfQuestion};
 use crate::{ApiError, Authorized, Call, views};
 
 const AT_ONCE: usize = 2;
@@ -106,7 +106,13 @@ async fn prepare<C: Cluster>(
         }
         Source::WhatIf => {
             let answer = simulate(call, state, question).await?;
-            Box::new(move |state, reader, question| Ok(web::what_if(state, reader, question, answer)))
+            Box::new(move |state, reader, question| {
+                let asked = web::hypothesis(question).and_then(|(body, name)| {
+                    WhatIfQuestion::parse(&body, DraftNamespace { name, given: true }, reader.region).ok()
+                });
+                let drained = asked.map(|asked| asked.drained(state)).unwrap_or_default();
+                Ok(web::what_if(state, reader, question, answer, &drained))
+            })
         }
     })
 }
