@@ -43,6 +43,11 @@ const procedures = {
       await restartAndWait(alloc);
     }
   },
+  async scale(path, { Count }) {
+    const { ID, TaskGroups } = await get(path);
+    if (TaskGroups.length > 1) throw new Error(`"${ID}" has several groups. Scale them on its page.`);
+    await call("POST", path.replace("?", "/scale?"), { Count, Target: { Group: TaskGroups[0].Name }, Message: "scaled in the web interface" });
+  },
   // All are closed first, so that nothing moves to a client whose turn is still to come.
   async drainAll(_, { Nodes, ...drain }) {
     for (const id of Nodes) await call("POST", `/v1/node/${id}/eligibility`, { Eligibility: "ineligible" });
@@ -75,19 +80,19 @@ async function restartAndWait({ ID, Name, TaskStates }) {
 handlers.confirm = (button) => {
   const dialog = document.body.appendChild(button.nextElementSibling.cloneNode(true));
   const form = $("form", dialog);
-  if (form.dataset.command) {
-    form.rows = $$(".pick:checked");
-    const command = form.dataset.command.replace(/^\w+ \w+/, `nomadctl $& -region ${$("#main").dataset.region}`);
-    $(".command", form).textContent = form.rows.map((row) => fill(command, row.dataset, shellWord)).join("\n");
-  }
+  if (form.dataset.command) form.rows = $$(".pick:checked");
   dialog.onclose = () => dialog.remove();
   dialog.oninput = () => preview(form);
   dialog.showModal();
   return preview(form);
 };
 
-// Shows what would follow from a change before it is made.
+// Shows the commands that do the same as a change, and what would follow from it.
 async function preview(form) {
+  if (form.rows) {
+    const command = form.dataset.command.replace(/^\w+ \w+/, `nomadctl $& -region ${$("#main").dataset.region}`);
+    $(".command", form).textContent = form.rows.map((row) => fill(command, { ...bodyOf(form), ...row.dataset }, shellWord)).join("\n");
+  }
   const place = $("[data-preview]", form);
   if (!place) return;
   const source = (place.source = fill(place.dataset.preview, { ...bodyOf(form), id: form.rows?.map((row) => row.dataset.id) }));

@@ -76,6 +76,13 @@ pub(super) fn of_selection(state: &State, reader: &Reader<'_>) -> Markup {
                 .confirm(format!("Stop {jobs}? All their allocations end."))
                 .for_selection("job stop -namespace {namespace} {id}"))
         }
+        @if reader.can_somewhere(state, "submit-job") || reader.can_somewhere(state, "scale-job") {
+            (Action::post("Scale", JOB)
+                .procedure("scale")
+                .confirm(format!("Give {jobs} the same count? Each must have a single group."))
+                .fields(field::count("New count", "Count", 1))
+                .for_selection("job scale -namespace {namespace} {id} {Count}"))
+        }
     }
 }
 

@@ -123,7 +123,7 @@ fn jobs_that_need_attention_come_first_with_the_reason() {
             ✕failing billing task "web" exited with 1 service default 50 0 of 1 –
             ◆waiting for room render Dimension "memory" exhausted on 1 node; the nearest miss is n1, which is 96 MiB short; asking for 4000 instead of 4096 MiB would do service default 50 0 of 1 –
             ●running web service default 50 1 of 1 –
-            Restart Start Stop
+            Restart Start Stop Scale
         "#]],
     );
 }
