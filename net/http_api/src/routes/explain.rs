@@ -101,15 +101,16 @@ fn whole<C: Cluster>(call: &Call<C>, state: &Snapshot, explained: &Explained, sh
     })
 }
 
-/// What a page says of a job; nothing when the job went meanwhile.
+/// What a page says of a job, with so many nodes for each group; nothing when the job went meanwhile.
 pub(super) async fn for_page<C: Cluster>(
     call: &Call<C>,
     state: &Snapshot,
     job: &JobKey,
+    nodes: usize,
 ) -> Result<Option<web::ExplainView>, ApiError> {
     let (asked, subject) = (Arc::clone(state), Subject::Job(job.clone()));
     let Ok(explained) = beside(move || explain(&asked, &subject, None)).await? else { return Ok(None) };
-    let shown = Shown { node: String::new(), skip: 0, nodes: web::ROWS };
+    let shown = Shown { node: String::new(), skip: 0, nodes };
     let view = serde_json::from_value(whole(call, state, &explained, &shown));
     view.map(Some).map_err(|error| ApiError::internal(error.to_string()))
 }

@@ -42,6 +42,7 @@ pub use job::{job, needs_explanation};
 pub use jobs::jobs;
 pub use missing::{Missing, missing};
 pub use overview::overview;
+pub use placement::explained_nodes;
 pub use quotas::quotas;
 pub use run::{plan, run};
 pub use search::search;

@@ -6,10 +6,24 @@ use api::view::{ExplainView, GroupExplainedView, Metric, NodeExplainedView};
 use api::words;
 use maud::{Markup, html};
 use model::JobKey;
+use state::State;
 
 use super::suggestion;
-use crate::look::{Mark, encode, fill, job_path, shape};
-use crate::{Question, Reader};
+use crate::look::{Mark, encode, fill, job_path, many, shape};
+use crate::{Question, ROWS, Reader};
+
+/// Cells in the grids of all groups together.
+const CELLS: usize = 1_000;
+
+/// How many nodes of each group the page of a job shows with their reasons.
+#[must_use]
+pub fn explained_nodes(state: &State, question: &Question, key: &JobKey) -> usize {
+    if question.view() != "placement" {
+        return 0;
+    }
+    let groups = state.job(key).map_or(1, |job| job.task_groups.len().max(1));
+    (CELLS / groups).max(ROWS)
+}
 
 /// Tells whether a group waits that no node takes now.
 pub(super) fn says_why(explained: &ExplainView) -> bool {
@@ -65,6 +79,7 @@ pub(super) fn placement(reader: &Reader<'_>, question: &Question, explained: Opt
                 }
                 (sieve(group))
                 (changes(reader, &job_key(explained), group))
+                (grid(reader, group))
                 (nodes(reader, group))
             }
         }
@@ -123,7 +138,7 @@ fn sieve(group: &GroupExplainedView) -> Markup {
         ol .sieve {
             li { b { (metric.nodes_in_pool) } " ready in node pool " (pool) }
             li { b { (metric.nodes_evaluated) } " in the job's datacenters" }
-            @for (left, text) in steps.take(crate::ROWS) { li .empty[left == 0] { b { (left) } " " (text) } }
+            @for (left, text) in steps.take(ROWS) { li .empty[left == 0] { b { (left) } " " (text) } }
         }
         (reasons(group))
     }
@@ -160,16 +175,41 @@ fn node((id, name): (&str, &str), reader: &Reader<'_>) -> Markup {
     }
 }
 
+/// More nodes than the table holds, as cells below the reason that stopped them.
+fn grid(reader: &Reader<'_>, group: &GroupExplainedView) -> Markup {
+    if group.nodes.len() <= ROWS {
+        return html! {};
+    }
+    let mut by_reason: BTreeMap<Option<&str>, Vec<&NodeExplainedView>> = BTreeMap::new();
+    for one in &group.nodes {
+        by_reason.entry((one.verdict != "scored").then_some(one.reason.trim())).or_default().push(one);
+    }
+    let (shown, sees_nodes) = (group.nodes.len() as u64, reader.may(crate::Right::ReadNodes));
+    html! {
+        div .columns { @for (reason, nodes) in &by_reason {
+            @let mark = if reason.is_some() { Mark::Bad } else { Mark::Ok };
+            div .map {
+                h3 { (reason.unwrap_or("Fits")) ": " (many(nodes.len() as u64, "client")) }
+                @for one in nodes {
+                    @let href = sees_nodes.then(|| format!("/ui/clients/{}", encode(&one.node_id)));
+                    a .cell.l0 href=[href] title=(one.node_name) aria-label=(one.node_name) tabindex="-1" { (shape(mark)) }
+                }
+            }
+        } }
+        @if shown < group.nodes_total { p .muted { "The nearest " (shown) " of " (group.nodes_total) " nodes are drawn." } }
+    }
+}
+
 /// The nodes, those that would take it first, with how full they would be or what they lack.
 fn nodes(reader: &Reader<'_>, group: &GroupExplainedView) -> Markup {
-    let shown = group.nodes.len() as u64;
+    let shown = group.nodes.len().min(ROWS) as u64;
     html! {
         @if shown > 0 {
             div .scroll { table {
                 thead {
                     tr { th { "Client" } th { "Fits" } th { "CPU" } th { "Memory" } th { "Disk" } th .number { "Of this group" } }
                 }
-                tbody { @for one in &group.nodes { (row(reader, one)) } }
+                tbody { @for one in group.nodes.iter().take(ROWS) { (row(reader, one)) } }
             } }
             @if shown < group.nodes_total {
                 p .muted { "The first " (shown) " of " (group.nodes_total) " nodes are shown, the nearest ones." }

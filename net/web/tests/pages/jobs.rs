@@ -54,3 +54,21 @@ fn differences_show_durations_with_their_units_and_counts_without() {
     assert!(html.contains("MinHealthyTime: 5s => 1m30s"), "{html}");
     assert!(html.contains("Max: 5000000000 => 90000000000"), "{html}");
 }
+
+#[test]
+fn many_nodes_are_drawn_below_the_reason_that_stopped_them() {
+    let one = |at: usize| {
+        let (verdict, reason) = if at < 59 { ("exhausted", "memory") } else { ("filtered", "rack = r1") };
+        json!({ "NodeID": at.to_string(), "NodeName": format!("n{at}"), "Verdict": verdict, "Reason": reason })
+    };
+    let group = json!({ "Group": "web", "Nodes": (0..60).map(one).collect::<Vec<_>>(), "NodesTotal": 60 });
+    let explained: web::ExplainView = serde_json::from_value(json!({ "Groups": [group] })).unwrap();
+    let (job, question) = (testkit::job("web"), ask(&[("view", "placement")]));
+    let (key, state) = (job.key(), Builder::new().now(NOW).index(9).job(job).build());
+    assert_eq!(web::explained_nodes(&state, &question, &key), 1_000);
+    let page = read(&|_| true, |reader| web::job(&state, reader, &question, &key, Some(&explained)).unwrap());
+    assert_eq!(page.html.matches("class=\"cell l0\"").count(), 60);
+    for line in ["memory: 59 clients", "rack = r1: 1 client", "The first 50 of 60 nodes"] {
+        assert!(text(&page).contains(line), "{}", text(&page));
+    }
+}

@@ -86,7 +86,8 @@ async fn prepare<C: Cluster>(
         Source::Job => {
             let key = job_key(call);
             let asks = web::needs_explanation(state, question, &key);
-            let explained = if asks { explain::for_page(call, state, &key).await? } else { None };
+            let nodes = web::explained_nodes(state, question, &key);
+            let explained = if asks { explain::for_page(call, state, &key, nodes).await? } else { None };
             Box::new(move |state, reader, question| {
                 web::job(state, reader, question, &key, explained.as_ref())
             })
