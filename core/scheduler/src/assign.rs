@@ -4,7 +4,8 @@
 //! that parallel plans rarely want the same. Tasks' cores and devices: `assign_task`.
 
 use model::{
-    AllocId, Assigned, AssignedPort, AssignedTask, Exclusive, Name, NetworkAsk, Node, PortAsk, TaskGroup,
+    AllocId, Assigned, AssignedPort, AssignedTask, Exclusive, Name, NetworkAsk, Node, PortAsk, Task,
+    TaskGroup,
 };
 
 use crate::assign_task::pick_task;
@@ -27,9 +28,7 @@ pub(crate) struct Picked {
 /// What is missing.
 pub(crate) fn pick(node: &Node, used: &NodeUse, group: &TaskGroup, id: AllocId) -> Result<Picked, Reason> {
     let mut picked = Picked::default();
-    if let Some(network) = group.networks.first() {
-        picked.assigned.ports = pick_ports(node, used, network, id)?.into();
-    }
+    picked.assigned.ports = pick_ports(node, used, group, id)?.into();
     let mut tasks: Vec<AssignedTask> = Vec::new();
     for task in &group.tasks {
         tasks.extend(pick_task(node, used, task, &tasks, &mut picked.affinity)?);
@@ -40,36 +39,67 @@ pub(crate) fn pick(node: &Node, used: &NodeUse, group: &TaskGroup, id: AllocId) 
     Ok(picked)
 }
 
-fn pick_ports(
+/// Picks the ports of a group's network and of its tasks' own. Static ones come first, so that no dynamic one takes
+/// their numbers.
+///
+/// # Errors
+/// What is missing.
+pub(crate) fn pick_ports(
     node: &Node,
     used: &NodeUse,
-    network: &NetworkAsk,
+    group: &TaskGroup,
     id: AllocId,
 ) -> Result<Vec<AssignedPort>, Reason> {
-    let mut ports = Vec::with_capacity(network.reserved_ports.len() + network.dynamic_ports.len());
-    for ask in &network.reserved_ports {
-        let (ips, host_network) = addresses(node, ask)?;
-        let Ok(value) = u16::try_from(ask.value) else {
-            return Err(Reason::PortInvalid(ask.value));
-        };
-        let taken = |ip: &&Name| !used.port_free(ip, value) || host_keeps(node, ip, value);
-        if !ask.ignore_collision && ips.iter().any(taken) {
-            return Err(Reason::PortTaken { label: ask.label.as_str().into(), port: value });
+    let mut ports: Vec<AssignedPort> = Vec::new();
+    for (task, network) in group.all_networks() {
+        let of_others = ports.len();
+        for ask in &network.reserved_ports {
+            let (ips, host_network) = addresses(node, ask)?;
+            let Ok(value) = u16::try_from(ask.value) else {
+                return Err(Reason::PortInvalid(ask.value));
+            };
+            let taken = |ip: &&Name| {
+                !used.port_free(ip, value)
+                    || host_keeps(node, ip, value)
+                    || holds(&ports[..of_others], ip, value)
+            };
+            // Only ports of a group can be shared.
+            let shared = ask.ignore_collision && task.is_none();
+            if !shared && ips.iter().any(taken) {
+                return Err(Reason::PortTaken { label: ask.label.as_str().into(), port: value });
+            }
+            ports.push(assigned(task, ask, ips[0].clone(), host_network, value, true));
         }
-        ports.push(assigned(ask, ips[0].clone(), host_network, value, true));
     }
-    for ask in &network.dynamic_ports {
-        let (ips, host_network) = addresses(node, ask)?;
-        let ip = ips[0];
-        let value = free_port(node, used, ip, &ports, id).ok_or(Reason::DynamicPorts)?;
-        ports.push(assigned(ask, ip.clone(), host_network, value, false));
+    for (task, network) in group.all_networks() {
+        for ask in &network.dynamic_ports {
+            let (ips, host_network) = addresses(node, ask)?;
+            let ip = ips[0];
+            let value = free_port(node, used, ip, &ports, id).ok_or(Reason::DynamicPorts)?;
+            ports.push(assigned(task, ask, ip.clone(), host_network, value, false));
+        }
     }
     Ok(ports)
 }
 
-fn assigned(ask: &PortAsk, host_ip: Name, host_network: Name, value: u16, reserved: bool) -> AssignedPort {
+fn holds(ports: &[AssignedPort], ip: &str, port: u16) -> bool {
+    ports.iter().any(|taken| taken.value == port && &*taken.host_ip == ip)
+}
+
+fn assigned(
+    task: Option<&Task>,
+    ask: &PortAsk,
+    host_ip: Name,
+    host_network: Name,
+    value: u16,
+    reserved: bool,
+) -> AssignedPort {
     let to = if ask.to == -1 { value } else { u16::try_from(ask.to).unwrap_or(0) };
-    AssignedPort { label: ask.label.as_str().into(), value, to, host_ip, host_network, reserved }
+    let label = match task {
+        Some(task) => AssignedPort::label_of_task(&task.name, &ask.label),
+        None => Name::from(ask.label.as_str()),
+    };
+    AssignedPort { label, value, to, host_ip, host_network, reserved }
 }
 
 /// The addresses of the host network that a port is taken from.
@@ -91,9 +121,8 @@ fn free_port(node: &Node, used: &NodeUse, ip: &Name, ports: &[AssignedPort], id:
     #[expect(clippy::cast_possible_truncation, reason = "only some bits of the id are wanted")]
     let start = model::splitmix(id.0 as u64) % width;
     let candidates = (0..width).map(|step| range.min + u16::try_from((start + step) % width).unwrap_or(0));
-    let mine = |port: u16| ports.iter().any(|taken| taken.value == port && taken.host_ip == *ip);
-    let mut free =
-        candidates.filter(|&port| !mine(port) && used.port_free(ip, port) && !host_keeps(node, ip, port));
+    let mut free = candidates
+        .filter(|&port| !holds(ports, ip, port) && used.port_free(ip, port) && !host_keeps(node, ip, port));
     free.next()
 }
 

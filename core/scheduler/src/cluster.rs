@@ -63,7 +63,7 @@ pub(crate) fn asks_exclusive(group: &TaskGroup) -> bool {
     let ports =
         |network: &model::NetworkAsk| !network.reserved_ports.is_empty() || !network.dynamic_ports.is_empty();
     let exclusive = |resources: &model::Resources| resources.cores > 0 || !resources.devices.is_empty();
-    group.networks.iter().any(ports)
+    group.all_networks().any(|(_, network)| ports(network))
         || group.tasks.iter().filter_map(|task| task.resources.as_ref()).any(exclusive)
 }
 

@@ -3,6 +3,7 @@
 mod alloc_record;
 mod metrics;
 mod near_miss;
+mod ports;
 mod reschedule;
 mod resources;
 mod status;

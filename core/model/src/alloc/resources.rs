@@ -10,7 +10,7 @@ use crate::Name;
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Assigned {
-    /// Ports of the group's network, in the order of the ask: static ones first.
+    /// Ports of the group's network and of its tasks' own, in the order of the ask: static ones first.
     pub ports: Box<[AssignedPort]>,
     /// Cores and devices; most allocations have none.
     pub exclusive: Option<Box<Exclusive>>,
@@ -21,7 +21,7 @@ pub struct Assigned {
 /// A port that an allocation holds.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AssignedPort {
-    /// Label in the job.
+    /// Label in the job; `task/label` for a port of a task's own network.
     pub label: Name,
     /// Port on the host.
     pub value: u16,

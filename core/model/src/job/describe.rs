@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::{Job, JobKey, Scaling, Service, Task, TaskGroup};
+use crate::{Job, JobKey, NetworkAsk, Scaling, Service, Task, TaskGroup};
 
 /// The scheduler that a job belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
@@ -156,11 +156,25 @@ impl Job {
     }
 }
 
+impl Task {
+    /// The deprecated `network` block in its `resources`.
+    #[must_use]
+    pub fn own_network(&self) -> Option<&NetworkAsk> {
+        self.resources.as_ref()?.networks.first()
+    }
+}
+
 impl TaskGroup {
     /// The task of that name.
     #[must_use]
     pub fn task(&self, name: &str) -> Option<&Task> {
         self.tasks.iter().find(|task| task.name == name)
+    }
+
+    /// Its network, then those that its tasks have for themselves, each with its task.
+    pub fn all_networks(&self) -> impl Iterator<Item = (Option<&Task>, &NetworkAsk)> {
+        let own = self.tasks.iter().filter_map(|task| Some((Some(task), task.own_network()?)));
+        self.networks.first().map(|network| (None, network)).into_iter().chain(own)
     }
 
     /// Whether it is a gateway of the mesh, which brings the only task of such a group itself.

@@ -69,11 +69,9 @@ impl Task {
     /// What the task asks for and does not get.
     #[must_use]
     pub fn unsupported(&self) -> Vec<String> {
-        let networks = self.resources.iter().flat_map(|resources| &resources.networks);
         let blocks = [
             ("schedule", self.schedule.is_some()),
             ("connect", self.services.iter().any(|service| service.connect.is_some())),
-            ("network (in resources)", networks.count() > 0),
         ];
         let asked = blocks.into_iter().filter(|(_, asked)| *asked);
         let blocks = asked.map(|(block, _)| format!("{block} blocks are not supported yet"));

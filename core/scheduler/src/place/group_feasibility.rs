@@ -12,7 +12,7 @@ use state::State;
 use super::group_pass::Exclusive;
 use super::picks::{DeviceTerms, Picks, PicksByRow};
 use super::tally::{Tally, Verdict};
-use crate::assign::pick;
+use crate::assign::{pick, pick_ports};
 use crate::cluster::Cluster;
 use crate::feasible::{DistinctProperty, Feasibility, GroupFilter, Target};
 use crate::frame::Frame;
@@ -63,6 +63,7 @@ fn asks_alike(left: (&Job, &TaskGroup), right: (&Job, &TaskGroup)) -> bool {
         && tasks().all(|(left, right)| left.driver == right.driver && left.constraints == right.constraints)
         && tasks().all(|(left, right)| left.affinities == right.affinities && left.secrets == right.secrets)
         && tasks().all(|(left, right)| devices(left) == devices(right) && numa(left) == numa(right))
+        && tasks().all(|(left, right)| left.own_network() == right.own_network())
         && groups.0.constraints == groups.1.constraints
         && groups.0.affinities == groups.1.affinities
         && groups.0.spreads == groups.1.spreads
@@ -138,7 +139,7 @@ impl GroupFeasibility {
             feasibility,
         };
         feasible.judge(frame);
-        if !task_group.networks.is_empty() {
+        if task_group.all_networks().next().is_some() {
             feasible.ports =
                 (0..frame.len()).map(|row| feasible.free_ports(frame, row, task_group)).collect();
         }
@@ -172,10 +173,9 @@ impl GroupFeasibility {
         let node: &Node = &frame.nodes[row];
         let host = &node.resources.host_networks;
         let simple = host.iter().all(|network| network.reserved_ports.is_empty());
-        let ports = model::TaskGroup { tasks: Vec::new(), ..group.clone() };
         if self.verdicts[row] != Verdict::Open
             || !simple
-            || pick(node, &NodeUse::default(), &ports, AllocId::NONE).is_err()
+            || pick_ports(node, &NodeUse::default(), group, AllocId::NONE).is_err()
         {
             return 0;
         }

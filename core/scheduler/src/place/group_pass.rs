@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::{EvalId, GroupAsk, Job, Task, TaskGroup};
+use model::{EvalId, GroupAsk, Job, TaskGroup};
 
 use super::GroupFeasibility;
 use super::change::Change;
@@ -47,11 +47,6 @@ pub(crate) struct GroupPass {
     followed: usize,
     /// About how many allocations are to be placed.
     pub(super) expected: usize,
-}
-
-/// Whether a task asks for a network of its own, beside that of its group.
-fn asks_own_network(task: &Task) -> bool {
-    task.resources.as_ref().is_some_and(|asked| !asked.networks.is_empty())
 }
 
 /// What has to be picked beside plain numbers.
@@ -129,7 +124,7 @@ impl GroupPass {
             ask: GroupAsk::of(task_group),
             exclusive: Exclusive::of(task_group),
             volumes: HostVolumes::of(task_group),
-            own_networks: task_group.tasks.iter().any(asks_own_network),
+            own_networks: task_group.tasks.iter().any(|task| task.own_network().is_some()),
             algorithm: rules.algorithm,
             anti_affinity,
             eval: rules.eval,

@@ -242,7 +242,7 @@ impl GroupPass {
         } else if reason == Reason::Misfit(Misfit::Cores) {
             missing_cores(&node, &used, u64::from(self.ask().cores))
         } else if let Reason::PortTaken { .. } = reason {
-            let asks = group.networks.iter().flat_map(|network| &network.reserved_ports);
+            let asks = group.all_networks().flat_map(|(_, network)| &network.reserved_ports);
             let mut ports = asks.filter_map(|ask| u16::try_from(ask.value).ok());
             let holder = ports.find_map(|port| cluster.snapshot().alloc(used.holder_of(port)?));
             holder.map_or(Lack::Plain, |holder| Lack::HeldBy(Name::from(holder.job.id.as_str())))
@@ -283,8 +283,11 @@ fn missing_cores(node: &Node, used: &NodeUse, asked: u64) -> Lack {
 
 /// How many of the dynamic ports that a group asks for are missing on a node.
 fn missing_ports(node: &Node, used: &NodeUse, group: &TaskGroup) -> Lack {
-    let Some(network) = group.networks.first() else { return Lack::Plain };
-    let asked = network.dynamic_ports.len() as u64;
+    let networks = || group.all_networks().map(|(_, network)| network);
+    let Some(network) = networks().find(|network| !network.dynamic_ports.is_empty()) else {
+        return Lack::Plain;
+    };
+    let asked: u64 = networks().map(|network| network.dynamic_ports.len() as u64).sum();
     let free = free_ports(node, used, network);
     Lack::Short { by: asked.saturating_sub(free).max(1), asked, unit: "ports".into() }
 }

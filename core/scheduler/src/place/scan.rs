@@ -145,7 +145,7 @@ impl GroupPass {
 
     /// Adds the rows on which ports of the group may be taken.
     fn add_contended(&self, cluster: &Cluster<'_>, rows: &mut Vec<usize>) {
-        let networks = || self.task_group().networks.iter();
+        let networks = || self.task_group().all_networks().map(|(_, network)| network);
         let wanted: usize = networks().map(|ask| ask.reserved_ports.len() + ask.dynamic_ports.len()).sum();
         let fixed: Vec<u16> = networks()
             .flat_map(|ask| &ask.reserved_ports)

@@ -129,6 +129,33 @@ fn ports_come_from_the_host_network_that_they_name() {
 }
 
 #[test]
+fn ports_of_a_tasks_own_network_are_picked_beside_those_of_its_group() {
+    check(
+        r##"
+        node a ip=10.0.0.1
+        job web service {"Group": {"Networks": [{"Mode": "host", "DynamicPorts": [{"Label": "http"}]}]}, "Task": {"Name": "t", "Resources": {"Networks": [{"ReservedPorts": [{"Label": "db", "Value": 5432}], "DynamicPorts": [{"Label": "http"}]}]}}}
+        eval web job-register
+        "##,
+        &expect![[r#"
+            place g[0] on a t/db=10.0.0.1:5432 http=10.0.0.1:dynamic t/http=10.0.0.1:dynamic
+        "#]],
+    );
+    check(
+        r##"
+        node a ports=20000-20002
+        job web service count=3 {"Task": {"Name": "t", "Resources": {"Networks": [{"DynamicPorts": [{"Label": "x"}, {"Label": "y"}]}]}}}
+        eval web job-register
+        "##,
+        &expect![[r#"
+            place g[0] on a t/x=10.0.0.1:dynamic t/y=10.0.0.1:dynamic
+            failed g 2
+              network: dynamic port selection failed exhausted 1, alone 1, nearest a short of 1 of 2 ports
+            eval blocked queued-allocs
+        "#]],
+    );
+}
+
+#[test]
 fn dynamic_ports_run_out() {
     check(
         r##"

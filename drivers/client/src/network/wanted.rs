@@ -8,7 +8,7 @@ use model::{Dns, Node, TaskGroup};
 use super::NetworkSettings;
 use super::make::MakeError;
 use super::rules::PortMap;
-use crate::task::{AllocContext, NO_SECRETS, Scope, service_environment};
+use crate::task::{AllocContext, NO_SECRETS, Scope, own_ports, service_environment};
 
 /// Where a network comes from.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,7 +69,7 @@ impl NetworkRequest {
         let arguments = ask.cni.iter().flat_map(|cni| &cni.args);
         Ok(Some(Self {
             ports: if matches!(mode, Mode::Bridge | Mode::Cni(_)) {
-                ports(settings, alloc, mode == Mode::Bridge)?
+                ports(settings, alloc, group, mode == Mode::Bridge)?
             } else {
                 Vec::new()
             },
@@ -89,6 +89,7 @@ impl NetworkRequest {
 fn ports(
     settings: &NetworkSettings,
     alloc: &AllocContext,
+    group: &TaskGroup,
     bridged: bool,
 ) -> Result<Vec<(Option<IpAddr>, u16, u16)>, MakeError> {
     let port = |port: &model::AssignedPort| {
@@ -107,5 +108,7 @@ fn ports(
         };
         Ok((host, port.value, if port.to > 0 { port.to } else { port.value }))
     };
-    alloc.assigned.ports.iter().map(port).collect()
+    let mut all = alloc.assigned.ports_of_group(group);
+    all.extend(group.tasks.iter().flat_map(|task| own_ports(&alloc.assigned, task)));
+    all.iter().map(port).collect()
 }

@@ -15,7 +15,7 @@ use super::check::{CheckKind, CheckSpec};
 use super::consul::OfConsul;
 use super::script::Script;
 use super::tls::{Tls, Trust};
-use crate::task::{AllocContext, NO_SECRETS, Scope, service_environment};
+use crate::task::{AllocContext, NO_SECRETS, Scope, known_ports, service_environment};
 
 /// What the services of an allocation are worked out from.
 pub(crate) struct Place<'a> {
@@ -51,6 +51,8 @@ struct Owned<'a> {
     place: &'a Place<'a>,
     /// The task; none for the group.
     task: Option<&'a str>,
+    /// The ports that it may name.
+    ports: &'a [AssignedPort],
     service: &'a Service,
     scope: &'a Scope<'a>,
 }
@@ -138,8 +140,15 @@ fn each(place: &Place<'_>, mut found: impl FnMut(&Owned<'_>)) {
     for (task, services) in owners.filter(|(_, services)| !services.is_empty()) {
         let env = service_environment(alloc, group, task, node, region);
         let scope = Scope { node, region, env: &env, secrets: &NO_SECRETS };
+        let ports = known_ports(&alloc.assigned, group, task);
         for service in services {
-            found(&Owned { place, task: task.map(|task| task.name.as_str()), service, scope: &scope });
+            found(&Owned {
+                place,
+                task: task.map(|task| task.name.as_str()),
+                ports: &ports,
+                service,
+                scope: &scope,
+            });
         }
     }
 }
@@ -205,7 +214,7 @@ impl Owned<'_> {
 
     /// Where a port is reached: a label of the allocation's ports, or a number on the node's address.
     fn address(&self, label: &str, mode: &str, fixed: &str) -> Result<(String, u16), String> {
-        let assigned = self.place.alloc.assigned.ports.iter().find(|port| *port.label == *label);
+        let assigned = self.ports.iter().find(|port| *port.label == *label);
         let node_ip = || self.place.node.resources.networks.first().map(|network| network.ip.to_string());
         let number = || match (assigned, label) {
             (Some(port), _) => Ok(port.value),

@@ -11,6 +11,7 @@ use model::{AssignedPort, NetworkStatus, Node, Task, TaskGroup};
 
 use super::context::AllocContext;
 use super::interpolate::{NO_SECRETS, Scope, clean};
+use super::ports::{known_ports, own_ports};
 use crate::devices::variables;
 
 type Env = BTreeMap<String, String>;
@@ -63,12 +64,7 @@ pub(super) fn environment(inputs: &Inputs<'_>) -> Env {
     names(inputs, &mut env);
     limits(inputs, &mut env);
     env.extend(inputs.csi_endpoint.clone().map(|endpoint| ("CSI_ENDPOINT".to_owned(), endpoint)));
-    for port in &inputs.alloc.assigned.ports {
-        add_port(port, &mut env);
-        if let Some(network) = inputs.network {
-            add_inner_address(port, network, &mut env);
-        }
-    }
+    add_ports(inputs.alloc, inputs.group, inputs.task, inputs.network, &mut env);
     metadata(inputs.alloc, inputs.group, inputs.task, (inputs.node, inputs.region), &mut env);
     if inputs.isolation != FsIsolation::Image {
         for (key, value) in inputs.host.iter().filter(|(key, _)| !DENIED_ENVIRONMENT.contains(&key.as_str()))
@@ -99,9 +95,7 @@ pub(crate) fn service_environment(
     let none = Task::default();
     let task = task.unwrap_or(&none);
     who(alloc, task, node, region, &mut env);
-    for port in &alloc.assigned.ports {
-        add_port(port, &mut env);
-    }
+    add_ports(alloc, group, task, None, &mut env);
     metadata(alloc, group, task, (node, region), &mut env);
     let scope = Scope { node, region, env: &env, secrets: &NO_SECRETS };
     let own: Env = task.env.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect();
@@ -160,6 +154,36 @@ fn limits(inputs: &Inputs<'_>, env: &mut Env) {
         env.insert("NOMAD_MEMORY_MAX_LIMIT".to_owned(), max.to_string());
     }
     env.insert("NOMAD_CPU_CORES".to_owned(), resources.cores.clone().unwrap_or_default());
+}
+
+/// The ports that a task knows by their labels, and those of other tasks' own networks by task and label.
+fn add_ports(
+    alloc: &AllocContext,
+    group: &TaskGroup,
+    task: &Task,
+    network: Option<&NetworkStatus>,
+    env: &mut Env,
+) {
+    for owner in &group.tasks {
+        for port in own_ports(&alloc.assigned, owner) {
+            let (label, ip) = (clean(&port.label), port.host_ip.to_string());
+            if owner.name == task.name {
+                let family = if ip.contains(':') { "IPv6" } else { "IPv4" };
+                env.insert(format!("NOMAD_{family}_{label}"), ip);
+            } else {
+                let name = format!("{}_{label}", clean(&owner.name));
+                env.insert(format!("NOMAD_ADDR_{name}"), address(&ip, port.value));
+                env.insert(format!("NOMAD_PORT_{name}"), port.value.to_string());
+                env.insert(format!("NOMAD_IP_{name}"), ip);
+            }
+        }
+    }
+    for port in known_ports(&alloc.assigned, group, Some(task)) {
+        add_port(&port, env);
+        if let Some(network) = network {
+            add_inner_address(&port, network, env);
+        }
+    }
 }
 
 /// Where a port is: tasks listen on `PORT`, and others reach them at `ADDR`.

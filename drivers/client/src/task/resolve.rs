@@ -14,6 +14,7 @@ use super::context::AllocContext;
 use super::env::{Inputs, environment};
 use super::interpolate::Scope;
 use super::long_metadata::take_long;
+use super::ports::{known_ports, publish_own_ports};
 use crate::Config;
 use crate::csi;
 use crate::network::Network;
@@ -147,20 +148,22 @@ pub(crate) fn resolve(
 ) -> Result<TaskConfig, ResolveError> {
     let config = &shared.config;
     let no_such_task = || ResolveError::NoSuchTask(name.to_owned());
-    let task = alloc.task(name).ok_or_else(no_such_task)?;
+    let group = alloc.task_group().ok_or_else(no_such_task)?;
+    let task = group.task(name).ok_or_else(no_such_task)?;
     let resources = resources(task, alloc, node);
     let dirs = alloc.paths.as_ref().map_or_else(nowhere, |paths| paths.task(name));
     let mut env = job_environment(config, node, alloc, name, driver.capabilities().fs_isolation, network)?;
     add_rendered(&mut env, config, node, alloc, task, network)?;
     let secrets = alloc.given.secrets(name);
     let scope = Scope { node, region: &config.region, env: &env, secrets: &secrets };
-    let block = match &task.config {
+    let mut block = match &task.config {
         None => driver::ConfigMap::new(),
         Some(any) => {
             let entries = any.entries().ok_or(ResolveError::Config)?;
             entries.iter().map(|(key, value)| (key.clone(), scope.value(value))).collect()
         }
     };
+    publish_own_ports(&alloc.assigned, task, &mut block);
     // A simulated node claims drivers that it does not have: their tasks run for ever.
     let block = if task.driver == driver.name() { block } else { for_ever() };
     let user = Some(scope.text(&task.user)).filter(|user| !user.is_empty());
@@ -179,7 +182,7 @@ pub(crate) fn resolve(
         dirs,
         logs: logs(task, alloc),
         kill_signal: task.kill_signal.parse().ok(),
-        ports: alloc.assigned.ports.iter().map(port).collect(),
+        ports: known_ports(&alloc.assigned, group, Some(task)).iter().map(port).collect(),
         labels: labels(node, alloc, name),
         cgroup_parent: config.cgroup_parent.clone(),
         mounts,

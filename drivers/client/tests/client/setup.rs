@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use model::{Assigned, AssignedPort, ClientStatus, DispatchPayload, SecretBlock, Service};
+use model::{
+    Assigned, AssignedPort, ClientStatus, DispatchPayload, NetworkAsk, PortAsk, SecretBlock, Service,
+};
 use serde_json::json;
 
 use crate::fixture::{Host, block_on, id, set_config, shell, text};
@@ -26,6 +28,9 @@ fn environment() {
         job.task_groups[0].meta.insert("tier".to_owned(), "group of ${NOMAD_JOB_NAME}".to_owned());
         let task = &mut job.task_groups[0].tasks[0];
         task.env.insert("GREETING".to_owned(), "from ${NOMAD_TASK_NAME} in ${meta.rack}".to_owned());
+        let dynamic_ports = vec![PortAsk { label: "db".to_owned(), ..PortAsk::default() }];
+        task.resources.get_or_insert_default().networks =
+            vec![NetworkAsk { dynamic_ports, ..NetworkAsk::default() }];
         let script = "env; echo arg=$0 $1; pwd";
         let args =
             json!(["-c", script, "${NOMAD_PORT_http}/${attr.kernel.name}", "${nope.x}${env[\"GREETING\"]}"]);
@@ -38,7 +43,8 @@ fn environment() {
             host_network: "default".into(),
             reserved: false,
         };
-        let assigned = Assigned { ports: Box::new([port]), ..Assigned::default() };
+        let own = AssignedPort { label: "web/db".into(), value: 23_457, to: 0, ..port.clone() };
+        let assigned = Assigned { ports: Box::new([port, own]), ..Assigned::default() };
         host.servers.assign_with(&Arc::new(job), &[alloc], &assigned);
         host.reach(alloc, ClientStatus::Complete).await;
         let printed = text(&client, alloc, "alloc/logs/web.stdout.0");
@@ -78,6 +84,9 @@ NOMAD_PORT_http=8080
 NOMAD_HOST_PORT_http=23456
 NOMAD_IP_http=127.0.0.1
 NOMAD_ADDR_http=127.0.0.1:23456
+NOMAD_PORT_db=23457
+NOMAD_ADDR_db=127.0.0.1:23457
+NOMAD_IPv4_db=127.0.0.1
 NOMAD_CPU_CORES=
 NOMAD_HOST_ADDR_http=127.0.0.1:23456
 NOMAD_ALLOC_PORT_http=8080

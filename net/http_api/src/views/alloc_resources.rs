@@ -1,6 +1,6 @@
 //! Resources of an allocation, in the three forms that the API shows.
 
-use model::{Alloc, AssignedPort, AssignedTask, Task};
+use model::{Alloc, AssignedPort, AssignedTask, NetworkAsk, Task};
 use serde_json::{Map, Value, json};
 
 use super::{list, put_unless_empty};
@@ -17,7 +17,7 @@ pub(super) fn allocated(alloc: &Alloc) -> Value {
             (task.name.clone(), task.lifecycle.as_ref().map_or(Value::Null, model::Lifecycle::to_json))
         })
         .collect();
-    let ports = alloc.assigned.ports.iter().map(port).collect();
+    let ports = alloc.assigned.ports_of_group(group).iter().map(port).collect();
     json!({
         "Shared": {
             "DiskMB": group.ephemeral_disk.as_ref().map_or(0, |disk| disk.size_mb),
@@ -50,7 +50,7 @@ fn allocated_task(alloc: &Alloc, task: &Task) -> Value {
         },
         "Devices": list(devices),
         "Memory": { "MemoryMB": asked.memory_mb + asked.secrets_mb, "MemoryMaxMB": most },
-        "Networks": null,
+        "Networks": list(task_network(alloc, task).into_iter().collect()),
     })
 }
 
@@ -77,24 +77,35 @@ fn port(port: &AssignedPort) -> Value {
 
 /// The group's network with the ports it got; null without one.
 pub(super) fn networks(alloc: &Alloc) -> Value {
-    let Some(asked) = alloc.task_group().and_then(|group| group.networks.first()) else { return Value::Null };
+    list(group_network(alloc).into_iter().collect())
+}
+
+fn group_network(alloc: &Alloc) -> Option<Value> {
+    let group = alloc.task_group()?;
+    Some(network(group.networks.first()?, &alloc.assigned.ports_of_group(group)))
+}
+
+/// A task's own network with the ports it got.
+fn task_network(alloc: &Alloc, task: &Task) -> Option<Value> {
+    Some(network(task.own_network()?, &alloc.assigned.ports_of_task(task)))
+}
+
+fn network(asked: &NetworkAsk, assigned: &[AssignedPort]) -> Value {
     let mut network = asked.clone();
     network.reserved_ports.clear();
     network.dynamic_ports.clear();
     let mut object = network.to_json();
-    let ports = |reserved: bool| {
-        alloc.assigned.ports.iter().filter(|port| port.reserved == reserved).map(network_port).collect()
-    };
-    for (key, ports) in [("DynamicPorts", ports(false)), ("ReservedPorts", ports(true))] {
-        let ports: Vec<Value> = ports;
+    for (key, reserved) in [("DynamicPorts", false), ("ReservedPorts", true)] {
+        let ports: Vec<Value> =
+            assigned.iter().filter(|port| port.reserved == reserved).map(network_port).collect();
         if !ports.is_empty() {
             object[key] = ports.into();
         }
     }
-    if let Some(first) = alloc.assigned.ports.first() {
+    if let Some(first) = assigned.first() {
         object["IP"] = (*first.host_ip).into();
     }
-    json!([object])
+    object
 }
 
 fn network_port(port: &AssignedPort) -> Value {
@@ -119,9 +130,12 @@ pub(super) fn legacy(alloc: &Alloc) -> (Value, Value, Value) {
         memory += asked.memory_mb;
         let most = memory_max_of(alloc, &asked);
         memory_max += if most > 0 { most } else { asked.memory_mb };
-        tasks.insert(task.name.clone(), resources(asked.cpu, asked.memory_mb, most, 0, &Value::Null));
+        let own = list(task_network(alloc, task).into_iter().collect());
+        tasks.insert(task.name.clone(), resources(asked.cpu, asked.memory_mb, most, 0, &own));
     }
-    (resources(cpu, memory, memory_max, disk, &networks), resources(0, 0, 0, disk, &networks), tasks.into())
+    let of_tasks = group.tasks.iter().filter_map(|task| task_network(alloc, task));
+    let all = list(of_tasks.chain(group_network(alloc)).collect());
+    (resources(cpu, memory, memory_max, disk, &all), resources(0, 0, 0, disk, &networks), tasks.into())
 }
 
 fn resources(cpu: i64, memory: i64, memory_max: i64, disk: i64, networks: &Value) -> Value {
@@ -129,4 +143,40 @@ fn resources(cpu: i64, memory: i64, memory_max: i64, disk: i64, networks: &Value
         "CPU": cpu, "Cores": 0, "Devices": null, "DiskMB": disk, "IOPS": 0, "MemoryMB": memory,
         "MemoryMaxMB": memory_max, "NUMA": null, "Networks": networks, "SecretsMB": 0,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use model::PortAsk;
+
+    use super::*;
+
+    #[test]
+    fn ports_of_a_tasks_own_network_are_shown_with_the_task() {
+        let mut job = testkit::job("web");
+        let dynamic_ports = vec![PortAsk { label: "http".to_owned(), ..PortAsk::default() }];
+        job.task_groups[0].tasks[0].resources.as_mut().unwrap().networks =
+            vec![NetworkAsk { mbits: 10, dynamic_ports, ..NetworkAsk::default() }];
+        let mut alloc = testkit::alloc(&Arc::new(job), 0, &testkit::node(1));
+        alloc.assigned.ports = Box::new([AssignedPort {
+            label: AssignedPort::label_of_task("web", "http"),
+            value: 20_001,
+            to: 0,
+            host_ip: "10.0.0.1".into(),
+            host_network: "default".into(),
+            reserved: false,
+        }]);
+        let shown = allocated(&alloc);
+        assert!(shown["Shared"]["Ports"].is_null() && shown["Shared"]["Networks"].is_null(), "{shown}");
+        let own = &shown["Tasks"]["web"]["Networks"];
+        assert_eq!((&own[0]["IP"], &own[0]["MBits"]), (&json!("10.0.0.1"), &json!(10)));
+        assert_eq!(
+            own[0]["DynamicPorts"],
+            json!([{ "HostNetwork": "default", "Label": "http", "Value": 20_001 }])
+        );
+        let (all, _, tasks) = legacy(&alloc);
+        assert_eq!((&all["Networks"], &tasks["web"]["Networks"]), (own, own));
+    }
 }
