@@ -83,7 +83,7 @@ pub(crate) fn examples_outlive_the_agent() {
         get(&format!("client/allocation/{counter}/stats"))["ResourceUsage"]["DeviceStats"][0]["Type"]
             == "dongle"
     });
-    assert!(cli(&["alloc", "signal", "-s", "SIGRTMIN+99", &web]).stderr.contains("unknown signal"));
+    assert!(cli(&["alloc", "signal", "-s", "SIGRTMIN+99", &web]).stderr.contains("invalid signal"));
 
     let pid = || get(&node)["Attributes"]["driver.shell.pid"].as_str()?.parse::<u32>().ok();
     let mut plugin = eventually(SETTLE, pid);

@@ -49,7 +49,7 @@ pub struct Signal(i32);
 
 /// A name that is no signal.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-#[error("unknown signal {0:?}")]
+#[error("invalid signal {0:?}")]
 pub struct UnknownSignal(pub String);
 
 impl Signal {
@@ -148,6 +148,7 @@ mod tests {
         for text in ["", "SIG", "SIGNULL", "0", "32", "-1", "SIGFOO"] {
             assert_eq!(text.parse::<Signal>(), Err(UnknownSignal(text.to_owned())));
         }
+        assert_eq!(UnknownSignal("NOPE".to_owned()).to_string(), "invalid signal \"NOPE\"");
         assert_eq!(Signal::INTERRUPT.to_string(), "SIGINT");
     }
 
