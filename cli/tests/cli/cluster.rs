@@ -333,3 +333,14 @@ fn servers_are_a_list_for_programs() {
         run(&["server", "members", "-t", "{{range .}}{{.Tags.build}}{{end}}", "-address", &agent.address]);
     assert_eq!((ran.code, ran.out.as_str()), (0, "2.0.5\n"), "{}", ran.err);
 }
+
+#[test]
+fn a_page_of_evaluations_is_shown_newest_first() {
+    let page = r#"[{"ID":"11111111","CreateIndex":1},{"ID":"22222222","CreateIndex":2}]"#;
+    let agent = Agent::start(&[("GET /v1/evaluations", 200, page)]);
+    let ran = run(&["eval", "list", "-address", &agent.address, "-per-page", "2"]);
+    let ids: Vec<&str> = ran.out.lines().filter_map(|line| line.split(' ').next()).collect();
+    assert_eq!(ids, ["ID", "22222222", "11111111"], "{}", ran.err);
+    // As in Nomad, the first page has the oldest.
+    assert!(agent.asked().iter().all(|line| !line.contains("reverse")), "{:?}", agent.asked());
+}

@@ -79,3 +79,34 @@ fn without_an_agent_the_whole_job_is_checked_here() {
     assert!(ran.out.starts_with("Job Warnings:\n"), "{}", ran.out);
     assert!(ran.out.ends_with("Job validation successful\n"), "{}", ran.out);
 }
+
+#[test]
+fn what_only_an_agent_can_judge_is_accepted_without_one() {
+    let vault = r#"task "t" {
+      driver = "raw_exec"
+      config { command = "true" }
+      vault {}
+    }"#;
+    let gateway = r#"network { mode = "bridge" }
+    service {
+      name = "edge"
+      port = "8080"
+      connect {
+        gateway {
+          ingress {
+            listener {
+              port     = 8080
+              protocol = "tcp"
+              service { name = "web" }
+            }
+          }
+        }
+      }
+    }"#;
+    for part in [vault, gateway] {
+        let file = format!("job \"j\" {{\n  group \"g\" {{\n    {part}\n  }}\n}}\n");
+        let ran =
+            run_with(&["job", "validate", "-address=http://127.0.0.1:1", "-"], Environment::default(), &file);
+        assert_eq!(ran.code, 0, "{part}: {}", ran.err);
+    }
+}

@@ -98,6 +98,25 @@ fn a_change_beside_the_tasks_is_made_where_they_run() {
 }
 
 #[test]
+fn a_consul_block_that_says_nothing_is_added_where_the_tasks_run() {
+    check(
+        r##"
+        node a
+        job web service count=2 {"Group": {"Update": {"MaxParallel": 1}}}
+        version web count=2 {"Group": {"Update": {"MaxParallel": 1}}, "Task": {"Consul": {"Cluster": "default"}}}
+        alloc web 0 a running v=0
+        alloc web 1 a running v=0
+        eval web job-register
+        "##,
+        &expect![[r#"
+            update web/0 to version 1 deployed
+            update web/1 to version 1 deployed
+            deployment of g: 2 wanted, 0 canaries: Deployment is running
+        "#]],
+    );
+}
+
+#[test]
 fn a_constraint_that_the_node_does_not_meet_moves_the_allocation() {
     check(
         r##"

@@ -128,3 +128,17 @@ impl CsiPluginDraft {
         fill(&mut self.health_timeout, Nanos::from_secs(30));
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_storage_plugin_has_thirty_seconds_to_become_healthy_unless_it_says_otherwise() {
+        for (given, seconds) in [(None, 30), (Some(Nanos::ZERO), 30), (Some(Nanos::from_secs(5)), 5)] {
+            let mut plugin = CsiPluginDraft { health_timeout: given, ..CsiPluginDraft::default() };
+            plugin.canonicalise();
+            assert_eq!(plugin.health_timeout, Some(Nanos::from_secs(seconds)), "{given:?}");
+        }
+    }
+}
