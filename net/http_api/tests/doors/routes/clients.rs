@@ -109,11 +109,17 @@ async fn what_clients_cannot_do_is_told_before_a_job_is_registered() {
     let task = json!({
         "Name": "t", "Driver": "mock_driver", "Config": { "run_for": "1h" },
         "Resources": { "Networks": [{ "MBits": 1, "DynamicPorts": [{ "Label": "h" }] }] },
+        "Consul": { "Partition": "p" },
     });
     let body =
         json!({ "Job": { "ID": "old", "Type": "batch", "TaskGroups": [{ "Name": "g", "Tasks": [task] }] } });
     for path in ["/v1/validate/job", "/v1/job/old/plan", "/v1/jobs"] {
         let answer = world.put(path, &body).await;
-        assert_eq!(answer.text.matches("blocks are not supported yet").count(), 1, "{path}: {}", answer.text);
+        assert_eq!(answer.text.matches("not supported yet").count(), 1, "{path}: {}", answer.text);
+        assert!(
+            answer.text.contains("partitions of Consul are not supported yet"),
+            "{path}: {}",
+            answer.text
+        );
     }
 }
