@@ -138,6 +138,18 @@ fn trust_itself(secured: &Secured) {
     }
 }
 
+/// An agent that is both server and client says where the logs of a collected allocation went.
+fn collected_logs_are_explained(secured: &Secured) {
+    let allocs = secured.ask("GET", "/v1/job/who/allocations", &Value::Null);
+    let id = allocs[0]["ID"].as_str().unwrap();
+    secured.nomadctl(&["job", "stop", "-detach", "who"]).expect(0);
+    eventually(SETTLE, || {
+        secured.ask("GET", &format!("/v1/client/allocation/{id}/gc"), &Value::Null);
+        let logs = secured.nomadctl(&["alloc", "logs", id]);
+        logs.stderr.contains("gc_max_allocs").then_some(())
+    });
+}
+
 /// The task asks the API by its own socket, and is answered what is its own and nothing else.
 pub(crate) fn a_task_says_who_it_is() {
     let mut secured = Secured::new();
@@ -174,6 +186,7 @@ pub(crate) fn a_task_says_who_it_is() {
     let events = run(Command::new("curl").args(["-sSN", "--max-time", "1", "-H", &header, &url])).stdout;
     assert!(events.contains("ACLTokenUpserted") && events.contains("VariableUpdated"), "{events}");
     assert!(!events.contains(CANARY) && !events.contains(&secured.token), "{events}");
+    collected_logs_are_explained(&secured);
     secured.nomadctl(&["job", "stop", "-purge", "-detach", "who"]).expect(0);
     let follow = ["-sSN", "-H", &header, &url];
     let mut follower = Running::start_program("curl".as_ref(), Path::new("/"), &follow);

@@ -42,8 +42,11 @@ pub(super) async fn place_for_heir<C: Cluster>(call: &mut Call<C>, id: AllocId) 
     }
     let state = call.backend.snapshot();
     let alloc = state.alloc(id).ok_or_else(|| unknown_alloc(id))?;
+    let own_node = call.backend.local_client().is_some_and(|client| client.node() == alloc.node);
     match local {
         Some(local) => Ok(Place::Here(local)),
+        // A server that is also its client would only ask itself.
+        None if own_node => Err(without_files(id)),
         None => ask_node(call, alloc.node).await,
     }
 }
