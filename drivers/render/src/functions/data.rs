@@ -7,13 +7,13 @@ use hmac::{Hmac, Mac};
 use sha2::{Digest, Sha256};
 
 use super::sources::Source;
-use crate::sprig::{Arguments, Function};
+use crate::sprig::{Arguments, Function, base64_decode};
 use crate::template::World;
 
 pub(super) const FUNCTIONS: [(&str, Function); 9] = [
-    ("base64Decode", |of| decoded(of, STANDARD.decode(unfolded(of)?))),
+    ("base64Decode", |of| base64_decode(of, &STANDARD)),
     ("base64Encode", |of| of.answer(STANDARD.encode(of.bytes(0)?))),
-    ("base64URLDecode", |of| decoded(of, URL_SAFE.decode(unfolded(of)?))),
+    ("base64URLDecode", |of| base64_decode(of, &URL_SAFE)),
     ("base64URLEncode", |of| of.answer(URL_SAFE.encode(of.bytes(0)?))),
     ("hmacSHA256Hex", |of| {
         let mut mac = Hmac::<Sha256>::new_from_slice(&of.bytes(1)?).map_err(|error| of.failed(error))?;
@@ -55,16 +55,6 @@ pub(super) const ENCODERS: [(&str, Source); 6] = [
 
 fn json(world: &World, of: &Arguments<'_>) -> Result<serde_json::Value, TemplateError> {
     Ok(world.records.json(of.value(0)?, str::to_owned))
-}
-
-/// Go skips line breaks, which the program `base64` puts in.
-fn unfolded(of: &Arguments<'_>) -> Result<String, TemplateError> {
-    Ok(of.text(0)?.replace(['\r', '\n'], ""))
-}
-
-fn decoded(of: &Arguments<'_>, bytes: Result<Vec<u8>, base64::DecodeError>) -> Result<Value, TemplateError> {
-    let bytes = bytes.map_err(|error| of.failed(error))?;
-    of.answer(crate::from_bytes(&bytes))
 }
 
 fn escaped(json: &str) -> String {

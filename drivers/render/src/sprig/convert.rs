@@ -1,7 +1,7 @@
 //! Conversions: JSON, base64, kinds of values, times.
 
 use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
+use base64::engine::general_purpose::{GeneralPurpose, STANDARD};
 use gotmpl::{TemplateError, Value};
 
 use super::arguments::text_of;
@@ -26,11 +26,7 @@ pub(super) const FUNCTIONS: [(&str, Function); 18] = [
         gotmpl::to_value(&value)
     }),
     ("b64enc", |of| of.answer(STANDARD.encode(of.bytes(0)?))),
-    ("b64dec", |of| {
-        let bytes =
-            STANDARD.decode(of.text(0)?.replace(['\r', '\n'], "")).map_err(|error| of.failed(error))?;
-        of.answer(crate::from_bytes(&bytes))
-    }),
+    ("b64dec", |of| base64_decode(of, &STANDARD)),
     ("kindOf", |of| of.answer(kind(of.value(0)?).to_owned())),
     ("typeOf", |of| of.answer(kind(of.value(0)?).to_owned())),
     ("kindIs", |of| Ok(Value::Bool(kind(of.value(1)?) == of.text(0)?))),
@@ -38,6 +34,12 @@ pub(super) const FUNCTIONS: [(&str, Function); 18] = [
     ("date", |of| date(of, of.value(1)?)),
     ("unixEpoch", |of| of.answer((of.int(0)? / 1_000_000_000).to_string())),
 ];
+
+/// Decodes the first argument. Go skips line breaks, which the program `base64` puts in.
+pub(crate) fn base64_decode(of: &Arguments<'_>, engine: &GeneralPurpose) -> Result<Value, TemplateError> {
+    let bytes = engine.decode(of.text(0)?.replace(['\r', '\n'], "")).map_err(|error| of.failed(error))?;
+    of.answer(crate::from_bytes(&bytes))
+}
 
 /// A time in Go's layout. Whole numbers are nanoseconds since the epoch, as the API has them; texts are RFC 3339.
 fn date(of: &Arguments<'_>, time: &Value) -> Result<Value, TemplateError> {

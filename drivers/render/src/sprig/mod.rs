@@ -17,7 +17,7 @@ use gotmpl::{FuncMap, Value};
 
 use arguments::text_of;
 pub(super) use arguments::{Arguments, Function, float_of, int_of};
-pub(super) use convert::json;
+pub(super) use convert::{base64_decode, json};
 
 /// Returns all functions by name.
 #[must_use]
