@@ -55,7 +55,7 @@ impl TaskCredentials {
     }
 
     /// Remembers the secrets of a task, as `name.key`.
-    pub(super) fn put_secrets(&self, task: &str, secrets: BTreeMap<String, String>) {
+    pub(crate) fn put_secrets(&self, task: &str, secrets: BTreeMap<String, String>) {
         self.lock().entry(Name::from(task)).or_default().secrets = Arc::new(secrets);
     }
 

@@ -10,6 +10,7 @@ use tokio::task::AbortHandle;
 
 use super::message::Message;
 use super::operate::{self, Previous};
+use super::redact::redact;
 use super::run::Engine;
 use super::runner::{Ended, Runner};
 use crate::clock;
@@ -19,8 +20,11 @@ use crate::templates::{self, Notes};
 
 impl Engine {
     /// Tells an allocation's machine what happened, and does what it wants.
-    pub(super) fn tell(&mut self, id: AllocId, event: Event) {
+    pub(super) fn tell(&mut self, id: AllocId, mut event: Event) {
         let Some(runner) = self.runners.get_mut(&id) else { return };
+        if let Event::Task { task, event } = &mut event {
+            redact(&runner.context.given, task, event);
+        }
         let was_over = runner.machine.is_over();
         let actions = runner.machine.handle(clock::now(), event);
         self.act(id, actions);

@@ -11,6 +11,7 @@ mod garbage;
 mod message;
 mod operate;
 mod push;
+mod redact;
 mod restore;
 mod run;
 mod runner;

@@ -98,10 +98,8 @@ pub(super) async fn prepare_task(
 
 /// Starts a task and records how to find it again, before anybody learns that it runs.
 pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, task: &Name) -> task::Event {
-    let failed = |message: String, recoverable| task::Event::StartFailed {
-        message: Name::from(context.given.redact(task, message)),
-        recoverable,
-    };
+    let failed =
+        |message: String, recoverable| task::Event::StartFailed { message: Name::from(message), recoverable };
     let wanted = context.task(task).map_or("", |task| task.driver.as_str());
     let Some(driver) = shared.drivers.get(wanted) else {
         return failed(format!("driver {wanted:?} is not available on this node"), false);

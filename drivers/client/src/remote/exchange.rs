@@ -103,8 +103,7 @@ pub(super) fn decode(name: &str, answer: &Answer, secret: &Value) -> Result<Valu
         Ok(json) => strings(&json["errors"]).join("; "),
         Err(_) => String::from_utf8_lossy(&answer.body).into_owned(),
     };
-    let hidden = strings(secret).into_iter().filter(|value| value.len() >= MIN_REDACTED);
-    let reason = hidden.fold(reason, |reason, value| reason.replace(value, "<redacted>"));
+    let reason = redacted(reason, strings(secret));
     let reason = reason.split_whitespace().collect::<Vec<_>>().join(" ");
     let reason: String =
         reason.trim_start_matches("1 error occurred: * ").chars().take(MAX_MESSAGE).collect();
@@ -116,7 +115,15 @@ pub(super) fn decode(name: &str, answer: &Answer, secret: &Value) -> Result<Valu
     Err(if passes { RemoteError::Unavailable(message) } else { RemoteError::Refused { status, message } })
 }
 
-fn strings(json: &Value) -> Vec<&str> {
+/// Removes secrets from a text; long ones first, since they may contain shorter ones.
+pub(crate) fn redacted(text: String, mut secrets: Vec<&str>) -> String {
+    secrets.retain(|secret| secret.len() >= MIN_REDACTED);
+    secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
+    secrets.into_iter().fold(text, |text, secret| text.replace(secret, "<redacted>"))
+}
+
+/// Every string in a document, however deep.
+pub(crate) fn strings(json: &Value) -> Vec<&str> {
     match json {
         Value::String(text) => vec![text],
         Value::Array(items) => items.iter().flat_map(strings).collect(),

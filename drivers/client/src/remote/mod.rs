@@ -12,7 +12,7 @@ mod vault;
 
 pub use consul::ConsulSettings;
 pub use exchange::RemoteError;
-pub(crate) use exchange::encode_path;
+pub(crate) use exchange::{encode_path, redacted, strings};
 pub(crate) use lease::Lease;
 pub(crate) use pacer::Pacer;
 pub use retry::RetryPolicy;

@@ -33,7 +33,6 @@ pub(super) async fn fetch(
         let failed = |error: &dyn std::error::Error, recoverable| {
             let message =
                 format!("failed to download artifact {:?}: {}", without_user(&wanted.source), chain(error));
-            let message = context.given.redact(task, message);
             SetupError { kind: TaskEventKind::ArtifactFailure { message: Name::from(message) }, recoverable }
         };
         let destination =

@@ -33,7 +33,7 @@ pub(crate) async fn render_first(
         if recoverable {
             return SetupError::new(&failed, true);
         }
-        let reason = Name::from(context.given.redact(notes.task(), chain(&failed)));
+        let reason = Name::from(chain(&failed));
         let kind = TaskEventKind::Killing { kill_timeout: Nanos::ZERO, reason };
         SetupError { kind, recoverable }
     })
@@ -76,7 +76,7 @@ async fn render_until_complete(
             return Err(TemplateError::NotOurs(path.to_owned()));
         }
         if !progress {
-            told.report(context, notes, known, &rendered).await?;
+            told.report(notes, known, &rendered).await?;
         }
         let needs = needs_of(&rendered);
         known.learn(shared, context, &plan, &needs, !progress).await?;

@@ -1,13 +1,14 @@
 //! Events that name what the templates of a task are waiting for.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use render::{Answer, ConsulEndpoint, Need, Rendered};
+use render::{Answer, ConsulEndpoint, Need, Rendered, VaultOperation};
 
 use super::Notes;
 use super::answers::TemplateData;
 use super::notes::template_event;
 use super::plan::TemplateError;
+use crate::remote::{RemoteError, redacted, strings};
 use crate::task::AllocContext;
 
 /// Needs that one event names.
@@ -21,18 +22,21 @@ impl Missing {
     /// Names what is missing or failing, unless the last event did. Fails once the retries of a need are used up.
     pub(super) async fn report(
         &mut self,
-        context: &AllocContext,
         notes: &Notes,
         known: &TemplateData,
         rendered: &[Rendered],
     ) -> Result<(), TemplateError> {
         let mut needs: BTreeSet<&Need> = rendered.iter().flat_map(|one| &one.missing).collect();
         let mut reasons = BTreeSet::new();
+        let answers = known.answers();
         for (need, problem) in
             known.problems.iter().filter(|(need, _)| rendered.iter().any(|one| one.needs.contains(need)))
         {
             if problem.is_final {
-                return Err(TemplateError::Exhausted(need.to_string(), problem.error.clone()));
+                let mut error = problem.error.clone();
+                let (RemoteError::Unavailable(message) | RemoteError::Refused { message, .. }) = &mut error;
+                *message = without_secrets(&answers, message);
+                return Err(TemplateError::Exhausted(without_secrets(&answers, &need.to_string()), error));
             }
             needs.insert(need);
             reasons.insert(problem.error.to_string());
@@ -46,12 +50,27 @@ impl Missing {
             message += &format!(": {}", reasons.into_iter().take(MAX_NAMED).collect::<Vec<_>>().join("; "));
         }
         if !message.is_empty() && message != self.0 {
-            let text = context.given.redact(notes.task(), format!("Missing: {message}"));
+            let text = format!("Missing: {}", without_secrets(&answers, &message));
             notes.note(template_event(text)).await;
         }
         self.0 = message;
         Ok(())
     }
+}
+
+/// Removes what templates have read from Vault and from variables: they can build a path out of it.
+fn without_secrets(answers: &BTreeMap<Need, Answer>, text: &str) -> String {
+    let mut secrets = Vec::new();
+    for (need, answer) in answers {
+        if let Answer::Items(items) = answer {
+            secrets.extend(items.values().map(String::as_str));
+        } else if let (Need::Vault(query), Answer::Json(response)) = (need, answer)
+            && query.operation != VaultOperation::List
+        {
+            secrets.extend(strings(&response["data"]));
+        }
+    }
+    redacted(text.to_owned(), secrets)
 }
 
 /// Explains why a Consul service of the task's own group has no instances before the task starts.
@@ -74,5 +93,33 @@ pub(super) async fn note_own_services(context: &AllocContext, notes: &Notes, kno
                 format!("{need} is empty: it belongs to this group, and is registered only after the start");
             notes.note(template_event(message)).await;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use render::{Place, VaultQuery};
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_path_that_was_built_from_a_secret_does_not_show_it() {
+        let vault = |operation| {
+            Need::Vault(VaultQuery { operation, path: "secret/app".to_owned(), data: BTreeMap::new() })
+        };
+        let response = |data| Answer::Json(Arc::new(json!({ "data": data })));
+        let items = BTreeMap::from([("word".to_owned(), "hunter2-long".to_owned())]);
+        let answers = BTreeMap::from([
+            (vault(VaultOperation::Read), response(json!({ "data": { "word": "hunter2", "short": "kv" } }))),
+            (vault(VaultOperation::List), response(json!({ "keys": ["listed"] }))),
+            (Need::Variable(Place::default()), Answer::Items(items)),
+        ]);
+        assert_eq!(
+            without_secrets(&answers, "kv.block(listed/hunter2), file(/hunter2-long)"),
+            "kv.block(listed/<redacted>), file(/<redacted>)"
+        );
     }
 }

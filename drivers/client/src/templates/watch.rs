@@ -53,13 +53,12 @@ pub(crate) async fn watch(shared: Arc<Shared>, context: Arc<AllocContext>, notes
             // Nothing that they show can change.
             Ok(false) => return,
             Err(error @ TemplateError::Exhausted(..)) => {
-                let reason = format!("Template failed: {}", chain(&error));
-                let reason = context.given.redact(notes.task(), reason).into();
+                let reason = format!("Template failed: {}", chain(&error)).into();
                 return notes.tell(Event::Fail { reason }).await;
             }
             Err(error) => {
                 let text = format!("Template cannot be rendered again: {}", chain(&error));
-                notes.note(template_event(context.given.redact(notes.task(), text))).await;
+                notes.note(template_event(text)).await;
                 tokio::time::sleep(RETRY).await;
                 // What it failed on may have been corrected meanwhile.
                 known = TemplateData::new(known.access);
@@ -114,7 +113,7 @@ async fn follow(
     }
     let followed = plan.templates.iter().zip(rendered).filter(|(planned, _)| !planned.spec.once);
     let followed: Vec<Rendered> = followed.map(|(_, rendered)| rendered).collect();
-    missing.report(context, notes, known, &followed).await?;
+    missing.report(notes, known, &followed).await?;
     known.learn(shared, context, plan, &needs, true).await?;
     Ok(true)
 }
