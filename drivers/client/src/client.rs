@@ -27,7 +27,7 @@ use crate::start::{self, StartError};
 use crate::stats::{self, AllocStats, HostStats};
 use crate::sweep::{remove_empty_cgroup, sweep_leftovers};
 use crate::volumes::{self, NodeVolume, VolumeError};
-use crate::{Config, LinkError, Registration, ServerLink};
+use crate::{Config, LinkError, Registration, ServerLink, VaultSettings};
 
 /// How long the servers may take for the last words of a client.
 const LAST_WORDS: Duration = Duration::from_secs(1);
@@ -179,6 +179,13 @@ impl Client {
             })
         };
         self.shared.all_seen().into_iter().filter_map(local).collect()
+    }
+
+    /// Uses other settings for Vault from the next request on. A client that started without Vault stays without.
+    pub fn configure_vault(&self, settings: VaultSettings) {
+        if let Some(vault) = &self.shared.vault {
+            vault.configure(settings);
+        }
     }
 
     /// Returns the host's figures. Blocks shortly.

@@ -16,7 +16,7 @@ use crate::drivers::Drivers;
 use crate::foreign::{self, Foreign};
 use crate::network::Networks;
 use crate::node::metadata::Dynamic;
-use crate::remote::Pacer;
+use crate::remote::{Pacer, VaultServer};
 use crate::reports::Reports;
 use crate::services::Results;
 use crate::services::consul::Consul;
@@ -53,6 +53,8 @@ pub(crate) struct Shared {
     pub(crate) checks: Results,
     pub(crate) consul: Consul,
     pub(crate) consul_logins: Pacer,
+    /// Vault, with settings that may be newer than those in `config`.
+    pub(crate) vault: Option<VaultServer>,
     pub(crate) vault_logins: Pacer,
     pub(crate) vault_reads: Semaphore,
     pub(crate) volumes: Volumes,
@@ -113,6 +115,7 @@ impl Shared {
     pub(crate) fn new(parts: Parts) -> Self {
         let consul = Consul::new(&parts.db);
         Self {
+            vault: parts.config.vault.clone().map(VaultServer::new),
             config: parts.config,
             drivers: parts.drivers,
             devices: parts.devices,

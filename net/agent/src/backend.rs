@@ -123,6 +123,7 @@ impl AgentBackend {
     pub(crate) fn set_client(&self, client: &Arc<Client>, link: &Arc<QuicLink>) {
         let _ = self.link.set(Arc::clone(link));
         let _ = self.local.set(Arc::clone(client));
+        self.reload.configures(client);
         let _ = self.client.set(Arc::new(ApiClient(Arc::clone(client))));
     }
 

@@ -1,10 +1,11 @@
 //! Reading the configuration again while the agent runs.
 //!
-//! What can change without a restart: the level of the log, and the contents of the files of the `tls` block. Everything else
-//! is said to need one.
+//! What can change without a restart: the level of the log, the contents of the files of the `tls` block, and how a client
+//! reaches Vault. Everything else is said to need one.
 
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
+use client::Client;
 use tokio::sync::watch;
 use wire::{Endpoint, with_causes};
 
@@ -19,6 +20,7 @@ pub(crate) type Source = dyn Fn() -> Result<AgentConfig, ConfigError> + Send + S
 #[derive(Clone, Default)]
 pub struct Reload {
     source: Option<Arc<Source>>,
+    client: Arc<OnceLock<Weak<Client>>>,
     certificates: Arc<OnceLock<Certificates>>,
     /// The `tls` block that was read last, once one was read again.
     tls: Arc<Mutex<Option<TlsSection>>>,
@@ -51,6 +53,11 @@ impl Reload {
         Self { source: Some(Arc::new(source)), ..Self::default() }
     }
 
+    /// Tells which client runs in the agent; once, when it has started.
+    pub(crate) fn configures(&self, client: &Arc<Client>) {
+        let _ = self.client.set(Arc::downgrade(client));
+    }
+
     /// Tells where the certificates are used; once, when the agent is assembled.
     pub(crate) fn renews(&self, certificates: Certificates) {
         let _ = self.certificates.set(certificates);
@@ -80,9 +87,14 @@ impl Reload {
         if config.has_certificates() {
             *self.tls.lock().unwrap_or_else(PoisonError::into_inner) = Some(config.tls.clone());
         }
+        if let Some((client, vault)) =
+            self.client.get().and_then(Weak::upgrade).zip(config.vault.for_client())
+        {
+            client.configure_vault(vault);
+        }
         tracing::info!(
             level = config.log_level,
-            "the configuration was read again: log level and certificates count now, all else after a restart"
+            "the configuration was read again: log level, certificates and the way to Vault count now, all else after a restart"
         );
         Ok(())
     }

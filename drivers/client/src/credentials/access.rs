@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
 use crate::background::Background;
-use crate::remote::{Lease, Vault, VaultSettings};
+use crate::remote::{Lease, Vault, VaultServer};
 use crate::state_db::StateDb;
 use crate::watchers::Watchers;
 
@@ -106,8 +106,8 @@ impl Access {
     }
 
     /// Vault with the task's current token.
-    pub(crate) fn vault<'a>(&self, settings: &'a VaultSettings) -> Option<Vault<'a>> {
-        self.vault_token().map(|held| settings.session(&held.namespace, held.token))
+    pub(crate) fn vault<'a>(&self, server: &'a VaultServer) -> Option<Vault<'a>> {
+        self.vault_token().map(|held| server.session(&held.namespace, held.token))
     }
 
     /// The variables by which the task finds its tokens.

@@ -32,12 +32,14 @@ pub(super) struct Login<'a> {
 
 impl Login<'_> {
     pub(super) async fn vault(&self, block: &model::Vault) -> Result<VaultToken, CredentialError> {
-        let settings = self.shared.config.vault.as_ref().ok_or(CredentialError::Disabled("Vault"))?;
+        let server = self.shared.vault.as_ref().ok_or(CredentialError::Disabled("Vault"))?;
         let namespaces = [&block.namespace, &self.context.job.vault_namespace];
-        let namespace = namespaces.into_iter().find(|name| !name.is_empty()).unwrap_or(&settings.namespace);
+        let own = namespaces.into_iter().find(|name| !name.is_empty());
         let exchange = |identity: Secret| async move {
+            let settings = server.settings();
+            let namespace = own.unwrap_or(&settings.namespace);
             let now = clock::now();
-            let auth = settings
+            let auth = server
                 .session(namespace, Secret::default())
                 .within(TIMEOUT)
                 .login(&block.role, &identity)
@@ -51,7 +53,7 @@ impl Login<'_> {
                 lease: Lease::granted(now, &auth, chance()),
             })
         };
-        self.run("Vault", VAULT_IDENTITY, &self.shared.vault_logins, || settings.outage(), exchange).await
+        self.run("Vault", VAULT_IDENTITY, &self.shared.vault_logins, || server.outage(), exchange).await
     }
 
     pub(super) async fn consul(&self, settings: &ConsulSettings) -> Result<Secret, CredentialError> {

@@ -16,7 +16,7 @@ use super::identities::{CredentialError, write_tokens};
 use super::login::Login;
 use crate::background::Background;
 use crate::clock;
-use crate::remote::{Backoff, Lease, RemoteError, VaultSettings, chance};
+use crate::remote::{Backoff, Lease, RemoteError, VaultServer, chance};
 use crate::setup::SetupError;
 use crate::shared::Shared;
 use crate::task::AllocContext;
@@ -72,12 +72,12 @@ pub(crate) fn resume(shared: &Arc<Shared>, context: &Arc<AllocContext>, notes: &
 
 async fn keep_valid(shared: Arc<Shared>, context: Arc<AllocContext>, notes: Notes, access: Arc<Access>) {
     let Some(task) = context.task(notes.task()) else { return };
-    let (Some(settings), Some(block)) = (&shared.config.vault, &task.vault) else { return };
+    let (Some(server), Some(block)) = (&shared.vault, &task.vault) else { return };
     let login = Login { shared: &shared, context: &context, notes: &notes };
     let mut next_check = Instant::now();
     loop {
         next_check = next_check.max(Instant::now() + GRACE);
-        renew(settings, &access, &mut next_check).await;
+        renew(server, &access, &mut next_check).await;
         let mut told = String::new();
         let token = loop {
             let problem = match login.vault(block).await {
@@ -100,7 +100,7 @@ async fn keep_valid(shared: Arc<Shared>, context: Arc<AllocContext>, notes: Note
 }
 
 /// Renews the token until it has to be replaced.
-async fn renew(settings: &VaultSettings, access: &Access, next_check: &mut Instant) {
+async fn renew(server: &VaultServer, access: &Access, next_check: &mut Instant) {
     let mut backoff = Backoff::default();
     while let Some(VaultToken { token, namespace, lease }) = access.vault_token() {
         let denied = async {
@@ -113,7 +113,7 @@ async fn renew(settings: &VaultSettings, access: &Access, next_check: &mut Insta
         }
         let now = clock::now();
         let Some(increment) = lease.renewal(now) else { return };
-        let vault = settings.session(&namespace, token).within(TIMEOUT);
+        let vault = server.session(&namespace, token).within(TIMEOUT);
         let lease = match vault.renew_self(increment).await {
             Ok(response) => {
                 backoff.reset();
@@ -174,9 +174,9 @@ pub(crate) fn release(
     let (current, shared, alloc) = (tokens.vault?, Arc::clone(shared), context.id);
     let replaced = tokens.replaced.filter(|held| held.lease.expires > clock::now());
     Some(async move {
-        let Some(settings) = &shared.config.vault else { return };
+        let Some(server) = &shared.vault else { return };
         for held in std::iter::once(current).chain(replaced) {
-            let vault = settings.session(&held.namespace, held.token).within(TIMEOUT);
+            let vault = server.session(&held.namespace, held.token).within(TIMEOUT);
             // It is refused for batch tokens, and for those that are gone already.
             if let Err(RemoteError::Unavailable(reason)) =
                 vault.request("POST", "auth/token/revoke-self", &Value::Null).await

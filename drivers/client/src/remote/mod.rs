@@ -8,6 +8,8 @@ mod exchange;
 mod lease;
 mod pacer;
 mod retry;
+#[cfg(test)]
+mod tests;
 mod vault;
 
 pub use consul::ConsulSettings;
@@ -18,4 +20,4 @@ pub(crate) use pacer::Pacer;
 pub use retry::RetryPolicy;
 pub(crate) use retry::{Backoff, chance};
 pub use vault::VaultSettings;
-pub(crate) use vault::{Vault, fingerprint as fingerprint_vault};
+pub(crate) use vault::{Vault, VaultServer, fingerprint as fingerprint_vault};

@@ -3,7 +3,7 @@
 //! Limits: each takes at most [`TIMEOUT`]; one redirect of a standby is followed, never from HTTPS to HTTP.
 
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
 use hyper::{Request, StatusCode};
@@ -72,6 +72,25 @@ impl VaultSettings {
         let is_plain = |url: &Url| url[Position::AfterPath..].is_empty() && !url.authority().contains('@');
         Url::parse(&self.address).is_ok_and(|url| matches!(url.scheme(), "http" | "https") && is_plain(&url))
     }
+}
+
+/// The Vault of a client. Every request uses the settings that were given last.
+pub(crate) struct VaultServer(RwLock<Arc<VaultSettings>>);
+
+impl VaultServer {
+    pub(crate) fn new(settings: VaultSettings) -> Self {
+        Self(RwLock::new(Arc::new(settings)))
+    }
+
+    /// The settings in force.
+    pub(crate) fn settings(&self) -> Arc<VaultSettings> {
+        Arc::clone(&self.0.read().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// Replaces the settings, also for sessions that have begun.
+    pub(crate) fn configure(&self, settings: VaultSettings) {
+        *self.0.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(settings);
+    }
 
     /// Returns why Vault cannot take logins now.
     pub(crate) async fn outage(&self) -> Option<String> {
@@ -90,13 +109,13 @@ impl VaultSettings {
 
     /// Makes requests in a namespace with a token; both may be empty.
     pub(crate) fn session(&self, namespace: &str, token: Secret) -> Vault<'_> {
-        Vault { settings: self, namespace: namespace.to_owned(), token, timeout: TIMEOUT }
+        Vault { server: self, namespace: namespace.to_owned(), token, timeout: TIMEOUT }
     }
 }
 
 /// Vault as the holder of one token sees it.
 pub(crate) struct Vault<'a> {
-    settings: &'a VaultSettings,
+    server: &'a VaultServer,
     namespace: String,
     token: Secret,
     timeout: Duration,
@@ -120,8 +139,9 @@ impl Vault<'_> {
 
     /// Exchanges an identity for a token; returns the `auth` object of the response.
     pub(crate) async fn login(&self, role: &str, identity: &Secret) -> Result<Value, RemoteError> {
-        let role = if role.is_empty() { &self.settings.role } else { role };
-        let path = format!("auth/{}/login", self.settings.auth_path.trim_matches('/'));
+        let settings = self.server.settings();
+        let role = if role.is_empty() { &settings.role } else { role };
+        let path = format!("auth/{}/login", settings.auth_path.trim_matches('/'));
         let body = json!({ "role": role, "jwt": identity.reveal() });
         Ok(decode(NAME, &self.send("POST", &path, &body).await?, &body["jwt"])?["auth"].clone())
     }
@@ -133,7 +153,8 @@ impl Vault<'_> {
 
     async fn send(&self, method: &str, path: &str, body: &Value) -> Result<Answer, RemoteError> {
         let (path, query) = path.split_at(path.find('?').unwrap_or(path.len()));
-        let url = format!("{}/v1/{}{query}", self.settings.address.trim_end_matches('/'), encode_path(path));
+        let settings = self.server.settings();
+        let url = format!("{}/v1/{}{query}", settings.address.trim_end_matches('/'), encode_path(path));
         let url =
             Url::parse(&url).map_err(|error| RemoteError::Unavailable(format!("vault.address: {error}")))?;
         let answer = self.send_to(method, &url, body).await?;
@@ -147,7 +168,7 @@ impl Vault<'_> {
     }
 
     async fn send_to(&self, method: &str, url: &Url, body: &Value) -> Result<Answer, RemoteError> {
-        let (settings, host) = (self.settings, url.host_str().unwrap_or_default());
+        let (settings, host) = (self.server.settings(), url.host_str().unwrap_or_default());
         let name = if settings.tls_server_name.is_empty() { host } else { &settings.tls_server_name };
         let tls = (url.scheme() == "https").then(|| Tls {
             name: name.trim_matches(['[', ']']).to_owned(),
@@ -170,9 +191,9 @@ impl Vault<'_> {
 
 /// Keeps the node's `vault.*` attributes up to date. They stay during an outage.
 pub(crate) async fn fingerprint(shared: Arc<Shared>) {
-    let Some(settings) = &shared.config.vault else { return };
+    let Some(vault) = &shared.vault else { return };
     loop {
-        let status = settings.status().await.unwrap_or_default();
+        let status = vault.status().await.unwrap_or_default();
         let attribute =
             |key: &str| Some((Name::from(format!("vault.{key}")), Name::from(status[key].as_str()?)));
         shared.set_attributes(

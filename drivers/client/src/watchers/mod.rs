@@ -121,7 +121,7 @@ pub(crate) async fn resume(shared: &Arc<Shared>, access: &Arc<Access>) {
 
 /// Why a need cannot be watched.
 fn refusal(shared: &Shared, access: &Access, table: &Table, need: &Need) -> Option<String> {
-    Some(match (need, &shared.config.vault) {
+    Some(match (need, &shared.vault) {
         _ if table.closed => "the task has ended".to_owned(),
         _ if table.entries.len() >= MAX_WATCHERS => {
             format!("a task may make at most {MAX_WATCHERS} different queries")

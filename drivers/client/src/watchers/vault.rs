@@ -90,7 +90,7 @@ pub(crate) async fn read(shared: &Shared, access: &Access, query: &VaultQuery) -
 }
 
 fn session<'a>(shared: &'a Shared, access: &Access) -> Result<Vault<'a>, RemoteError> {
-    let vault = shared.config.vault.as_ref().and_then(|settings| access.vault(settings));
+    let vault = shared.vault.as_ref().and_then(|server| access.vault(server));
     vault.ok_or_else(|| RemoteError::not_found("the task has no Vault token"))
 }
 
