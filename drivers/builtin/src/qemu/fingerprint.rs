@@ -19,9 +19,7 @@ static KNOWN: Mutex<Option<(Program, String)>> = Mutex::new(None);
 
 /// Returns the driver's state.
 pub(super) async fn fingerprint(name: &str) -> Fingerprint {
-    let kinds = std::iter::once(std::env::consts::ARCH).chain(KINDS);
-    let Some(program) = kinds.map(|kind| format!("qemu-system-{kind}")).find_map(|name| program::find(&name))
-    else {
+    let Some(program) = emulator(std::env::consts::ARCH, program::find) else {
         return Fingerprint::undetected("no emulator (qemu-system-x86_64 or another one) in PATH");
     };
     let known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner).clone();
@@ -40,6 +38,11 @@ pub(super) async fn fingerprint(name: &str) -> Fingerprint {
     found
 }
 
+/// Finds the emulator of the host's own kind of machine, or else any other.
+fn emulator<T>(host: &str, find: impl Fn(&str) -> Option<T>) -> Option<T> {
+    std::iter::once(host).chain(KINDS).find_map(|kind| find(&format!("qemu-system-{kind}")))
+}
+
 async fn ask(program: &Program) -> Option<String> {
     let mut command = tokio::process::Command::new(&program.0);
     let output = command.arg("--version").stdin(Stdio::null()).kill_on_drop(true).output();
@@ -54,4 +57,21 @@ pub(super) fn version(text: &str) -> Option<String> {
     let rest = text.split_once("version ")?.1;
     let end = rest.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(rest.len());
     Some(rest[..end].to_owned()).filter(|version| !version.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn any_emulator_will_do_and_that_of_the_host_comes_first() {
+        let (arm, x86) = ("qemu-system-aarch64", "qemu-system-x86_64");
+        let found = |host: &str, installed: &[&'static str]| {
+            emulator(host, |name| installed.iter().copied().find(|one| *one == name))
+        };
+        assert_eq!(found("aarch64", &[arm]), Some(arm));
+        assert_eq!(found("aarch64", &[x86, arm]), Some(arm));
+        assert_eq!(found("x86_64", &[arm]), Some(arm));
+        assert_eq!(found("aarch64", &[]), None);
+    }
 }
