@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use lifecycle::Phase;
 use model::{
-    CsiClaim, CsiError, CsiErrorKind, CsiPlugin, NodeCapability, Sharing, TaskEventKind, VolumeRequest,
-    Writers, csi_backoff,
+    AllocId, CsiClaim, CsiError, CsiErrorKind, CsiPlugin, NodeCapability, Sharing, TaskEventKind,
+    VolumeRequest, Writers, csi_backoff,
 };
 use sandbox::mount_table::mounts_below;
 use tokio::time::{Instant, sleep};
@@ -109,15 +109,8 @@ async fn claim(shared: &Shared, alloc: &AllocContext, ask: &VolumeRequest) -> Re
     };
     let (volume, key) = (&grant.volume, grant.volume.key());
     let plugin = shared.csi_plugins.serving(&volume.plugin_id, CsiPlugin::is_node)?;
-    let writes_alone =
-        !ask.read_only && Sharing::of(&ask.access_mode).is_some_and(|mode| mode.writers == Writers::One);
-    let in_the_way = shared.csi_mounts.select(|other| {
-        // Plugins may refuse a second target for a single-node volume.
-        let leaves = other.ended && ask.access_mode.starts_with("single-node");
-        // One that the servers gave up as lost writes until it has stopped.
-        let still_writes = writes_alone && !other.ended && !other.read_only && other.alloc != alloc.id;
-        other.volume == key && !other.forced && (leaves || still_writes)
-    });
+    let in_the_way =
+        shared.csi_mounts.select(|other| other.volume == key && is_in_the_way(other, alloc.id, ask));
     if let Some(other) = in_the_way.first() {
         return Err(CsiError::transient(format!("it is still mounted for allocation {}", other.alloc)));
     }
@@ -139,6 +132,17 @@ async fn claim(shared: &Shared, alloc: &AllocContext, ask: &VolumeRequest) -> Re
         error: None,
         arguments: Some(Arc::new(MountArguments { access: volume.access_for(ask), grant })),
     })
+}
+
+/// Whether another mount of the same volume on this node has to go before `alloc` gets its own.
+fn is_in_the_way(other: &MountRecord, alloc: AllocId, ask: &VolumeRequest) -> bool {
+    let writes_alone =
+        !ask.read_only && Sharing::of(&ask.access_mode).is_some_and(|mode| mode.writers == Writers::One);
+    // Plugins may refuse a second target for a single-node volume.
+    let leaves = other.ended && ask.access_mode.starts_with("single-node");
+    // One that the servers gave up as lost writes until it has stopped.
+    let still_writes = writes_alone && !other.ended && !other.read_only && other.alloc != alloc;
+    !other.forced && (leaves || still_writes)
 }
 
 /// Tries once to mount a volume. If the task is stopped meanwhile the attempt runs to its end, so that the unmount cannot
@@ -230,4 +234,56 @@ pub(super) async fn inspect(shared: &Shared, target: PathBuf) -> Option<MountPro
         }
     };
     shared.block(look).await.flatten()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn writer() -> MountRecord {
+        MountRecord {
+            alloc: AllocId(1),
+            volume: ("default".into(), "db".into()),
+            plugin: "disks".to_owned(),
+            remote_id: "db".to_owned(),
+            base: PathBuf::new(),
+            staging: None,
+            target: "db".to_owned(),
+            read_only: false,
+            progress: MountProgress::Mounted,
+            ended: false,
+            forced: false,
+            arguments: None,
+            error: None,
+        }
+    }
+
+    fn waits(other: &MountRecord, access_mode: &str, read_only: bool) -> bool {
+        let ask = VolumeRequest { access_mode: access_mode.into(), read_only, ..VolumeRequest::default() };
+        is_in_the_way(other, AllocId(2), &ask)
+    }
+
+    #[test]
+    fn a_second_writer_waits_until_the_first_is_unmounted() {
+        for mode in ["single-node-writer", "multi-node-single-writer"] {
+            assert!(waits(&writer(), mode, false), "{mode}");
+            assert!(!waits(&writer(), mode, true), "{mode}: a reader");
+            assert!(
+                !waits(&MountRecord { read_only: true, ..writer() }, mode, false),
+                "{mode}: beside a reader"
+            );
+            assert!(
+                !waits(&MountRecord { alloc: AllocId(2), ..writer() }, mode, false),
+                "{mode}: its own mount"
+            );
+            assert!(
+                !waits(&MountRecord { forced: true, ..writer() }, mode, false),
+                "{mode}: unmounted by force"
+            );
+        }
+        assert!(!waits(&writer(), "multi-node-multi-writer", false));
+        let ended = MountRecord { ended: true, ..writer() };
+        assert!(waits(&ended, "single-node-writer", false));
+        assert!(!waits(&ended, "multi-node-single-writer", false));
+    }
 }
