@@ -117,16 +117,44 @@ fn fields_are_filled(cluster: &DevCluster, alloc: &Value) {
     cluster.nomadctl(&["acl", "token", "self"]).expect(1);
 }
 
+/// Metrics of a client that the usual dashboards show, after `nomad.client.`.
+const OF_CLIENT: &str = "allocated.cpu allocated.memory allocated.disk unallocated.cpu unallocated.memory \
+    unallocated.disk allocations.running allocations.pending allocations.terminal allocations.blocked \
+    allocations.migrating tasks.running tasks.pending tasks.dead uptime host.cpu.total host.cpu.idle host.memory.total \
+    host.memory.available host.disk.used_percent allocs.running allocs.restart allocs.oom_killed allocs.failed \
+    allocs.complete allocs.cpu.allocated allocs.cpu.total_percent allocs.memory.allocated allocs.memory.max_allocated \
+    allocs.memory.rss allocs.memory.usage allocs.memory.kernel_usage";
+
+/// The same of a leader, after `nomad.`.
+const OF_SERVER: &str = "runtime.alloc_bytes runtime.num_goroutines state.snapshotIndex raft.lastIndex raft.apply \
+    raft.commitTime raft.fsm.apply nomad.broker.total_ready nomad.broker.total_unacked nomad.broker.wait_time \
+    nomad.blocked_evals.total_blocked nomad.blocked_evals.total_escaped nomad.blocked_evals.total_quota_limit \
+    nomad.blocked_evals.cpu nomad.heartbeat.active nomad.job_status.running nomad.job_summary.running \
+    nomad.plan.queue_depth nomad.plan.evaluate nomad.plan.submit nomad.plan.apply nomad.worker.dequeue_eval \
+    nomad.worker.invoke_scheduler.service nomad.fsm.register_job nomad.client.register nomad.client.update_alloc \
+    nomad.rpc.request nomad.rpc.query nomad.job.register";
+
 fn dashboards_find_their_metrics(cluster: &DevCluster, alloc: &Value) {
     let node = cluster.get(&format!("/v1/node/{}", alloc["NodeID"].as_str().unwrap()));
     let client = format!("http://{}", node["HTTPAddr"].as_str().unwrap());
-    let of_client = "allocs.cpu.allocated allocs.memory.allocated host.cpu.total tasks.running allocations.blocked \
-                     allocations.migrating node_status node_scheduling_eligibility \"disk\"";
-    let of_server = "nomad.broker. blocked_evals.cpu raft.lastIndex runtime.alloc_bytes num_goroutines";
-    for (address, names) in [(&client, of_client), (&cluster.address, of_server)] {
+    let scrape = |address: &str, prefix: &str, names: &str| {
+        let url = format!("{address}/v1/metrics?format=prometheus");
         eventually(SETTLE, || {
-            let metrics = get(address, "/v1/metrics").to_string();
-            names.split_whitespace().all(|name| metrics.contains(name)).then_some(())
-        });
+            let text = run(Command::new("curl").args(["-s", "--max-time", "10", &url])).stdout;
+            let has = |name: &str| text.contains(&format!("# TYPE {prefix}{} ", name.replace('.', "_")));
+            let complete = names.split_whitespace().all(has);
+            complete.then_some(text)
+        })
+    };
+    let scraped =
+        scrape(&client, "nomad_client_", OF_CLIENT) + &scrape(&cluster.address, "nomad_", OF_SERVER);
+    for label in ["node_status=", "node_scheduling_eligibility=", "disk=", "quantile="] {
+        assert!(scraped.contains(label), "{label}");
+    }
+    let (_, table) = include_str!("../../docs/production.md").split_once("| missing | why |").unwrap();
+    let cells = table.lines().skip(2).map_while(|row| row.split('|').nth(1));
+    for name in cells.flat_map(|cell| cell.split('`').skip(1).step_by(2)) {
+        let start = format!("# TYPE nomad_{} ", name.replace('.', "_")).replace("* ", "");
+        assert!(!scraped.contains(&start), "the manual says that {name} is missing");
     }
 }

@@ -27,7 +27,7 @@ use crate::start::{self, StartError};
 use crate::stats::{self, AllocStats, HostStats};
 use crate::sweep::{remove_empty_cgroup, sweep_leftovers};
 use crate::volumes::{self, NodeVolume, VolumeError};
-use crate::{Config, LinkError, Registration, ServerLink, VaultSettings};
+use crate::{AllocWait, Config, LinkError, Registration, ServerLink, TaskCounts, VaultSettings};
 
 /// How long the servers may take for the last words of a client.
 const LAST_WORDS: Duration = Duration::from_secs(1);
@@ -63,6 +63,10 @@ pub struct LocalAlloc {
     pub ended: bool,
     /// What each of its tasks does, by name.
     pub tasks: Vec<(Name, RunState)>,
+    /// What has happened to each of its tasks.
+    pub counts: BTreeMap<Name, TaskCounts>,
+    /// What it waits for before it begins.
+    pub wait: Option<AllocWait>,
 }
 
 /// A running client. Dropping it is like a crash: tasks go on and nobody is told.
@@ -176,6 +180,8 @@ impl Client {
                 running: seen.tasks.iter().any(|(_, state)| *state == RunState::Running),
                 ended: all(RunState::Dead),
                 tasks: seen.tasks,
+                counts: seen.counts,
+                wait: seen.wait,
             })
         };
         self.shared.all_seen().into_iter().filter_map(local).collect()

@@ -24,7 +24,7 @@ use crate::state_db::StateDb;
 use crate::stats::Samples;
 use crate::task::AllocContext;
 use crate::volumes::Volumes;
-use crate::{Config, Registration, ServerLink};
+use crate::{AllocWait, Config, Registration, ServerLink, TaskCounts};
 
 /// Directories and lookups that block a thread at the same time.
 const BLOCKING: usize = 8;
@@ -84,6 +84,10 @@ pub(crate) struct Shared {
 pub(crate) struct Seen {
     /// States of its tasks.
     pub(crate) tasks: Vec<(Name, RunState)>,
+    /// What has happened to its tasks.
+    pub(crate) counts: BTreeMap<Name, TaskCounts>,
+    /// What it waits for.
+    pub(crate) wait: Option<AllocWait>,
     /// Whether its directory is there.
     pub(crate) has_dir: bool,
     /// What it runs.
@@ -216,8 +220,27 @@ impl Shared {
 
     /// Shows the states of an allocation's tasks.
     pub(crate) fn show_tasks(&self, alloc: AllocId, tasks: &TaskStates) {
-        let tasks = tasks.iter().map(|(name, state)| (Name::clone(name), state.state)).collect();
-        self.lock().entry(alloc).or_default().tasks = tasks;
+        let mut all = self.lock();
+        let seen = all.entry(alloc).or_default();
+        seen.tasks = tasks.iter().map(|(name, state)| (Name::clone(name), state.state)).collect();
+        for (name, state) in tasks.iter() {
+            let counts = seen.counts.entry(Name::clone(name)).or_default();
+            (counts.restarts, counts.failed) = (state.restarts, state.failed);
+        }
+    }
+
+    /// Shows what an allocation waits for.
+    pub(crate) fn show_wait(&self, alloc: AllocId, wait: Option<AllocWait>) {
+        if let Some(seen) = self.lock().get_mut(&alloc) {
+            seen.wait = wait;
+        }
+    }
+
+    /// Counts that a task was killed for lack of memory.
+    pub(crate) fn count_oom_kill(&self, alloc: AllocId, task: &Name) {
+        if let Some(seen) = self.lock().get_mut(&alloc) {
+            seen.counts.entry(Name::clone(task)).or_default().oom_kills += 1;
+        }
     }
 
     /// Returns the place of what the tasks of an allocation are given: always the same one.

@@ -23,6 +23,9 @@ pub(crate) fn of_server(server: &Server, all: &mut Gauges) {
     if let Some(health) = server.health() {
         all.count("nomad.autopilot.healthy", usize::from(health.healthy));
         all.count("nomad.autopilot.failure_tolerance", health.failure_tolerance);
+        // Dashboards know both spellings.
+        all.count("nomad.nomad.autopilot.healthy", usize::from(health.healthy));
+        all.count("nomad.nomad.autopilot.failure_tolerance", health.failure_tolerance);
     }
     let state = server.snapshot();
     let mut nodes: BTreeMap<NodeStatus, u32> = NodeStatus::ALL.iter().map(|status| (*status, 0)).collect();

@@ -1,6 +1,6 @@
 //! The gauges of a client, by Nomad's names: its node, its host and its tasks.
 
-use client::{AllocStats, Client, HostStats, LocalAlloc, TaskUsage};
+use client::{AllocStats, AllocWait, Client, HostStats, LocalAlloc, TaskUsage};
 use model::{AllocId, GroupAsk, Job, Node, NodeStatus, RunState};
 use server::Server;
 use telemetry::metrics::{Gauge, Gauges};
@@ -31,21 +31,7 @@ pub(crate) async fn gauges(
     let mut all = Gauges::with_labels(labels);
     let allocations = client.allocations();
     let running = allocations.iter().filter(|one| one.running);
-    all.count("nomad.client.allocations.running", running.clone().count());
-    all.count("nomad.client.allocations.terminal", allocations.iter().filter(|one| one.ended).count());
-    let idle = allocations.iter().filter(|one| !one.running && !one.ended);
-    all.count("nomad.client.allocations.pending", idle.count());
-    // An allocation waits for the data of another one before it is here, and shows up as pending.
-    all.count("nomad.client.allocations.blocked", 0);
-    all.count("nomad.client.allocations.migrating", 0);
-    for (name, wanted) in [
-        ("nomad.client.tasks.running", RunState::Running),
-        ("nomad.client.tasks.pending", RunState::Pending),
-        ("nomad.client.tasks.dead", RunState::Dead),
-    ] {
-        let tasks = allocations.iter().flat_map(|one| &one.tasks);
-        all.count(name, tasks.filter(|(_, state)| *state == wanted).count());
-    }
+    of_states(&allocations, &mut all);
     let mut taken = GroupAsk::default();
     for ask in running.filter_map(|one| one.job.group(&one.group).map(GroupAsk::of)) {
         taken.cpu_mhz += ask.cpu_mhz;
@@ -63,6 +49,9 @@ pub(crate) async fn gauges(
     let mut found = all.into_vec();
     if telemetry.publish_allocation_metrics {
         let mut tasks = Gauges::with_labels(host.to_vec());
+        for one in &allocations {
+            of_outcomes(one, &mut tasks);
+        }
         for one in allocations.iter().filter(|one| one.running) {
             of_group(one, &mut tasks);
             if let Some(stats) = client.alloc_stats(one.id, None).await {
@@ -72,6 +61,57 @@ pub(crate) async fn gauges(
         found.extend(tasks.into_vec());
     }
     found
+}
+
+/// How many allocations and tasks are in which state.
+fn of_states(allocations: &[LocalAlloc], all: &mut Gauges) {
+    all.count("nomad.client.allocations.running", allocations.iter().filter(|one| one.running).count());
+    all.count("nomad.client.allocations.terminal", allocations.iter().filter(|one| one.ended).count());
+    for (name, wait) in [
+        ("nomad.client.allocations.pending", None),
+        ("nomad.client.allocations.blocked", Some(AllocWait::Blocked)),
+        ("nomad.client.allocations.migrating", Some(AllocWait::Migrating)),
+    ] {
+        all.count(
+            name,
+            allocations.iter().filter(|one| !one.running && !one.ended && one.wait == wait).count(),
+        );
+    }
+    for (name, wanted) in [
+        ("nomad.client.tasks.running", RunState::Running),
+        ("nomad.client.tasks.pending", RunState::Pending),
+        ("nomad.client.tasks.dead", RunState::Dead),
+    ] {
+        let tasks = allocations.iter().flat_map(|one| &one.tasks);
+        all.count(name, tasks.filter(|(_, state)| *state == wanted).count());
+    }
+}
+
+/// Restarts and ends of an allocation's tasks. They are shown from 0 on, so that the first one is an increase too.
+fn of_outcomes(one: &LocalAlloc, all: &mut Gauges) {
+    let id = one.id.to_string();
+    for (task, state) in &one.tasks {
+        let counts = one.counts.get(task).copied().unwrap_or_default();
+        let labels = task_labels(&id, &one.job, &one.group, task);
+        for (name, count) in [
+            ("nomad.client.allocs.restart", counts.restarts),
+            ("nomad.client.allocs.oom_killed", counts.oom_kills),
+            ("nomad.client.allocs.failed", u32::from(counts.failed)),
+            ("nomad.client.allocs.complete", u32::from(*state == RunState::Dead && !counts.failed)),
+        ] {
+            all.add_of(name, &labels, f64::from(count));
+        }
+    }
+}
+
+fn task_labels<'a>(id: &'a str, job: &'a Job, group: &'a str, task: &'a str) -> [(&'static str, &'a str); 5] {
+    [
+        ("job", job.id.as_str()),
+        ("task_group", group),
+        ("task", task),
+        ("namespace", job.namespace.as_str()),
+        ("alloc_id", id),
+    ]
 }
 
 /// The memory in MB that the tasks of an allocation may take where there is more than they were promised.
@@ -152,20 +192,15 @@ fn of_group(one: &LocalAlloc, all: &mut Gauges) {
         let labels = [&labels[..], &[("task", task.name.as_str())]].concat();
         all.add_of("nomad.client.allocs.cpu.allocated", &labels, size(resources.cpu));
         all.add_of("nomad.client.allocs.memory.allocated", &labels, size(resources.memory_mb << 20));
+        let most = resources.memory_mb.max(resources.memory_max_mb);
+        all.add_of("nomad.client.allocs.memory.max_allocated", &labels, size(most << 20));
     }
 }
 
 fn of_alloc(id: AllocId, job: &Job, group: &str, stats: &AllocStats, all: &mut Gauges) {
     let id = id.to_string();
     for (task, usage) in &stats.tasks {
-        let labels = [
-            ("job", job.id.as_str()),
-            ("task_group", group),
-            ("task", &**task),
-            ("namespace", job.namespace.as_str()),
-            ("alloc_id", id.as_str()),
-        ];
-        of_task(&usage.usage, &labels, all);
+        of_task(&usage.usage, &task_labels(&id, job, group, task), all);
     }
 }
 
@@ -181,4 +216,57 @@ fn of_task(usage: &TaskUsage, labels: &[(&'static str, &str)], all: &mut Gauges)
     all.add_of("nomad.client.allocs.memory.swap", labels, float(usage.swap));
     all.add_of("nomad.client.allocs.memory.usage", labels, float(usage.usage));
     all.add_of("nomad.client.allocs.memory.max_usage", labels, float(usage.max_usage));
+    all.add_of("nomad.client.allocs.memory.kernel_usage", labels, float(usage.kernel_usage));
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use client::TaskCounts;
+
+    use super::*;
+
+    fn alloc(state: RunState, wait: Option<AllocWait>, counts: TaskCounts) -> LocalAlloc {
+        LocalAlloc {
+            id: AllocId(1),
+            job: Arc::new(Job::default()),
+            group: "g".into(),
+            running: state == RunState::Running,
+            ended: state == RunState::Dead,
+            tasks: vec![("t".into(), state)],
+            counts: [("t".into(), counts)].into(),
+            wait,
+        }
+    }
+
+    fn shown(all: Gauges, prefix: &str) -> String {
+        let line =
+            |gauge: &Gauge| Some(format!("{}={}", gauge.series.name.strip_prefix(prefix)?, gauge.value));
+        all.into_vec().iter().filter_map(line).collect::<Vec<_>>().join(" ")
+    }
+
+    #[test]
+    fn allocations_that_wait_are_counted_by_what_they_wait_for() {
+        let waits = [None, Some(AllocWait::Blocked), Some(AllocWait::Blocked), Some(AllocWait::Migrating)];
+        let mut all = Gauges::default();
+        of_states(&waits.map(|wait| alloc(RunState::Pending, wait, TaskCounts::default())), &mut all);
+        assert_eq!(
+            shown(all, "nomad.client.allocations."),
+            "running=0 terminal=0 pending=1 blocked=2 migrating=1"
+        );
+    }
+
+    #[test]
+    fn restarts_and_ends_of_tasks_are_shown() {
+        let outcome = |state, counts| {
+            let mut all = Gauges::default();
+            of_outcomes(&alloc(state, None, counts), &mut all);
+            shown(all, "nomad.client.allocs.")
+        };
+        let (quiet, killed) = (TaskCounts::default(), TaskCounts { restarts: 2, oom_kills: 3, failed: true });
+        assert_eq!(outcome(RunState::Running, quiet), "restart=0 oom_killed=0 failed=0 complete=0");
+        assert_eq!(outcome(RunState::Dead, quiet), "restart=0 oom_killed=0 failed=0 complete=1");
+        assert_eq!(outcome(RunState::Dead, killed), "restart=2 oom_killed=3 failed=1 complete=0");
+    }
 }

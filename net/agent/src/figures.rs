@@ -1,5 +1,7 @@
 //! The gauges of an agent, by Nomad's names: what its process uses and what its state says.
 
+use std::collections::BTreeMap;
+
 use client::Client;
 use model::{EvalStatus, GroupAsk};
 use server::Server;
@@ -9,6 +11,9 @@ use telemetry::metrics::{Gauge, Gauges};
 use crate::config::{AgentConfig, TelemetrySection};
 use crate::expiry::Expiry;
 use crate::{alarm_figures, client_figures};
+
+/// Jobs without room that have gauges of their own; the sums cover all.
+const MAX_BLOCKED_JOBS: usize = 1_000;
 
 /// Reads every gauge that the configuration wants.
 pub(crate) async fn gauges(
@@ -25,7 +30,10 @@ pub(crate) async fn gauges(
     if let Some(server) = server {
         of_server(server, &mut all).await;
         alarm_figures::of_server(server, &mut all);
-        of_jobs(&server.snapshot(), telemetry, &mut all);
+        // Dashboards add these up over all servers, so only one may show them.
+        if server.view().leading {
+            of_jobs(&server.snapshot(), telemetry, &mut all);
+        }
     }
     let mut found = all.into_vec();
     if let Some(client) = client {
@@ -73,6 +81,7 @@ async fn of_server(server: &Server, all: &mut Gauges) {
     all.add("nomad.raft.commitIndex", number(view.status.committed));
     all.add("nomad.raft.lastIndex", number(view.status.last_log));
     all.add("nomad.raft.last_index", number(view.status.last_log));
+    all.add("nomad.state.snapshotIndex", float(server.snapshot().index));
     all.add("nomad.raft.term", float(view.status.term));
     all.count("nomad.raft.peers", view.status.members.len());
     all.add("nomad.raft.is_leader", f64::from(u8::from(view.leading)));
@@ -90,18 +99,29 @@ async fn of_server(server: &Server, all: &mut Gauges) {
 
 /// What the allocations that find no room ask for.
 fn of_blocked(state: &State, all: &mut Gauges) {
-    let (mut cpu, mut memory) = (0, 0);
+    let mut asks: BTreeMap<(&str, &str), (u64, u64)> = BTreeMap::new();
+    let (mut escaped, mut over_quota) = (0, 0);
     for eval in state.evals().filter(|eval| eval.status == EvalStatus::Blocked) {
+        escaped += usize::from(eval.escaped);
+        over_quota += usize::from(!eval.quota.is_empty());
         let Some(job) = state.job(&eval.job) else { continue };
+        let (cpu, memory) = asks.entry((job.namespace.as_str(), job.id.as_str())).or_default();
         for (group, metric) in &eval.failed {
             let Some(ask) = job.group(group).map(GroupAsk::of) else { continue };
             let count = u64::from(metric.coalesced_failures) + 1;
-            cpu += count * ask.cpu_mhz;
-            memory += count * ask.memory_mb;
+            *cpu += count * ask.cpu_mhz;
+            *memory += count * ask.memory_mb;
         }
     }
-    all.add("nomad.nomad.blocked_evals.cpu", float(cpu));
-    all.add("nomad.nomad.blocked_evals.memory", float(memory));
+    all.count("nomad.nomad.blocked_evals.total_escaped", escaped);
+    all.count("nomad.nomad.blocked_evals.total_quota_limit", over_quota);
+    all.add("nomad.nomad.blocked_evals.cpu", float(asks.values().map(|(cpu, _)| cpu).sum()));
+    all.add("nomad.nomad.blocked_evals.memory", float(asks.values().map(|(_, memory)| memory).sum()));
+    for ((namespace, job), (cpu, memory)) in asks.into_iter().take(MAX_BLOCKED_JOBS) {
+        let labels = [("namespace", namespace), ("job", job)];
+        all.add_of("nomad.nomad.blocked_evals.job.cpu", &labels, float(cpu));
+        all.add_of("nomad.nomad.blocked_evals.job.memory", &labels, float(memory));
+    }
 }
 
 /// How many jobs there are, and what their allocations do.

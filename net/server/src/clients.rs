@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
 
 use control::alloc_watch::{AllocWatch, Dirty, changed_allocs};
 use model::link::{
@@ -12,6 +13,7 @@ use model::link::{
 };
 use model::{MAX_JOB_BYTES, Nanos, NodeId};
 use state::{News, State, codec};
+use telemetry::metrics;
 use tokio::sync::Notify;
 use wire::frame::{Answer, FrameError, Handler, Refusal};
 use wire::{Connection, with_causes};
@@ -270,7 +272,9 @@ impl Session {
                             // Waiting for one is no work: others can shake hands meanwhile.
                             self.connection.settled();
                         }
+                        let start = Instant::now();
                         let answer = self.register(known, *node).await;
+                        metrics::time("nomad.nomad.client.register", start);
                         self.connection.settled();
                         answer
                     }
@@ -286,7 +290,10 @@ impl Session {
                 }
                 let indexes = self.context.store.snapshot().indexes;
                 let seen = indexes.of(state::Table::Allocs).max(indexes.of(state::Table::Services));
-                self.ask(PeerRequest::UpdateAllocs { node: self.node()?, seen, updates }).await
+                let start = Instant::now();
+                let answer = self.ask(PeerRequest::UpdateAllocs { node: self.node()?, seen, updates }).await;
+                metrics::time("nomad.nomad.client.update_alloc", start);
+                answer
             }
             ClientMessage::Events(events) => {
                 self.ask(PeerRequest::NodeEvents { node: self.node()?, events }).await

@@ -81,6 +81,7 @@ impl Machine for Store {
         let start = Instant::now();
         let reply = lock(&self.working).apply(index, &entry, codec::level_of(&command.bytes));
         metrics::time(name_of(&entry.command), start);
+        metrics::time("nomad.raft.fsm.apply", start);
         Ok(Reply(reply))
     }
 
@@ -115,8 +116,10 @@ impl Machine for Store {
     }
 
     fn restore(&self, from: &mut dyn Read) -> io::Result<()> {
+        let start = Instant::now();
         let state = State::read_snapshot(from).map_err(io::Error::other)?;
         lock(&self.working).replace(state);
+        metrics::time("nomad.raft.fsm.restore", start);
         self.publish();
         Ok(())
     }
@@ -155,7 +158,10 @@ struct FrozenState(Snapshot);
 
 impl Frozen for FrozenState {
     fn write(self: Box<Self>, to: &mut dyn Write) -> io::Result<()> {
-        self.0.write_snapshot(to).map_err(io::Error::other)
+        let start = Instant::now();
+        self.0.write_snapshot(to).map_err(io::Error::other)?;
+        metrics::time("nomad.nomad.fsm.persist", start);
+        Ok(())
     }
 }
 

@@ -221,6 +221,7 @@ async fn carry_out(
         }
         WorkerAction::Nack { eval, token, panic } => {
             tell(calls, PeerRequest::Nack { eval, token, panic }).await;
+            metrics::time("nomad.nomad.worker.send_nack", start);
             None
         }
         WorkerAction::WakeAt(at) => {

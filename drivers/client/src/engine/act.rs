@@ -13,6 +13,7 @@ use super::operate::{self, Previous};
 use super::redact::redact;
 use super::run::Engine;
 use super::runner::{Ended, Runner};
+use crate::AllocWait;
 use crate::clock;
 use crate::credentials;
 use crate::csi;
@@ -185,6 +186,7 @@ impl Engine {
         match before.or_else(|| heir.waits.then_some(heir.previous)) {
             Some(before) => {
                 self.waiting.insert(id, before);
+                self.shared.show_wait(id, Some(AllocWait::Blocked));
             }
             None => self.prepare(id),
         }
@@ -208,6 +210,7 @@ impl Engine {
     }
 
     fn prepare(&mut self, id: AllocId) {
+        self.shared.show_wait(id, None);
         let shared = Arc::clone(&self.shared);
         // One that ran before the host was started anew has data of its own.
         let is_new = |runner: &&Runner| {

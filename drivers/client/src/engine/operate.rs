@@ -15,7 +15,7 @@ use crate::setup;
 use crate::shared::Shared;
 use crate::task::{AllocContext, resolve, unsupported_in_group};
 use crate::templates::Notes;
-use crate::{csi, devices, migrate, network, services};
+use crate::{AllocWait, csi, devices, migrate, network, services};
 
 /// The allocation that another one replaces.
 pub(super) enum Previous {
@@ -65,7 +65,9 @@ pub(super) async fn prepare_alloc(
             if let Previous::Elsewhere(previous, interrupted) = previous
                 && migrate
             {
+                shared.show_wait(context.id, Some(AllocWait::Migrating));
                 migrate::fetch(shared, context.id, previous, &names, interrupted).await;
+                shared.show_wait(context.id, None);
             }
             match network::prepare(shared, &context).await {
                 Ok(network) => Event::Prepared { network },

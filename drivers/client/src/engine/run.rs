@@ -104,6 +104,9 @@ impl Engine {
             Message::Exited { id, task, run, exit } => {
                 let slot = self.runners.get(&id).and_then(|runner| runner.tasks.get(&task));
                 if slot.is_some_and(|slot| slot.run == run) {
+                    if exit.oom_killed {
+                        self.shared.count_oom_kill(id, &task);
+                    }
                     self.log(id, &task, &how(&exit));
                     self.tell(id, Event::Task { task, event: lifecycle::task::Event::Exited(exit) });
                 }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use client::AllocWait;
 use model::{ClientStatus, EphemeralDisk, Job};
 
 use crate::fixture::{Host, block_on, eventually, id, shell};
@@ -26,13 +27,15 @@ fn follows() {
         let from = Arc::new(old.client().await);
         old.servers.assign(&job, &[first]);
         old.pid(first).await;
-        let _to = new.client().await;
+        let to = new.client().await;
         new.servers.lend(&from);
         new.servers.assign_after(&job, second, first);
         eventually(|| new.servers.asked_for_data() > 0, || "nobody asked".to_owned()).await;
         assert!(!new.path(second, "alloc/logs/web.stdout.0").exists(), "it waits");
+        assert_eq!(to.allocations()[0].wait, Some(AllocWait::Migrating));
         old.servers.stop(first);
         new.pid(second).await;
+        assert_eq!(to.allocations()[0].wait, None);
         let lives = std::fs::read_to_string(new.path(second, "alloc/data/lives")).expect("data");
         assert_eq!(lives, "x\nx\n");
         assert!(!new.path(second, "alloc/.moved").exists());

@@ -1,0 +1,23 @@
+//! What an allocation waits for, and what has happened to its tasks so far: the figures behind a client's metrics.
+//!
+//! Limits: kills for lack of memory are counted since this agent started.
+
+/// Why an allocation has not begun yet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AllocWait {
+    /// The allocation that it replaces has not ended.
+    Blocked,
+    /// It fetches the data of that one from another node.
+    Migrating,
+}
+
+/// What has happened to one task.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct TaskCounts {
+    /// How often it was restarted.
+    pub restarts: u32,
+    /// How often it was killed for lack of memory.
+    pub oom_kills: u32,
+    /// Whether it has failed for good.
+    pub failed: bool,
+}
