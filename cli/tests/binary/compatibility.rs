@@ -5,7 +5,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use crate::cluster::{DevCluster, SETTLE, get, sleep_job};
-use crate::process::{Finished, eventually, run};
+use crate::process::{Finished, Running, eventually, run};
 
 /// The sleeping job with more lines in its job, group and task blocks.
 fn job([in_job, in_group, in_task]: [&str; 3]) -> String {
@@ -28,10 +28,22 @@ pub(crate) fn details_are_as_in_nomad() {
     let mut cluster = DevCluster::start("compatibility", &["-servers", "1", "-clients", "2"]);
     files_get_the_same_verdicts(&cluster);
     a_missing_placement_is_explained_first(&cluster);
+    let mut monitor = follow_the_log(&cluster);
     let alloc = a_task_finds_its_ports(&cluster);
+    monitor.await_line("evaluation scheduled", SETTLE);
+    monitor.await_line("task t of sleep.g[0] started", SETTLE);
+    monitor.kill();
     fields_are_filled(&cluster, &alloc);
     dashboards_find_their_metrics(&cluster, &alloc);
     cluster.interrupt();
+}
+
+/// Starts `monitor`, and waits until it shows its own request.
+fn follow_the_log(cluster: &DevCluster) -> Running {
+    let address = format!("-address={}", cluster.address);
+    let mut monitor = Running::start(cluster.dir.path(), &["monitor", &address, "-log-level=debug"]);
+    monitor.await_line("/v1/agent/monitor", SETTLE);
+    monitor
 }
 
 fn files_get_the_same_verdicts(cluster: &DevCluster) {
