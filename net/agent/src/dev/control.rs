@@ -14,7 +14,7 @@ use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{mpsc, oneshot};
 
 use super::Order;
-use super::owner;
+use super::owner::{self, Record};
 
 /// Longest order or answer in bytes.
 const MAX_LINE: u64 = 4_096;
@@ -88,7 +88,7 @@ async fn read_line(stream: &mut UnixStream) -> io::Result<String> {
 /// # Errors
 /// There is none, several are possible, or it refuses.
 pub async fn send_order(order: &Order, http_port: Option<u16>) -> Result<String, ControlError> {
-    let path = find(http_port)?;
+    let path = find(&owner::running(), http_port, Record::shares_network)?;
     let talk = async {
         let mut stream = UnixStream::connect(path).await?;
         let mut line = serde_json::to_string(order)?;
@@ -102,13 +102,16 @@ pub async fn send_order(order: &Order, http_port: Option<u16>) -> Result<String,
     answer.map_err(ControlError::Refused)
 }
 
-fn find(http_port: Option<u16>) -> Result<PathBuf, ControlError> {
-    let running = owner::running();
+fn find(
+    running: &[Record],
+    http_port: Option<u16>,
+    shares_network: fn(&Record) -> bool,
+) -> Result<PathBuf, ControlError> {
     let mut meant: Vec<_> =
         running.iter().filter(|one| http_port.is_none_or(|port| one.http_port == port)).collect();
     // Clusters in other network namespaces may have the same port.
-    if meant.iter().any(|one| one.shares_network()) {
-        meant.retain(|one| one.shares_network());
+    if meant.iter().any(|one| shares_network(one)) {
+        meant.retain(|one| shares_network(one));
     }
     match meant.as_slice() {
         [] => Err(ControlError::NoCluster),
@@ -117,5 +120,29 @@ fn find(http_port: Option<u16>) -> Result<PathBuf, ControlError> {
             let ports: Vec<String> = several.iter().map(|one| one.http_port.to_string()).collect();
             Err(ControlError::Several(ports.join(" or ")))
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn of_two_clusters_on_one_port_the_one_in_this_network_namespace_is_meant() {
+        let running = [(1, 4646), (2, 4646), (3, 5656)].map(|(pid, http_port)| Record {
+            pid,
+            start_time: 0,
+            dir: PathBuf::new(),
+            persist: false,
+            http_port,
+            cgroups: Vec::new(),
+            clients: Vec::new(),
+        });
+        let meant = |port| find(&running, port, |one| one.pid == 2).unwrap();
+        assert_eq!(meant(Some(4646)), running[1].socket());
+        assert_eq!(meant(None), running[1].socket());
+        assert_eq!(meant(Some(5656)), running[2].socket());
+        let unclear = find(&running, None, |one| one.pid > 1).unwrap_err().to_string();
+        assert!(unclear.ends_with("the ports are 4646 or 5656"), "{unclear}");
     }
 }
