@@ -1,5 +1,7 @@
 //! Fingerprint of `qemu`, with its version.
 
+use std::collections::BTreeSet;
+use std::ffi::OsStr;
 use std::process::Stdio;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -35,12 +37,23 @@ pub(super) async fn fingerprint(name: &str) -> Fingerprint {
     };
     let mut found = Fingerprint::healthy(name);
     found.attributes.insert(format!("driver.{name}.version"), version);
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    found.attributes.insert(format!("driver.{name}.emulators"), installed(&path));
     found
 }
 
 /// Finds the emulator of the host's own kind of machine, or else any other.
 fn emulator<T>(host: &str, find: impl Fn(&str) -> Option<T>) -> Option<T> {
     std::iter::once(host).chain(KINDS).find_map(|kind| find(&format!("qemu-system-{kind}")))
+}
+
+/// The kinds of machines that have an emulator in a search path, joined by commas.
+fn installed(path: &OsStr) -> String {
+    let files = std::env::split_paths(path).flat_map(std::fs::read_dir).flatten().flatten();
+    let kinds: BTreeSet<String> = files
+        .filter_map(|file| file.file_name().to_str()?.strip_prefix("qemu-system-").map(str::to_owned))
+        .collect();
+    Vec::from_iter(kinds).join(",")
 }
 
 async fn ask(program: &Program) -> Option<String> {
@@ -62,6 +75,17 @@ pub(super) fn version(text: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn installed_emulators_are_listed_once_each() {
+        let dir = tempfile::tempdir().unwrap();
+        for name in ["qemu-system-x86_64", "qemu-img", "qemu-system-i386"] {
+            std::fs::write(dir.path().join(name), "").unwrap();
+        }
+        let path =
+            std::env::join_paths([dir.path(), dir.path().join("missing").as_path(), dir.path()]).unwrap();
+        assert_eq!(installed(&path), "i386,x86_64");
+    }
 
     #[test]
     fn any_emulator_will_do_and_that_of_the_host_comes_first() {

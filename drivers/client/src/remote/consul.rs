@@ -9,7 +9,7 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use hyper::{Request, StatusCode};
-use model::Secret;
+use model::{Name, Secret};
 use serde_json::{Value, json};
 
 use super::exchange::{Peer, RemoteError, decode};
@@ -149,6 +149,21 @@ impl ConsulSettings {
         let headers = [("x-consul-token", self.token.reveal()), ("authorization", &auth)];
         peer.send(Request::builder().method(method).uri(path), &headers, body).await
     }
+}
+
+/// The node attributes that follow from the response of `/v1/agent/self`.
+pub(crate) fn attributes(own: &Value) -> Vec<(Name, Name)> {
+    let config = &own["Config"];
+    let version = config["Version"].as_str();
+    let all = [
+        ("consul.version", version),
+        ("consul.sku", version.map(|version| if version.contains("+ent") { "ent" } else { "oss" })),
+        ("consul.revision", config["Revision"].as_str()),
+        ("consul.server", config["Server"].as_bool().map(|server| if server { "true" } else { "false" })),
+        ("consul.datacenter", config["Datacenter"].as_str()),
+        ("unique.consul.name", config["NodeName"].as_str()),
+    ];
+    all.into_iter().filter_map(|(key, value)| Some((Name::from(key), Name::from(value?)))).collect()
 }
 
 /// The response to a blocking query.

@@ -13,6 +13,7 @@ mod tests;
 mod vault;
 
 pub use consul::ConsulSettings;
+pub(crate) use consul::attributes as consul_attributes;
 pub use exchange::RemoteError;
 pub(crate) use exchange::{encode_path, redacted, strings};
 pub(crate) use lease::Lease;

@@ -6,12 +6,12 @@ use model::Secret;
 use rustls::pki_types::PrivateKeyDer;
 use rustls::server::WebPkiClientVerifier;
 use rustls::{RootCertStore, ServerConfig};
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, UnixListener};
 use tokio_rustls::TlsAcceptor;
 
-use super::{ConsulSettings, VaultServer, VaultSettings};
+use super::{ConsulSettings, VaultServer, VaultSettings, consul_attributes};
 
 /// Answers one request without a body with its own head, as a JSON string that begins with `name`.
 async fn echo(name: &str, stream: impl AsyncRead + AsyncWrite + Unpin) {
@@ -96,4 +96,15 @@ async fn a_session_with_vault_follows_new_settings_and_keeps_its_token() {
         assert!(head.contains(&format!("{name}: GET /v1/secret/a ")), "{head}");
         assert!(head.contains("x-vault-token: kept"), "{head}");
     }
+}
+
+#[test]
+fn what_consul_says_of_itself_becomes_attributes() {
+    let own = json!({ "Config": { "Version": "1.22.0", "Revision": "abc", "Server": false } });
+    let found: Vec<String> =
+        consul_attributes(&own).iter().map(|(key, value)| format!("{key}={value}")).collect();
+    assert_eq!(
+        found,
+        ["consul.version=1.22.0", "consul.sku=oss", "consul.revision=abc", "consul.server=false"]
+    );
 }

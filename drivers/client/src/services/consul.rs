@@ -22,7 +22,7 @@ use tokio::sync::{Notify, mpsc};
 use super::consul_tokens::ConsulTokens;
 use super::{CheckSpec, CheckStatus};
 use crate::engine::Message;
-use crate::remote::{ConsulSettings, RemoteError};
+use crate::remote::{ConsulSettings, RemoteError, consul_attributes};
 use crate::shared::Shared;
 use crate::state_db::StateDb;
 use crate::templates::Notes;
@@ -356,14 +356,7 @@ async fn look(
         Err(RemoteError::Refused { .. }) => return Ok(()),
         other => other?,
     };
-    let attributes = [
-        ("consul.version", own["Config"]["Version"].as_str()),
-        ("consul.datacenter", own["Config"]["Datacenter"].as_str()),
-        ("unique.consul.name", own["Config"]["NodeName"].as_str()),
-    ];
-    let attributes =
-        attributes.into_iter().filter_map(|(key, value)| Some((Name::from(key), Name::from(value?))));
-    shared.set_attributes(attributes.collect());
+    shared.set_attributes(consul_attributes(&own));
     Ok(())
 }
 
