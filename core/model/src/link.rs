@@ -123,6 +123,9 @@ pub enum ServerMessage {
         /// How often the cluster was recovered after most of its servers had been lost.
         #[serde(default)]
         generation: u64,
+        /// The index at which the cluster's state was last restored; 0 if it never was, and from servers that do not say it.
+        #[serde(default)]
+        restored: u64,
         /// The server's clock; never from servers that do not say it.
         #[serde(default)]
         now: Timestamp,

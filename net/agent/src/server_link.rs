@@ -190,8 +190,8 @@ impl QuicLink {
         let message = ToServer(message);
         match tokio::time::timeout(CALL_LIMIT, wire::frame::call(&connection, &message, CLIENT_FRAME)).await {
             Ok(Ok(FromServer(message @ ServerMessage::Registered { .. }))) => {
-                if let ServerMessage::Registered { cluster, generation, .. } = &message
-                    && self.met.get().is_some_and(|met| !met.may_obey(cluster, *generation))
+                if let ServerMessage::Registered { cluster, generation, restored, .. } = &message
+                    && self.met.get().is_some_and(|met| !met.may_obey(cluster, *generation, *restored))
                 {
                     self.drop_connection(&connection, "your cluster was recovered without you");
                     let server = connection.remote_address();

@@ -359,13 +359,16 @@ impl Session {
             *self.registered.lock().unwrap_or_else(PoisonError::into_inner) =
                 Some(Registered { node: id, number, wake, version: *known.end() });
         }
+        // One snapshot: a restore changes both the cluster's id and that index.
+        let state = self.context.store.snapshot();
         Ok(ServerMessage::Registered {
             ping_every: PING_EVERY,
             grace: self.context.grace,
             servers: self.context.calls.addresses().into_iter().map(Into::into).collect(),
             newest: LINK_VERSION,
-            cluster: model::Name::clone(&self.context.store.snapshot().cluster_id),
+            cluster: model::Name::clone(&state.cluster_id),
             generation: self.context.calls.consensus.status().generation,
+            restored: state.restored,
             now: std::time::SystemTime::now().into(),
         })
     }
