@@ -98,8 +98,8 @@ fn of_clients(before: &State, after: &State, ids: &BTreeSet<NodeId>) -> Vec<Noti
             (Presence::Silent | Presence::Lost, Presence::Ready) => {
                 Notice::info(format!("{clients} {is} back"))
             }
-            (Presence::Ready, Presence::Silent) => Notice::info(format!(
-                "{clients} {is} silent; {its} allocations are replaced if that lasts"
+            (Presence::Ready, Presence::Silent) => Notice::warning(format!(
+                "{clients} {is} silent, and {its} allocations are replaced if that lasts; check the agent and the network"
             )),
             (Presence::Absent | Presence::Ready | Presence::Silent, Presence::Lost) => {
                 let look = match nodes.as_slice() {

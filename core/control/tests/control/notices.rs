@@ -42,7 +42,9 @@ fn clients_that_go_together_share_a_line_and_one_names_the_way_to_it() {
         &ready,
         &silent,
         changes(1..2),
-        &expect!["  client c1 is silent; its allocations are replaced if that lasts"],
+        &expect![
+            "! client c1 is silent, and its allocations are replaced if that lasts; check the agent and the network"
+        ],
     );
     check(
         &silent,
