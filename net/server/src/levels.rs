@@ -17,6 +17,7 @@ use raft::{MemberStatus, ServerId};
 use state::FEATURE_LEVEL;
 use tokio::sync::{mpsc, oneshot, watch};
 
+use crate::clocks;
 use crate::leader_call::Calls;
 use crate::protocol::{PeerRequest, PeerResponse};
 use crate::store::Store;
@@ -140,7 +141,10 @@ async fn ask(calls: &Calls, one: &MemberStatus) -> Option<u8> {
     let address = calls.local.book.address_of(&one.member);
     let asked = calls.peer(&address, &hello);
     match tokio::time::timeout(ANSWER, asked).await {
-        Ok(Ok(PeerResponse::Hello { this, .. })) if this.id == one.member.id.0 => Some(this.level),
+        Ok(Ok(PeerResponse::Hello { this, .. })) if this.id == one.member.id.0 => {
+            clocks::compare(&this);
+            Some(this.level)
+        }
         _ => None,
     }
 }

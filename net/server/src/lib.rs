@@ -17,6 +17,7 @@ mod address_book;
 mod authority;
 mod autopilot;
 mod clients;
+mod clocks;
 mod config;
 mod csi;
 mod event_log;
@@ -50,6 +51,7 @@ mod watchers;
 mod worker;
 
 pub use authority::ConnectedClient;
+pub use clocks::clock_difference;
 pub use config::ServerConfig;
 pub use event_log::{EventLog, EventReader};
 pub use identities::SignError;

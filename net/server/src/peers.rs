@@ -1,7 +1,7 @@
 //! Requests of other servers, and those that this server sends itself when it leads.
 
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Instant, SystemTime};
 
 use control::introduction::IntroductionRules;
 use control::levels::LevelError;
@@ -264,6 +264,7 @@ impl Local {
             used: self.store.snapshot().level,
             last_log: status.last_log.unwrap_or(0),
             trouble: if founded { trouble(&status) } else { None },
+            now: Some(SystemTime::now().into()),
             ..self.this.clone()
         }
     }

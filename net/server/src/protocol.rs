@@ -6,7 +6,7 @@ use control::Token;
 use model::link::{ClientMessage, ServerMessage};
 use model::{
     AllocUpdate, Blob, Eval, EvalId, JobKind, Name, Nanos, Node, NodeEvent, NodeId, Outcome, PlanResult,
-    RootKeyId,
+    RootKeyId, Timestamp,
 };
 use raft::Member;
 use serde::{Deserialize, Serialize};
@@ -71,6 +71,9 @@ pub(crate) struct Introduction {
     /// Why its cluster has no leader; none while there is one, and where it does not say so.
     #[serde(default)]
     pub(crate) trouble: Option<String>,
+    /// What its clock showed when it said this; none where it does not say so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) now: Option<Timestamp>,
 }
 
 impl Introduction {
@@ -91,6 +94,7 @@ impl Introduction {
             generation: None,
             last_log: 0,
             trouble: None,
+            now: None,
         }
     }
 }

@@ -200,6 +200,7 @@ fn introduction(config: &ServerConfig, consensus: &Consensus) -> Introduction {
         generation: (!status.members.is_empty()).then_some(status.generation),
         last_log: 0,
         trouble: None,
+        now: None,
     }
 }
 
