@@ -26,6 +26,7 @@ pub(crate) fn two_of_three_are_lost() {
     let pids: BTreeSet<u32> =
         eventually(SETTLE, || Some(task_pids(&alloc)).filter(|pids| !pids.is_empty())).into_iter().collect();
 
+    let told = hosts.client_log("client-0").len();
     let folder = |name: &str| hosts.dir().join(name);
     let backups = lost.map(|lost| (folder(&format!("server-{lost}")), folder(&format!("backup-{lost}"))));
     for lost in lost {
@@ -49,6 +50,12 @@ pub(crate) fn two_of_three_are_lost() {
         let leader = get(&hosts.http(last), "/v1/status/leader");
         let is_dead = lost.iter().any(|lost| leader == get_own_address(&hosts, *lost));
         (alarm["Value"].as_f64()? < 1.0 && !is_dead).then_some(())
+    });
+    eventually(SETTLE, || {
+        // A last server that has led keeps its clients and tells them; any other one cannot register them.
+        let log = hosts.client_log("client-0");
+        let news = &log[told..];
+        (news.contains("the cluster has no leader") || news.contains("cannot register")).then_some(())
     });
 
     let config = format!("-config={}", hosts.server_config(last));

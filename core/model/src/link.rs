@@ -149,6 +149,10 @@ pub enum ServerMessage {
     Goodbye,
     /// Whether a CSI volume may be mounted.
     Claim(CsiClaim),
+    /// Between pushes: the cluster has no leader, and why.
+    NoLeader(Name),
+    /// Between pushes: it has one again.
+    LeaderAgain,
 }
 
 impl ServerMessage {
@@ -164,7 +168,7 @@ impl ServerMessage {
             | Self::Allocs(_)
             | Self::Found(_)
             | Self::Goodbye => 1,
-            Self::Claim(_) => 2,
+            Self::Claim(_) | Self::NoLeader(_) | Self::LeaderAgain => 2,
         }
     }
 }

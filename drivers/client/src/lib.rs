@@ -30,6 +30,7 @@ mod lock;
 mod migrate;
 mod network;
 mod node;
+mod outage;
 mod progress;
 mod remote;
 mod reports;

@@ -11,8 +11,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::mpsc;
+use tokio::time::Instant;
 
 use crate::engine::Message;
+use crate::outage::Outage;
 use crate::shared::Shared;
 use crate::{LinkError, Registered, Registration, ServerLink};
 
@@ -21,21 +23,18 @@ const LONGEST_WAIT: Duration = Duration::from_secs(5);
 /// The same when the servers are busy. Twenty thousand clients that all come back within seconds keep a server from its work.
 const FIRST_BUSY_WAIT: Duration = Duration::from_secs(1);
 const LONGEST_BUSY_WAIT: Duration = Duration::from_secs(16);
-/// Failures in a row after which the log tells of it, and again after so many more.
-const TOLD_AFTER: u32 = 4;
-const TOLD_EVERY: u32 = 20;
 const REFUSED_WAIT: Duration = Duration::from_secs(30);
 
 /// Talks to the servers for ever.
 pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
-    let mut failures = 0_u32;
+    let mut outage = Outage::default();
     loop {
+        let began = Instant::now();
         let wait = match shared.link.register(shared.announced()).await {
             Ok(registered) => {
-                if failures >= TOLD_AFTER {
-                    tracing::info!("a server has taken the registration");
+                if outage.end() {
+                    tracing::info!("this client is registered with a server again");
                 }
-                failures = 0;
                 shared.was_heard();
                 shared.registration.send_replace(Registration::Registered(registered));
                 if engine.send(Message::Connected(true)).await.is_err() {
@@ -52,14 +51,12 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
                 REFUSED_WAIT
             }
             Err(LinkError::Unavailable(reason)) => {
-                failures = failures.saturating_add(1);
-                tell(failures, &reason);
-                backoff(&shared, failures)
+                tell(&mut outage, began, &reason);
+                backoff(&shared, outage.failures())
             }
             Err(LinkError::Busy(reason)) => {
-                failures = failures.saturating_add(1);
-                tell(failures, &reason);
-                busy_backoff(&shared, failures)
+                tell(&mut outage, began, &reason);
+                busy_backoff(&shared, outage.failures())
             }
         };
         if engine.send(Message::Connected(false)).await.is_err() {
@@ -73,9 +70,13 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
     }
 }
 
-fn tell(failures: u32, reason: &str) {
-    if failures % TOLD_EVERY == TOLD_AFTER {
-        tracing::warn!(reason, "this client cannot register with any server and goes on trying");
+/// Notes that the registration which `began` then has failed.
+fn tell(outage: &mut Outage, began: Instant, reason: &str) {
+    if outage.fail(began, Instant::now()) {
+        tracing::warn!(
+            reason,
+            "this client cannot register with any server and goes on trying; see 'nomadctl server members' on a server"
+        );
     } else {
         tracing::debug!(reason, "no server takes the registration");
     }

@@ -244,7 +244,7 @@ impl QuicLink {
                         return Ok(());
                     }
                 }
-                Ok(Some(FromServer(other))) => tracing::debug!(?other, "unexpected on the push stream"),
+                Ok(Some(FromServer(other))) => crate::server_notice::log(&other),
                 Ok(None) => return Ok(()),
                 Err(error) => {
                     // A server that is behind refuses: the next try asks another one.

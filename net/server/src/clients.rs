@@ -23,6 +23,7 @@ use crate::identities::{self, SignError};
 use crate::leader_call::Calls;
 use crate::look_up::look_up;
 use crate::protocol::{CLIENT_FRAME, FromServer, PeerRequest, PeerResponse, ToServer};
+use crate::quorum::trouble;
 use crate::store::Store;
 use crate::watchers::Watchers;
 
@@ -39,11 +40,17 @@ const FORGOTTEN: &str = "the node was forgotten: register again";
 struct Wake {
     arrived: Notify,
     dirty: Mutex<Dirty>,
+    /// What the client is to be told besides; only the last counts.
+    notice: Mutex<Option<ServerMessage>>,
 }
 
 impl Wake {
     fn dirty(&self) -> MutexGuard<'_, Dirty> {
         self.dirty.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn notice(&self) -> MutexGuard<'_, Option<ServerMessage>> {
+        self.notice.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -154,6 +161,14 @@ impl Clients {
         alive
     }
 
+    /// Tells all clients something for their logs, as far as their version knows the message.
+    pub(crate) fn tell(&self, notice: &ServerMessage) {
+        for one in self.table().by_node.values() {
+            *one.wake.notice() = Some(notice.clone());
+            one.wake.arrived.notify_one();
+        }
+    }
+
     /// Hangs up on all clients.
     pub(crate) fn hang_up(&self) {
         for one in self.table().by_node.values() {
@@ -174,7 +189,11 @@ impl Clients {
         }
         table.next_number += 1;
         let number = table.next_number;
-        let wake = Arc::new(Wake { arrived: Notify::new(), dirty: Mutex::new(Dirty::Anything) });
+        let wake = Arc::new(Wake {
+            arrived: Notify::new(),
+            dirty: Mutex::new(Dirty::Anything),
+            notice: Mutex::new(None),
+        });
         let one = Connected {
             connection,
             wake: Arc::clone(&wake),
@@ -351,7 +370,12 @@ impl Session {
             Ok(PeerResponse::Done) => {}
             Ok(PeerResponse::Refused(reason)) => return Ok(ServerMessage::Refused { reason: reason.into() }),
             Ok(other) => return Err(Refusal::new(503, format!("registration failed: {other:?}"))),
-            Err(error) => return Err(Refusal::new(503, error)),
+            Err(error) => {
+                // That the last leader does not answer is only half of it.
+                let why = trouble(&self.context.calls.consensus.status());
+                let reason = why.map_or(error, |why| format!("the cluster has no leader: {why}"));
+                return Err(Refusal::new(503, reason));
+            }
         }
         if self.registered().is_none() {
             let added = self.context.clients.add(id, self.connection.clone(), restored);
@@ -399,6 +423,13 @@ impl Session {
             let dirty = registered.wake.dirty().take();
             if let Some(push) = watch.next(&self.context.store.snapshot(), registered.node, &dirty) {
                 send_push(answer, push, registered.version)
+                    .await
+                    .map_err(|error| Refusal::new(500, error.to_string()))?;
+            }
+            let notice = registered.wake.notice().take();
+            if let Some(notice) = notice.filter(|notice| notice.since() <= registered.version) {
+                answer
+                    .send(&FromServer(notice))
                     .await
                     .map_err(|error| Refusal::new(500, error.to_string()))?;
             }

@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use futures::future::join_all;
+use model::link::ServerMessage;
 use raft::{Role, Status, Voters};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -50,6 +51,7 @@ pub(crate) async fn run(calls: Calls, seeds: Seeds, mut trusted: watch::Receiver
     // Whoever could say it is gone with the agent.
     let _ = trusted.wait_for(|trusted| *trusted).await;
     let (mut since, mut told) = (None, None::<Instant>);
+    let mut was_leaderless = false;
     loop {
         tokio::time::sleep(LOOK).await;
         let status = calls.consensus.status();
@@ -57,6 +59,10 @@ pub(crate) async fn run(calls: Calls, seeds: Seeds, mut trusted: watch::Receiver
         let trouble = trouble(&status);
         // One that takes no part has said why, and knows nothing of the others.
         if is_member && (trouble.is_none() || status.role == Role::Stopped) {
+            if std::mem::take(&mut was_leaderless) && trouble.is_none() {
+                tracing::info!("the cluster has a leader again");
+                calls.local.clients.tell(&ServerMessage::LeaderAgain);
+            }
             (since, told) = (None, None);
             continue;
         }
@@ -66,7 +72,12 @@ pub(crate) async fn run(calls: Calls, seeds: Seeds, mut trusted: watch::Receiver
         }
         told = Some(Instant::now());
         match trouble {
-            Some(why) if is_member => tracing::warn!("the cluster has no leader: {why}"),
+            Some(why) if is_member => {
+                tracing::warn!("the cluster has no leader: {why}");
+                // A leader that has lost its quorum keeps its clients, which would notice nothing.
+                calls.local.clients.tell(&ServerMessage::NoLeader(why.into()));
+                was_leaderless = true;
+            }
             _ => tracing::warn!("this server waits: {}", what_for(&calls, &seeds).await),
         }
     }
