@@ -86,6 +86,7 @@ async fn run(
                 StopSignal::Interrupt => config.leave_on_interrupt,
                 StopSignal::Terminate => config.leave_on_terminate,
             };
+            tracing::info!("this agent stops, as a signal has told it to");
             notify::tell("STOPPING=1");
             notify::patiently(stop(agent, &config, leave)).await;
             Ok(signal)

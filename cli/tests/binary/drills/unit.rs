@@ -64,6 +64,7 @@ pub(crate) fn service_manager() {
     chance.pause(PAUSE);
     agent.signal("TERM");
     await_state(&manager, "STOPPING=1");
+    agent.await_line("this agent stops", SETTLE);
     agent.wait(SETTLE);
     chance.pause(PAUSE);
     let mut agent = start();
