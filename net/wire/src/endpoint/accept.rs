@@ -145,8 +145,28 @@ fn log_rejected(addr: SocketAddr, error: &RejectError) {
     {
         return tracing::debug!(%addr, "a connection was given up by the other side");
     }
-    let error = without_times(error.to_string());
+    let code = if let RejectError::Handshake(quinn::ConnectionError::TransportError(own)) = error {
+        Some(own.code)
+    } else if let RejectError::Handshake(quinn::ConnectionError::ConnectionClosed(theirs)) = error {
+        Some(theirs.error_code)
+    } else {
+        None
+    };
+    let error = code.and_then(in_plain_words).map_or_else(|| without_times(error.to_string()), str::to_owned);
     tracing::warn!(%addr, %error, "a connection was refused");
+}
+
+/// Explains the alerts of TLS that a mistake in setting a host up causes.
+fn in_plain_words(code: quinn::TransportErrorCode) -> Option<&'static str> {
+    const UNKNOWN_CA: u8 = 48;
+    const NO_APPLICATION_PROTOCOL: u8 = 120;
+    if code == quinn::TransportErrorCode::crypto(UNKNOWN_CA) {
+        Some("the two have certificates of different authorities; compare ca_file in the tls blocks of both")
+    } else if code == quinn::TransportErrorCode::crypto(NO_APPLICATION_PROTOCOL) {
+        Some("it asks for a protocol that is not spoken here, as an agent does whose tls block is missing")
+    } else {
+        None
+    }
 }
 
 /// Cuts the Unix times out of a complaint about a certificate's dates: with them no line would count as a repetition.
@@ -159,6 +179,14 @@ fn without_times(error: String) -> String {
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn another_authority_and_a_missing_tls_block_are_named() {
+        let said = |alert| super::in_plain_words(quinn::TransportErrorCode::crypto(alert));
+        assert!(said(48).is_some_and(|text| text.contains("different authorities")));
+        assert!(said(120).is_some_and(|text| text.contains("tls block is missing")));
+        assert_eq!(said(45), None, "an expired certificate has its own words");
+    }
+
     #[test]
     fn complaints_about_dates_are_equal_at_any_time() {
         let at = |now: u32| {
