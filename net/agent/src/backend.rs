@@ -208,6 +208,10 @@ impl Backend for AgentBackend {
         self.region.as_str()
     }
 
+    fn spelled_region(&self) -> &str {
+        &self.config.region
+    }
+
     fn authority(&self) -> &str {
         self.authority.get().unwrap_or(&self.region).as_str()
     }

@@ -63,7 +63,8 @@ pub(crate) fn gossip_config(
             build: env!("CARGO_PKG_VERSION").into(),
             expect: u32::try_from(config.server.bootstrap_expect).unwrap_or(u32::MAX),
             left: false,
-        },
+        }
+        .spelling(&config.region),
         keys: server.gossip_keys(),
     })
 }
@@ -75,7 +76,7 @@ fn read_keyring(file: &std::path::Path) -> Result<Option<Keyring>, AgentError> {
 /// The region that decides about what all regions share, if it is not the agent's own.
 pub(crate) fn authority(config: &AgentConfig) -> Result<Option<Region>, ConfigError> {
     let name = &config.server.authoritative_region;
-    if !config.server.enabled || name.is_empty() || *name == config.region {
+    if !config.server.enabled || name.is_empty() || name.eq_ignore_ascii_case(&config.region) {
         return Ok(None);
     }
     let region = Region::new(name)

@@ -36,7 +36,8 @@ fn lines(known: &mut BTreeMap<u64, Status>, members: &[Member], own: u64) -> Vec
     let others = members.iter().filter(|one| one.profile.id != own);
     let changed = others.filter_map(|one| {
         let before = known.insert(one.profile.id, one.status);
-        let server = format!("server {}.{} ({})", one.profile.name, one.profile.region, one.profile.address);
+        let server =
+            format!("server {}.{} ({})", one.profile.name, one.profile.spelled_region(), one.profile.address);
         match (before, one.status) {
             (None, Status::Alive) => Some(Line::Info(format!("{server} has joined"))),
             (Some(Status::Failed | Status::Left), Status::Alive) => {

@@ -3,7 +3,7 @@
 //! Limits: a region is given up after [`TRIES`] servers that do not answer within [`DIAL`] each, so the loss of one never
 //! holds up requests for long. A request is sent once: only dials are tried again.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
@@ -23,13 +23,19 @@ const DIAL: Duration = Duration::from_secs(2);
 static TURN: AtomicUsize = AtomicUsize::new(0);
 
 impl AgentBackend {
-    /// The regions that have servers which have not left, with this one, sorted.
+    /// The regions that have servers which have not left, with this one, as their operators spell them, sorted.
     pub(crate) fn known_regions(&self) -> Vec<String> {
         let members = self.gossip.as_ref().map(Gossip::members).unwrap_or_default();
         let there = members.iter().filter(|one| one.status != Status::Left);
-        let mut regions: BTreeSet<String> = there.map(|one| one.profile.region.to_string()).collect();
-        regions.insert(self.region.as_str().to_owned());
-        regions.into_iter().collect()
+        let mut spelled = BTreeMap::from([(self.region.as_str(), self.config.region.as_str())]);
+        for one in there {
+            // Capitals come first, so a server of an earlier release, which tells no spelling, does not hide it.
+            let known = spelled.entry(&*one.profile.region).or_insert(&*one.profile.region);
+            *known = (*known).min(one.profile.spelled_region());
+        }
+        let mut regions: Vec<String> = spelled.into_values().map(str::to_owned).collect();
+        regions.sort_unstable();
+        regions
     }
 
     /// Passes a request on to any server of another region.

@@ -15,6 +15,8 @@ use crate::{Identity, MAX_MEMBERS};
 
 /// Longest profile in bytes.
 pub(crate) const MAX_PROFILE: usize = 600;
+/// What stands between the version and the spelling of the region in [`Profile::build`].
+const SPELLED: &str = "+region.";
 
 /// What a server says about itself.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,13 +27,13 @@ pub struct Profile {
     pub version: u64,
     /// Its name, without the region.
     pub name: Arc<str>,
-    /// Its region.
+    /// Its region, in lower case.
     pub region: Arc<str>,
     /// Its datacenter.
     pub datacenter: Arc<str>,
     /// Where other agents reach it, `host:port`.
     pub address: Arc<str>,
-    /// Its program's version.
+    /// Its program's version; see [`Profile::spelling`] for what may follow it.
     pub build: Arc<str>,
     /// Servers that it expects to found the region with.
     pub expect: u32,
@@ -40,6 +42,30 @@ pub struct Profile {
 }
 
 impl Profile {
+    /// Adds how its operators spell the region, unless that is lower case or the profile has no room for it.
+    ///
+    /// Earlier releases could not read a further field, and compare regions byte by byte. So the spelling follows the version
+    /// as build metadata, which they only show and pass on.
+    #[must_use]
+    pub fn spelling(self, region: &str) -> Self {
+        let spelled = Self { build: format!("{}{SPELLED}{region}", self.build).into(), ..self.clone() };
+        let fits = postcard::to_stdvec(&spelled).is_ok_and(|encoded| encoded.len() <= MAX_PROFILE);
+        if fits && *region != *self.region { spelled } else { self }
+    }
+
+    /// Its region as its operators spell it.
+    #[must_use]
+    pub fn spelled_region(&self) -> &str {
+        let spelled = self.build.split_once(SPELLED).map(|(_, region)| region);
+        spelled.filter(|region| region.eq_ignore_ascii_case(&self.region)).unwrap_or(&*self.region)
+    }
+
+    /// Its program's version.
+    #[must_use]
+    pub fn release(&self) -> &str {
+        self.build.split_once(SPELLED).map_or(&*self.build, |(release, _)| release)
+    }
+
     /// The profile of the same server after it has left.
     pub(crate) fn gone(self) -> Self {
         Self { left: true, version: self.version + 1, ..self }
@@ -147,5 +173,30 @@ impl BroadcastHandler<Identity> for Profiles {
         let key = Key { id: profile.id, version: profile.version };
         table.known.insert(profile.id, profile);
         Ok(Some(key))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_spelling_of_a_region_travels_in_the_fields_that_every_release_has() {
+        let plain = Profile {
+            id: 1,
+            version: 1,
+            name: "one".into(),
+            region: "regionb".into(),
+            datacenter: "dc1".into(),
+            address: "10.0.0.1:4647".into(),
+            build: "1.2.3".into(),
+            expect: 1,
+            left: false,
+        };
+        let sent = postcard::to_stdvec(&plain.clone().spelling("regionB")).unwrap();
+        let read: Profile = postcard::from_bytes(&sent).unwrap();
+        assert_eq!((&*read.region, read.spelled_region(), read.release()), ("regionb", "regionB", "1.2.3"));
+        assert_eq!(plain.clone().spelling("regionb"), plain);
+        assert_eq!(plain.spelling("other").spelled_region(), "regionb", "it cannot pose as another region");
     }
 }

@@ -293,7 +293,8 @@ impl<B: Backend + ?Sized> Api<B> {
             Reach::Authority => authority.or(query.region.as_deref()),
             Reach::Agent | Reach::Region | Reach::Leader => query.region.as_deref(),
         };
-        if let Some(region) = wanted.filter(|region| *region != backend.region() && route.minds_region()) {
+        let is_other = |region: &&str| !region.eq_ignore_ascii_case(backend.region());
+        if let Some(region) = wanted.filter(|region| is_other(region) && route.minds_region()) {
             return Some(Destination::Region(region.to_owned()));
         }
         let needs_leader = match route.reach {

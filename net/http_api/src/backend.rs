@@ -69,8 +69,13 @@ pub struct Contact {
 
 /// The agent, as the API sees it.
 pub trait Backend: Watch {
-    /// Returns the agent's region.
+    /// Returns the agent's region, in lower case.
     fn region(&self) -> &str;
+
+    /// Returns it as its operators spell it.
+    fn spelled_region(&self) -> &str {
+        self.region()
+    }
 
     /// Returns the region that decides about what all regions share, such as namespaces.
     fn authority(&self) -> &str {

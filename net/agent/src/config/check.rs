@@ -81,7 +81,11 @@ impl AgentConfig {
             );
         }
         for (region, file) in &tls.regions {
-            if tls.insecure || file.is_empty() || Region::new(region).is_err() || *region == self.region {
+            if tls.insecure
+                || file.is_empty()
+                || Region::new(region).is_err()
+                || region.eq_ignore_ascii_case(&self.region)
+            {
                 return invalid(&format!(
                     "tls.region {region:?}: it needs the ca_file of another region, and no tls.insecure"
                 ));

@@ -18,9 +18,10 @@ pub(super) async fn answered_elsewhere<C: Cluster>(call: &mut Call<C>) -> Result
             let servers = call.backend.servers();
             let leader = server == "leader";
             let region = call.backend.region();
+            let server = super::members::unspelled(server, &call.backend.members());
             let found = servers
                 .iter()
-                .find(|one| if leader { one.leader } else { is_named(&one.name, &one.id, region, server) });
+                .find(|one| if leader { one.leader } else { is_named(&one.name, &one.id, region, &server) });
             let found = found.ok_or_else(|| ApiError::internal(format!("unknown Nomad server {server}")))?;
             if found.name == own {
                 return Ok(None);

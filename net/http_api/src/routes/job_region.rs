@@ -25,8 +25,13 @@ pub(super) async fn elsewhere<C: Cluster>(
         return Ok(None);
     }
     let wanted = draft.region.clone().unwrap_or_default();
-    let is_default = wanted == "global" && !call.backend.regions().contains(&wanted);
-    if wanted.is_empty() || wanted == here || is_default {
+    if wanted.eq_ignore_ascii_case(&here) {
+        draft.region = Some(here);
+        return Ok(None);
+    }
+    let is_default =
+        wanted == "global" && !call.backend.regions().iter().any(|one| one.eq_ignore_ascii_case(&wanted));
+    if wanted.is_empty() || is_default {
         return Ok(None);
     }
     let mut request = request(call);

@@ -51,7 +51,7 @@ async fn members<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let members: Vec<Value> = members.into_iter().map(show).collect();
     Reply::json(&json!({
         "Members": members, "ServerDC": agent.datacenter, "ServerName": agent.name,
-        "ServerRegion": call.backend.region(),
+        "ServerRegion": call.backend.spelled_region(),
     }))
 }
 
@@ -61,9 +61,9 @@ pub(super) fn member(member: &Member, version: &str) -> Value {
     let profile = &member.profile;
     let (host, port) = profile.address.rsplit_once(':').unwrap_or((&profile.address, "0"));
     let mut tags = json!({
-        "role": "nomad", "region": &*profile.region, "dc": &*profile.datacenter,
+        "role": "nomad", "region": profile.spelled_region(), "dc": &*profile.datacenter,
         "id": format!("{:016x}", profile.id), "port": port, "rpc_addr": host, "build": version,
-        "revision": &*profile.build,
+        "revision": profile.release(),
         "vsn": "1", "raft_vsn": "3",
     });
     if profile.expect > 0 {
@@ -74,9 +74,20 @@ pub(super) fn member(member: &Member, version: &str) -> Value {
     }
     json!({
         "Addr": host, "DelegateCur": 4, "DelegateMax": 5, "DelegateMin": 2,
-        "Name": format!("{}.{}", profile.name, profile.region), "Port": port.parse::<u16>().unwrap_or(0),
+        "Name": format!("{}.{}", profile.name, profile.spelled_region()), "Port": port.parse::<u16>().unwrap_or(0),
         "ProtocolCur": 2, "ProtocolMax": 5, "ProtocolMin": 1, "Status": member.status.as_str(), "Tags": tags,
     })
+}
+
+/// The name of a server as the list of members shows it, with the region in lower case; any other name as it is.
+pub(super) fn unspelled(name: &str, members: &[Member]) -> String {
+    let plain = members.iter().find_map(|one| {
+        let region = name.strip_prefix(&*one.profile.name)?.strip_prefix('.')?;
+        region
+            .eq_ignore_ascii_case(&one.profile.region)
+            .then(|| format!("{}.{}", one.profile.name, one.profile.region))
+    });
+    plain.unwrap_or_else(|| name.to_owned())
 }
 
 /// `PUT /v1/agent/join?address=…&address=…`
@@ -103,7 +114,8 @@ async fn force_leave<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         return Err(ApiError::bad_request("missing node to force leave"));
     }
     let listed = if call.query.raw.has("prune") { Listed::NoMore } else { Listed::AsLeft };
-    match call.backend.force_leave(name, listed).await? {
+    let name = unspelled(name, &call.backend.members());
+    match call.backend.force_leave(&name, listed).await? {
         Departure::Gone => Ok(Reply::empty()),
         Departure::Stays(reason) => Reply::json(&json!({ "Stays": reason })),
     }
