@@ -78,7 +78,7 @@ impl CommandError {
     pub fn request(doing: &str, error: &api::ApiError) -> CommandError {
         const HTTPS: &str = "For HTTPS, copy ca.pem, cli.pem and cli-key.pem of 'nomadctl tls init' to ~/.config/nomadctl, or give \
                              -ca-cert, -client-cert and -client-key. An agent without tls { http = true } speaks http://.";
-        let failed = CommandError::failed(format!("Error {doing}: {error}"));
+        let failed = CommandError::request_elsewhere(doing, error);
         match error {
             api::ApiError::Connect { .. } if error.is_refused() => failed.hint(
                 "No agent listens there. Start one with 'nomadctl dev', or give -address or NOMAD_ADDR.",
@@ -87,17 +87,19 @@ impl CommandError {
             api::ApiError::Status { status: 400, text } if text.contains("to an HTTPS server") => {
                 failed.hint("Begin -address or NOMAD_ADDR with https://.")
             }
-            api::ApiError::Broken { reason, .. } if reason.contains("CertificateExpired") => {
-                failed.hint("The command line's certificate has expired: 'nomadctl tls cert create -cli' makes a new one.")
-            }
+            api::ApiError::Alert { is_expired: true, .. } => failed.hint(
+                "The command line's certificate has expired: 'nomadctl tls cert renew' on the first server renews it.",
+            ),
             // An agent that asks for a certificate says so after the handshake.
-            api::ApiError::Broken { url, reason, .. }
-                if url.starts_with("https:") && reason.contains("alert") =>
-            {
-                failed.hint(HTTPS)
-            }
+            api::ApiError::Alert { is_expired: false, .. } => failed.hint(HTTPS),
             _ => failed,
         }
+    }
+
+    /// A failed request to another program than an agent, such as Vault: hints about agents would mislead.
+    #[must_use]
+    pub fn request_elsewhere(doing: &str, error: &api::ApiError) -> CommandError {
+        CommandError::failed(format!("Error {doing}: {error}"))
     }
 
     /// Adds a hint.
@@ -111,5 +113,18 @@ impl CommandError {
     #[must_use]
     pub fn of_kind(self, kind: ErrorKind) -> CommandError {
         CommandError { kind, ..self }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_agent_gets_hints_about_the_certificates_of_agents() {
+        let (verb, url, reason) = ("Get".to_owned(), "https://host".to_owned(), "it ended".to_owned());
+        let error = api::ApiError::Alert { verb, url, reason, is_expired: true };
+        assert!(CommandError::request("asking", &error).hints[0].contains("tls cert renew"));
+        assert!(CommandError::request_elsewhere("asking", &error).hints.is_empty());
     }
 }

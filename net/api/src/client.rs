@@ -202,6 +202,9 @@ impl Client {
         match sent {
             Err(_) => Err(broken(format!("no answer within {} s", limit.as_secs()))),
             Ok(Err(SendError::Broken(reason))) => Err(broken(reason)),
+            Ok(Err(SendError::Alert { reason, is_expired })) => {
+                Err(ApiError::Alert { verb, url, reason, is_expired })
+            }
             Ok(Err(SendError::Connect(failure))) => {
                 let address = self.transport.address();
                 let (network, address) = (address.network(), address.target());

@@ -32,6 +32,18 @@ pub enum ApiError {
         /// What happened.
         reason: String,
     },
+    /// The other side ended the connection with a TLS alert, as one does that wants another certificate.
+    #[error("{verb} \"{url}\": {reason}")]
+    Alert {
+        /// The method with a capital.
+        verb: String,
+        /// The whole URL.
+        url: String,
+        /// What happened.
+        reason: String,
+        /// Whether it says that the caller's certificate has expired.
+        is_expired: bool,
+    },
     /// The agent answered with an error.
     #[error("Unexpected response code: {status} ({text})")]
     Status {

@@ -58,7 +58,9 @@ impl ConsulArgs {
         } else {
             create(&consul, context, &objects).await
         };
-        outcome.map(|()| Exit::OK).map_err(|error| CommandError::request("setting up Consul", &error))
+        outcome
+            .map(|()| Exit::OK)
+            .map_err(|error| CommandError::request_elsewhere("setting up Consul", &error))
     }
 }
 
@@ -117,8 +119,10 @@ impl Object {
 async fn check(consul: &Neighbour, context: &Context<'_>, objects: &[Object]) -> CommandResult {
     let mut is_complete = true;
     for object in objects {
-        let found =
-            object.find(consul).await.map_err(|error| CommandError::request("checking Consul", &error))?;
+        let found = object
+            .find(consul)
+            .await
+            .map_err(|error| CommandError::request_elsewhere("checking Consul", &error))?;
         checked(context, &object.title, found.is_some());
         is_complete &= found.is_some();
     }

@@ -54,7 +54,7 @@ impl VaultArgs {
         if !self.trust.may(context, "Vault", &what) {
             return Ok(Exit::OK);
         }
-        let failed = |error| CommandError::request("setting up Vault", &error);
+        let failed = |error| CommandError::request_elsewhere("setting up Vault", &error);
         if self.trust.destroy {
             destroy(&vault, context).await.map_err(failed)?;
         } else {

@@ -26,6 +26,7 @@ type Sender = http1::SendRequest<Full<Bytes>>;
 pub(crate) enum SendError {
     Connect(ConnectFailure),
     Broken(String),
+    Alert { reason: String, is_expired: bool },
 }
 
 /// The way to one address.
@@ -100,5 +101,32 @@ impl Transport {
 }
 
 fn broken(error: &(dyn std::error::Error + 'static)) -> SendError {
-    SendError::Broken(text::with_causes(error))
+    let reason = text::with_causes(error);
+    let mut cause = Some(error);
+    while let Some(one) = cause {
+        // What an I/O error wraps is not among its sources.
+        let wrapped = one.downcast_ref::<std::io::Error>().and_then(std::io::Error::get_ref);
+        if let Some(rustls::Error::AlertReceived(alert)) =
+            wrapped.and_then(|inner| inner.downcast_ref::<rustls::Error>())
+        {
+            return SendError::Alert {
+                reason,
+                is_expired: *alert == rustls::AlertDescription::CertificateExpired,
+            };
+        }
+        cause = one.source();
+    }
+    SendError::Broken(reason)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_alert_is_known_by_its_type_and_not_by_its_text() {
+        let alert = rustls::Error::AlertReceived(rustls::AlertDescription::CertificateExpired);
+        assert!(matches!(broken(&std::io::Error::other(alert.to_string())), SendError::Broken(_)));
+        assert!(matches!(broken(&std::io::Error::other(alert)), SendError::Alert { is_expired: true, .. }));
+    }
 }
