@@ -32,6 +32,8 @@ pub struct Credentials {
     roots: Arc<RootCertStore>,
     regions: Regions,
     identity: PeerIdentity,
+    /// Whether they only stand in until the agent has got its certificate.
+    pub(crate) is_provisional: bool,
 }
 
 /// Why credentials cannot be used.
@@ -79,7 +81,13 @@ impl Credentials {
             .map_err(|error| CredentialsError::Pem { what: "the private key", reason: error.to_string() })?;
         let identity = PeerIdentity::from_chain(&chain)?;
         let regions = Regions { home: roots.clone(), others: BTreeMap::new() };
-        Ok(Credentials { chain, key, roots, regions, identity })
+        Ok(Credentials { chain, key, roots, regions, identity, is_provisional: false })
+    }
+
+    /// Marks them as standing in until the agent has got its certificate: that handshakes fail meanwhile is no news.
+    #[must_use]
+    pub fn provisional(self) -> Credentials {
+        Credentials { is_provisional: true, ..self }
     }
 
     /// The same, trusting the authorities of another region (PEM) for that region.

@@ -108,7 +108,7 @@ impl Start {
                 return Ok((Self { kept, is_complete: true }, credentials));
             }
         }
-        Ok((Self { kept, is_complete: false }, issue(&new_ca()?, role, region)?))
+        Ok((Self { kept, is_complete: false }, issue(&new_ca()?, role, region)?.provisional()))
     }
 
     /// Whether other agents know the certificate.

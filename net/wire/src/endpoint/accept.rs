@@ -97,7 +97,7 @@ impl Listener {
                 Ok(connection) => greet(connection, &secrets, max_streams, permit, turn).await,
                 Err(_) => Err(RejectError::Slow),
             };
-            accepted.inspect_err(|error| log_rejected(addr, error)).ok()
+            accepted.inspect_err(|error| log_rejected(addr, error, secrets.is_provisional)).ok()
         });
     }
 }
@@ -139,7 +139,10 @@ fn identify(connection: &quinn::Connection, secrets: &Secrets) -> Result<(Alpn, 
 }
 
 /// One who goes away by itself while it connects was not refused.
-fn log_rejected(addr: SocketAddr, error: &RejectError) {
+fn log_rejected(addr: SocketAddr, error: &RejectError, is_provisional: bool) {
+    if is_provisional && matches!(error, RejectError::Handshake(_)) {
+        return tracing::debug!(%addr, %error, "a connection came before this agent had its certificate");
+    }
     if let RejectError::Handshake(quinn::ConnectionError::ConnectionClosed(close)) = error
         && close.error_code == quinn::TransportErrorCode::APPLICATION_ERROR
     {

@@ -79,6 +79,8 @@ pub enum BindError {
 pub(super) struct Secrets {
     pub(super) identity: PeerIdentity,
     pub(super) regions: Regions,
+    /// Whether the certificate is one that no other agent knows.
+    pub(super) is_provisional: bool,
     pub(super) client: [quinn::ClientConfig; Alpn::ALL.len()],
     /// For gossip with servers whose region is not known yet.
     pub(super) joining: quinn::ClientConfig,
@@ -229,6 +231,7 @@ impl Secrets {
         Ok(Secrets {
             identity: credentials.identity().clone(),
             regions: credentials.regions().clone(),
+            is_provisional: credentials.is_provisional,
             client: [client(raft)?, client(peer)?, client(agent)?, client(gossip)?, client(http)?],
             joining: transport::client_config(config, gossip, joining),
             asking: newcomer::settings(config)?,
