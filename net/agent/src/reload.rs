@@ -22,8 +22,16 @@ pub struct Reload {
     source: Option<Arc<Source>>,
     client: Arc<OnceLock<Weak<Client>>>,
     certificates: Arc<OnceLock<Certificates>>,
+    in_force: Arc<Mutex<InForce>>,
+}
+
+/// What has changed since the agent started.
+#[derive(Default)]
+struct InForce {
     /// The `tls` block that was read last, once one was read again.
-    tls: Arc<Mutex<Option<TlsSection>>>,
+    tls: Option<TlsSection>,
+    /// The configuration with that block, once it was asked for.
+    config: Option<Arc<AgentConfig>>,
 }
 
 /// Where an agent uses its certificates.
@@ -64,9 +72,12 @@ impl Reload {
     }
 
     /// The configuration that an agent started with, but with the certificate files that it uses now.
-    pub(crate) fn in_force(&self, first: &AgentConfig) -> AgentConfig {
-        let tls = self.tls.lock().unwrap_or_else(PoisonError::into_inner).clone();
-        AgentConfig { tls: tls.unwrap_or_else(|| first.tls.clone()), ..first.clone() }
+    pub(crate) fn in_force(&self, first: &AgentConfig) -> Arc<AgentConfig> {
+        let mut in_force = self.in_force.lock().unwrap_or_else(PoisonError::into_inner);
+        let InForce { tls, config } = &mut *in_force;
+        Arc::clone(config.get_or_insert_with(|| {
+            Arc::new(AgentConfig { tls: tls.as_ref().unwrap_or(&first.tls).clone(), ..first.clone() })
+        }))
     }
 
     /// Uses what the files of a `tls` block hold now.
@@ -85,7 +96,8 @@ impl Reload {
         self.use_certificates(&config)?;
         telemetry::log::set_level(config.log_settings()?.level);
         if config.has_certificates() {
-            *self.tls.lock().unwrap_or_else(PoisonError::into_inner) = Some(config.tls.clone());
+            *self.in_force.lock().unwrap_or_else(PoisonError::into_inner) =
+                InForce { tls: Some(config.tls.clone()), config: None };
         }
         if let Some((client, vault)) =
             self.client.get().and_then(Weak::upgrade).zip(config.vault.for_client())
@@ -117,5 +129,9 @@ mod tests {
         assert_eq!(in_backend.in_force(&first).tls.cert_file, "old/cert");
         reload.run().unwrap();
         assert_eq!(in_backend.in_force(&first).tls.cert_file, "new/cert");
+        assert!(
+            Arc::ptr_eq(&in_backend.in_force(&first), &reload.in_force(&first)),
+            "it is put together once"
+        );
     }
 }
