@@ -2,9 +2,10 @@
 //!
 //! Limits: lives for one command.
 
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use api::{Client, ClientConfig, LeaderlessReads};
 
@@ -34,7 +35,7 @@ pub(crate) struct Context<'a> {
 impl Context<'_> {
     /// Makes the client of a command.
     pub(crate) fn client(&self, global: &GlobalArgs) -> Result<Client, CommandError> {
-        let config = global.client_config(self.env)?;
+        let config = self.client_config(global)?;
         if global.open_ui {
             *self.wanted_ui.lock().unwrap_or_else(PoisonError::into_inner) = Some(config.address.to_string());
         }
@@ -44,8 +45,18 @@ impl Context<'_> {
     /// Makes the client of a command whose answers may take long.
     pub(crate) fn patient_client(&self, global: &GlobalArgs) -> Result<Client, CommandError> {
         const PATIENCE: Duration = Duration::from_secs(900);
-        let config = global.client_config(self.env)?;
+        let config = self.client_config(global)?;
         GlobalArgs::connect(ClientConfig { timeout: PATIENCE, ..config })
+    }
+
+    /// Puts the settings of a client together, and warns if its certificate ends soon.
+    fn client_config(&self, global: &GlobalArgs) -> Result<ClientConfig, CommandError> {
+        let config = global.client_config(self.env)?;
+        let expiry = shown_certificate(&config).and_then(::agent::Expiry::of_command_line);
+        if let Some(warning) = expiry.and_then(|expiry| expiry.warning(SystemTime::now().into())) {
+            self.ui.warn(&format!("Warning: {warning}"));
+        }
+        Ok(config)
     }
 
     /// Tells whether what is printed may carry colours.
@@ -111,4 +122,14 @@ impl Context<'_> {
             self.ui.warn("No program that opens addresses was found: xdg-open is missing.");
         }
     }
+}
+
+/// The file of the certificate that a client shows, if its address is one with TLS.
+pub(crate) fn shown_certificate(config: &ClientConfig) -> Option<&Path> {
+    let address = config.address.to_string();
+    config
+        .tls
+        .client_cert
+        .as_deref()
+        .filter(|_| address.starts_with("https:") || address.starts_with("quic:"))
 }

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 use wire::ca::{CaRequest, CertInfo, ClusterCa, LeafRequest};
 use wire::{Region, Role};
 
-use crate::cluster::{SETTLE, free_port};
+use crate::cluster::{SETTLE, free_port, sleep_job, task_pids};
 use crate::process::{Finished, Running, binary, eventually, run};
 use crate::trust::init;
 use crate::work_dir::WorkDir;
@@ -68,7 +68,10 @@ impl Strict {
         let servers: Vec<String> =
             self.ports[..SERVERS].iter().map(|(_, rpc)| format!("127.0.0.1:{rpc}")).collect();
         let part = match at {
-            CLIENT => format!("client {{ enabled = true servers = {servers:?} network_interface = \"lo\" }}"),
+            CLIENT => format!(
+                "client {{ enabled = true servers = {servers:?} network_interface = \"lo\" }}\n\
+                 plugin \"raw_exec\" {{ config {{ enabled = true }} }}"
+            ),
             _ => format!(
                 "server {{ enabled = true bootstrap_expect = 3 server_join {{ retry_join = {servers:?} }} }}"
             ),
@@ -148,6 +151,50 @@ impl Strict {
         pair.cert_pem
     }
 
+    /// Follows the manual, with a command line whose certificate is about to end, while a task runs.
+    fn move_to_a_new_authority(&self) {
+        let read = |host: usize, name: &str| std::fs::read_to_string(self.file(host, name)).unwrap();
+        let old = ClusterCa::load(&read(0, "ca.pem"), &read(0, "ca-key.pem")).unwrap();
+        let request = LeafRequest::new(Role::Cli, Region::new("global").unwrap());
+        let pair = old.issue(&request, SystemTime::now() - DAY * 350).unwrap();
+        std::fs::write(self.file(0, "cli.pem"), pair.cert_pem).unwrap();
+        std::fs::write(self.file(0, "cli-key.pem"), pair.key_pem).unwrap();
+        let job = self.dir.write("sleep.nomad.hcl", &sleep_job(1));
+        let submit = || self.nomadctl(&["job", "run", "-detach", job.to_str().unwrap()], ROOT);
+        let told = eventually(SETTLE, || Some(submit()).filter(|told| told.code == 0));
+        assert!(told.stderr.contains("expires in 1") && told.stderr.contains("tls cert renew"), "{told:?}");
+        let running = || {
+            let listed = self.nomadctl(&["job", "allocs", "-json", "sleep"], ROOT).stdout;
+            let allocs: Vec<serde_json::Value> = serde_json::from_str(&listed).ok()?;
+            let alloc = allocs.iter().find(|one| one["ClientStatus"] == "running")?;
+            alloc["ID"].as_str().map(str::to_owned)
+        };
+        let alloc = eventually(SETTLE, running);
+        let pids = eventually(SETTLE, || Some(task_pids(&alloc)).filter(|pids| !pids.is_empty()));
+
+        let folder = self.file(0, "");
+        let tls = |words: &[&str]| {
+            let all = [&["tls"][..], words, &["-dir", folder.to_str().unwrap()][..]].concat();
+            self.nomadctl(&all, ROOT)
+        };
+        assert!(tls(&["ca", "rotate"]).expect(0).contains("-finish"));
+        let early = tls(&["ca", "rotate", "-finish"]);
+        assert!(early.code == 1 && early.stderr.contains("of the old authority"), "{early:?}");
+        tls(&["cert", "renew"]).expect(0);
+        tls(&["ca", "rotate", "-finish"]).expect(0);
+        let new = read(0, "ca.pem");
+        assert!(!new.contains(old.cert_pem().trim()));
+        for host in 0..=CLIENT {
+            assert_eq!(read(host, "ca.pem"), new, "host {host}");
+            let signed_by = CertInfo::from_pem(&read(host, "agent.pem")).unwrap().issuer_common_name;
+            assert_eq!(signed_by, CertInfo::from_pem(&new).unwrap().common_name, "host {host}");
+        }
+        assert_eq!(task_pids(&alloc), pids, "the task goes on");
+        let told = self.nomadctl(&["job", "stop", "-detach", "-purge", "sleep"], ROOT);
+        assert!(told.code == 0 && !told.stderr.contains("expires"), "{told:?}");
+        eventually(SETTLE, || task_pids(&alloc).is_empty().then_some(()));
+    }
+
     /// What becomes of the client when it starts with such a certificate, in the words of the manual.
     pub(crate) fn client_shows(&mut self, age: Duration, is_ours: bool) -> &'static str {
         let old = self.age(CLIENT, age, is_ours);
@@ -222,10 +269,12 @@ pub(crate) fn every_order_works() {
     }
 }
 
-/// Servers and the client replace certificates of 300 days by themselves, and are back with them after a restart.
+/// Servers and the client replace certificates of 300 days by themselves, follow to a new authority, and are back after a
+/// restart.
 pub(crate) fn old_certificates_renew_themselves() {
     let mut cluster = Strict::running(true);
     let old: Vec<String> = (0..=CLIENT).map(|at| cluster.age(at, DAY * 300, true)).collect();
+    cluster.done.push(Step::Https);
     cluster.restart();
     for (at, old) in old.iter().enumerate() {
         cluster.agents[at].await_line("has got a new certificate", SETTLE);
@@ -235,6 +284,7 @@ pub(crate) fn old_certificates_renew_themselves() {
         assert_eq!((&new.common_name, &new.dns_names), (&old.common_name, &old.dns_names));
         assert!(new.not_after_s > old.not_after_s + 299 * 24 * 3_600, "{new:?}");
     }
+    cluster.move_to_a_new_authority();
     cluster.restart();
     eventually(SETTLE, || {
         cluster.nomadctl(&["node", "status"], ROOT).stdout.contains(" ready").then_some(())

@@ -168,6 +168,7 @@ const COMMANDS: [&str; 57] = [
     "operator raft recover",
     "tls ca create",
     "tls cert create",
+    "tls cert renew",
 ];
 
 #[test]

@@ -306,6 +306,9 @@ fn watch_over(
     }
     if config.has_certificates() {
         tasks.spawn(crate::renewal::run(Arc::clone(backend)));
+        if let Some(server) = backend.server.clone() {
+            tasks.spawn(crate::renewal::spread::run(Arc::clone(backend), server));
+        }
     }
     if backend.server.is_some() {
         tasks.spawn(crate::csi_publisher::run(Arc::clone(backend)));

@@ -64,6 +64,8 @@ pub(crate) struct AgentBackend {
     pub(crate) local: OnceLock<Arc<Client>>,
     /// How it belongs to its region without a `tls` block.
     pub(crate) trust: Option<Arc<Trust>>,
+    /// With one: the authorities that it was told of and has yet to follow.
+    pub(crate) announced: tokio::sync::watch::Sender<Option<String>>,
     /// Its unix socket, which only its own user can open.
     pub(crate) socket: PathBuf,
     /// Signs certificates, if this agent may.
@@ -101,6 +103,7 @@ impl AgentBackend {
             leaving: Leaving::default(),
             authority: OnceLock::new(),
             trust: None,
+            announced: tokio::sync::watch::Sender::new(None),
             socket: PathBuf::new(),
             new_hosts: None,
             client: OnceLock::new(),

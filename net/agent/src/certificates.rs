@@ -101,6 +101,23 @@ pub(crate) fn write_secret(path: &Path, text: &str) -> Result<(), AgentError> {
     replace_file(path, text, 0o600)
 }
 
+/// Replaces the text of a file, whole or not at all. Its mode, its owner and links to it stay.
+pub(crate) fn overwrite(path: &Path, text: &str) -> Result<(), String> {
+    use std::os::unix::fs::MetadataExt as _;
+    let failed = |error: std::io::Error| format!("cannot write {}: {error}", path.display());
+    let real = fs::canonicalize(path).map_err(failed)?;
+    let before = fs::metadata(&real).map_err(failed)?;
+    replace_file(&real, text, before.mode()).map_err(|error| with_causes(&error))?;
+    // Only root can give a file away; whoever else has written it can read it.
+    let _ = std::os::unix::fs::chown(&real, Some(before.uid()), Some(before.gid()));
+    Ok(())
+}
+
+/// Reads a text file.
+pub(crate) fn read_text(path: &Path) -> Result<String, String> {
+    fs::read_to_string(path).map_err(|error| format!("cannot read {}: {error}", path.display()))
+}
+
 /// Writes a file whole or not at all.
 pub(crate) fn replace_file(path: &Path, text: &str, mode: u32) -> Result<(), AgentError> {
     use std::io::Write as _;

@@ -32,6 +32,12 @@ pub struct Expiry {
 }
 
 impl Expiry {
+    /// Reads when the certificate of a command line ends.
+    #[must_use]
+    pub fn of_command_line(path: &Path) -> Option<Self> {
+        of_text(COMMAND_LINE, path, &std::fs::read_to_string(path).ok()?)
+    }
+
     /// Says that it ends soon or has ended, and what helps; none while there is time.
     #[must_use]
     pub fn warning(&self, now: Timestamp) -> Option<String> {
@@ -47,6 +53,13 @@ impl Expiry {
         };
         let way = match self.setting {
             OWN => "the servers of its region renew it once one of them is reached",
+            COMMAND_LINE => {
+                "if 'nomadctl tls init' made it, run 'nomadctl tls cert renew' on the first server"
+            }
+            "tls.ca_file" => {
+                "if 'nomadctl tls init' made it, run 'nomadctl tls ca rotate -dir DIR' on the first server; \
+                 see 'nomadctl help production'"
+            }
             AUTHORITY => "'nomadctl tls ca rotate' moves the region to a new one",
             _ => "put a new one there and send the agent SIGHUP; see 'nomadctl help production'",
         };
@@ -63,6 +76,15 @@ impl Expiry {
 const OWN: &str = "the agent's own";
 const AUTHORITY: &str = "the authority of the region";
 
+/// What stands for it at a command line.
+const COMMAND_LINE: &str = "of this command line";
+
+fn of_text(setting: &'static str, path: &Path, text: &str) -> Option<Expiry> {
+    let info = CertInfo::from_pem(text).ok()?;
+    let at = Timestamp(info.not_after_s.saturating_mul(1_000_000_000));
+    Some(Expiry { setting, path: path.to_owned(), at })
+}
+
 /// Certificate files by setting.
 fn files(config: &AgentConfig) -> [(&'static str, PathBuf); 3] {
     let is_open = !config.has_certificates() && !config.tls.insecure;
@@ -77,11 +99,6 @@ fn files(config: &AgentConfig) -> [(&'static str, PathBuf); 3] {
 /// Reads when the certificates of a configuration end. A file that cannot be read is reported where it is used.
 #[must_use]
 pub fn expiries(config: &AgentConfig) -> Vec<Expiry> {
-    let of_text = |setting: &'static str, path: &Path, text: &str| {
-        let info = CertInfo::from_pem(text).ok()?;
-        let at = Timestamp(info.not_after_s.saturating_mul(1_000_000_000));
-        Some(Expiry { setting, path: path.to_owned(), at })
-    };
     let read = |(setting, path): (&'static str, PathBuf)| {
         let Ok(text) = std::fs::read_to_string(&path) else { return Vec::new() };
         let texts = match (setting, trust::certificates(&text)) {

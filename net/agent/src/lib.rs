@@ -8,6 +8,7 @@ mod address_template;
 mod addresses;
 mod alarm_figures;
 mod assemble;
+mod authority_folder;
 mod backend;
 mod call_failure;
 mod certificates;
@@ -59,6 +60,7 @@ mod tokens;
 mod trust;
 
 pub use address_template::host_addresses;
+pub use authority_folder::AuthorityFolder;
 pub use certificates::authority_in;
 pub use client::{COMPATIBLE_WITH, kept_state, remove_tree};
 pub use error::AgentError;

@@ -19,6 +19,7 @@ use server::Server;
 use wire::ca::{JoinToken, LeafRequest, Presented};
 use wire::{Region, Role, with_causes};
 
+use crate::authority_folder::link_to;
 use crate::certificates::authority_in;
 use crate::config::AgentConfig;
 use crate::trust::{self, Authority, redeem};
@@ -139,7 +140,9 @@ impl NewHosts {
                 let loaded = authority_in(&read(ca)?, &read(key)?, &self.region);
                 let unusable =
                     |reason| ApiError::internal(format!("cannot sign with {key} for {ca}: {reason}"));
-                loaded.map(Authority::new).map_err(unusable)
+                let signs = loaded.map_err(unusable)?;
+                let link = link_to(signs.cert_pem(), std::path::Path::new(key));
+                Ok(Authority::linked(signs, link))
             }
             Source::Keyring { server, ca } => {
                 let kept = trust::authority_of(server);

@@ -24,8 +24,8 @@ use crate::new_hosts::{NO_KEY, NewHosts};
 use crate::{leaving, trust};
 
 /// What an agent says whose certificates are no matter of its region's authority.
-const IN_FILES: &str =
-    "its certificates are in the files of its tls block: replace them there, see 'nomadctl help production'";
+const IN_FILES: &str = "its certificates are in the files of its tls block: run 'nomadctl tls ca rotate -dir DIR' on \
+                        the first server, see 'nomadctl help production'";
 
 /// Words a failure as the API does.
 fn internal(error: impl std::fmt::Display) -> ApiError {
@@ -152,12 +152,18 @@ impl Operations for AgentBackend {
     }
 
     fn hold(&self, given: &Membership) -> Result<(), ApiError> {
+        if self.config.has_certificates() && given.certificate.is_none() {
+            return crate::renewal::spread::hear(self, &given.authorities);
+        }
         let trust = self.trust.as_ref().ok_or_else(|| ApiError::bad_request(IN_FILES))?;
         trust.hold(&given.authorities, given.certificate.as_deref()).map_err(ApiError::bad_request)
     }
 
     fn rollover(&self) -> BoxFuture<'_, Result<Rollover, ApiError>> {
         async move {
+            if self.config.has_certificates() {
+                return crate::renewal::spread::progress(self).await;
+            }
             let trust = self.trust.as_ref().ok_or_else(|| internal(IN_FILES))?;
             trust.rollover().await.map_err(internal)
         }

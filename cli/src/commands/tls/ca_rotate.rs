@@ -1,23 +1,28 @@
 //! `tls ca rotate`.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use api::{Client, Request};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
+use super::ca_rotate_files::Move;
 use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
 /// Time between two looks.
-const LOOK: Duration = Duration::from_millis(500);
+pub(super) const LOOK: Duration = Duration::from_millis(500);
 
 /// Move the region to a new certificate authority
 ///
-/// For regions whose agents have no tls block. Everything goes on meanwhile: first all agents trust the new authority as well, then
+/// Everything goes on meanwhile: first all agents trust the new authority as well, then
 /// all get new certificates, then nobody trusts the old one any more. The command waits until every server and client has
 /// followed a step before it takes the next one.
+///
+/// If the agents have tls blocks of 'nomadctl tls init', run it with -dir on the first server. It then stops before the last step, so
+/// that command lines can get new certificates; -finish takes that step.
 ///
 /// It can be interrupted: run again, it goes on where it was.
 #[derive(clap::Args, Debug)]
@@ -29,9 +34,17 @@ pub(crate) struct CaRotateArgs {
     #[arg(long)]
     status: bool,
 
-    /// Leave those behind that have not followed in time. They ask for a new certificate when they are back, as a new host does
+    /// Leave those behind that have not followed in time. They need a new certificate when they are back, as a new host does
     #[arg(long)]
     force: bool,
+
+    /// For agents with tls blocks: the folder with ca.pem and ca-key.pem
+    #[arg(long, value_name = "dir")]
+    dir: Option<PathBuf>,
+
+    /// With -dir: end the trust in the old authority
+    #[arg(long, requires = "dir")]
+    finish: bool,
 
     /// How long to wait for members at each step
     #[arg(long, value_name = "duration", default_value = "2m")]
@@ -47,6 +60,10 @@ impl CaRotateArgs {
         if self.status {
             context.ui.print(&describe(&seen));
             return Ok(Exit::OK);
+        }
+        if let Some(dir) = &self.dir {
+            let way = Move { context, client: &client, dir, wait: wait.to_duration(), force: self.force };
+            return if self.finish { way.finish().await } else { way.begin(&seen).await };
         }
         loop {
             let (step, told) = match stage(&seen) {
@@ -83,12 +100,12 @@ impl CaRotateArgs {
     }
 }
 
-async fn look(client: &Client) -> Result<Value, CommandError> {
+pub(super) async fn look(client: &Client) -> Result<Value, CommandError> {
     let asked = client.json::<Value>(Request::get("/v1/tls/rollover", api::Query::default())).await;
     asked.map(|reply| reply.value).map_err(|error| CommandError::request("reading the authority", &error))
 }
 
-fn text<'a>(seen: &'a Value, name: &str) -> &'a str {
+pub(super) fn text<'a>(seen: &'a Value, name: &str) -> &'a str {
     seen[name].as_str().unwrap_or_default()
 }
 
@@ -96,11 +113,11 @@ fn stage(seen: &Value) -> &str {
     text(seen, "Stage")
 }
 
-fn behind(seen: &Value) -> Vec<&str> {
+pub(super) fn behind(seen: &Value) -> Vec<&str> {
     seen["Behind"].as_array().into_iter().flatten().filter_map(Value::as_str).collect()
 }
 
-fn counts(seen: &Value) -> String {
+pub(super) fn counts(seen: &Value) -> String {
     let number = |name: &str| seen[name].as_u64().unwrap_or(0);
     format!("    {} of {} members have yet to follow.", number("BehindCount"), number("Members"))
 }

@@ -51,3 +51,9 @@ pub(super) fn failed(error: &CaError) -> CommandError {
 pub(super) fn expiry(info: &CertInfo, clock: &Clock) -> String {
     clock.absolute(info.not_after_s.saturating_mul(1_000_000_000))
 }
+
+/// Words why a folder has no authority that can sign.
+pub(super) fn no_authority(reason: impl std::fmt::Display) -> CommandError {
+    CommandError::failed(format!("Error: {reason}"))
+        .hint("Run this as root on the first server, with the folder of 'nomadctl tls init' as -dir.")
+}

@@ -4,8 +4,10 @@ mod ca_create;
 mod ca_export;
 mod ca_info;
 mod ca_rotate;
+mod ca_rotate_files;
 mod cert_create;
 mod cert_info;
+mod cert_renew;
 mod file;
 mod init;
 mod token;
@@ -41,6 +43,7 @@ pub(super) enum CaCommand {
 pub(super) enum CertCommand {
     Create(cert_create::CertCreateArgs),
     Info(cert_info::CertInfoArgs),
+    Renew(Box<cert_renew::CertRenewArgs>),
 }
 
 impl TlsCommand {
@@ -53,6 +56,7 @@ impl TlsCommand {
             TlsCommand::Ca(CaCommand::Export(args)) => runtime::one_thread()?.block_on(args.run(context)),
             TlsCommand::Ca(CaCommand::Rotate(args)) => runtime::one_thread()?.block_on(args.run(context)),
             TlsCommand::Cert(CertCommand::Create(args)) => args.run(context),
+            TlsCommand::Cert(CertCommand::Renew(args)) => args.run(context),
             TlsCommand::Cert(CertCommand::Info(args)) => args.run(context),
         }
     }

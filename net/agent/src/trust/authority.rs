@@ -61,7 +61,7 @@ fn unusable(error: &(dyn std::error::Error + 'static)) -> AgentError {
 }
 
 /// By what authorities are told apart.
-pub(super) fn name_of(certificate: &str) -> String {
+pub(crate) fn name_of(certificate: &str) -> String {
     CertInfo::from_pem(certificate).map(|info| info.common_name).unwrap_or_default()
 }
 
@@ -86,6 +86,11 @@ impl Authority {
     /// One that is the first of its region.
     pub(crate) fn new(signs: ClusterCa) -> Self {
         Self { signs, stage: Stage::Settled, other: None, links: Vec::new(), revision: 0 }
+    }
+
+    /// One in files, with the certificate by which the one before has vouched for it, if there was one.
+    pub(crate) fn linked(signs: ClusterCa, link: Option<String>) -> Self {
+        Self { links: link.into_iter().collect(), ..Self::new(signs) }
     }
 
     /// Reads an authority as servers hand it to each other.
@@ -169,7 +174,8 @@ impl Authority {
         signed.map(|own| self.chain(own)).map_err(certificate_error)
     }
 
-    /// The same for a certificate in a file, which keeps its lifetime; none if it has ended or is another authority's.
+    /// The same for a certificate in a file, which keeps its lifetime; none if it has ended or is another authority's. The
+    /// one that this authority replaces counts as long as it is trusted.
     pub(crate) fn prolong(
         &self,
         presented: &Presented,
@@ -178,11 +184,15 @@ impl Authority {
         const DAY_S: i64 = 24 * 3_600;
         let info = presented.info().map_err(certificate_error)?;
         let held = super::tend::holding(&info, "");
-        if held.signed_by != name_of(self.signs.cert_pem()) || held.ends <= now.into() {
+        let is_replaced = self.before().contains(&held.signed_by)
+            && super::each(self.signs.cert_pem()).any(|one| name_of(&one) == held.signed_by);
+        let is_ours = is_replaced || held.signed_by == name_of(self.signs.cert_pem());
+        if !is_ours || held.ends <= now.into() {
             return Ok(None);
         }
         let life = u32::try_from((info.not_after_s - info.not_before_s) / DAY_S).unwrap_or(0).max(1);
-        self.signs.renew(presented, self.days(now).min(life), now).map(Some).map_err(certificate_error)
+        let signed = self.signs.renew(presented, self.days(now).min(life), now);
+        signed.map(|own| Some(self.chain(own))).map_err(certificate_error)
     }
 
     /// The authority after a step of its rollover, which the caller has permitted.

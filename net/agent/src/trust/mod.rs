@@ -14,12 +14,13 @@
 
 mod authority;
 mod desk;
+pub(crate) mod exchange;
 mod guests;
 mod hold;
 mod membership;
 mod message;
 pub(crate) mod redeem;
-mod rotate;
+pub(crate) mod rotate;
 mod seek;
 pub(crate) mod tend;
 
@@ -33,7 +34,7 @@ use server::Server;
 use tokio::sync::watch;
 use wire::{Endpoint, Region, Role};
 
-pub(crate) use authority::{Authority, of_server as authority_of};
+pub(crate) use authority::{Authority, name_of, of_server as authority_of};
 use membership::Membership;
 pub(crate) use membership::{Start, certificates, each, record};
 

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::time::SystemTime;
 
-use control::rollover::{self, Step};
+use control::rollover::{self, Stage, Step};
 use http_api::Rollover;
 use model::NodeId;
 use server::Server;
@@ -20,18 +20,7 @@ impl Trust {
     /// How far the region is on its way, as far as the leader knows.
     pub(crate) async fn rollover(&self) -> Result<Rollover, String> {
         let (server, authority) = self.leading()?;
-        let authorities = authority.authorities();
-        let (members, behind) = members(server, &authority).await;
-        let other = authority.bundle();
-        let mut fingerprints = membership::each(&other).map(|one| membership::fingerprint(&one));
-        Ok(Rollover {
-            stage: authorities.stage,
-            authority: fingerprints.next().unwrap_or_default(),
-            other: fingerprints.next(),
-            members,
-            behind_count: behind.len(),
-            behind: behind.into_iter().take(NAMED).collect(),
-        })
+        Ok(progress(server, authority.authorities().stage, &authority.bundle(), authority.revision).await)
     }
 
     /// Takes a step; `regardless` leaves those behind that have not followed the one before.
@@ -41,7 +30,7 @@ impl Trust {
             let (server, _) = self.leading()?;
             server.barrier(true).await.map_err(|_| "the cluster has no leader: ask again".to_owned())?;
             let (server, authority) = self.leading()?;
-            let (_, behind) = members(server, &authority).await;
+            let (_, behind) = members(server, authority.revision).await;
             let permitted = rollover::permit(authority.authorities().stage, step, &behind, regardless);
             permitted.map_err(|error| error.to_string())?;
             let next = authority.after(step, SystemTime::now()).map_err(|error| error.to_string())?;
@@ -61,14 +50,28 @@ impl Trust {
     }
 }
 
+/// Who has yet to follow a revision of the authorities, which are those of a PEM text.
+pub(crate) async fn progress(server: &Server, stage: Stage, authorities: &str, revision: u64) -> Rollover {
+    let (members, behind) = members(server, revision).await;
+    let mut fingerprints = membership::each(authorities).map(|one| membership::fingerprint(&one));
+    Rollover {
+        stage,
+        authority: fingerprints.next().unwrap_or_default(),
+        other: fingerprints.next(),
+        members,
+        behind_count: behind.len(),
+        behind: behind.into_iter().take(NAMED).collect(),
+    }
+}
+
 /// How many members there are, and who has not followed, with the reason.
-async fn members(server: &Server, authority: &Authority) -> (usize, Vec<String>) {
+async fn members(server: &Server, revision: u64) -> (usize, Vec<String>) {
     let mut behind = Vec::new();
     let own = server.standing();
     let others = server.standings().await;
     let mut servers = 1;
     let (mut followed, mut reasons): (BTreeSet<NodeId>, Vec<(NodeId, String)>) = Default::default();
-    let follows = |standing: &server::Standing| standing.follows && standing.revision == authority.revision;
+    let follows = |standing: &server::Standing| standing.follows && standing.revision == revision;
     if !follows(&own) {
         behind.push("this server".to_owned());
     }
@@ -79,7 +82,7 @@ async fn members(server: &Server, authority: &Authority) -> (usize, Vec<String>)
                 if !follows(&standing) {
                     behind.push(format!("server {}", member.info.name));
                 }
-                if standing.revision == authority.revision {
+                if standing.revision == revision {
                     followed.extend(standing.clients);
                     reasons.extend(standing.behind);
                 }
@@ -88,7 +91,7 @@ async fn members(server: &Server, authority: &Authority) -> (usize, Vec<String>)
                 .push(format!("server {} (it does not answer, or its version is older)", member.info.name)),
         }
     }
-    if own.revision == authority.revision {
+    if own.revision == revision {
         followed.extend(own.clients);
         reasons.extend(own.behind);
     }

@@ -6,25 +6,23 @@
 //! ```
 //! Purpose: certificates are renewed in time, and follow a change of the authority, while connections go on.
 //! Limits: only members that the state knows get anything. A look every [`LOOK`], every [`BUSY`] while the region moves to another
-//! authority; [`AT_ONCE`] clients at a time, [`PATIENCE`] for each.
+//! authority; [`AT_ONCE`] clients at a time.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use axum::body::Body;
-use axum::extract::Request;
 use control::rollover::{Authorities, Holding, Lack};
 use futures::StreamExt as _;
-use http::StatusCode;
-use http_api::{ApiError, Membership as Order, forward};
+use http_api::{Membership as Order, forward};
 use model::{NodeId, Timestamp};
 use server::{ConnectedClient, Server, Standing};
 use wire::Role;
 use wire::ca::CertInfo;
 
 use super::authority::{self, Authority, name_of};
+use super::exchange::{self, Failure, MEMBERSHIP};
 use super::{Trust, membership};
 use crate::error::AgentError;
 
@@ -33,11 +31,7 @@ const LOOK: Duration = Duration::from_secs(60);
 /// The same while the region moves to another authority.
 const BUSY: Duration = Duration::from_secs(1);
 /// Clients that are given something at a time.
-const AT_ONCE: usize = 32;
-/// How long one may take.
-const PATIENCE: Duration = Duration::from_secs(5);
-/// Longest answer of one, in bytes.
-const ANSWER: usize = 16 << 10;
+pub(crate) const AT_ONCE: usize = 32;
 
 /// What a client was given over its present connection.
 struct Given {
@@ -144,8 +138,8 @@ impl Trust {
         }
         server.change_standing(|told| *told = standing);
         let handed = lacking.into_iter().map(|(client, lack)| async move {
-            let done = tokio::time::timeout(PATIENCE, hand(authority, &client, lack)).await;
-            (client.node, done.unwrap_or_else(|_| Err(Unheld::now("it does not answer"))))
+            let done = hand(authority, &client, lack).await;
+            (client.node, done)
         });
         let mut handed = futures::stream::iter(handed).buffer_unordered(AT_ONCE);
         while let Some((node, done)) = handed.next().await {
@@ -157,7 +151,7 @@ impl Trust {
                         .unwrap_or_else(|| Holding { trusts: authorities.trusted(), ..one.holding.clone() });
                     server.change_standing(|told| told.clients.push(node));
                 }
-                Err(Unheld { why, for_good }) => {
+                Err(Failure { why, for_good }) => {
                     tracing::debug!(%node, why, "a client does not follow the authority of its region");
                     one.refused = for_good.then(|| (authority.revision, why.clone()));
                     server.change_standing(|told| told.behind.push((node, why)));
@@ -190,47 +184,22 @@ impl Trust {
     }
 }
 
-/// Why a client has not taken what it was given.
-struct Unheld {
-    why: String,
-    /// Whether it would say the same again.
-    for_good: bool,
-}
-
-impl Unheld {
-    /// It may take it at the next look.
-    fn now(why: impl ToString) -> Self {
-        Self { why: why.to_string(), for_good: false }
-    }
-}
-
 /// Gives a client what it lacks; returns its new certificate, if that was it.
 async fn hand(
     authority: &Authority,
     client: &ConnectedClient,
     lack: Lack,
-) -> Result<Option<CertInfo>, Unheld> {
+) -> Result<Option<CertInfo>, Failure> {
     let certificate = match lack {
         Lack::Trust => None,
         Lack::Certificate => {
             let presented =
-                client.connection.presented().ok_or_else(|| Unheld::now("it has shown no certificate"))?;
-            Some(authority.renew(&presented, SystemTime::now()).map_err(Unheld::now)?)
+                client.connection.presented().ok_or_else(|| Failure::now("it has shown no certificate"))?;
+            Some(authority.renew(&presented, SystemTime::now()).map_err(Failure::now)?)
         }
     };
     let order = Order { authorities: authority.bundle(), certificate };
-    let body = serde_json::to_vec(&order).map_err(Unheld::now)?;
-    let request = Request::put("/v1/tls/membership").body(Body::from(body)).map_err(Unheld::now)?;
-    let failed = |error: ApiError| Unheld::now(error.text());
-    let response = forward::pass_on(&client.connection, request).await.map_err(failed)?;
-    let status = response.status();
-    if !status.is_success() {
-        let text = axum::body::to_bytes(response.into_body(), ANSWER).await.unwrap_or_default();
-        let why = match status {
-            StatusCode::NOT_FOUND => "its version of nomadctl does not know how".to_owned(),
-            _ => String::from_utf8_lossy(&text).trim().to_owned(),
-        };
-        return Err(Unheld { why, for_good: status.is_client_error() });
-    }
+    let request = exchange::put(MEMBERSHIP, &order)?;
+    exchange::answer(forward::pass_on(&client.connection, request)).await?;
     Ok(order.certificate.and_then(|new| CertInfo::from_pem(&new).ok()))
 }

@@ -38,6 +38,8 @@ pub struct CertInfo {
     pub fingerprint: String,
     /// Whether its holder has shown nothing to get it.
     pub unproven: bool,
+    /// SHA-256 of its public key.
+    pub key_fingerprint: [u8; 32],
 }
 
 impl CertInfo {
@@ -70,6 +72,7 @@ impl CertInfo {
                 .filter_map(|tree| dns_name(&tree.base))
                 .collect(),
             is_ca: cert.is_ca(),
+            key_fingerprint: Sha256::digest(cert.public_key().raw).into(),
             fingerprint: Sha256::digest(der)[..16].iter().map(|byte| format!("{byte:02x}")).collect(),
             unproven: cert
                 .subject()

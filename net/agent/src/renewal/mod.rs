@@ -1,47 +1,63 @@
 //! Renewal of the certificate in `tls.cert_file`, by the server that has the authority's key in `tls.ca_key_file`.
 //!
 //! After two thirds of the certificate's life the agent asks the servers of its region, writes the answer to the file and uses
-//! it. Key, names and lifetime stay.
+//! it. Key, names and lifetime stay. It also asks when a server says that the region has a new authority (`spread`), and trusts
+//! that one if its present authority has vouched for it (`files`).
 //! Limits: certificates of other authorities, and files that cannot be written, are left to the warnings of `expiry`.
 
+mod files;
+pub(crate) mod spread;
+
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use axum::body::Body;
-use axum::extract::Request;
 use http::StatusCode;
 use http_api::cluster::Cluster as _;
 use http_api::{ApiError, Renewal};
 use wire::ca::{CertInfo, Presented};
-use wire::{Credentials, PeerIdentity, Role, with_causes};
+use wire::{Expect, PeerIdentity, Role, Target, with_causes};
 
 use crate::backend::AgentBackend;
-use crate::certificates::replace_file;
 use crate::config::AgentConfig;
 use crate::trust;
+use crate::trust::exchange::{self, Failure};
+use files::Files;
 
 /// Time between two looks at the certificate, and the longest between two attempts.
 const LOOK: Duration = Duration::from_hours(1);
+/// The longest between two attempts while the region waits for this agent.
+const AWAITED: Duration = Duration::from_secs(30);
 /// Time after the first attempt that fails; it doubles.
 const FIRST_PAUSE: Duration = Duration::from_millis(500);
-/// How long a server may take to answer.
-const PATIENCE: Duration = Duration::from_secs(10);
-/// Longest answer, in bytes.
-const ANSWER: usize = 16 << 10;
 
-/// Renews the certificate whenever it is due, for as long as the agent runs.
+/// Renews the certificate whenever it is due or the region has a new authority, for as long as the agent runs.
 pub(crate) async fn run(backend: Arc<AgentBackend>) {
     let mut pause = FIRST_PAUSE;
+    let mut announced = backend.announced.subscribe();
     loop {
         let config = backend.reload.in_force(&backend.config);
-        if is_due(&config.tls.cert_file) && !renew(&backend, &config).await {
-            tokio::time::sleep(pause).await;
-            pause = (pause * 2).min(LOOK);
-        } else {
-            pause = FIRST_PAUSE;
-            tokio::time::sleep(LOOK).await;
+        let wanted: Option<String> = announced.borrow_and_update().clone();
+        let mut is_done = true;
+        if let Some(wanted) = wanted.as_deref() {
+            is_done = renew(&backend, &config, Some(wanted)).await;
+            if is_done {
+                backend
+                    .announced
+                    .send_if_modified(|now| now.take_if(|text| text.as_str() == wanted).is_some());
+            }
+        }
+        // What a server has announced in vain must not keep the certificate from being renewed.
+        if is_due(&config.tls.cert_file) {
+            is_done &= renew(&backend, &config, None).await;
+        }
+        let wait = if is_done { LOOK } else { pause };
+        let longest = if wanted.is_some() { AWAITED } else { LOOK };
+        pause = if is_done { FIRST_PAUSE } else { (pause * 2).min(longest) };
+        tokio::select! {
+            () = tokio::time::sleep(wait) => {}
+            // The sender lives in the backend.
+            _ = announced.changed() => {}
         }
     }
 }
@@ -51,8 +67,9 @@ fn is_due(file: &str) -> bool {
     info.is_some_and(|info| trust::tend::holding(&info, "").is_due(SystemTime::now().into()))
 }
 
-/// Asks one server after the other; tells whether one has signed.
-async fn renew(backend: &AgentBackend, config: &AgentConfig) -> bool {
+/// Asks one server after the other for a certificate, of the first of the `wanted` authorities if there are any; tells whether
+/// there is no need to ask again soon.
+async fn renew(backend: &AgentBackend, config: &AgentConfig, wanted: Option<&str>) -> bool {
     let (member, servers) = match (&backend.server, backend.local.get()) {
         (Some(server), _) => {
             (Renewal::Server(server.id().0), backend.servers().into_iter().map(|one| one.address).collect())
@@ -64,17 +81,20 @@ async fn renew(backend: &AgentBackend, config: &AgentConfig) -> bool {
         (None, None) => return false,
     };
     for address in servers {
-        let answer = tokio::time::timeout(PATIENCE, ask(backend, &address, &member)).await;
-        let certificate = match answer.unwrap_or_else(|_| Err("it does not answer".to_owned())) {
+        let certificate = match ask(backend, &address, &member).await {
             Ok(certificate) => certificate,
-            Err(reason) => {
+            Err(Failure { why: reason, .. }) => {
                 tracing::debug!(address, reason, "a server does not renew the certificate of this agent");
                 continue;
             }
         };
         let file = &config.tls.cert_file;
-        match install(backend, config, &certificate) {
+        match install(backend, config, &certificate, wanted) {
             Ok(()) => tracing::info!(file, "this agent has got a new certificate"),
+            Err(error) if wanted.is_some() => {
+                tracing::warn!(address, error, "this agent cannot follow its region to a new authority");
+                continue;
+            }
             Err(error) => tracing::warn!(
                 file,
                 error,
@@ -86,32 +106,28 @@ async fn renew(backend: &AgentBackend, config: &AgentConfig) -> bool {
     false
 }
 
-async fn ask(backend: &AgentBackend, address: &str, member: &Renewal) -> Result<String, String> {
-    let body = serde_json::to_vec(member).map_err(|error| error.to_string())?;
-    let request =
-        Request::put("/v1/tls/renewal").body(Body::from(body)).map_err(|error| error.to_string())?;
-    let response = backend.pass_to(address, request).await.map_err(|error| error.text().to_owned())?;
-    let is_signed = response.status().is_success();
-    let bytes =
-        axum::body::to_bytes(response.into_body(), ANSWER).await.map_err(|error| error.to_string())?;
-    let text = String::from_utf8_lossy(&bytes).into_owned();
-    if is_signed { Ok(text) } else { Err(text) }
+async fn ask(backend: &AgentBackend, address: &str, member: &Renewal) -> Result<String, Failure> {
+    // A connection shows the certificate that it was made with, which may be long gone.
+    if let Ok(addr) = wire::resolve(address).await {
+        backend.pool.forget(&Target { addr, expect: Expect::server(backend.region.clone()) });
+    }
+    let request = exchange::put("/v1/tls/renewal", member)?;
+    exchange::answer(backend.pass_to(address, request)).await
 }
 
-/// Puts a certificate in the place of the first one of the file, whose mode and further contents stay.
-fn install(backend: &AgentBackend, config: &AgentConfig, certificate: &str) -> Result<(), String> {
-    let tls = &config.tls;
-    let read = |path: &str| fs::read_to_string(path).map_err(|error| format!("cannot read {path}: {error}"));
-    let (ca, before, key) = (read(&tls.ca_file)?, read(&tls.cert_file)?, read(&tls.key_file)?);
-    let old = trust::each(&before).next().ok_or("the file has no certificate")?;
-    let text = before.replacen(old.trim(), certificate.trim(), 1);
-    let credentials = Credentials::from_pem(&ca, &text, &key).map_err(|error| with_causes(&error))?;
-    if !credentials.are_vouched_for_by(&ca, SystemTime::now()) {
-        return Err(format!("no authority in {} has signed it", tls.ca_file));
+/// Checks a certificate and the authorities that it comes with, writes them to their files and uses them.
+fn install(
+    backend: &AgentBackend,
+    config: &AgentConfig,
+    chain: &str,
+    wanted: Option<&str>,
+) -> Result<(), String> {
+    let files = Files::read(&config.tls)?;
+    files.check(chain, wanted)?;
+    if let Some(wanted) = wanted {
+        files.trust(&config.tls, wanted)?;
     }
-    let path = fs::canonicalize(&tls.cert_file).map_err(|error| error.to_string())?;
-    let mode = fs::metadata(&path).map_err(|error| error.to_string())?.permissions().mode();
-    replace_file(&path, &text, mode).map_err(|error| with_causes(&error))?;
+    files.show(&config.tls, chain)?;
     backend.reload.use_certificates(config).map_err(|error| with_causes(&error))
 }
 
