@@ -41,8 +41,9 @@ pub fn servers(
     if name.is_empty() {
         return Ok(list(state, reader, servers));
     }
-    let is_named =
-        |server: &&Server| server.name == name || format!("{}.{}", server.name, reader.region) == name;
+    let is_named = |server: &&Server| {
+        server.name == name || format!("{}.{}", server.name, reader.region).eq_ignore_ascii_case(name)
+    };
     let server = servers.iter().find(is_named).ok_or(Missing("server"))?;
     let main = html! {
         (breadcrumb("/ui/servers", "Servers"))

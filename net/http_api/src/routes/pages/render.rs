@@ -48,7 +48,7 @@ pub(super) async fn render<C: Cluster>(
         let reader = Reader {
             may: &|right| allows(&authorized, right),
             account: &address.account,
-            region: backend.region(),
+            region: backend.spelled_region(),
             regions: &backend.regions(),
             settings: &backend.agent().config["UI"],
             namespace: &address.namespace,
