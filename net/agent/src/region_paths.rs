@@ -39,12 +39,16 @@ impl AgentBackend {
     }
 
     /// Passes a request on to any server of another region.
-    pub(crate) async fn to_region(&self, name: &str, request: Request) -> Result<Response, ApiError> {
+    pub(crate) async fn to_region(&self, name: &str, mut request: Request) -> Result<Response, ApiError> {
         let Some(gossip) = &self.gossip else {
             // The servers know the way; the query or the body still names the region.
             return self.pass_to_one(&self.region, &self.known_servers(), request).await;
         };
         let region = Region::new(name).map_err(|_| ApiError::no_region())?;
+        if name != region.as_str() {
+            // Servers of earlier releases know their region in lower case only.
+            forward::name_region(&mut request, region.as_str());
+        }
         let members = gossip.members();
         let of_region = |wanted: Status| {
             let there = members.iter().filter(move |one| one.status == wanted);

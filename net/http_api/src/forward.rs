@@ -64,7 +64,7 @@ pub async fn pass_on<P: CarriesHttp>(
 }
 
 /// Has the query name the region that is to answer: one that names another would send the request back.
-pub(crate) fn name_region(request: &mut Request, region: &str) {
+pub fn name_region(request: &mut Request, region: &str) {
     let uri = request.uri();
     let others = uri.query().unwrap_or_default().split('&');
     let others = others.filter(|pair| !pair.is_empty() && !pair.starts_with("region="));

@@ -278,6 +278,12 @@ async fn requests_go_where_they_can_be_answered() {
 }
 
 #[tokio::test]
+async fn the_own_region_is_known_in_any_spelling() {
+    let answer = ask(Position::Follower, "GET /v1/jobs?region=Global").await;
+    assert!(answer.contains("forwarded to Leader"), "{answer}");
+}
+
+#[tokio::test]
 async fn a_token_decides_what_is_seen() {
     check(
         Position::Leader,
