@@ -56,7 +56,7 @@ const SERVERS: [&[&str]; 3] = [
 /// Drills in which clients are emptied or away, or find other servers.
 const CLIENTS: [&[&str]; 2] = [
     // A drain is called off, another one ends at its deadline; clients are away and come back.
-    &["a_drain_moves_everything", "one_process_is_left", "a_silent_client"],
+    &["a_drain_moves_everything", "one_process_is_left", "a_silent_client", "clients_leave_a_leader"],
     // New servers take a saved state, or adopt what runs.
     &["new_servers_find_everything", "new_servers_adopt"],
 ];

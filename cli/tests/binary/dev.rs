@@ -105,6 +105,31 @@ pub(crate) fn regions_suffer_on_demand() {
     cluster.interrupt();
 }
 
+/// Clients leave a leader that reaches them but no other server, before the new leader gives them up.
+pub(crate) fn clients_leave_a_cut_off_leader() {
+    /// An election, the time that a new leader waits for clients, and some more. Only the end of it shows that nobody was lost.
+    const PARTITION: std::time::Duration = std::time::Duration::from_secs(16);
+    let mut cluster = DevCluster::start("cut-off", &["-servers", "3", "-clients", "0", "-sim-nodes", "12"]);
+    let port = cluster.address.rsplit_once(':').unwrap().1;
+    let order = |words: &[&str]| cluster.nomadctl(&[&["dev", "-http-port", port], words].concat()).expect(0);
+    let peers = cluster.get("/v1/operator/raft/configuration");
+    let named = |leads: bool| -> Vec<&str> {
+        let servers = peers["Servers"].as_array().unwrap().iter().filter(|one| one["Leader"] == leads);
+        servers.map(|one| one["Node"].as_str().unwrap().split('.').next().unwrap()).collect()
+    };
+    for follower in named(false) {
+        order(&["partition", named(true)[0], follower]);
+    }
+    std::thread::sleep(PARTITION);
+    order(&["heal"]);
+    eventually(SETTLE, || (cluster.nomadctl(&["namespace", "apply", "healed"]).code == 0).then_some(()));
+    for node in cluster.get("/v1/nodes").as_array().unwrap() {
+        let node = cluster.get(&format!("/v1/node/{}", node["ID"].as_str().unwrap()));
+        assert!(!node["Events"].to_string().contains("heartbeat"), "{}: {}", node["Name"], node["Events"]);
+    }
+    cluster.interrupt();
+}
+
 /// A simulated node is lost and comes back on demand.
 pub(crate) fn simulated_node_is_lost() {
     let mut cluster = DevCluster::start("lost", &["-servers", "1", "-clients", "0", "-sim-nodes", "2"]);

@@ -100,6 +100,7 @@ fn main() -> std::process::ExitCode {
         ("large_plans_survive_their_leader", large_plans::survive_their_leader),
         ("details_that_others_rely_on_are_as_in_nomad", compatibility::details_are_as_in_nomad),
         ("a_simulated_node_is_lost_on_demand", dev::simulated_node_is_lost),
+        ("clients_leave_a_leader_that_is_cut_off", dev::clients_leave_a_cut_off_leader),
         ("a_released_cluster_is_imported", moving::a_released_cluster_is_taken_over),
         ("people_restart_replace_and_clean_up", interventions::people_step_in),
         ("a_silent_client_is_missed_and_taken_back", absence::silent_client_is_missed),

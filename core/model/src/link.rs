@@ -77,6 +77,8 @@ pub enum ClientMessage {
         /// Id of the volume.
         volume: Name,
     },
+    /// Asks whether the server has a leader, before any registration.
+    HasLeader,
 }
 
 impl ClientMessage {
@@ -93,7 +95,7 @@ impl ClientMessage {
             | Self::Drain { .. }
             | Self::LookUp(_)
             | Self::Identities { .. } => 1,
-            Self::ClaimVolume { .. } => 2,
+            Self::ClaimVolume { .. } | Self::HasLeader => 2,
         }
     }
 }

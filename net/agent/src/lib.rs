@@ -49,7 +49,6 @@ mod reset_file;
 mod run;
 mod secrets;
 mod server_link;
-mod server_notice;
 mod show_config;
 mod show_stats;
 mod shutdown;

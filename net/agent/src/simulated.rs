@@ -98,7 +98,10 @@ impl Fleet {
             if starting.len() >= AT_ONCE {
                 fleet.take(starting.join_next().await)?;
             }
-            let link = QuicLink::new(endpoint.clone(), options.region.clone(), options.servers.clone());
+            // Every server gets its share of them.
+            let mut servers = options.servers.clone();
+            servers.rotate_left((number as usize).checked_rem(options.servers.len()).unwrap_or(0));
+            let link = QuicLink::new(endpoint.clone(), options.region.clone(), servers);
             let link = Arc::new(link.refusing(NO_FILES));
             let node = SimNode { index: options.first.saturating_add(number) };
             let (name, config) = (node.name(), Config::simulated(node));

@@ -300,6 +300,11 @@ impl Session {
                     Err(reason) => Ok(ServerMessage::Refused { reason: reason.into() }),
                 }
             }
+            ClientMessage::HasLeader => {
+                self.connection.settled();
+                Ok(trouble(&self.context.calls.consensus.status())
+                    .map_or(ServerMessage::Pong, |why| ServerMessage::NoLeader(why.into())))
+            }
             ClientMessage::Watch => Err(Refusal::new(400, "a watch has many answers")),
             // Signs of life are read from the connection; whoever asks learns whether it is registered.
             ClientMessage::Ping => self.node().map(|_| ServerMessage::Pong),

@@ -22,6 +22,8 @@ const WAY_OUT: &str =
 const PATIENCE: Duration = Duration::from_secs(5);
 /// Time between two lines about the same.
 const AGAIN: Duration = Duration::from_secs(60);
+/// Time between two notices to clients: a second one comes before a new leader has given them up.
+const REMIND: Duration = Duration::from_secs(3);
 /// Time between two looks.
 const LOOK: Duration = Duration::from_secs(1);
 
@@ -51,7 +53,7 @@ pub(crate) async fn run(calls: Calls, seeds: Seeds, mut trusted: watch::Receiver
     // Whoever could say it is gone with the agent.
     let _ = trusted.wait_for(|trusted| *trusted).await;
     let (mut since, mut told) = (None, None::<Instant>);
-    let mut was_leaderless = false;
+    let mut reminded = None;
     loop {
         tokio::time::sleep(LOOK).await;
         let status = calls.consensus.status();
@@ -59,28 +61,34 @@ pub(crate) async fn run(calls: Calls, seeds: Seeds, mut trusted: watch::Receiver
         let trouble = trouble(&status);
         // One that takes no part has said why, and knows nothing of the others.
         if is_member && (trouble.is_none() || status.role == Role::Stopped) {
-            if std::mem::take(&mut was_leaderless) && trouble.is_none() {
-                tracing::info!("the cluster has a leader again");
+            if reminded.take().is_some() && trouble.is_none() {
+                if told.is_some() {
+                    tracing::info!("the cluster has a leader again");
+                }
                 calls.local.clients.tell(&ServerMessage::LeaderAgain);
             }
             (since, told) = (None, None);
             continue;
         }
+        if let Some(why) = trouble.as_deref().filter(|_| is_member && is_due(reminded, REMIND)) {
+            // A leader that has lost its quorum keeps its clients, which then look for a server that has one.
+            calls.local.clients.tell(&ServerMessage::NoLeader(why.into()));
+            reminded = Some(Instant::now());
+        }
         let waited = since.get_or_insert_with(Instant::now).elapsed() >= PATIENCE;
-        if !waited || told.is_some_and(|told| told.elapsed() < AGAIN) {
+        if !waited || !is_due(told, AGAIN) {
             continue;
         }
         told = Some(Instant::now());
         match trouble {
-            Some(why) if is_member => {
-                tracing::warn!("the cluster has no leader: {why}");
-                // A leader that has lost its quorum keeps its clients, which would notice nothing.
-                calls.local.clients.tell(&ServerMessage::NoLeader(why.into()));
-                was_leaderless = true;
-            }
+            Some(why) if is_member => tracing::warn!("the cluster has no leader: {why}"),
             _ => tracing::warn!("this server waits: {}", what_for(&calls, &seeds).await),
         }
     }
+}
+
+fn is_due(last: Option<Instant>, every: Duration) -> bool {
+    last.is_none_or(|last| last.elapsed() >= every)
 }
 
 /// Says what a server without a cluster waits for.

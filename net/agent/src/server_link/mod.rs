@@ -8,6 +8,8 @@
 //! Limits: one connection at a time; a call takes at most [`CALL_LIMIT`]; servers are tried in turn, and what
 //! they say about further servers replaces the list. Those of the configuration are tried after it: all may have moved.
 
+mod notice;
+
 use std::os::fd::OwnedFd;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -244,7 +246,7 @@ impl QuicLink {
                         return Ok(());
                     }
                 }
-                Ok(Some(FromServer(other))) => crate::server_notice::log(&other),
+                Ok(Some(FromServer(other))) => self.notice(&connection, other).await,
                 Ok(None) => return Ok(()),
                 Err(error) => {
                     // A server that is behind refuses: the next try asks another one.
@@ -369,9 +371,7 @@ impl QuicLink {
         }
         Ok(connection)
     }
-}
 
-impl QuicLink {
     /// Says why a server cannot be connected to. One that proves nothing to this agent may belong to another authority.
     async fn explain(&self, server: &str, error: DialError) -> CallFailure {
         let is_unknown = matches!(error, DialError::WrongPeer { .. } | DialError::NotTrusted { .. });
