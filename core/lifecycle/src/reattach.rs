@@ -81,7 +81,10 @@ pub fn reattach(
                 recorded.started_at = now;
             }
             let mut machine = TaskMachine::restored(rules, recorded, restarts);
-            machine.record(now, TaskEventKind::Reattached);
+            // The earlier agent ended between the start and its record.
+            if !was_running {
+                machine.record(now, TaskEventKind::Started);
+            }
             (machine, Vec::new())
         }
         Found::Lost { message, .. } => lost(now, with(RunState::Pending), message),

@@ -80,7 +80,6 @@ fn killed() {
         host.servers.assign(&reattach::long_job("exec"), &[alloc]);
         let client = host.client().await;
         host.reach(alloc, ClientStatus::Running).await;
-        eventually(|| host.events(alloc).contains("Reattached"), || host.events(alloc)).await;
         assert!(alive(task));
         assert_eq!(client.is_running(alloc, "web"), Some(true));
         std::fs::write(host.path(alloc, "web/local/end"), "").expect("file");

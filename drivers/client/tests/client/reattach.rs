@@ -87,7 +87,7 @@ async fn end(host: &Host, alloc: AllocId, pid: i32) {
 
 async fn reattached(host: &Host, alloc: AllocId, pid: i32) -> Client {
     let client = host.client().await;
-    eventually(|| host.events(alloc).contains("Reattached"), || host.events(alloc)).await;
+    eventually(|| client.allocations().iter().any(|one| one.running), || host.events(alloc)).await;
     assert!(alive(pid));
     assert_eq!(client.is_running(alloc, "web"), Some(true));
     assert!(client.knows(alloc));
@@ -98,7 +98,7 @@ fn detached() {
     block_on(async {
         let host = Host::new();
         let (client, alloc, pid) = running(&host).await;
-        let node = client.node_id();
+        let (node, before) = (client.node_id(), host.events(alloc));
         client.shutdown(DETACH).await;
         assert_eq!(host.servers.left(), Some(Nanos::from_secs(60)));
         assert!(alive(pid));
@@ -106,6 +106,8 @@ fn detached() {
         let client = reattached(&host, alloc, pid).await;
         assert_eq!(client.node_id(), node);
         end(&host, alloc, pid).await;
+        let events = host.events(alloc);
+        assert!(events.starts_with(&format!("{before}Terminated")), "no event tells of the agent: {events}");
     });
 }
 
@@ -128,9 +130,7 @@ fn killed() {
         let host = Host::new();
         let (alloc, pid) = running_of_a_killed_agent(&host).await;
         let _client = host.client().await;
-        let reattached =
-            || host.servers.update_of(alloc).is_some_and(|_| host.events(alloc).contains("Reattached"));
-        eventually(reattached, || "not reattached".to_owned()).await;
+        host.reach(alloc, ClientStatus::Running).await;
         assert!(alive(pid));
         end(&host, alloc, pid).await;
 

@@ -160,8 +160,8 @@ fn taken_over() {
         let pid = host.pid(alloc).await;
         first.shutdown(ShutdownMode::Detach { back_in: Duration::from_secs(9) }).await;
         drop(first);
-        let _second = host.client_with(config).await;
-        eventually(|| host.events(alloc).contains("Reattached"), || host.events(alloc)).await;
+        let second = host.client_with(config).await;
+        eventually(|| second.allocations().iter().any(|one| one.running), || host.events(alloc)).await;
         host.servers.serve(&[1, 2]);
         let said = || std::fs::read_to_string(host.path(alloc, "web/local/said")).unwrap_or_default();
         eventually(|| said() == "1;2;", said).await;

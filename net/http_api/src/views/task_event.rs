@@ -128,7 +128,9 @@ fn words(kind: &TaskEventKind) -> Words {
         ),
         TaskEventKind::Reattached => Words::new("Driver", "Task found again after a restart of the client"),
         TaskEventKind::RestoreFailure { message } => {
-            Words::message("Failed Restoring Task", "Message", "message", message)
+            Words::new("Failed Restoring Task", "failed to restore task; will not run until server is contacted")
+                .field("Message", &**message)
+                .detail("message", message)
         }
         TaskEventKind::DownloadingArtifacts => {
             Words::new("Downloading Artifacts", "Client is downloading artifacts")
@@ -239,6 +241,14 @@ mod tests {
         });
         let text = "Exceeded allowed attempts, applying a delay - Task restarting in 9s";
         assert_eq!(delayed["DisplayMessage"], text);
+    }
+
+    #[test]
+    fn a_task_that_was_not_restored_has_the_reason_in_its_details() {
+        let kind = TaskEventKind::RestoreFailure { message: "its process is gone".into() };
+        let event = task_event(&TaskEvent { time: Timestamp(7), kind });
+        assert_eq!(event["DisplayMessage"], "failed to restore task; will not run until server is contacted");
+        assert_eq!(event["Details"]["message"], "its process is gone");
     }
 
     #[test]
