@@ -160,6 +160,9 @@ fn attributes(options: &Options, found: &Fingerprint) -> BTreeMap<String, String
     put("cpu.numcores", count.clone());
     put("cpu.reservablecores", count);
     put("cpu.frequency", found.cpu.cores.iter().map(|core| core.mhz()).max().unwrap_or(0).to_string());
+    for (key, value) in crate::cpu::hybrid_attributes(&options.sources, &found.cpu) {
+        put(&key, value);
+    }
     put("cpu.totalcompute", found.cpu_total_mhz.to_string());
     put("cpu.usablecompute", found.cpu_total_mhz.to_string());
     let nodes = numa::read(&options.sources);

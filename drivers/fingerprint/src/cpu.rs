@@ -79,6 +79,26 @@ impl Cpu {
     }
 }
 
+/// The attributes of a processor with two kinds of cores; none for any other. The kernel lists each kind of Intel's as a device,
+/// and gives those of ARM different capacities.
+pub(crate) fn hybrid_attributes(sources: &Sources, cpu: &Cpu) -> Vec<(String, String)> {
+    let atoms = cpu_list::parse(&read(&sources.sys, "devices/cpu_atom/cpus").unwrap_or_default());
+    let capacity =
+        |core: &Core| read_number(&sources.sys, &format!("devices/system/cpu/cpu{}/cpu_capacity", core.id));
+    let least = cpu.cores.iter().filter_map(capacity).min();
+    let is_slow = |core: &Core| if atoms.is_empty() { capacity(core) == least } else { atoms.contains(&core.id) };
+    let (slow, fast): (Vec<Core>, Vec<Core>) = cpu.cores.iter().copied().partition(is_slow);
+    let mut attributes = Vec::new();
+    if !slow.is_empty() && !fast.is_empty() {
+        for (kind, cores) in [("efficiency", slow), ("performance", fast)] {
+            let speed = cores.iter().map(Core::mhz).max().unwrap_or(0);
+            attributes.push((format!("cpu.numcores.{kind}"), cores.len().to_string()));
+            attributes.push((format!("cpu.frequency.{kind}"), speed.to_string()));
+        }
+    }
+    attributes
+}
+
 fn mhz(number: u64) -> u32 {
     u32::try_from(number).unwrap_or(u32::MAX)
 }
@@ -143,6 +163,29 @@ mod tests {
         let cpu = Cpu::read(&sources);
         let speeds: Vec<_> = cpu.cores.iter().map(|c| (c.id, c.numa, c.socket, c.mhz())).collect();
         assert_eq!(speeds, [(0, 0, 0, 2_400), (2, 1, 1, 3_000)]);
+    }
+
+    #[test]
+    fn only_two_kinds_of_cores_are_told_apart() {
+        let shown = |more: &[(&str, &str)]| {
+            let mut files = vec![
+                ("sys/devices/system/cpu/online", "0-1\n"),
+                ("sys/devices/system/cpu/cpu0/cpufreq/base_frequency", "2400000\n"),
+                ("sys/devices/system/cpu/cpu1/cpufreq/base_frequency", "1800000\n"),
+            ];
+            files.extend_from_slice(more);
+            let (_dir, sources) = host(&files);
+            let found = hybrid_attributes(&sources, &Cpu::read(&sources));
+            found.iter().map(|(key, value)| format!("{key}={value}")).collect::<Vec<_>>().join(" ")
+        };
+        let hybrid = "cpu.numcores.efficiency=1 cpu.frequency.efficiency=1800 \
+                      cpu.numcores.performance=1 cpu.frequency.performance=2400";
+        let (first, second) =
+            ("sys/devices/system/cpu/cpu0/cpu_capacity", "sys/devices/system/cpu/cpu1/cpu_capacity");
+        assert_eq!(shown(&[("sys/devices/cpu_atom/cpus", "1\n")]), hybrid);
+        assert_eq!(shown(&[(first, "1024\n"), (second, "400\n")]), hybrid);
+        assert_eq!(shown(&[(first, "1024\n"), (second, "1024\n")]), "");
+        assert_eq!(shown(&[]), "");
     }
 
     #[test]

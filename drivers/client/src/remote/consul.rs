@@ -155,11 +155,20 @@ impl ConsulSettings {
 pub(crate) fn attributes(own: &Value) -> Vec<(Name, Name)> {
     let config = &own["Config"];
     let version = config["Version"].as_str();
+    let is_enterprise = version.map(|version| version.contains("+ent"));
+    let word = |yes: bool| if yes { "true" } else { "false" };
+    let debug = &own["DebugConfig"];
+    // A port that is switched off is -1.
+    let ports = ["GRPCPort", "GRPCTLSPort"].map(|name| debug[name].as_i64());
+    let grpc = ports.into_iter().flatten().find(|port| *port > 0).or(ports[0]).map(|port| port.to_string());
     let all = [
         ("consul.version", version),
-        ("consul.sku", version.map(|version| if version.contains("+ent") { "ent" } else { "oss" })),
+        ("consul.sku", is_enterprise.map(|yes| if yes { "ent" } else { "oss" })),
         ("consul.revision", config["Revision"].as_str()),
-        ("consul.server", config["Server"].as_bool().map(|server| if server { "true" } else { "false" })),
+        ("consul.server", config["Server"].as_bool().map(word)),
+        ("consul.ft.namespaces", is_enterprise.map(word)),
+        ("consul.connect", debug["ConnectEnabled"].as_bool().map(word)),
+        ("consul.grpc", grpc.as_deref()),
         ("consul.datacenter", config["Datacenter"].as_str()),
         ("unique.consul.name", config["NodeName"].as_str()),
     ];

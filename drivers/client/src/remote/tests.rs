@@ -11,7 +11,7 @@ use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader
 use tokio::net::{TcpListener, UnixListener};
 use tokio_rustls::TlsAcceptor;
 
-use super::{ConsulSettings, VaultServer, VaultSettings, consul_attributes};
+use super::{ConsulSettings, VaultServer, VaultSettings, consul_attributes, vault};
 
 /// Answers one request without a body with its own head, as a JSON string that begins with `name`.
 async fn echo(name: &str, stream: impl AsyncRead + AsyncWrite + Unpin) {
@@ -100,11 +100,20 @@ async fn a_session_with_vault_follows_new_settings_and_keeps_its_token() {
 
 #[test]
 fn what_consul_says_of_itself_becomes_attributes() {
-    let own = json!({ "Config": { "Version": "1.22.0", "Revision": "abc", "Server": false } });
+    let own = json!({ "Config": { "Version": "1.22.0", "Revision": "abc", "Server": false },
+        "DebugConfig": { "ConnectEnabled": true, "GRPCPort": -1, "GRPCTLSPort": 8503 } });
     let found: Vec<String> =
         consul_attributes(&own).iter().map(|(key, value)| format!("{key}={value}")).collect();
     assert_eq!(
-        found,
-        ["consul.version=1.22.0", "consul.sku=oss", "consul.revision=abc", "consul.server=false"]
+        found.join(" "),
+        "consul.version=1.22.0 consul.sku=oss consul.revision=abc consul.server=false \
+         consul.ft.namespaces=false consul.connect=true consul.grpc=8503"
     );
+}
+
+#[test]
+fn a_vault_that_answers_is_accessible() {
+    let found = vault::attributes(&json!({ "version": "1.20.0", "sealed": false }));
+    let found: Vec<String> = found.iter().map(|(key, value)| format!("{key}={value}")).collect();
+    assert_eq!(found, ["vault.version=1.20.0", "vault.accessible=true"]);
 }

@@ -193,12 +193,16 @@ impl Vault<'_> {
 pub(crate) async fn fingerprint(shared: Arc<Shared>) {
     let Some(vault) = &shared.vault else { return };
     loop {
-        let status = vault.status().await.unwrap_or_default();
-        let attribute =
-            |key: &str| Some((Name::from(format!("vault.{key}")), Name::from(status[key].as_str()?)));
-        shared.set_attributes(
-            ["version", "cluster_id", "cluster_name"].into_iter().filter_map(attribute).collect(),
-        );
+        if let Ok(status) = vault.status().await {
+            shared.set_attributes(attributes(&status));
+        }
         tokio::time::sleep(FINGERPRINT_EVERY).await;
     }
+}
+
+/// The node attributes that follow from a response of `sys/seal-status`.
+pub(super) fn attributes(status: &Value) -> Vec<(Name, Name)> {
+    let attribute = |key: &str| Some((Name::from(format!("vault.{key}")), Name::from(status[key].as_str()?)));
+    let told = ["version", "cluster_id", "cluster_name"].into_iter().filter_map(attribute);
+    told.chain([(Name::from("vault.accessible"), Name::from("true"))]).collect()
 }
