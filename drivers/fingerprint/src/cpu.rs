@@ -86,7 +86,8 @@ pub(crate) fn hybrid_attributes(sources: &Sources, cpu: &Cpu) -> Vec<(String, St
     let capacity =
         |core: &Core| read_number(&sources.sys, &format!("devices/system/cpu/cpu{}/cpu_capacity", core.id));
     let least = cpu.cores.iter().filter_map(capacity).min();
-    let is_slow = |core: &Core| if atoms.is_empty() { capacity(core) == least } else { atoms.contains(&core.id) };
+    let is_slow =
+        |core: &Core| if atoms.is_empty() { capacity(core) == least } else { atoms.contains(&core.id) };
     let (slow, fast): (Vec<Core>, Vec<Core>) = cpu.cores.iter().copied().partition(is_slow);
     let mut attributes = Vec::new();
     if !slow.is_empty() && !fast.is_empty() {

@@ -264,6 +264,9 @@ fn failure(kind: &TaskEventKind) -> Option<String> {
         | TaskEventKind::RestoreFailure { message }
         | TaskEventKind::ArtifactFailure { message }
         | TaskEventKind::AllocUnhealthy { message } => Some(format!("failed: {message}")),
+        TaskEventKind::Hook { kind, message, .. } if **kind == *TaskEventKind::FAILED_VALIDATION => {
+            Some(format!("failed: {message}"))
+        }
         TaskEventKind::Received
         | TaskEventKind::Setup { .. }
         | TaskEventKind::Driver { .. }

@@ -63,6 +63,11 @@ pub enum Event {
         /// Whether trying again may help.
         recoverable: bool,
     },
+    /// [`Action::Start`] failed because the driver cannot read the task's `config` block.
+    InvalidConfig {
+        /// What is wrong with it.
+        message: Name,
+    },
     /// It ended.
     Exited(Exit),
     /// It is to stop.

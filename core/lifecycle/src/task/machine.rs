@@ -172,6 +172,12 @@ impl TaskMachine {
                 self.record(now, TaskEventKind::DriverFailure { message });
                 self.ended(now, if recoverable { Ended::StartFailed } else { Ended::Unrecoverable })
             }
+            Event::InvalidConfig { message } => {
+                let details = [(Name::from("validation_error"), Name::clone(&message))].into();
+                let kind = Name::from(TaskEventKind::FAILED_VALIDATION);
+                self.record(now, TaskEventKind::Hook { kind, message, details });
+                self.ended(now, Ended::StartFailed)
+            }
             Event::Exited(exit) => self.exited(now, exit),
             Event::Stop { cause, no_shutdown_delay } => self.stop(now, cause, no_shutdown_delay),
             Event::Restart { revive, reason } => self.restart(now, revive, reason),

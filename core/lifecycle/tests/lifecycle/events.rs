@@ -75,6 +75,20 @@ fn a_failed_task_makes_its_allocation_unhealthy_and_kills_what_has_not_started()
 }
 
 #[test]
+fn a_wrong_config_fails_validation_and_the_restart_policy_applies() {
+    check_events(
+        &with_tasks(testkit::job("web"), vec![task("web")]),
+        "web",
+        "0s prepared\n 0s web prepared\n 1s web misconfigured",
+        expect![[r#"
+            Received
+            Setup
+            Failed Validation no such key
+            Restarting Restart within policy"#]],
+    );
+}
+
+#[test]
 fn the_deadline_names_the_time_that_was_wanted() {
     check_events(
         &with_tasks(testkit::job("web"), vec![task("web")]),

@@ -255,6 +255,7 @@ fn parse_event(words: &str) -> Event {
         "start failed" => {
             task::Event::StartFailed { message: Name::from("no such image"), recoverable: true }
         }
+        "misconfigured" => task::Event::InvalidConfig { message: Name::from("no such key") },
         "start refused" => task::Event::StartFailed { message: Name::from("bad config"), recoverable: false },
         other => {
             let code = other.strip_prefix("exit ").expect("a known event").parse().expect("a code");

@@ -101,7 +101,7 @@ pub enum TaskEventKind {
         /// For this long.
         delay: Nanos,
     },
-    /// A client was restarted and found it again.
+    /// A client was restarted and found it again. Only older clients say so.
     Reattached,
     /// A client was restarted and could not find it again.
     RestoreFailure {
@@ -129,4 +129,9 @@ pub enum TaskEventKind {
         /// Its details.
         details: BTreeMap<Name, Name>,
     },
+}
+
+impl TaskEventKind {
+    /// The type of a wrong `config` block. It travels as a [`Self::Hook`], which older servers can read.
+    pub const FAILED_VALIDATION: &str = "Failed Validation";
 }

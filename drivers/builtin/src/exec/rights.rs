@@ -42,7 +42,7 @@ pub(super) fn of(config: &Config, allowed: CapabilitySet) -> Result<Rights, Star
 /// Returns who a task runs as.
 ///
 /// # Errors
-/// [`StartError::Fatal`] for a user that this host does not have or does not allow.
+/// [`StartError::Fatal`] for a user that this host does not allow; [`StartError::Recoverable`] for one that it does not have yet.
 pub(super) fn identity(options: &ExecOptions, user: Option<&str>) -> Result<Identity, StartError> {
     let settings = &options.settings;
     let denied = DeniedIds { uids: &settings.denied_host_uids, gids: &settings.denied_host_gids };

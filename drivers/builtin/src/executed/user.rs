@@ -24,7 +24,7 @@ impl DeniedIds<'_> {
 /// Returns who a task runs as; without a user, who this process is.
 ///
 /// # Errors
-/// [`StartError::Fatal`] for a user that this host does not have or does not allow.
+/// [`StartError::Fatal`] for a user that this host does not allow; [`StartError::Recoverable`] for one that it does not have yet.
 pub(crate) fn check(denied: &DeniedIds<'_>, user: Option<&str>) -> Result<Identity, StartError> {
     let fatal = |message: String| StartError::Fatal(message);
     if let Some((key, message)) = denied.mistake() {
@@ -32,7 +32,7 @@ pub(crate) fn check(denied: &DeniedIds<'_>, user: Option<&str>) -> Result<Identi
     }
     let ranges = |text: &str| IdRanges::parse(text).unwrap_or_default();
     let wanted = match user {
-        Some(user) => sandbox::user::lookup(user).map_err(|error| fatal(chain(&error)))?,
+        Some(user) => sandbox::user::lookup(user).map_err(|error| StartError::Recoverable(chain(&error)))?,
         None => sandbox::user::current(),
     };
     if ranges(denied.uids).contains(wanted.uid) {

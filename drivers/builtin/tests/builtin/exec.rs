@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use builtin::{Exec, RawExec};
 use driver::conformance;
-use driver::{Driver, Health, StartError, TaskConfig};
+use driver::{Driver, Health, TaskConfig};
 use serde_json::json;
 
 use crate::exec_fixture::{ExecHost, stdout};
@@ -76,7 +76,8 @@ fn denied() {
         ] {
             let task = TaskConfig { user: Some(user.to_owned()), ..host.shell("true") };
             let error = driver.start(task).await.expect_err("error");
-            assert!(matches!(&error, StartError::Fatal(text) if text == message), "{error}");
+            assert_eq!(error.to_string(), message);
+            assert_eq!(error.is_recoverable(), message.ends_with("not found"), "{error}");
         }
         let task = host.config(json!({ "command": "true", "cap_add": ["net_raw"] }));
         let error = driver.start(task).await.expect_err("error");

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use builtin::RawExec;
 use driver::conformance::{self, Fixture};
-use driver::{Driver, Health, RecoverError, StartError, TaskConfig};
+use driver::{Driver, Health, RecoverError, TaskConfig};
 use sandbox::pidfd::PidFd;
 use serde_json::json;
 
@@ -73,7 +73,8 @@ fn denied_users_and_variables_are_denied() {
             let mut task = host.shell("true");
             task.user = Some(user.to_owned());
             let error = driver.start(task).await.expect_err("error");
-            assert!(matches!(&error, StartError::Fatal(text) if text == message), "{error}");
+            assert_eq!(error.to_string(), message);
+            assert_eq!(error.is_recoverable(), message.ends_with("not found"), "{error}");
         }
         let mut task = host.config(json!({
             "command": "env", "denied_envvars": ["*_KEY"],

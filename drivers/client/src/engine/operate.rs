@@ -122,6 +122,11 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, task: &N
     let id = config.id.clone();
     match driver.start(config).await {
         Ok(handle) => shared.db.put_handle(context.id, task, &handle),
+        Err(driver::StartError::Config(errors)) => {
+            return task::Event::InvalidConfig {
+                message: format!("failed to parse config: {errors}").into(),
+            };
+        }
         Err(error) => return failed(chain(&error), error.is_recoverable()),
     }
     learn_address(shared, context, task, &*driver).await;

@@ -17,7 +17,7 @@ pub(super) fn redact(given: &TaskCredentials, task: &str, event: &mut Event) {
 fn texts(event: &mut Event) -> Vec<&mut Name> {
     match event {
         Event::PrepareFailed { kind, .. } | Event::Note(kind) => texts_of_kind(kind),
-        Event::StartFailed { message, .. } => vec![message],
+        Event::StartFailed { message, .. } | Event::InvalidConfig { message } => vec![message],
         Event::Exited(exit) => vec![&mut exit.error],
         Event::Restart { reason, .. } | Event::Unhealthy { reason } | Event::Fail { reason } => vec![reason],
         Event::Start | Event::Prepared | Event::Started | Event::Stop { .. } | Event::Tick => Vec::new(),

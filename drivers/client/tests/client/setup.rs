@@ -119,7 +119,7 @@ fn hostile() {
     block_on(async {
         let host = Host::new();
         let _client = host.client().await;
-        let base = shell("service", 3, "true");
+        let base = shell("service", 1, "true");
         let cases: [Case<'_>; 7] = [
             ("not found; looked for", &|job| set_config(job, json!({ "command": "no-such-program" }))),
             ("did you mean", &|job| set_config(job, json!({ "command": "true", "arg": [] }))),
@@ -148,7 +148,10 @@ fn hostile() {
             host.servers.assign(&Arc::new(job), &[alloc]);
             let events = host.reach(alloc, ClientStatus::Failed).await;
             let update = host.servers.update_of(alloc).expect("update");
-            assert!(update.tasks.values().all(|state| state.restarts == 0), "{message}: {events}");
+            // Only a wrong `config` and an unknown user are tried again.
+            let restarts = u32::from(message == "did you mean" || message.starts_with("user "));
+            assert!(update.tasks.values().all(|state| state.restarts == restarts), "{message}: {events}");
+            assert_eq!(events.contains("Failed Validation"), message == "did you mean", "{events}");
             assert!(
                 events.contains(&format!("{message:?}")[1..format!("{message:?}").len() - 1]),
                 "{message}: {events}"

@@ -46,13 +46,8 @@ pub fn event_words(event: &TaskEvent) -> (String, String) {
 /// One event.
 pub(super) fn task_event(event: &TaskEvent) -> Value {
     if let TaskEventKind::Hook { kind, message, details } = &event.kind {
-        return object(
-            event,
-            kind,
-            message,
-            &[("Message", Value::from(&**message))],
-            super::strings(details),
-        );
+        let field = if **kind == *TaskEventKind::FAILED_VALIDATION { "ValidationError" } else { "Message" };
+        return object(event, kind, message, &[(field, Value::from(&**message))], super::strings(details));
     }
     let words = words(&event.kind);
     let details: Map<String, Value> =
@@ -127,11 +122,12 @@ fn words(kind: &TaskEventKind) -> Words {
             format!("Waiting for shutdown_delay of {delay} before killing the task."),
         ),
         TaskEventKind::Reattached => Words::new("Driver", "Task found again after a restart of the client"),
-        TaskEventKind::RestoreFailure { message } => {
-            Words::new("Failed Restoring Task", "failed to restore task; will not run until server is contacted")
-                .field("Message", &**message)
-                .detail("message", message)
-        }
+        TaskEventKind::RestoreFailure { message } => Words::new(
+            "Failed Restoring Task",
+            "failed to restore task; will not run until server is contacted",
+        )
+        .field("Message", &**message)
+        .detail("message", message),
         TaskEventKind::DownloadingArtifacts => {
             Words::new("Downloading Artifacts", "Client is downloading artifacts")
         }
