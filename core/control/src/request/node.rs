@@ -96,7 +96,9 @@ pub fn set_status(
         NodeStatus::Init => "Node initializes",
     };
     let awaited = status == NodeStatus::Disconnected;
-    let event = Some(event(now, "Cluster", message));
+    // Nomad has no event for the return of a node whose allocations were waited for.
+    let reconnects = status == NodeStatus::Ready && node.status == NodeStatus::Disconnected && !node.awaited;
+    let event = (!reconnects).then(|| event(now, "Cluster", message));
     Ok(Command::SetNodeStatus { id, status: stored, awaited, event, evals })
 }
 

@@ -228,6 +228,27 @@ fn a_node_whose_allocations_may_come_back_is_not_given_up() {
 }
 
 #[test]
+fn events_of_a_node_read_as_in_nomad() {
+    let state = |status| Builder::new().node(model::Node { status, ..node(1) }).build();
+    let said = |command: Result<Command, RequestError>| match command.expect("valid in a test") {
+        Command::SetNodeStatus { event, .. } | Command::SetNodeEligibility { event, .. } => {
+            event.map(|event| format!("{}: {}", event.subsystem, event.message)).unwrap_or_default()
+        }
+        other => panic!("{other:?}"),
+    };
+    let change =
+        |from, to| said(request::set_status(&state(from), NOW, &mut EvalIds::new(1), node_id(1), to));
+    assert_eq!(change(NodeStatus::Ready, NodeStatus::Down), "Cluster: Node heartbeat missed");
+    assert_eq!(change(NodeStatus::Down, NodeStatus::Ready), "Cluster: Node reregistered by heartbeat");
+    assert_eq!(change(NodeStatus::Disconnected, NodeStatus::Ready), "");
+    for (eligible, word) in [(true, "eligible"), (false, "ineligible")] {
+        let ready = state(NodeStatus::Ready);
+        let command = request::set_eligibility(&ready, NOW, &mut EvalIds::new(1), node_id(1), eligible);
+        assert_eq!(said(command), format!("Cluster: Node marked as {word} for scheduling"));
+    }
+}
+
+#[test]
 fn a_dry_run_says_what_a_registration_would_do_and_changes_nothing() {
     let state = Builder::new().index(10).node(node(1)).build();
     let mut job = testkit::job("web");

@@ -67,3 +67,19 @@ fn a_version_that_was_registered_meanwhile_is_not_taken_back() {
     let _applied = state.apply(state.index + 1, &state::Entry { now: Timestamp(1), command });
     assert_eq!(state.job(&version(0, true).key()).expect("the job").version, 2);
 }
+
+#[test]
+fn a_deployment_that_is_over_takes_no_orders() {
+    let over = Deployment { status: model::DeploymentStatus::Failed, ..deployment(1, &job("web")) };
+    let state = Builder::new().job(job("web")).deployment(over).build();
+    let (now, id, eval) = (Timestamp(1), deployment_id(1), eval_id(1));
+    for (verb, answer) in [
+        ("fail", request::fail_deployment(&state, now, id, eval)),
+        ("promote", request::promote_deployment(&state, now, id, None, eval)),
+        ("pause", request::pause_deployment(&state, now, id, true, eval)),
+        ("resume", request::pause_deployment(&state, now, id, false, eval)),
+        ("set health of allocations for a", request::set_alloc_health(&state, now, id, vec![], vec![], eval)),
+    ] {
+        assert_eq!(answer.expect_err(verb).to_string(), format!("can't {verb} terminal deployment"));
+    }
+}
