@@ -92,9 +92,7 @@ impl RestartTracker {
             Ended::Success | Ended::Failure | Ended::StartFailed => {}
         }
         if self.policy.attempts <= 0 && self.policy.mode != "delay" {
-            let reason = Name::from("Policy allows no restarts");
-            // A service that ends well without being restarted has not failed.
-            return if ended == Ended::Success { Verdict::Done } else { Verdict::Fail { reason } };
+            return Verdict::Fail { reason: Name::from("Policy allows no restarts") };
         }
         if self.window.is_never() || now.since(self.window) > self.policy.interval {
             self.window = now;

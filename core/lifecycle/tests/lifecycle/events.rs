@@ -75,6 +75,24 @@ fn a_failed_task_makes_its_allocation_unhealthy_and_kills_what_has_not_started()
 }
 
 #[test]
+fn a_service_that_ends_has_failed_whatever_its_exit_code() {
+    let mut job = testkit::job("web");
+    job.task_groups[0].restart.as_mut().expect("a policy").attempts = 0;
+    check_events(
+        &with_tasks(job, vec![task("web")]),
+        "web",
+        &format!("{STARTED}\n 5s web exit 0"),
+        expect![[r#"
+            Received
+            Setup
+            Started
+            Terminated
+            Not Restarting Policy allows no restarts
+            Alloc Unhealthy Unhealthy because of failed task"#]],
+    );
+}
+
+#[test]
 fn a_wrong_config_fails_validation_and_the_restart_policy_applies() {
     check_events(
         &with_tasks(testkit::job("web"), vec![task("web")]),
