@@ -346,6 +346,24 @@ fn tasks_with_networks_of_their_own_cannot_have_one_port_of_the_host() {
 }
 
 #[test]
+fn what_only_the_network_of_a_group_obeys_is_named_in_that_of_a_task() {
+    let said = |lines: &str| {
+        verdict(&admitted("service", "", "", &format!("resources {{\n network {{\n{lines}\n }}\n}}")))
+    };
+    for (key, lines) in [
+        ("mode", "mode = \"bridge\""),
+        ("hostname", "hostname = \"h\""),
+        ("dns", "dns {\n servers = [\"10.0.0.1\"]\n}"),
+        ("cni", "cni {\n args = { a = \"b\" }\n}"),
+        ("ignore_collision", "port \"a\" {\n static = 80\n ignore_collision = true\n}"),
+    ] {
+        let expected = format!("warning: group \"g\" task \"t\": {key} has no effect in a task's network");
+        assert!(said(lines).contains(&expected), "{}", said(lines));
+    }
+    assert!(!said("mode = \"host\"\nport \"a\" {}").contains("no effect"));
+}
+
+#[test]
 fn one_line_names_the_services_that_ask_for_consul() {
     let service = |name: &str| format!("service {{\n name = \"{name}\"\n port = \"1\"\n}}\n");
     let lines = verdict(&admitted("service", "", &["d", "a", "c", "b"].map(service).concat(), ""));

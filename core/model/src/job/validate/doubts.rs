@@ -139,6 +139,23 @@ fn no_effect(group: &TaskGroup, warnings: &mut Vec<String>) {
             ));
         }
     }
+    for task in &group.tasks {
+        let Some(network) = task.own_network() else { continue };
+        let mut ports = network.reserved_ports.iter().chain(&network.dynamic_ports);
+        let keys = [
+            ("mode", !matches!(network.mode.as_str(), "" | "host")),
+            ("hostname", !network.hostname.is_empty()),
+            ("dns", network.dns.is_some()),
+            ("cni", network.cni.is_some()),
+            ("ignore_collision", ports.any(|port| port.ignore_collision)),
+        ];
+        for (key, _) in keys.into_iter().filter(|(_, given)| *given) {
+            warnings.push(format!(
+                "group {name:?} task {:?}: {key} has no effect in a task's network; move the block to the group",
+                task.name
+            ));
+        }
+    }
     for (volume, ask) in group.volumes.iter().filter(|(_, ask)| ask.volume_type == "csi") {
         if !ask.access_mode.is_empty() && Sharing::of(&ask.access_mode).is_none() {
             warnings.push(format!(
