@@ -195,6 +195,17 @@ impl Strict {
         eventually(SETTLE, || task_pids(&alloc).is_empty().then_some(()));
     }
 
+    /// A server's certificate is renewed under its own id only: a server that was removed has no other to name.
+    fn servers_cannot_pass_for_each_other(&self) {
+        let peers = self.nomadctl(&["operator", "api", "/v1/operator/raft/configuration"], ROOT).expect(0);
+        let peers: serde_json::Value = serde_json::from_str(&peers).unwrap();
+        for peer in peers["Servers"].as_array().unwrap() {
+            let id = u64::from_str_radix(peer["ID"].as_str().unwrap(), 16).unwrap();
+            let expected = if peer["Node"] == "host-1.global" { "gets a new one" } else { "gets no new one" };
+            assert_eq!(self.asks_for_renewal(1, &format!(r#"{{"Server": {id}}}"#)), expected, "{peer}");
+        }
+    }
+
     /// What becomes of the client when it starts with such a certificate, in the words of the manual.
     pub(crate) fn client_shows(&mut self, age: Duration, is_ours: bool) -> &'static str {
         let old = self.age(CLIENT, age, is_ours);
@@ -216,8 +227,12 @@ impl Strict {
     /// The same for the holder of a good certificate whom the cluster does not know as a node.
     pub(crate) fn forgotten_client_shows(&self, age: Duration) -> &'static str {
         self.age(CLIENT, age, true);
-        let body =
-            self.dir.write("body", &format!(r#"{{"Client": {{"node": "{ROOT}", "secret": "{ROOT}"}}}}"#));
+        self.asks_for_renewal(CLIENT, &format!(r#"{{"Client": {{"node": "{ROOT}", "secret": "{ROOT}"}}}}"#))
+    }
+
+    /// What the first server answers to a host that asks for a new certificate as this member.
+    fn asks_for_renewal(&self, host: usize, member: &str) -> &'static str {
+        let body = self.dir.write("body", member);
         let mut command = Command::new("sh");
         command
             .args(["-c", "exec \"$0\" operator api -X PUT /v1/tls/renewal < \"$1\""])
@@ -227,7 +242,7 @@ impl Strict {
         for (name, file) in
             [("CACERT", "ca.pem"), ("CLIENT_CERT", "agent.pem"), ("CLIENT_KEY", "agent-key.pem")]
         {
-            command.env(format!("NOMAD_{name}"), self.file(CLIENT, file));
+            command.env(format!("NOMAD_{name}"), self.file(host, file));
         }
         let told = run(&mut command);
         if told.stdout.contains("BEGIN CERTIFICATE") {
@@ -285,6 +300,7 @@ pub(crate) fn old_certificates_renew_themselves() {
         assert!(new.not_after_s > old.not_after_s + 299 * 24 * 3_600, "{new:?}");
     }
     cluster.move_to_a_new_authority();
+    cluster.servers_cannot_pass_for_each_other();
     cluster.restart();
     eventually(SETTLE, || {
         cluster.nomadctl(&["node", "status"], ROOT).stdout.contains(" ready").then_some(())

@@ -143,12 +143,12 @@ impl Operations for AgentBackend {
         self.new_hosts()?.certify(host)
     }
 
-    fn renew_certificate(
-        &self,
-        shown: (&PeerIdentity, &Presented),
-        member: &Renewal,
-    ) -> Result<String, ApiError> {
-        crate::renewal::sign(self, shown, member)
+    fn renew_certificate<'a>(
+        &'a self,
+        shown: (&'a PeerIdentity, &'a Presented),
+        member: &'a Renewal,
+    ) -> BoxFuture<'a, Result<String, ApiError>> {
+        Box::pin(crate::renewal::sign(self, shown, member))
     }
 
     fn hold(&self, given: &Membership) -> Result<(), ApiError> {

@@ -143,11 +143,11 @@ pub trait Operations: Send + Sync {
     fn certify_host(&self, host: &NewHost) -> Result<Certified, ApiError>;
 
     /// Signs the certificate anew that a member has shown on its connection; only where the key of the authority is.
-    fn renew_certificate(
-        &self,
-        shown: (&PeerIdentity, &Presented),
-        member: &Renewal,
-    ) -> Result<String, ApiError>;
+    fn renew_certificate<'a>(
+        &'a self,
+        shown: (&'a PeerIdentity, &'a Presented),
+        member: &'a Renewal,
+    ) -> BoxFuture<'a, Result<String, ApiError>>;
 
     /// Returns the authority that signs the certificates of this region.
     fn region_authority(&self) -> Result<RegionAuthority, ApiError>;

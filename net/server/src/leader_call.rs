@@ -84,6 +84,18 @@ impl Calls {
         connecting.await.ok()?.ok()?.1.certificate()
     }
 
+    /// Whether the server at an address proves that it has the key with this fingerprint.
+    pub(crate) async fn has_key(&self, address: &str, key: [u8; 32]) -> bool {
+        let fits = |shown: Option<CertInfo>| shown.is_some_and(|shown| shown.key_fingerprint == key);
+        if fits(self.certificate_of(address).await) {
+            return true;
+        }
+        // A connection shows the key that it was made with, which may have been replaced since.
+        let Ok(addr) = wire::resolve(address).await else { return false };
+        self.pool.forget(&Target { addr, expect: Expect::server(self.region.clone()) });
+        fits(self.certificate_of(address).await)
+    }
+
     /// Asks the server at an address.
     pub(crate) async fn peer(&self, address: &str, request: &PeerRequest) -> Result<PeerResponse, String> {
         let (target, connection) = self.connection(address).await?;

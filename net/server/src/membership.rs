@@ -84,6 +84,13 @@ impl Server {
         futures::future::join_all(looked).await.into_iter().flatten().collect()
     }
 
+    /// Whether the group has a member with this id, and that member has the key with this fingerprint.
+    pub async fn has_member_with_key(&self, id: raft::ServerId, key: [u8; 32]) -> bool {
+        let (members, calls) = (self.inner.consensus.status().members, &self.inner.calls);
+        let Some(one) = members.iter().find(|one| one.member.id == id) else { return false };
+        calls.has_key(&calls.local.book.address_of(&one.member), key).await
+    }
+
     /// Takes a server out that has failed and will not come back, by its name; one that nobody knows has left
     /// already. Only on the leader.
     ///

@@ -132,14 +132,18 @@ fn install(
 }
 
 /// Signs the certificate anew that a member of the cluster has shown on its connection.
-pub(crate) fn sign(
+pub(crate) async fn sign(
     backend: &AgentBackend,
     (peer, presented): (&PeerIdentity, &Presented),
     member: &Renewal,
 ) -> Result<String, ApiError> {
     let (server, hosts) = (backend.server()?, backend.new_hosts()?);
     let is_member = match (member, peer.role) {
-        (Renewal::Server(id), Role::Server) => backend.servers().iter().any(|one| one.number == *id),
+        // Ids of servers are no secret: one that was removed could name another's.
+        (Renewal::Server(id), Role::Server) => match presented.info() {
+            Ok(info) => server.has_member_with_key(raft::ServerId(*id), info.key_fingerprint).await,
+            Err(_) => false,
+        },
         (Renewal::Client { node, secret }, Role::Client) => {
             server.snapshot().node(*node).is_some_and(|node| node.secret == *secret)
         }

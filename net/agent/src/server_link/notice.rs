@@ -22,7 +22,9 @@ impl QuicLink {
         if let ServerMessage::NoLeader(why) = message {
             // On the heap: every client waits for pushes for ever, and few ever search.
             if Box::pin(self.turn_to_leader(connection)).await {
-                tracing::warn!("the server of this client is cut off from the others: it turns to one of those");
+                tracing::warn!(
+                    "the server of this client is cut off from the others: it turns to one of those"
+                );
             } else {
                 tracing::warn!("this client gets no new work, since the cluster has no leader: {why}");
             }
@@ -58,7 +60,8 @@ impl QuicLink {
     async fn dial_if_led(&self, server: String) -> Option<Connection<Client>> {
         let mut candidate = Candidate(Some(self.dial(&server).await.ok()?));
         let question = ToServer(ClientMessage::HasLeader);
-        let FromServer(answer) = wire::frame::call(candidate.0.as_ref()?, &question, CLIENT_FRAME).await.ok()?;
+        let FromServer(answer) =
+            wire::frame::call(candidate.0.as_ref()?, &question, CLIENT_FRAME).await.ok()?;
         candidate.0.take_if(|_| answer == ServerMessage::Pong)
     }
 }

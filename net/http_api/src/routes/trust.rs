@@ -121,7 +121,7 @@ async fn renewal<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let (peer, presented) = shown.ok_or_else(ApiError::permission_denied)?;
     let member: Result<Renewal, _> = serde_json::from_slice(&call.take_body().await?);
     let member = member.map_err(|error| ApiError::bad_request(error.to_string()))?;
-    let certificate = call.backend.renew_certificate((&peer, &presented), &member)?;
+    let certificate = call.backend.renew_certificate((&peer, &presented), &member).await?;
     Ok(Reply::new(ReplyBody::Bytes("application/x-pem-file", certificate.into())))
 }
 

@@ -439,12 +439,12 @@ impl Operations for Fake {
         Ok(format!("a token for a {role}"))
     }
 
-    fn renew_certificate(
-        &self,
-        _: (&wire::PeerIdentity, &wire::ca::Presented),
-        _: &http_api::Renewal,
-    ) -> Result<String, ApiError> {
-        Err(ApiError::permission_denied())
+    fn renew_certificate<'a>(
+        &'a self,
+        _: (&'a wire::PeerIdentity, &'a wire::ca::Presented),
+        _: &'a http_api::Renewal,
+    ) -> BoxFuture<'a, Result<String, ApiError>> {
+        std::future::ready(Err(ApiError::permission_denied())).boxed()
     }
 
     fn hold(&self, _: &Membership) -> Result<(), ApiError> {
