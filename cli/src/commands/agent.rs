@@ -283,3 +283,23 @@ fn describe(report: &AgentReport) -> String {
     }
     lines.join("\n")
 }
+
+#[cfg(test)]
+mod tests {
+    use clap::{Args, Command, FromArgMatches};
+
+    use super::*;
+
+    #[test]
+    fn flags_of_nomads_agent_take_effect_or_are_named() {
+        let words =
+            ["agent", "--plugin-dir=/plugins", "--vault-address=http://127.0.0.1:8200", "--dev-connect"];
+        let matches = AgentArgs::augment_args(Command::new("agent")).try_get_matches_from(words).unwrap();
+        let args = AgentArgs::from_arg_matches(&matches).unwrap();
+        let config = args.configuration().unwrap();
+        assert_eq!(config.plugin_dir, Some(PathBuf::from("/plugins")));
+        assert_eq!(config.vault.settings.address, "http://127.0.0.1:8200");
+        let notes: Vec<String> = args.unheeded.notes().collect();
+        assert_eq!(notes, ["-dev-connect has no effect: there is no service mesh"]);
+    }
+}

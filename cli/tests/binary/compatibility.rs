@@ -117,6 +117,19 @@ fn fields_are_filled(cluster: &DevCluster, alloc: &Value) {
         let stats = cluster.get(&format!("/v1/client/stats?node_id={node}"));
         (stats["CPUTicksConsumed"].as_f64()? > 0.0).then_some(())
     });
+    eventually(SETTLE, || {
+        let text = curl(cluster, &format!("/v1/client/allocation/{}/stats", alloc["ID"].as_str()?));
+        let stats: Value = serde_json::from_str(&text).ok()?;
+        stats["Tasks"]["t"]["Pids"].as_object().map(|_| ())
+    });
+    let checks = curl(cluster, &format!("/v1/allocation/{}/checks", alloc["ID"].as_str().unwrap()));
+    assert_eq!(checks.trim(), "null");
+    let host = cluster.get(&format!("/v1/node/{node}"));
+    assert_eq!(host["Meta"]["connect.log_level"], "info");
+    let client = get(&format!("http://{}", host["HTTPAddr"].as_str().unwrap()), "/v1/agent/self");
+    for key in ["heartbeat_ttl", "last_heartbeat"] {
+        assert!(client["stats"]["client"][key].is_string(), "{key}: {}", client["stats"]);
+    }
     cluster.nomadctl(&["node", "eligibility", "-disable", node]).expect(0);
     eventually(SETTLE, || {
         let events = curl(cluster, &format!("/v1/event/stream?topic=Node:{node}"));

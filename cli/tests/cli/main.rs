@@ -10,6 +10,7 @@ mod allocs;
 mod cluster;
 mod commands;
 mod explain;
+mod flags;
 mod fmt;
 mod follow;
 mod import;

@@ -459,6 +459,8 @@ mod tests {
         let (there, why) = check("lxc", serde_json::json!({}));
         assert_eq!(there, (true, true, false));
         assert!(why.starts_with("it is not built in"), "{why}");
+        let odd = self::check(serde_json::json!({"exec": {"allow_caps": ["flying", "net_raw"]}}), &[]);
+        assert_eq!(odd.exec.expect("exec").allow_caps.to_string(), "net_raw");
         let exec = self::check(serde_json::json!({}), &[("etc", "/etc")]);
         assert!(exec.exec.is_none() && exec.java.is_none() && exec.docker.is_some());
         assert_eq!(exec.left_out["java"], "client.chroot_env: \"etc\" is not a path below \"/\"");

@@ -372,3 +372,11 @@ fn one_line_names_the_services_that_ask_for_consul() {
     assert!(lines.contains(expected), "{lines}");
     assert_eq!(lines.matches("Consul").count(), 1, "{lines}");
 }
+
+#[test]
+fn priorities_above_100_are_valid_where_servers_allow_them() {
+    let limits = model::JobLimits { max_priority: 200, ..model::JobLimits::default() };
+    let refusal = |line: &str| admitted("service", line, "", "").validate_within(&limits).error_text();
+    assert_eq!(refusal("priority = 200"), None);
+    assert!(refusal("priority = 201").is_some_and(|text| text.contains("between [1, 200]")));
+}

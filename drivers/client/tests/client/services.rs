@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use client::CheckStatus;
-use model::{Assigned, AssignedPort, Check, ClientStatus, Nanos, Service};
+use model::{Assigned, AssignedPort, Check, ClientStatus, Nanos, NetworkAsk, PortAsk, Service};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
@@ -12,6 +12,7 @@ use crate::fixture::{Host, alive, block_on, eventually, id, shell};
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("services_are_registered_while_their_tasks_run", registered),
     ("checks_are_made_and_restart_what_fails", checked),
+    ("a_service_and_its_check_use_the_port_of_their_tasks_own_network", on_own_port),
     ("a_script_checks_its_task_from_within", scripted),
     ("checks_speak_tls_with_those_whom_they_may_trust", trusting),
     ("an_agent_of_consul_hears_of_the_services_that_are_its_own", consul),
@@ -122,6 +123,42 @@ fn checked() {
         eventually(|| !alive(pid), || format!("{:?}", client.checks(alloc))).await;
         let said = || host.events(alloc).contains("healthcheck: check");
         eventually(said, || host.events(alloc)).await;
+    });
+}
+
+fn on_own_port() {
+    block_on(async {
+        let host = Host::new();
+        let client = host.client().await;
+        let alloc = id();
+        let listener = TcpListener::bind("127.0.0.1:0").await.expect("listener");
+        let listening = listener.local_addr().expect("address").port();
+        let mut job = shell("service", 0, "exec sleep 60");
+        let task = &mut job.task_groups[0].tasks[0];
+        let dynamic_ports = vec![PortAsk { label: "http".to_owned(), ..PortAsk::default() }];
+        task.resources.get_or_insert_default().networks =
+            vec![NetworkAsk { dynamic_ports, ..NetworkAsk::default() }];
+        let check = Check {
+            name: "open".to_owned(),
+            check_type: "tcp".to_owned(),
+            port_label: "http".to_owned(),
+            interval: Nanos::from_secs(1),
+            timeout: Nanos::from_secs(1),
+            ..Check::default()
+        };
+        task.services = vec![Service { checks: vec![check], ..service("web") }];
+        let mut assigned = port(listening);
+        assigned.ports[0].label = AssignedPort::label_of_task(&task.name, "http");
+        host.servers.assign_with(&Arc::new(job), &[alloc], &assigned);
+        let ports = || -> Vec<u16> {
+            let services = host.servers.update_of(alloc).into_iter().flat_map(|update| update.services);
+            services.map(|service| service.port).collect()
+        };
+        eventually(|| ports() == [listening], || format!("{:?}", ports())).await;
+        let passing = || client.checks(alloc).iter().any(|result| result.status == CheckStatus::Success);
+        eventually(passing, || format!("{:?}", client.checks(alloc))).await;
+        host.servers.stop(alloc);
+        host.reach(alloc, ClientStatus::Complete).await;
     });
 }
 

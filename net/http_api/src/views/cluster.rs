@@ -57,4 +57,14 @@ mod tests {
         assert_eq!(of(7)["CreateIndex"], 7);
         assert_eq!(node_pool(&NodePool::default())["CreateIndex"], 1);
     }
+
+    #[test]
+    fn the_hash_of_a_pool_goes_by_what_it_says() {
+        let of = |description: &str, modify_index| {
+            let pool = NodePool { description: description.into(), modify_index, ..NodePool::default() };
+            node_pool(&pool)["Hash"].as_str().unwrap().to_owned()
+        };
+        assert_eq!(of("a", 2), of("a", 3));
+        assert_ne!(of("a", 2), of("b", 2));
+    }
 }

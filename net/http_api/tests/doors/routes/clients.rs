@@ -123,3 +123,30 @@ async fn what_clients_cannot_do_is_told_before_a_job_is_registered() {
         );
     }
 }
+
+#[tokio::test]
+async fn a_gateway_without_a_task_is_planned_and_registered_with_a_warning() {
+    let world = World::empty();
+    let listener = json!({ "Port": 8080, "Protocol": "tcp", "Services": [{ "Name": "a" }] });
+    let connect = json!({ "Gateway": { "Ingress": { "Listeners": [listener] } } });
+    let service = json!({ "Name": "s", "PortLabel": "8080", "Connect": connect });
+    let group = json!({ "Name": "g", "Networks": [{ "Mode": "bridge" }], "Services": [service] });
+    let body = json!({ "Job": { "ID": "gateway", "TaskGroups": [group] } });
+    for path in ["/v1/job/gateway/plan", "/v1/jobs"] {
+        let answer = world.put(path, &body).await;
+        assert_eq!(answer.status, 200, "{path}: {}", answer.text);
+        assert!(answer.text.contains("connect blocks are not supported yet"), "{path}: {}", answer.text);
+    }
+}
+
+#[tokio::test]
+async fn the_next_launch_is_told_in_the_zone_of_the_job() {
+    let task = json!({ "Name": "t", "Driver": "mock_driver", "Config": { "run_for": "1h" } });
+    let periodic =
+        json!({ "Enabled": true, "SpecType": "cron", "Specs": ["0 2 * * *"], "TimeZone": "Asia/Tokyo" });
+    let groups = json!([{ "Name": "g", "Tasks": [task] }]);
+    let body = json!({ "Job": { "ID": "j", "Type": "batch", "Periodic": periodic, "TaskGroups": groups } });
+    let world = World::empty();
+    let answer = world.put("/v1/job/j/plan", &body).await;
+    assert!(answer.text.contains("T02:00:00+09:00"), "{}", answer.text);
+}

@@ -98,6 +98,40 @@ async fn the_event_stream_tells_managers_of_acls_and_nobody_a_secret() {
 }
 
 #[tokio::test]
+async fn a_deleted_way_to_log_in_is_sent_whole_under_the_name_that_nomad_gives_it() {
+    let (world, root) = begin().await;
+    let method = json!({
+        "Name": "m", "Type": "JWT", "TokenLocality": "local", "MaxTokenTTL": "1h",
+        "Config": { "JWKSURL": "http://127.0.0.1:1/keys" },
+    });
+    put(&world, &root, "/v1/acl/auth-method", method).await;
+    assert_eq!(world.ask_as(&root, "DELETE", "/v1/acl/auth-method/m", None).await.status, 200);
+    let topic = "/v1/event/stream?index=1&topic=ACLAuthMethod";
+    let mut body = world.open_as(&root, "GET", topic, None).await.into_body();
+    loop {
+        let line = body.frame().await.unwrap().unwrap().into_data().unwrap();
+        let line: Value = serde_json::from_slice(&line).unwrap();
+        if line["Events"][0]["Type"] == "ACLAuthMethodDeleted" {
+            assert_eq!(line["Events"][0]["Payload"]["AuthMethod"]["Type"], "JWT", "{line}");
+            break;
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_policy_shows_its_rules_as_json() {
+    let (world, root) = begin().await;
+    let rules = "host_volume \"data*\" {\n policy = \"write\"\n}\nplugin {\n policy = \"list\"\n}\n";
+    put(&world, &root, "/v1/acl/policy/p", json!({ "Name": "p", "Rules": rules })).await;
+    let policy = world.ask_as(&root, "GET", "/v1/acl/policy/p", None).await.json();
+    let volume =
+        json!({ "Capabilities": ["mount-readonly", "mount-readwrite"], "Name": "data*", "Policy": "write" });
+    assert_eq!(policy["RulesJSON"]["HostVolumes"], json!([volume]));
+    assert_eq!(policy["RulesJSON"]["Plugin"], json!({ "Policy": "list" }));
+    assert_eq!(policy["RulesJSON"]["Raw"], rules);
+}
+
+#[tokio::test]
 async fn a_job_mounts_the_volumes_that_its_writer_may_mount() {
     let (world, root) = begin().await;
     let mut seen = String::new();
