@@ -178,3 +178,11 @@ fn an_evaluation_names_the_nearest_misses_where_the_agent_knows_them() {
           Dimension "memory" exhausted on 2 nodes; the nearest miss is client-2, which is 120 MiB short; asking for 1928 instead of 2048 MiB would do
         'nomadctl explain eval ccfe8711' says what would help now"#]].assert_eq(misses);
 }
+
+#[test]
+fn no_nodes_are_listed_for_a_job_that_its_quota_holds_back() {
+    let shown = |json: &str| show::explained(&serde_json::from_str(json).unwrap(), Length::Short);
+    let held = FITS.replace(r#""NodesFiltered":1"#, r#""QuotaExhausted":["memory exhausted"]"#);
+    assert!(shown(FITS).contains("client-0"), "{}", shown(FITS));
+    assert!(!shown(&held).contains("client-0"), "{}", shown(&held));
+}

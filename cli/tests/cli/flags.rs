@@ -138,3 +138,17 @@ fn the_status_of_a_node_is_found_by_its_name() {
     assert!(ran.code == 0 && asked.contains("filter=Name"), "{asked}\n{}", ran.err);
     assert!(ran.out.contains("\nDrivers ") && !ran.out.contains("Driver Status"), "{}", ran.out);
 }
+
+#[test]
+fn a_forced_evaluation_is_followed_into_its_deployment() {
+    let eval = json!({ "ID": "e1", "JobID": "web", "Status": "complete", "DeploymentID": "d1" }).to_string();
+    let answers = [
+        ("GET /v1/jobs", 200, r#"[{"ID":"web","Namespace":"default"}]"#),
+        ("PUT /v1/job/web/evaluate", 200, r#"{"EvalID":"e1"}"#),
+        ("GET /v1/evaluation/e1", 200, eval.as_str()),
+        ("GET /v1/evaluation/e1/allocations", 200, "[]"),
+        ("GET /v1/deployment/d1", 200, r#"{"ID":"d1","JobID":"web","Status":"successful"}"#),
+    ];
+    let (ran, asked) = against(&answers, "job eval", &["web"]);
+    assert!(ran.code == 0 && asked.contains("GET /v1/deployment/d1"), "{asked}\n{}", ran.err);
+}

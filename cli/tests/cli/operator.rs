@@ -117,6 +117,11 @@ fn a_debug_archive_has_the_chosen_agents_and_topics() {
     let of = |name: &str| asked.iter().filter(|asked| asked.contains(name)).count();
     assert!(of("monitor?server_id=a.global") == 1 && of("monitor?node_id=n1") == 1, "{asked:?}");
     assert_eq!((of("b.global"), of("node_id=n2"), of("topic=Job%3Aweb&topic=Node")), (0, 0, 1), "{asked:?}");
+    assert!(
+        !ran.err.contains("pprof") && !ran.err.contains("profile"),
+        "nobody has to have profiles: {}",
+        ran.err
+    );
     let archive = std::fs::File::open(&output).unwrap();
     let mut archive = tar::Archive::new(flate2::read::GzDecoder::new(archive));
     let paths = archive.entries().unwrap().map(|entry| entry.unwrap().path().unwrap().display().to_string());

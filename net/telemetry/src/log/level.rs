@@ -112,3 +112,17 @@ impl SharedLevel {
         self.0.store(level as u8, Ordering::Relaxed);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn libraries_are_heard_only_by_who_debugs() {
+        let library = "openraft::core::raft_core";
+        assert!(Level::Info.shows(Level::Info, "server::quorum"));
+        assert!(!Level::Info.shows(Level::Error, library));
+        assert!(Level::Debug.shows(Level::Info, library));
+        assert!(!Level::Trace.shows(Level::Debug, library));
+    }
+}
