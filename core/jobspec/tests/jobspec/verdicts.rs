@@ -380,3 +380,9 @@ fn priorities_above_100_are_valid_where_servers_allow_them() {
     assert_eq!(refusal("priority = 200"), None);
     assert!(refusal("priority = 201").is_some_and(|text| text.contains("between [1, 200]")));
 }
+
+#[test]
+fn bandwidth_is_not_said_to_be_ignored() {
+    let lines = verdict(&admitted("service", "", "network {\n mbits = 10\n}", ""));
+    assert!(lines.contains("mbits is deprecated, but still limits") && !lines.contains("ignored"), "{lines}");
+}

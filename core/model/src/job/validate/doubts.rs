@@ -108,7 +108,9 @@ fn ignored(job: &Job, group: &TaskGroup, warnings: &mut Vec<String>) {
         old("prevent_reschedule_on_lost", "use replace in a disconnect block");
     }
     if group.networks.iter().any(|network| network.mbits > 0) {
-        old("mbits", "bandwidth is not scheduled");
+        warnings.push(format!(
+            "group {name:?}: mbits is deprecated, but still limits how many allocations fit on a node"
+        ));
     }
     no_effect(group, warnings);
     for task in &group.tasks {
