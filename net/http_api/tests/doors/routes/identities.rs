@@ -98,23 +98,44 @@ async fn the_event_stream_tells_managers_of_acls_and_nobody_a_secret() {
 }
 
 #[tokio::test]
-async fn a_deleted_way_to_log_in_is_sent_whole_under_the_name_that_nomad_gives_it() {
+async fn what_is_deleted_of_acls_is_sent_as_it_last_was() {
     let (world, root) = begin().await;
     let method = json!({
         "Name": "m", "Type": "JWT", "TokenLocality": "local", "MaxTokenTTL": "1h",
         "Config": { "JWKSURL": "http://127.0.0.1:1/keys" },
     });
     put(&world, &root, "/v1/acl/auth-method", method).await;
+    put(&world, &root, "/v1/acl/policy/p", json!({ "Name": "p", "Rules": r#"node { policy = "read" }"# }))
+        .await;
+    for (kind, id, document) in [
+        ("role", "ID", json!({ "Name": "r", "Policies": [{ "Name": "p" }] })),
+        ("token", "AccessorID", json!({ "Name": "t", "Type": "client", "Policies": ["p"] })),
+        ("binding-rule", "ID", json!({ "AuthMethod": "m", "BindType": "policy", "BindName": "p" })),
+    ] {
+        let made = put(&world, &root, &format!("/v1/acl/{kind}"), document).await;
+        let path = format!("/v1/acl/{kind}/{}", made[id].as_str().unwrap());
+        assert_eq!(world.ask_as(&root, "DELETE", &path, None).await.status, 200, "{path}");
+    }
     assert_eq!(world.ask_as(&root, "DELETE", "/v1/acl/auth-method/m", None).await.status, 200);
-    let topic = "/v1/event/stream?index=1&topic=ACLAuthMethod";
-    let mut body = world.open_as(&root, "GET", topic, None).await.into_body();
-    loop {
-        let line = body.frame().await.unwrap().unwrap().into_data().unwrap();
-        let line: Value = serde_json::from_slice(&line).unwrap();
-        if line["Events"][0]["Type"] == "ACLAuthMethodDeleted" {
-            assert_eq!(line["Events"][0]["Payload"]["AuthMethod"]["Type"], "JWT", "{line}");
-            break;
-        }
+    for (topic, pointer, value) in [
+        ("ACLRole", "/ACLRole/Name", "r"),
+        ("ACLToken", "/ACLToken/Name", "t"),
+        ("ACLBindingRule", "/ACLBindingRule/BindName", "p"),
+        ("ACLAuthMethod", "/AuthMethod/Type", "JWT"),
+    ] {
+        let path = format!("/v1/event/stream?index=1&topic={topic}");
+        let mut body = world.open_as(&root, "GET", &path, None).await.into_body();
+        let deleted = async {
+            loop {
+                let line = body.frame().await.unwrap().unwrap().into_data().unwrap();
+                let line: Value = serde_json::from_slice(&line).unwrap();
+                if line["Events"][0]["Type"] == format!("{topic}Deleted") {
+                    break line["Events"][0]["Payload"].clone();
+                }
+            }
+        };
+        let payload = tokio::time::timeout(std::time::Duration::from_secs(10), deleted).await.unwrap();
+        assert_eq!(payload.pointer(pointer), Some(&json!(value)), "{payload}");
     }
 }
 
