@@ -32,9 +32,9 @@ pub(crate) fn bar(parts: &[(Mark, u64)]) -> Markup {
     }
 }
 
-/// Returns how full something is, in hundredths.
+/// Returns how full something is, in hundredths, rounded as the command line prints it.
 pub(crate) fn percent(used: u64, has: u64) -> u64 {
-    used.saturating_mul(100).checked_div(has).unwrap_or(0)
+    if has == 0 { 0 } else { (used as f64 / has as f64 * 100.0).round_ties_even() as u64 }
 }
 
 /// How full something is, with the figure.
@@ -48,5 +48,16 @@ pub(crate) fn fill(used: u64, has: u64) -> Markup {
             }
             @if has == 0 { "–" } @else { (full) " %" }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn shares_are_rounded() {
+        let shares = [(1_200, 24_102), (1, 3), (1, 8), (5, 0)].map(|(used, has)| percent(used, has));
+        assert_eq!(shares, [5, 33, 12, 0]);
     }
 }
