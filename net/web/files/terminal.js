@@ -13,7 +13,8 @@ function openSession(path, signal, onOutput, onEnd) {
     if (bytes) onOutput(decoder.decode(fromBase64(bytes), { stream: true }));
     if (exited) outcome = `Exited with code ${result.exit_code ?? 0}.`;
   };
-  socket.onclose = ({ reason }) => signal.aborted || onEnd(outcome || reason || "The connection was lost.");
+  const lost = () => (early.length ? "No connection could be opened. A proxy in between must pass WebSockets on." : "The connection was lost.");
+  socket.onclose = ({ reason }) => signal.aborted || onEnd(outcome || reason || lost());
   signal.addEventListener("abort", () => socket.close());
   return send;
 }
