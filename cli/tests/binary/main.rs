@@ -184,6 +184,7 @@ fn run(wanted: &[&Test]) -> std::process::ExitCode {
         println!("test {name} ... {verdict} ({:.1} s, seed {seed})", started.elapsed().as_secs_f64());
         if outcome.is_ok() { passed += 1 } else { failed += 1 }
     }
+    web::close_browser();
     println!(
         "\ntest result: {}. {passed} passed; {failed} failed; 0 ignored",
         if failed == 0 { "ok" } else { "FAILED" }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::browser::{Browser, ENTER, ESCAPE, TAB};
+use super::browser::{Browser, ENTER, TAB};
 use super::provider::Provider;
 use super::site::{Site, TICKING, http, text};
 use super::timed;
@@ -142,57 +142,6 @@ pub(super) fn other_sign_ins() {
     assert_eq!(browser.open(once), "Sign in");
     browser.see("The sign-in failed");
     browser.assert_clean(&["403 (Forbidden)", "/onetime/exchange", &provider.url]);
-}
-
-/// Presses Tab until an element has the focus, which must be visible all the way.
-fn tab_to(browser: &Browser, selector: &str) {
-    for _ in 0..40 {
-        browser.keys(TAB);
-        assert_ne!(browser.eval("$(':focus') && getComputedStyle($(':focus')).outlineStyle"), "none");
-        if browser.eval(&format!("document.activeElement.matches('{selector}')")) == true {
-            return;
-        }
-    }
-    panic!("Tab does not lead to {selector}");
-}
-
-pub(super) fn keyboard() {
-    let site = Site::with_acls();
-    let alloc = site.deploy("jugs", TICKING, "", "");
-    let browser = Browser::start(site.address());
-    let press = |keys: &str, heading: &str| {
-        browser.keys(keys);
-        browser.until(&format!("$('h1').textContent === '{heading}'"));
-    };
-    browser.open("settings/tokens");
-    tab_to(&browser, "#token");
-    press(&format!("{}\n", site.token), "Overview");
-    press("gj", "Jobs");
-    // Each of these letters is part of a shortcut.
-    browser.keys("/jugs");
-    browser.until("location.href.endsWith('/ui/jobs?q=jugs')");
-    press(&format!("{ESCAPE}j\n"), "jugs");
-    press("l", "jugs.app[0]");
-    browser.see("tick 1");
-    browser.control('k');
-    browser.screenshots("palette");
-    browser.keys("restart\n");
-    browser.see("Restart the running tasks");
-    tab_to(&browser, "[type=submit]");
-    browser.keys(ENTER);
-    site.await_value(&format!("/v1/allocation/{alloc}"), "/TaskStates/server/Restarts", 1);
-    browser.until("!$('dialog[open]')");
-    press("u", "jugs");
-    browser.keys("?");
-    browser.see("One level up");
-    browser.screenshots("settings");
-    tab_to(&browser, "[name=clients]");
-    press(&format!("n{ESCAPE}n"), "Clients");
-    browser.keys("?");
-    tab_to(&browser, "[name=keys]");
-    browser.keys(format!("of{ESCAPE}gj"));
-    assert_eq!(browser.eval("!$('dialog[open]') && location.pathname"), "/ui/clients");
-    browser.assert_clean(&[]);
 }
 
 pub(super) fn administration() {

@@ -1,64 +1,57 @@
-//! Chromium, driven over WebDriver. It can reach loopback only.
+//! A test's tabs in Chromium, driven over WebDriver. One test has the browser at a time.
 
-use std::path::Path;
+use std::cell::Cell;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use base64::Engine as _;
 use serde_json::{Value, json};
 
+use super::chromium;
 use super::site::{http, text};
-use crate::cluster::{SETTLE, free_port};
-use crate::process::{Running, eventually};
-use crate::work_dir::WorkDir;
+use crate::cluster::SETTLE;
+use crate::process::eventually;
 
 pub(super) const TAB: char = '\u{e004}';
 pub(super) const ENTER: char = '\u{e007}';
 pub(super) const ESCAPE: char = '\u{e00c}';
 const CONTROL: char = '\u{e009}';
 
-const FLAGS: [&str; 9] = [
-    "--headless",
-    "--disable-background-networking",
-    "--disable-component-update",
-    "--disable-dev-shm-usage",
-    "--disable-gpu",
-    // Parts of the browser's own window, which cost more than the pages under test.
-    "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,PreloadTopChromeWebUI,InitialWebUI",
-    "--no-proxy-server",
-    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-    "--window-size=1280,900",
-];
 /// What the scripts of tests may use.
 const PRELUDE: &str =
     "const $ = (s) => document.querySelector(s), $$ = (s) => [...document.querySelectorAll(s)];";
 
 pub(super) struct Browser {
-    driver: Running,
     session: String,
     /// The address of the agent, with the prefix of a proxy.
     base: String,
-    dir: WorkDir,
+    downloads: PathBuf,
+    /// Whether there are further tabs, or settings that outlast the page.
+    is_altered: Cell<bool>,
 }
 
 impl Browser {
     pub(super) fn start(base: &str) -> Self {
-        let (dir, port) = (WorkDir::new("browser"), free_port());
-        let mut driver =
-            Running::start_group(Path::new("chromedriver"), dir.path(), &[&format!("--port={port}")]);
-        driver.await_line("started successfully", SETTLE);
-        let profile = format!("--user-data-dir={}/profile", dir.path().display());
-        let as_root = rustix::process::geteuid().is_root().then_some("--no-sandbox");
-        let args: Vec<&str> = FLAGS.into_iter().chain([profile.as_str()]).chain(as_root).collect();
-        let preferences = json!({
-            "download.default_directory": dir.path(), "session.restore_on_startup": 4, "session.startup_urls": ["about:blank"],
-        });
-        let wanted = json!({ "capabilities": { "alwaysMatch": {
-            "goog:chromeOptions": { "args": args, "prefs": preferences },
-            "goog:loggingPrefs": { "browser": "SEVERE", "performance": "ALL" },
-        } } });
-        let sessions = format!("http://127.0.0.1:{port}/session");
-        let id = text(&http("POST", &sessions, "", &wanted).unwrap()["value"]["sessionId"]);
-        Self { driver, session: format!("{sessions}/{id}"), base: base.to_owned(), dir }
+        let (session, downloads) = chromium::session();
+        let browser = Self { session, base: base.to_owned(), downloads, is_altered: Cell::new(false) };
+        // Reading a log empties it.
+        browser.log("browser");
+        browser.log("performance");
+        browser
+    }
+
+    /// Leaves one blank tab for the next test.
+    fn reset(&self) {
+        if !self.is_altered.get() {
+            return self.visit("about:blank");
+        }
+        let old = self.command("window/handles", Value::Null);
+        let fresh = self.command("window/new", json!({ "type": "tab" }));
+        for handle in old.as_array().unwrap() {
+            self.command("window", json!({ "handle": handle }));
+            http("DELETE", &format!("{}/window", self.session), "", &Value::Null).unwrap();
+        }
+        self.command("window", fresh);
     }
 
     fn try_command(&self, path: &str, body: &Value) -> Result<Value, String> {
@@ -71,6 +64,7 @@ impl Browser {
     }
 
     pub(super) fn devtools(&self, command: &str, parameters: Value) -> Value {
+        self.is_altered.set(self.is_altered.get() || !command.starts_with("Input."));
         self.command("goog/cdp/execute", json!({ "cmd": command, "params": parameters }))
     }
 
@@ -81,12 +75,20 @@ impl Browser {
         text(&self.until("$('h1').textContent"))
     }
 
+    /// Reloads the page, and waits for its heading.
+    #[track_caller]
+    pub(super) fn reload(&self) -> String {
+        self.command("refresh", json!({}));
+        text(&self.until("$('h1').textContent"))
+    }
+
     pub(super) fn visit(&self, url: &str) {
         self.command("url", json!({ "url": url }));
     }
 
     /// Opens a `tab` or a `window`, goes there, and returns the handle of the one before.
     pub(super) fn another(&self, kind: &str) -> Value {
+        self.is_altered.set(true);
         let before = self.command("window", Value::Null);
         self.command("window", self.command("window/new", json!({ "type": kind })));
         json!({ "handle": before })
@@ -125,10 +127,37 @@ impl Browser {
         self.retry(expression, || self.truthy(expression))
     }
 
+    /// Waits for up to a second inside the page, which costs much less than asking again and again.
     fn truthy(&self, expression: &str) -> Result<Value, String> {
-        Some(self.try_eval(&format!("({expression}) || null"))?)
-            .filter(|value| !value.is_null())
-            .ok_or_else(|| "no".to_owned())
+        let waiting = format!(
+            "(async () => {{
+              for (let tries = 0; tries < 50; tries++) {{
+                try {{ const value = ({expression}); if (value) return value; }} catch {{}}
+                await new Promise((done) => setTimeout(done, 20));
+              }}
+              return ({expression}) || null;
+            }})()"
+        );
+        Some(self.try_eval(&waiting)?).filter(|value| !value.is_null()).ok_or_else(|| "no".to_owned())
+    }
+
+    /// Evaluates an action, and returns the milliseconds until the page has changed so that a condition holds, layout
+    /// included. The action may set `start` to a later moment.
+    #[track_caller]
+    pub(super) fn stopwatch(&self, action: &str, condition: &str) -> f64 {
+        let measured = self.eval(&format!(
+            "new Promise((done) => {{
+              let start = performance.now();
+              new MutationObserver((_, observer) => {{
+                if (!({condition})) return;
+                observer.disconnect();
+                document.body.getBoundingClientRect();
+                done(performance.now() - start);
+              }}).observe(document.body, {{ subtree: true, childList: true, attributes: true }});
+              {action};
+            }})"
+        ));
+        measured.as_f64().unwrap()
     }
 
     /// Waits until a text is visible.
@@ -178,7 +207,12 @@ impl Browser {
             "click",
             json!({}),
         );
-        self.control('a');
+        self.eval("document.activeElement.select()");
+        self.insert(text);
+    }
+
+    /// Enters text at once, as an input method does. This is much quicker than [`Self::keys`].
+    pub(super) fn insert(&self, text: &str) {
         self.devtools("Input.insertText", json!({ "text": text }));
     }
 
@@ -213,6 +247,12 @@ impl Browser {
         self.devtools("Emulation.setDeviceMetricsOverride", metrics);
     }
 
+    /// Sets the system's colour scheme: `light` or `dark`.
+    pub(super) fn prefer(&self, scheme: &str) {
+        let features = json!([{ "name": "prefers-color-scheme", "value": scheme }]);
+        self.devtools("Emulation.setEmulatedMedia", json!({ "features": features }));
+    }
+
     /// The roles and names that a screen reader is given.
     pub(super) fn accessibility_tree(&self) -> Vec<[String; 2]> {
         let tree = self.devtools("Accessibility.getFullAXTree", json!({}));
@@ -229,10 +269,7 @@ impl Browser {
         let Some(dir) = std::env::var_os("NOMADCTL_SCREENSHOTS") else { return };
         std::fs::create_dir_all(&dir).unwrap();
         for scheme in ["dark", "light"] {
-            self.devtools(
-                "Emulation.setEmulatedMedia",
-                json!({ "features": [{ "name": "prefers-color-scheme", "value": scheme }] }),
-            );
+            self.prefer(scheme);
             let picture =
                 base64::prelude::BASE64_STANDARD.decode(text(&self.command("screenshot", Value::Null)));
             std::fs::write(Path::new(&dir).join(format!("{name}-{scheme}.png")), picture.unwrap()).unwrap();
@@ -240,9 +277,10 @@ impl Browser {
     }
 
     pub(super) fn downloaded(&self, name: &str) -> Vec<u8> {
-        eventually(SETTLE, || {
-            std::fs::read(self.dir.path().join(name)).ok().filter(|bytes| !bytes.is_empty())
-        })
+        let path = self.downloads.join(name);
+        let bytes = eventually(SETTLE, || std::fs::read(&path).ok().filter(|bytes| !bytes.is_empty()));
+        std::fs::remove_file(path).unwrap();
+        bytes
     }
 
     fn log(&self, kind: &str) -> Vec<String> {
@@ -268,8 +306,6 @@ impl Browser {
 
 impl Drop for Browser {
     fn drop(&mut self) {
-        // If the browser does not close by itself, it is killed with its driver.
-        let _ = http("DELETE", &self.session, "", &Value::Null);
-        self.driver.kill_group();
+        if std::thread::panicking() { chromium::close() } else { self.reset() }
     }
 }

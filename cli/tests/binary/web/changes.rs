@@ -1,6 +1,6 @@
 //! Changes made in the browser, checked against the API and the command line.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::browser::Browser;
 use super::site::{CRASHING, NO_RETRIES, Site, TICKING, TOO_LARGE, job, parameterized, text};
@@ -31,7 +31,7 @@ pub(super) fn drain() {
     site.deploy(
         "web",
         TICKING,
-        "count = 4\nmigrate {\n max_parallel = 4\n min_healthy_time = \"100ms\"\n}",
+        "count = 4\nspread {\n attribute = \"${node.unique.id}\"\n}\nmigrate {\n max_parallel = 4\n min_healthy_time = \"100ms\"\n}",
         "",
     );
     let before = site.cluster.running("web");
@@ -42,16 +42,31 @@ pub(super) fn drain() {
     browser.click(&format!("Select {name}"));
     browser.click("Drain");
     browser.see(predicted.lines().next().unwrap());
+    let rows = browser
+        .eval("$$('dialog[open] tbody tr').map((row) => [...row.cells].map((cell) => cell.textContent))");
+    let printed = |name: &str, pattern: &str| -> Vec<String> {
+        let line = predicted.lines().find(|line| line.starts_with(name)).unwrap();
+        regex::Regex::new(pattern).unwrap().captures_iter(line).map(|found| found[1].to_owned()).collect()
+    };
+    let share = |name: &str| {
+        let both = printed(name, r"(\d+)%");
+        json!([name, format!("{} %", both[0]), format!("{} %", both[1])])
+    };
+    let ready = printed("Nodes in use", r"(\d+) ready");
+    let ready = json!(["Ready clients", ready[0], ready[1]]);
+    assert_eq!(rows, json!([share("CPU"), share("Memory"), share("Disk"), ready]), "{predicted}");
     browser.screenshots("drain");
     browser.submit();
     let after = eventually(SETTLE, || {
         Some(site.cluster.running("web"))
             .filter(|all| all.len() == 4 && all.iter().all(|one| one["NodeID"] != node))
     });
-    for old in before {
-        let has_moved = after.iter().all(|one| one["ID"] != old["ID"]);
-        assert_eq!(has_moved, predicted.contains(&text(&old["ID"])[..8]), "{predicted}");
+    let has_moved = |old: &Value| after.iter().all(|one| one["ID"] != old["ID"]);
+    for old in &before {
+        assert_eq!(has_moved(old), predicted.contains(&text(&old["ID"])[..8]), "{predicted}");
     }
+    assert_eq!(before.iter().filter(|old| has_moved(old)).count(), 2);
+    assert!(predicted.starts_with("2 allocations would move"), "{predicted}");
     browser.open(&format!("clients/{node}/details"));
     browser.click("Mark eligible");
     browser.see("Mark ineligible");
@@ -70,13 +85,18 @@ fn await_release(site: &Site, browser: &Browser, version: u64, status: &str) {
     let id = text(&site.await_value("/v1/job/web/deployment", "/Status", status)["ID"]);
     browser.until(&format!("/version {version}.*{status}/s.test($('#release .title').innerText)"));
     eventually(SETTLE, || {
-        let printed: serde_json::Value =
+        let printed: Value =
             serde_json::from_str(&site.cli(&format!("deployment status -json {id}"))).unwrap();
-        let [healthy, desired, placed, unhealthy] =
-            ["HealthyAllocs", "DesiredTotal", "PlacedAllocs", "UnhealthyAllocs"]
-                .map(|key| &printed["TaskGroups"]["app"][key]);
-        let shown = browser.eval("$$('#release td').slice(1, 4).map((cell) => cell.textContent).join()");
-        (shown == format!("{healthy} of {desired},{placed},{unhealthy}")).then_some(())
+        let group = &printed["TaskGroups"]["app"];
+        let [healthy, desired, placed, unhealthy, wanted] =
+            ["HealthyAllocs", "DesiredTotal", "PlacedAllocs", "UnhealthyAllocs", "DesiredCanaries"]
+                .map(|key| &group[key]);
+        let started = group["PlacedCanaries"].as_array().map_or(0, Vec::len);
+        let promoted = if group["Promoted"] == true { ", promoted" } else { "" };
+        let canaries =
+            if *wanted == 0 { "–".to_owned() } else { format!("{started} of {wanted}{promoted}") };
+        let shown = browser.eval("$$('#release td').slice(1, 5).map((cell) => cell.textContent).join()");
+        (shown == format!("{healthy} of {desired},{placed},{unhealthy},{canaries}")).then_some(())
     });
 }
 
@@ -89,16 +109,20 @@ pub(super) fn release() {
     let browser = Browser::start(site.address());
     browser.open("jobs/web@default/deployments");
     await_release(&site, &browser, 0, "successful");
-    site.run(&job("web", &format!("echo last words; {CRASHING}"), &group("1m"), ""));
+    // The task waits for its next attempt, so the release goes on until somebody ends it.
+    let retrying = group("1m").replace(NO_RETRIES, "restart {\n attempts = 2\n delay = \"5m\"\n}");
+    site.run(&job("web", &format!("echo last words; {CRASHING}"), &retrying, ""));
     timed("failure shown", 2_000.0, || {
         browser.see("exited with 3");
         browser.until("$('.tail').textContent.endsWith('address already in use')");
     });
     browser.see("── stdout\nlast words");
-    await_release(&site, &browser, 1, "failed");
+    await_release(&site, &browser, 1, "running");
+    let failing = text(&site.get("/v1/job/web/deployment")["ID"]);
     browser.screenshots("release");
     browser.confirm("Go back to version 0");
     await_release(&site, &browser, 2, "successful");
+    site.await_value(&format!("/v1/deployment/{failing}"), "/Status", "cancelled");
 
     site.run(&job("web", "exec sleep 900", &group("100ms"), ""));
     await_release(&site, &browser, 3, "running");
@@ -122,6 +146,12 @@ pub(super) fn release() {
     browser.submit();
     site.await_value("/v1/job/web/versions", "/Versions/0/VersionTag/Name", "broken");
     browser.screenshots("versions");
+
+    site.run(&job("web", CRASHING, &group("1m"), ""));
+    browser.click("Deployments");
+    await_release(&site, &browser, 5, "failed");
+    browser.see("exited with 3");
+    browser.see("Go back to version 3");
     browser.assert_clean(&[]);
 }
 

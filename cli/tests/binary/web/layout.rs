@@ -3,14 +3,17 @@
 use serde_json::json;
 
 use super::browser::Browser;
-use super::site::{ACTION, CRASHING, NO_RETRIES, Site, TICKING, TOO_LARGE, job, parameterized, text};
+use super::is_full;
+use super::site::{ACTION, CRASHING, NO_RETRIES, Site, TICKING, TOO_LARGE, UPDATE, job, parameterized, text};
 
 /// Paths with their headings, in an order in which each is linked from an earlier one.
-const PAGES: [(&str, &str); 45] = [
+const PAGES: &[(&str, &str)] = &[
     ("", "Overview"),
     ("jobs", "Jobs"),
     ("jobs/run", "Run a job"),
     ("jobs/billing@default", "billing"),
+    ("jobs/agent@default", "agent"),
+    ("jobs/nightly@default", "nightly"),
     ("jobs/render@default", "render"),
     ("jobs/render@default/placement", "render"),
     ("jobs/report@default", "report"),
@@ -50,23 +53,35 @@ const PAGES: [(&str, &str); 45] = [
     ("evaluations", "Evaluations"),
     ("quotas", "Quotas"),
     ("administration", "Administration"),
+    ("administration/tokens", "Administration"),
+    ("administration/roles", "Administration"),
     ("administration/policies", "Administration"),
     ("administration/policies/readers", "readers"),
+    ("settings/tokens", "Your token"),
 ];
 
-/// Paths of Nomad's interface that no page links to, and paths that lead nowhere.
-const OTHER_PAGES: [(&str, &str); 10] = [
+/// Paths of Nomad's interface that no page links to.
+const OTHER_PAGES: [(&str, &str); 7] = [
     ("jobs/web/clients", "web"),
     ("exec/web/app/server", "web"),
     ("allocations/ALLOC/server/fs/local", "web.app[0]"),
     ("csi/plugins", "Storage"),
     ("servers/one.global/monitor", "one"),
     ("access-control/tokens", "Administration"),
-    ("settings/tokens", "Your token"),
+    ("administration/namespaces", "Administration"),
+];
+
+const MISSING_PAGES: [(&str, &str); 3] = [
     ("jobs/nothing@default", "There is no such job"),
     ("allocations/nothing", "There is no such allocation"),
     ("nothing/at/all", "There is no such page"),
 ];
+
+/// The address and the heading of the current page.
+const PLACE: &str = "[location.pathname + location.search, $('h1').textContent]";
+/// Roles that need a name.
+const NAMED: [&str; 10] =
+    ["button", "link", "textbox", "searchbox", "combobox", "checkbox", "radio", "spinbutton", "image", "log"];
 
 /// A cluster with something on every page, and what fills in the ids of a path.
 fn furnished() -> (Site, Browser, impl Fn(&str) -> String) {
@@ -76,6 +91,9 @@ fn furnished() -> (Site, Browser, impl Fn(&str) -> String) {
     site.run(&job("billing", CRASHING, NO_RETRIES, ""));
     site.run(&job("render", TICKING, "", TOO_LARGE));
     site.run(&parameterized());
+    site.run(&job("agent", "exec sleep 900", "", "").replace(UPDATE, "type = \"system\"\nmeta {"));
+    let periodic = "type = \"batch\"\nperiodic {\n crons = [\"@yearly\"]";
+    site.run(&job("nightly", "true", "", "").replace(UPDATE, periodic));
     site.cli("var put app/db user=shop password=hunter2");
     site.post(
         "/v1/quota",
@@ -94,25 +112,68 @@ fn furnished() -> (Site, Browser, impl Fn(&str) -> String) {
 
 /// Gets to a page by a link, going up until there is one, and returns its heading.
 fn follow_link(browser: &Browser, path: &str) -> String {
-    let click = |link: &str| {
+    let (wanted, link) = (format!("/ui/{path}"), format!("($(`a[href$='/ui/{path}']`) ?? $('.path a'))"));
+    let mut place = browser.eval(PLACE);
+    while place[0] != wanted {
         browser.eval(&format!("(window.left = $('main'), {link}.click())"));
-        text(&browser.until("$('main') !== left && $('h1').textContent"))
-    };
-    while browser.eval("location.pathname + location.search") != format!("/ui/{path}") {
-        click(&format!("($(`a[href$='/ui/{path}']`) ?? $('.path a'))"));
+        place = browser.until(&format!("$('main') !== left && {PLACE}"));
     }
-    text(&browser.eval("$('h1').textContent"))
+    text(&place[1])
 }
 
-pub(super) fn pages_open() {
+/// What a screen reader would miss on the current page.
+fn accessibility_problems(browser: &Browser) -> Vec<String> {
+    let tree = browser.accessibility_tree();
+    let is_unnamed = |[role, name]: &&[String; 2]| NAMED.contains(&role.as_str()) && name.trim().is_empty();
+    let unnamed = tree.iter().filter(is_unnamed).map(|[role, _]| format!("a {role} has no name"));
+    let landmarks = ["banner", "navigation", "main"].into_iter();
+    let missing = landmarks.filter(|landmark| tree.iter().all(|[role, _]| role != landmark));
+    let structure: Vec<String> = serde_json::from_value(browser.eval(include_str!("structure.js"))).unwrap();
+    unnamed.chain(missing.map(|landmark| format!("no {landmark}"))).chain(structure).collect()
+}
+
+/// What is wrong with the boxes of the current page and its dialogs, on a phone, zoomed in, and on a laptop.
+fn layout_problems(browser: &Browser, number: usize, schemes: &[&str]) -> Vec<String> {
+    let mut problems = Vec::new();
+    for scheme in schemes {
+        browser.prefer(scheme);
+        for (width, zoom) in [(320, 1), (1280, 2), (1280, 1)] {
+            browser.resize(width, 800, zoom);
+            let found = browser.eval(include_str!("layout.js"));
+            let found = found.as_array().unwrap().iter();
+            problems.extend(found.map(|problem| format!("{scheme}, {width}/{zoom}: {problem}")));
+            if Some(scheme) == schemes.last() {
+                browser.screenshots(&format!("page-{number:02}-{width}-{zoom}00"));
+            }
+        }
+    }
+    problems
+}
+
+pub(super) fn every_page() {
     let (site, browser, with_ids) = furnished();
-    for (path, heading) in PAGES {
-        assert_eq!(follow_link(&browser, &with_ids(path)), heading, "{path}");
-        // Opening the current address reloads it.
-        assert_eq!(browser.open(&with_ids(path)), heading, "{path}");
+    if is_full() {
+        site.register_many("worker", 1_200, 0);
+    }
+    let mut problems = Vec::new();
+    for (number, (path, heading)) in PAGES.iter().enumerate() {
+        assert_eq!(follow_link(&browser, &with_ids(path)), *heading, "{path}");
+        // The quick mode takes turns, page by page.
+        let turns = if is_full() { 0..=1 } else { number % 2..=number % 2 };
+        let mut found = layout_problems(&browser, number, &["light", "dark"][turns.clone()]);
+        found.extend(accessibility_problems(&browser));
+        problems.extend(found.iter().map(|problem| format!("{path}: {problem}")));
+        for turn in turns {
+            let shown = if turn == 0 { browser.open(&with_ids(path)) } else { browser.reload() };
+            assert_eq!(shown, *heading, "{path}");
+        }
     }
     for (path, heading) in OTHER_PAGES {
         assert_eq!(browser.open(&with_ids(path)), heading, "{path}");
+    }
+    for (path, heading) in MISSING_PAGES {
+        assert_eq!(browser.open(path), heading);
+        browser.until("$('main a[href$=\"/ui/search\"]')");
     }
     browser.click("Search");
     browser.fill("[name=q]", "blng");
@@ -127,43 +188,13 @@ pub(super) fn pages_open() {
         );
     }
     browser.assert_clean(&[]);
-}
-
-pub(super) fn pages_fit() {
-    let (site, browser, with_ids) = furnished();
-    if super::is_full() {
-        site.register_many("worker", 1_200, 0);
-    }
-    let mut problems = Vec::new();
-    for (number, (path, _)) in PAGES.into_iter().enumerate() {
-        follow_link(&browser, &with_ids(path));
-        for (width, zoom) in [(320, 1), (1280, 2), (1280, 1)] {
-            browser.resize(width, 800, zoom);
-            let found = browser.eval(include_str!("layout.js"));
-            problems.extend(
-                found
-                    .as_array()
-                    .unwrap()
-                    .iter()
-                    .map(|problem| format!("{path} at {width}/{zoom}: {problem}")),
-            );
-            if zoom == 1 {
-                browser.screenshots(&format!("page-{number:02}-{width}"));
-            }
-        }
-        let tree = browser.accessibility_tree();
-        let controls = ["button", "link", "textbox", "searchbox", "combobox", "checkbox", "spinbutton"];
-        let unnamed =
-            tree.iter().filter(|[role, name]| controls.contains(&role.as_str()) && name.trim().is_empty());
-        problems.extend(unnamed.map(|[role, _]| format!("{path}: a {role} has no name")));
-        for landmark in ["banner", "navigation", "main"] {
-            assert!(tree.iter().any(|[role, _]| role == landmark), "{path}: {landmark}");
-        }
-        let counts = browser.eval("['h1', 'table:not(:has(th))', '[role=status]', '[role=log]:not([aria-live=off])'].map((s) => $$(s).length)");
-        assert_eq!(counts, json!([1, 0, 1, 0]), "{path}");
-    }
+    browser.click("Sign out");
+    browser.until("$('#token')");
+    let sign_in =
+        [layout_problems(&browser, PAGES.len(), &["light", "dark"]), accessibility_problems(&browser)];
+    problems.extend(sign_in.concat().iter().map(|problem| format!("sign-in: {problem}")));
     assert!(problems.is_empty(), "{problems:#?}");
-    browser.assert_clean(&[]);
+    browser.assert_clean(&["403 (Forbidden)"]);
 }
 
 pub(super) fn times_are_local() {

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::browser::Browser;
 use super::site::{Site, TICKING, job, register_mock, text};
-use super::timed;
+use super::{is_full, timed};
 use crate::cluster::SETTLE;
 use crate::process::eventually;
 
@@ -38,23 +38,52 @@ fn connections(address: &str) -> usize {
 
 pub(super) fn many_tabs() {
     let site = Site::small();
+    let alloc = site.deploy("web", TICKING, "", "");
     let browser = Browser::start(site.address());
-    for _ in 0..7 {
-        browser.open("jobs");
+    browser.open("jobs");
+    browser.eval(
+        "addEventListener('visibilitychange', () => (window.textWhenShown = $('main').textContent), true)",
+    );
+    let first = browser.another("tab");
+    // A log has streams of its own.
+    browser.open(&format!("allocations/{alloc}/server/logs"));
+    browser.see("tick");
+    for _ in 0..5 {
         browser.another("tab");
+        browser.open("servers");
     }
-    timed("eighth tab", 1_000.0, || assert_eq!(browser.open("clients"), "Clients"));
+    browser.another("tab");
+    timed("eighth tab", 1_000.0, || {
+        browser.open("jobs");
+        browser.until("$('#rows td a').textContent === 'web' && $('#live').textContent === 'live'");
+    });
     // That of the visible page, and idle ones that the browser keeps.
     eventually(SETTLE, || (connections(site.address()) <= 3).then_some(()));
-    for _ in 0..6 {
+    register_mock(site.address(), "", "unseen", 0);
+    browser.see("unseen");
+    // The hidden tab has not heard of it, and catches up.
+    browser.command("window", first);
+    browser.see("unseen");
+    assert_eq!(
+        browser.eval("['web', 'unseen'].map((id) => textWhenShown.includes(id))"),
+        json!([true, false])
+    );
+
+    // From the fifth visible page on they poll; from the seventh on they would otherwise hang.
+    let windows = if is_full() { 6 } else { 4 };
+    for _ in 0..windows {
         browser.another("window");
         browser.open("jobs");
     }
-    browser.see("every 5 s");
     register_mock(site.address(), "", "newcomer", 0);
+    browser.see("every 5 s");
     browser.see("newcomer");
     browser.assert_clean(&[]);
 }
+
+/// Notes the time and text of every change to what a screen reader is told.
+const LISTEN: &str = "(window.told = [], new MutationObserver(() => told.push([Date.now(), $('[role=status]').textContent])) \
+    .observe($('[role=status]'), { childList: true, characterData: true, subtree: true }))";
 
 pub(super) fn leader_is_killed() {
     let site = Site::dev("-servers 3 -clients 0");
@@ -81,6 +110,7 @@ pub(super) fn leader_is_killed() {
     });
     let browser = Browser::start(site.address());
     browser.open("variables");
+    browser.eval(LISTEN);
     order("kill server-1");
     timed("live again", 3_000.0, || {
         eventually(SETTLE, || site.api("POST", "/v1/var/afterwards", &json!({ "Items": { "a": "b" } })).ok());
@@ -88,8 +118,24 @@ pub(super) fn leader_is_killed() {
         browser.until("$('#live').textContent === 'live'");
     });
     order("kill server-2");
-    browser.see("no leader, as of");
-    browser.until("$('#announcement').textContent === 'no leader'");
-    assert_eq!(browser.open("jobs"), "Jobs");
+    browser.until("/^no leader, as of \\d+ s ago$/.test($('#live').textContent)");
+    browser.click("Jobs");
+    browser.see("There are no jobs yet.");
     browser.assert_clean(&[]);
+
+    // Now the browser's own server, too.
+    order("kill server-0");
+    browser.see("no connection, as of");
+    browser.see("There are no jobs yet.");
+    order("heal");
+    register_mock(site.address(), "", "survivor", 0);
+    timed("live again after all servers were away", 3_000.0, || {
+        browser.see("survivor");
+        browser.until("$('#live').textContent === 'live'");
+    });
+    // The state has changed at least three times, within a few seconds.
+    let told: Vec<(u64, String)> = serde_json::from_value(browser.eval("told")).unwrap();
+    assert_eq!(told[0].1, "no leader");
+    assert!(told.windows(2).all(|pair| pair[1].0 - pair[0].0 >= 9_900), "{told:?}");
+    browser.assert_clean(&["net::ERR_", "status of 50"]);
 }

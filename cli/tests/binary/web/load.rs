@@ -8,7 +8,7 @@ use std::time::{Duration, Instant, SystemTime};
 use serde_json::Value;
 
 use super::browser::Browser;
-use super::site::{Site, client, register_mock};
+use super::site::{Site, client, register_mock, text};
 use super::{figure, is_full};
 use crate::cluster::SETTLE;
 use crate::process::eventually;
@@ -19,10 +19,33 @@ fn paint_time(browser: &Browser, path: &str) -> f64 {
     browser.until("performance.getEntriesByName('first-contentful-paint')[0].startTime").as_f64().unwrap()
 }
 
+/// Prints the size of the script, without comments and blank lines, and of the style sheet.
+fn code_size() {
+    let files = |extension: &str| -> Vec<String> {
+        let all = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../net/web/files")).unwrap();
+        let paths =
+            all.map(|file| file.unwrap().path()).filter(|path| path.extension().unwrap() == extension);
+        paths.map(|path| std::fs::read_to_string(path).unwrap()).collect()
+    };
+    let scripts = files("js");
+    let lines = scripts.iter().flat_map(|script| script.lines()).map(str::trim);
+    figure(
+        "JavaScript, lines",
+        lines.filter(|line| !line.is_empty() && !line.starts_with("//")).count() as f64,
+        900.0,
+    );
+    figure(
+        "longest script, lines",
+        scripts.iter().map(|script| script.lines().count()).max().unwrap() as f64,
+        200.0,
+    );
+    figure("CSS, lines", files("css").concat().lines().count() as f64, 500.0);
+}
+
 pub(super) fn first_page() {
     let site = Site::small();
     site.register_many("job", 50, 0);
-    site.await_value("/v1/evaluations/count?filter=Status%3D%3Dpending", "/Count", 0);
+    site.await_scheduler();
     let browser = Browser::start(site.address());
     // The browser itself is warmed up, at an address that loads none of the files.
     browser.visit(&format!("{}/v1/regions", site.address()));
@@ -31,19 +54,27 @@ pub(super) fn first_page() {
         browser.visit("about:blank");
         let painted = paint_time(&browser, "jobs");
         let sizes: Vec<u64> = serde_json::from_value(browser.eval(transfers)).unwrap();
-        println!("    {visit}: {sizes:?} bytes");
-        assert!(sizes.iter().sum::<u64>() <= most_bytes && sizes.len() <= most_requests);
+        let bytes: u64 = sizes.iter().sum();
+        figure(&format!("{visit} page, bytes"), bytes as f64, most_bytes as f64);
+        figure(&format!("{visit} page, requests"), sizes.len() as f64, most_requests as f64);
+        assert!(bytes <= most_bytes && sizes.len() <= most_requests, "{sizes:?}");
+        let first = browser.eval("performance.getEntriesByType('paint')[0].startTime");
+        figure(&format!("{visit} page, first paint, ms"), first.as_f64().unwrap(), 150.0);
         figure(&format!("{visit} page complete, ms"), painted, 250.0);
     }
-    let click = "new Promise((done) => { const start = performance.now(); \
-        new MutationObserver(() => done(performance.now() - start)).observe($('#page'), { childList: true }); $('td a').click(); })";
-    figure("next page, ms", browser.eval(click).as_f64().unwrap(), 50.0);
+    figure(
+        "next page, ms",
+        browser.stopwatch("$('td a').click()", "$('h1')?.textContent.startsWith('job-')"),
+        50.0,
+    );
+    code_size();
     browser.assert_clean(&["/favicon.ico"]);
 }
 
 pub(super) fn many_jobs() {
     let (site, jobs) = (Site::dev("-servers 1 -clients 0"), if is_full() { 187_000 } else { 1_200 });
     site.register_many("job", jobs, 0);
+    site.await_scheduler();
     let browser = Browser::start(site.address());
     browser.open("servers");
     figure(&format!("list of {jobs} jobs, ms"), paint_time(&browser, "jobs"), 500.0);
@@ -55,6 +86,13 @@ pub(super) fn many_jobs() {
     browser.assert_clean(&[]);
 }
 
+/// The groups of the map with their clients and the unavailable ones, counted in the cells and read from the table.
+const MAP_AND_TABLE: &str = "(() => { \
+    const clients = (cells) => cells.reduce((sum, cell) => sum + Number(/^(\\d+) clients:/.exec(cell.title)?.[1] ?? 1), 0); \
+    const drawn = $$('.map').map((group) => [group.querySelector('h2, h3').textContent, clients([...group.querySelectorAll('a')]), \
+        clients([...group.querySelectorAll('a')].filter((cell) => !cell.title.includes(': ready')))]); \
+    return [drawn.join(), $$('tbody tr').map((row) => [...row.cells].slice(0, 3).map((cell) => cell.textContent)).join()]; })()";
+
 pub(super) fn many_nodes() {
     let (nodes, jobs) = if is_full() { (10_000, 100) } else { (300, 1) };
     let site = Site::dev(&format!("-servers 1 -clients 0 -sim-nodes {nodes}"));
@@ -62,14 +100,31 @@ pub(super) fn many_nodes() {
     for job in 0..jobs {
         site.await_value(&format!("/v1/job/job-{job:06}/summary"), "/Summary/g/Running", 1_000);
     }
+    let node = text(&site.get("/v1/nodes?per_page=1")[0]["ID"]);
+    site.cli(&format!("node eligibility -disable {node}"));
     let browser = Browser::start(site.address());
     browser.open("servers");
-    figure(&format!("map of {nodes} nodes, ms"), paint_time(&browser, "topology"), 1_000.0);
-    let bytes =
-        browser.eval("performance.getEntries().find((one) => one.name.includes('/v1/')).transferSize");
-    figure("map, bytes", bytes.as_f64().unwrap(), 44_000.0);
-    assert!(browser.eval("$$('*').length").as_u64().unwrap() <= 2_000);
-    for (column, total) in [(1, nodes), (3, jobs * 1_000)] {
+    let drawn = browser.stopwatch("$('#sections a[href$=topology]').click()", "$('.map')");
+    figure(&format!("map of {nodes} nodes drawn, ms"), drawn, 300.0);
+    // From the moment at which the answer has arrived.
+    let recolour = "const read = Response.prototype.json; \
+        Response.prototype.json = function () { return read.call(this).finally(() => (start = performance.now())); }; \
+        Object.assign($('[name=colour]'), { value: 'disk' }).dispatchEvent(new Event('input', { bubbles: true }))";
+    figure("map redrawn, ms", browser.stopwatch(recolour, "$('[value=disk][selected]')"), 16.0);
+    figure("map by its address, ms", paint_time(&browser, "topology"), 1_000.0);
+    let page = "performance.getEntries().find((one) => one.name.includes('/v1/'))";
+    for (what, size, goal) in
+        [("bytes", "decodedBodySize", 60_000.0), ("compressed bytes", "transferSize", 44_000.0)]
+    {
+        figure(&format!("map, {what}"), browser.eval(&format!("{page}.{size}")).as_f64().unwrap(), goal);
+    }
+    let elements = browser.eval("$$('*').length").as_f64().unwrap();
+    figure("map, elements", elements, 2_000.0);
+    assert!(elements <= 2_000.0);
+    assert_eq!(browser.eval("$('#page').innerHTML.includes('/allocations/')"), false);
+    let both = browser.eval(MAP_AND_TABLE);
+    assert_eq!(both[0], both[1]);
+    for (column, total) in [(1, nodes), (2, 1), (3, jobs * 1_000)] {
         browser.until(&format!("$$('tbody tr').reduce((sum, row) => sum + Number(row.cells[{column}].textContent), 0) === {total}"));
     }
     browser.screenshots("many-nodes");
@@ -136,9 +191,9 @@ fn usage(site: &Site) -> (f64, f64) {
     ((field(14) + field(15)) / 100.0, field(24) * 4.0)
 }
 
-/// Registers jobs at 1,000 a second, and returns the seconds until all are placed.
-fn placement_time(site: &Site, prefix: &str, jobs: u64) -> f64 {
-    let (start, address) = (Instant::now(), site.address());
+/// Registers jobs at 1,000 a second.
+fn register_steadily(address: &str, prefix: &str, jobs: u64) {
+    let start = Instant::now();
     std::thread::scope(|scope| {
         for first in 0..16 {
             scope.spawn(move || {
@@ -149,8 +204,14 @@ fn placement_time(site: &Site, prefix: &str, jobs: u64) -> f64 {
             });
         }
     });
-    site.await_value(&format!("/v1/job/{prefix}-{}/summary", jobs - 1), "/Summary/g/Running", 1);
-    start.elapsed().as_secs_f64()
+}
+
+/// Returns the seconds until jobs are registered and placed, and the resident KiB of the cluster afterwards.
+fn place(site: &Site, jobs: u64) -> (f64, f64) {
+    let start = Instant::now();
+    register_steadily(site.address(), "job", jobs);
+    site.await_value(&format!("/v1/job/job-{}/summary", jobs - 1), "/Summary/g/Running", 1);
+    (start.elapsed().as_secs_f64(), usage(site).1)
 }
 
 /// Milliseconds from the answer to a registration until its row is in the page.
@@ -164,32 +225,55 @@ fn delay(site: &Site, browser: &Browser, id: &str) -> f64 {
     Value::as_f64(&browser.until(&format!("window['{id}']"))).unwrap() - committed
 }
 
-pub(super) fn followers() {
-    let (count, jobs, nodes) = if is_full() { (400, 5_000, 1_000) } else { (20, 200, 50) };
-    let cluster = || Site::dev(&format!("-servers 1 -clients 0 -sim-nodes {nodes}"));
-    let alone = placement_time(&cluster(), "job", jobs);
-    let site = cluster();
-    let (_first, browser) = (Followers::start(&site, count / 4), Browser::start(site.address()));
-    browser.open("jobs");
-    let mut delays: Vec<f64> = (0..20).map(|at| delay(&site, &browser, &format!("probe{at}"))).collect();
+/// The 95th percentile of [`delay`], over as many jobs as `goes_on` wants after the first.
+fn usual_delay(site: &Site, browser: &Browser, prefix: &str, goes_on: impl Fn(usize) -> bool) -> f64 {
+    let numbers = (0..).take_while(|at| *at == 0 || goes_on(*at));
+    let mut delays: Vec<f64> = numbers.map(|at| delay(site, browser, &format!("{prefix}{at}"))).collect();
     delays.sort_by(f64::total_cmp);
-    browser.assert_clean(&[]);
-    drop(browser);
-    let (quiet, before) = (idle_load(&site), usage(&site).1);
-    let more = Followers::start(&site, count);
-    let (idle, after) = (idle_load(&site), usage(&site).1);
-    let followed = placement_time(&site, "job", jobs);
-    more.await_pages(2 * count);
-    println!("    {jobs} jobs placed in {alone:.2} s without readers, {followed:.2} s with them");
-    figure("commit to visible, 95th percentile, ms", delays[18], 150.0);
-    figure("1,000 idle pages, % of a core", (idle - quiet) * 1e3 / count as f64, 5.0);
+    delays[(delays.len() * 95).div_ceil(100) - 1]
+}
+
+pub(super) fn followers() {
+    let (count, jobs, nodes, probes) = if is_full() { (500, 5_000, 1_000, 20) } else { (25, 200, 50, 3) };
+    let cluster = || Site::dev(&format!("-servers 1 -clients 0 -sim-nodes {nodes}"));
+    let (alone, memory_alone) = place(&cluster(), jobs);
+    let site = cluster();
+    let (_first, browser) = (Followers::start(&site, count / 5), Browser::start(site.address()));
+    browser.open("jobs");
+    let calm = usual_delay(&site, &browser, "probe", |at| at < probes);
+    figure(&format!("commit to visible with {} pages, 95th percentile, ms", count / 5), calm, 150.0);
+    browser.visit("about:blank");
+
+    let (quiet, before, added) = (idle_load(&site), usage(&site).1, count - count / 5);
+    let more = Followers::start(&site, added);
+    figure("1,000 idle pages, % of a core", (idle_load(&site) - quiet) * 1e3 / added as f64, 5.0);
+    figure("memory for each idle page, KiB", (usage(&site).1 - before) / added as f64, 32.0);
+    let (followed, memory) = place(&site, jobs);
+    let pages = (more.pages.load(Relaxed) - added).max(1);
+    more.await_pages(2 * added);
+    println!("    {jobs} jobs placed in {alone:.2} s without readers, {followed:.2} s with {count}");
     figure("placement slowed by readers, %", (followed / alone - 1.0) * 100.0, 5.0);
-    figure("memory for each open page, KiB", (after - before) / count as f64, 32.0);
+    figure("memory for each page during placement, KiB", (memory - memory_alone) / count as f64, 32.0);
+    figure(
+        "between updates of the page that all follow, ms",
+        followed * 1e3 * added as f64 / pages as f64,
+        150.0,
+    );
+
+    // In a round of its own, since the browser takes processor time from the placement.
+    browser.open("jobs?q=busy");
+    let address = site.address();
+    let busy = std::thread::scope(|scope| {
+        let load = scope.spawn(|| register_steadily(address, "more", jobs));
+        usual_delay(&site, &browser, "busy", |at| at < 40 && !load.is_finished())
+    });
+    figure("commit to visible during placement, 95th percentile, ms", busy, 150.0);
+    browser.assert_clean(&[]);
 }
 
 /// Percent of a core that the cluster uses over a while.
 fn idle_load(site: &Site) -> f64 {
-    let (before, seconds) = (usage(site).0, if is_full() { 20.0 } else { 0.5 });
+    let (before, seconds) = (usage(site).0, if is_full() { 20.0 } else { 0.1 });
     std::thread::sleep(Duration::from_secs_f64(seconds));
     (usage(site).0 - before) * 100.0 / seconds
 }

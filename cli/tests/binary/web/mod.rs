@@ -1,12 +1,15 @@
 //! The web interface in Chromium, against the real binary.
 //!
 //! Every test ends with the same check: no console error, no policy violation, no request to another origin.
-//! Times are printed; with `NOMADCTL_WEB_FULL` they must meet their goals, at the largest sizes.
+//! Times are printed; with `NOMADCTL_WEB_FULL` they must meet their goals, at the largest sizes, and every
+//! combination is tried where the quick mode takes turns.
 //! `NOMADCTL_SCREENSHOTS` names a directory for pictures of every page.
 
 mod access;
 mod browser;
 mod changes;
+mod chromium;
+mod keyboard;
 mod layout;
 mod live;
 mod load;
@@ -16,11 +19,12 @@ mod site;
 mod tasks;
 
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::time::Instant;
+use std::time::{Duration, Instant};
+
+pub(crate) use chromium::close as close_browser;
 
 pub(crate) const TESTS: &[crate::Test] = &[
-    ("web_pages_open_by_address_link_and_reload", layout::pages_open),
-    ("web_pages_are_accessible_and_fit_every_screen", layout::pages_fit),
+    ("web_pages_open_are_accessible_and_fit_every_screen", layout::every_page),
     ("web_times_are_local_and_by_the_servers_clock", layout::times_are_local),
     ("web_rows_appear_without_disturbing_the_reader", live::rows_appear),
     ("web_tabs_do_not_use_up_connections", live::many_tabs),
@@ -41,7 +45,7 @@ pub(crate) const TESTS: &[crate::Test] = &[
     ("web_tokens_decide_what_is_shown", access::rights),
     ("web_token_stays_with_its_origin", access::token_is_private),
     ("web_sign_in_by_oidc_jwt_and_one_time_token", access::other_sign_ins),
-    ("web_keyboard_is_enough", access::keyboard),
+    ("web_keyboard_is_enough", keyboard::is_enough),
     ("web_access_is_administered", access::administration),
     ("web_works_behind_nginx_below_a_prefix", proxy::below_a_prefix),
     ("web_settings_of_the_agent_take_effect", proxy::settings),
@@ -51,12 +55,18 @@ fn is_full() -> bool {
     std::env::var_os("NOMADCTL_WEB_FULL").is_some()
 }
 
+/// How long a cluster may take to start or to place its jobs.
+fn patience() -> Duration {
+    if is_full() { Duration::from_secs(300) } else { crate::cluster::SETTLE }
+}
+
 static MISSED_GOAL: AtomicBool = AtomicBool::new(false);
 
 /// Prints a figure that depends on the machine. In the full mode, one above its goal fails the test at its end.
 fn figure(what: &str, value: f64, goal: f64) {
-    println!("    {what}: {value:.1} (goal {goal})");
-    MISSED_GOAL.fetch_or(is_full() && value > goal, Relaxed);
+    let is_missed = is_full() && value > goal;
+    println!("    {what}: {value:.1} (goal {goal}){}", if is_missed { " MISSED" } else { "" });
+    MISSED_GOAL.fetch_or(is_missed, Relaxed);
 }
 
 fn assert_goals() {

@@ -33,6 +33,7 @@ http {
       sub_filter '"build":"' '"build":"other';
     }
     location /defaults/ { proxy_pass AGENT/; }
+    location / { proxy_pass AGENT; }
   }
 }"#;
 
@@ -43,28 +44,40 @@ pub(super) fn below_a_prefix() {
     let args = ["-p", dir.path().to_str().unwrap(), "-c", "nginx.conf", "-e", "stderr"];
     let _nginx = Running::start_program(Path::new("nginx"), dir.path(), &args);
     eventually(SETTLE, || std::net::TcpStream::connect(&listen).ok());
-    let browser = Browser::start(&format!("http://{listen}/ops/nomad"));
-    for prefix in ["defaults", "ops/nomad"] {
-        browser.visit(&format!("http://{listen}/{prefix}/ui/jobs"));
-        browser.see("live");
-        let id = format!("web/{prefix}");
+    let browser = Browser::start(&format!("http://{listen}"));
+    for prefix in ["", "/defaults", "/ops/nomad"] {
+        browser.visit(&format!("http://{listen}{prefix}/ui/jobs"));
+        browser.until("$('#live').textContent === 'live'");
+        let id = format!("web{prefix}");
         site.deploy(&id, TICKING, "", "");
         browser.click(&id);
-        browser.command("refresh", serde_json::json!({}));
+        assert_eq!(browser.reload(), id);
         browser.click("Logs");
         let ticks = browser.until("$('.log').textContent.match(/tick/g).length");
         browser.until(&format!("$('.log').textContent.includes('tick ' + ({ticks} + 1))"));
+        browser.click("Terminal");
+        if prefix == "/ops/nomad" {
+            super::tasks::connect(&browser);
+        } else {
+            // By default nginx passes no WebSocket on.
+            browser.click("Connect");
+            browser.see("must pass WebSockets on");
+        }
+        let urls = browser.assert_clean(if prefix == "/ops/nomad" { &[] } else { &["WebSocket handshake"] });
+        assert!(urls.iter().all(|url| url.starts_with(&format!("http://{listen}{prefix}/"))), "{urls:#?}");
     }
-    browser.click("Terminal");
-    super::tasks::connect(&browser);
-    browser.assert_clean(&["/defaults/"]);
 
     browser.click("Servers");
     browser.until(
         "performance.getEntriesByType('navigation')[0].name.endsWith('/servers') && $('#live').textContent",
     );
-    browser.click("Overview");
-    browser.see("Recent activity");
+    // Going back and forth between the builds does not reload again.
+    for (section, shown) in
+        [("Overview", "Recent activity"), ("Servers", "server-0"), ("Jobs", "web/defaults")]
+    {
+        browser.click(section);
+        browser.see(shown);
+    }
     assert_eq!(browser.assert_clean(&[]).iter().filter(|url| url.ends_with("/nomad/ui/servers")).count(), 1);
 }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use super::patience;
 use crate::cluster::{DevCluster, SETTLE, free_port};
 use crate::process::{Running, binary, eventually, run};
 use crate::work_dir::WorkDir;
@@ -93,7 +94,12 @@ pub(super) struct Site {
 
 impl Site {
     pub(super) fn dev(args: &str) -> Self {
-        Self { cluster: DevCluster::start("web", &args.split(' ').collect::<Vec<_>>()), token: String::new() }
+        let (dir, port) = (WorkDir::new("web"), free_port());
+        let args = format!("dev -http-port {port} {args}");
+        let mut process = Running::start(dir.path(), &args.split(' ').collect::<Vec<_>>());
+        process.await_line("is ready", patience());
+        let address = format!("http://127.0.0.1:{port}");
+        Self { cluster: DevCluster { process, address, dir }, token: String::new() }
     }
 
     pub(super) fn small() -> Self {
@@ -141,7 +147,14 @@ impl Site {
     #[track_caller]
     pub(super) fn await_value(&self, path: &str, pointer: &str, value: impl Into<Value>) -> Value {
         let value = value.into();
-        eventually(SETTLE, || Some(self.get(path)).filter(|answer| answer.pointer(pointer) == Some(&value)))
+        eventually(patience(), || {
+            Some(self.get(path)).filter(|answer| answer.pointer(pointer) == Some(&value))
+        })
+    }
+
+    /// Waits until the scheduler has nothing left to do.
+    pub(super) fn await_scheduler(&self) {
+        self.await_value("/v1/evaluations/count?filter=Status%3D%3Dpending", "/Count", 0);
     }
 
     /// Runs the command line, and returns all that it printed.

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::browser::{Browser, ESCAPE};
+use super::browser::{Browser, ENTER, ESCAPE};
 use super::site::{ACTION, Site, TICKING, job, text};
 use super::{figure, is_full, timed};
 
@@ -22,7 +22,9 @@ pub(super) fn large_log() {
         });
     };
     shows("beginning of the log", "Beginning", 1);
-    shows("end of the log", "Follow", lines);
+    let follow = "$$('a').find((link) => link.textContent === 'Follow').click()";
+    let at_end = format!("$('.log')?.textContent.includes('{}')", line(lines));
+    figure("last lines of the log, ms", browser.stopwatch(follow, &at_end), 100.0);
     timed("find in the log", 1_000.0, || {
         browser.fill("[name=find]", &format!("00{}", lines / 2 + 1));
         browser.see("1 found");
@@ -34,7 +36,9 @@ pub(super) fn large_log() {
     shows("end of the log", "Follow", lines);
     site.cli(&format!("alloc exec {alloc} touch local/more"));
     browser.see("\n20000\n");
-    assert!(browser.eval("$('.log').textContent.trim().split('\\n').length").as_u64().unwrap() <= 5_000);
+    let kept = browser.eval("$('.log').textContent.trim().split('\\n').length").as_f64().unwrap();
+    figure("lines in the page", kept, 5_000.0);
+    assert!(kept <= 5_000.0);
     browser.assert_clean(&[]);
 }
 
@@ -96,19 +100,20 @@ pub(super) fn foreign_text() {
     let script =
         format!("printf '{MARKUP}\\033[31m red\\033]0;x\\n' | tee 'local/<img>.html'; exec sleep 900");
     let alloc = site.deploy(MARKUP, &script, "", "");
-    let node = text(&site.get("/v1/nodes")[0]["ID"]);
-    site.post(&format!("/v1/client/metadata?node_id={node}"), json!({ "Meta": { "note": MARKUP } }));
+    let (node, escaped) = (text(&site.get("/v1/nodes")[0]["ID"]), format!("{MARKUP}\x1b[31m red"));
+    site.post(&format!("/v1/client/metadata?node_id={node}"), json!({ "Meta": { "note": escaped } }));
     site.run(&job("described", TICKING, "", "").replacen(
         "update",
-        &format!("ui {{\n description = \"**{MARKUP}**\"\n}}\nupdate"),
+        &format!("name = \"\\u001b[31m red\"\nui {{\n description = \"**{MARKUP}**\"\n}}\nupdate"),
         1,
     ));
     let browser = Browser::start(site.address());
     let output = format!("{MARKUP} red␛]0;x");
     for (path, shown) in [
         ("jobs".to_owned(), MARKUP),
+        ("jobs?q=red".to_owned(), "[31m red"),
         ("jobs/described".to_owned(), MARKUP),
-        (format!("clients/{node}/details"), MARKUP),
+        (format!("clients/{node}/details"), &escaped),
         (format!("allocations/{alloc}/server/logs"), &output),
         (format!("allocations/{alloc}/server/logs?find=RED"), &output),
         (format!("allocations/{alloc}/server/fs/local"), "<img>.html"),
@@ -136,7 +141,8 @@ pub(super) fn foreign_text() {
 pub(super) fn connect(browser: &Browser) {
     browser.click("Connect");
     browser.see("Connected.");
-    browser.keys("echo sum $((1+2))\n");
+    browser.insert("echo sum $((1+2))");
+    browser.keys(ENTER);
     browser.see("sum 3");
 }
 
@@ -144,9 +150,75 @@ fn await_prompt(browser: &Browser) {
     browser.until("/[#$]$/.test($('.screen').innerText.trim())");
 }
 
+/// Uses the terminal of the current page as people do, until its shell ends.
+fn use_terminal(browser: &Browser) {
+    // Text for the clipboard.
+    browser.until("$('#terminal') && Object.assign(document.body.appendChild(document.createElement('textarea')), { id: 'clip' })");
+    browser.fill("#clip", "echo ä$((1+1))\necho ö$((2+2))\n");
+    "ac".chars().for_each(|key| browser.control(key));
+    browser.eval("$('#clip').remove()");
+    connect(browser);
+    browser.control('v');
+    browser.until("/ä2.*ö4/s.test($('.screen').innerText)");
+    browser.insert("printf %s ");
+    browser.keys("üß");
+    browser.insert(" | od -An -tx1\n");
+    browser.see("c3 bc c3 9f");
+
+    browser.insert("busybox vi local/note; tr a-z A-Z < local/note\n");
+    browser.see("~\n~\n~");
+    browser.keys(format!("iin vi{ESCAPE}"));
+    browser.see("- local/note [Modified]");
+    browser.keys(":wq\n");
+    browser.see("IN VI");
+    browser.insert("busybox top\n");
+    browser.see("Load average");
+    browser.screenshots("terminal");
+    browser.keys("q");
+    await_prompt(browser);
+
+    browser.resize(800, 500, 1);
+    let rows = browser
+        .until("$('.screen').lastChild.children.length < 15 && $('.screen').lastChild.children.length");
+    // A line of as many characters as the terminal has columns reaches the right edge, and not beyond.
+    browser.insert("set -- $(stty size); echo rows $1.; printf \"%0$2d\\n\" 0\n");
+    browser.see(&format!("rows {rows}."));
+    browser.until(
+        "$$('.screen div div').filter((row) => /^0+$/.test(row.textContent)).some((row) => { \
+         const range = new Range(); range.selectNodeContents(row); \
+         const rest = row.parentNode.clientWidth - range.getBoundingClientRect().width; return rest > -1 && rest < 20; })",
+    );
+    await_prompt(browser);
+
+    let is_echoed = "$('.screen').lastChild.textContent.includes('yes')";
+    figure(
+        "echo of a key, ms",
+        browser.stopwatch("document.execCommand('insertText', false, 'yes')", is_echoed),
+        30.0,
+    );
+    browser.keys(ENTER);
+    browser.until("$('.screen').firstChild.children.length === 1000");
+    let ms = if is_full() { 10_000 } else { 300 };
+    let received = format!(
+        "new Promise((done) => {{ let bytes = 0; const decode = atob; window.atob = (data) => (bytes += data.length, decode(data)); \
+         setTimeout(() => done(bytes / {ms}), {ms}); }})"
+    );
+    figure("flood, kB/s", browser.eval(&received).as_f64().unwrap(), 1_000.0);
+    timed("Ctrl-C", 1_000.0, || {
+        browser.control('c');
+        await_prompt(browser);
+    });
+    browser.insert("exit 7\n");
+    browser.see("Exited with code 7.");
+    browser.see("exit 7");
+    assert!(browser.accessibility_tree().iter().any(|[_, name]| name.contains("exit 7")));
+    browser.resize(1280, 800, 1);
+}
+
 pub(super) fn terminal() {
     let site = Site::dev("-regions 2 -servers 1 -clients 1");
     site.run(&job("web", TICKING, "count = 2", ACTION).replacen("update", "region = \"west\"\nupdate", 1));
+    let near = site.deploy("near", TICKING, "", "");
     site.await_value("/v1/job/web/deployment?region=west", "/Status", "successful");
     let browser = Browser::start(site.address());
     browser.open("");
@@ -162,51 +234,8 @@ pub(super) fn terminal() {
     browser.screenshots("actions");
     browser.click("Terminal");
     browser.click("Terminal in server");
-    // Text for the clipboard.
-    browser.until("$('#terminal') && Object.assign(document.body.appendChild(document.createElement('textarea')), { id: 'clip' })");
-    browser.fill("#clip", "echo ä$((1+1))\necho ö$((2+2))\n");
-    "ac".chars().for_each(|key| browser.control(key));
-    browser.eval("$('#clip').remove()");
-    connect(&browser);
-    browser.control('v');
-    browser.until("/ä2.*ö4/s.test($('.screen').innerText)");
-
-    browser.keys("busybox vi local/note; tr a-z A-Z < local/note\n");
-    browser.see("~\n~\n~");
-    browser.keys(format!("iwritten in vi{ESCAPE}"));
-    browser.see("- local/note [Modified]");
-    browser.keys(":wq\n");
-    browser.see("WRITTEN IN VI");
-    browser.keys("busybox top\n");
-    browser.see("Load average");
-    browser.screenshots("terminal");
-    browser.keys("q");
-    await_prompt(&browser);
-    browser.resize(800, 500, 1);
-    let rows = browser
-        .until("$('.screen').lastChild.children.length < 15 && $('.screen').lastChild.children.length");
-    browser.keys("echo size $(stty size)\n");
-    browser.see(&format!("size {rows} "));
-    await_prompt(&browser);
-
-    let echo = "new Promise((done) => { const start = performance.now(); document.execCommand('insertText', false, ' '); \
-        new MutationObserver(() => done(performance.now() - start)).observe($('.screen').lastChild, { childList: true }); })";
-    figure("echo of a key, ms", browser.eval(echo).as_f64().unwrap(), 30.0);
-    browser.keys("yes\n");
-    browser.until("$('.screen').firstChild.children.length === 1000");
-    let seconds = if is_full() { 10 } else { 1 };
-    let received = format!(
-        "new Promise((done) => {{ let bytes = 0; const decode = atob; window.atob = (data) => (bytes += data.length, decode(data)); \
-         setTimeout(() => done(bytes / {seconds}000), {seconds}000); }})"
-    );
-    figure("flood, kB/s", browser.eval(&received).as_f64().unwrap(), 1_000.0);
-    timed("Ctrl-C", 1_000.0, || {
-        browser.control('c');
-        await_prompt(&browser);
-    });
-    browser.keys("exit 7\n");
-    browser.see("Exited with code 7.");
-    browser.see("exit 7");
-    assert!(browser.accessibility_tree().iter().any(|[_, name]| name.contains("exit 7")));
+    use_terminal(&browser);
+    browser.open(&format!("allocations/{near}/server/exec"));
+    use_terminal(&browser);
     browser.assert_clean(&[]);
 }
