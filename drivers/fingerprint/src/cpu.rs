@@ -84,7 +84,7 @@ impl Cpu {
 pub(crate) fn hybrid_attributes(sources: &Sources, cpu: &Cpu) -> Vec<(String, String)> {
     let atoms = cpu_list::parse(&read(&sources.sys, "devices/cpu_atom/cpus").unwrap_or_default());
     let capacity =
-        |core: &Core| read_number(&sources.sys, &format!("devices/system/cpu/cpu{}/cpu_capacity", core.id));
+        |core: &Core| read_number(&sources.sys, format!("devices/system/cpu/cpu{}/cpu_capacity", core.id));
     let least = cpu.cores.iter().filter_map(capacity).min();
     let is_slow =
         |core: &Core| if atoms.is_empty() { capacity(core) == least } else { atoms.contains(&core.id) };

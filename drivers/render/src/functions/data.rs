@@ -2,7 +2,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE};
-use gotmpl::{TemplateError, Value};
+use gotmpl::TemplateError;
 use hmac::{Hmac, Mac};
 use sha2::{Digest, Sha256};
 

@@ -270,8 +270,14 @@ mod tests {
         };
         let (identity, regions) = (endpoint.identity(), endpoint.secrets().regions.clone());
         let [joining, asking] = [config(Alpn::Gossip), config(Alpn::Http)];
-        *endpoint.secrets.write().unwrap() =
-            Arc::new(Secrets { identity, regions, client: Alpn::ALL.map(config), joining, asking });
+        *endpoint.secrets.write().unwrap() = Arc::new(Secrets {
+            identity,
+            regions,
+            client: Alpn::ALL.map(config),
+            joining,
+            asking,
+            is_provisional: false,
+        });
     }
 
     #[tokio::test]
