@@ -225,7 +225,8 @@ fn unchanged_parts_and_false_switches_of_a_changed_block_are_shown() {
     let group = |tags: Value, mount: &str, port: Value, disconnect: Value, files: u64| {
         let mounts = json!([{ "Volume": "v", "Destination": mount }]);
         let dns = json!({ "Servers": ["1.1.1.1", "9.9.9.9"] });
-        job(&json!({ "ID": "j", "Datacenters": ["a", tags[0]], "TaskGroups": [{
+        let periodic = json!({ "Specs": ["@daily"], "TimeZone": tags[0] });
+        job(&json!({ "ID": "j", "Periodic": periodic, "Datacenters": ["a", tags[0]], "TaskGroups": [{
             "Name": "g", "Disconnect": disconnect,
             "Networks": [{ "Mode": "bridge", "ReservedPorts": port, "DNS": if port.is_null() { Value::Null } else { dns } }],
             "Tasks": [{ "Name": "t", "VolumeMounts": mounts, "LogConfig": { "MaxFiles": files },
@@ -246,6 +247,8 @@ fn unchanged_parts_and_false_switches_of_a_changed_block_are_shown() {
     for part in [
         "Edited Datacenters\n  Added Datacenters \"\" => \"z\"\n  None Datacenters \"a\" => \"a\"\n  Deleted Datacenters \"x\" => \"\"\n",
         "Added Disconnect\n  Added LostAfter \"\" => \"5\"\n  None Reconcile \"\" => \"\"\n  Added Replace \"\" => \"false\"\n",
+        "  None Specs\n    None Specs \"@daily\" => \"@daily\"\n",
+        " StopOnClientAfter \"\" => ",
         "    Added IgnoreCollision \"\" => \"false\"\n",
         "  Added DNS\n    Added Servers \"\" => \"1.1.1.1,9.9.9.9\"\n",
         "  None CanaryTags\n    None CanaryTags \"same\" => \"same\"\n",

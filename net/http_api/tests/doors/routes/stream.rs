@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::populate::World;
 
 /// The events of the first batch that a stream sends.
-async fn first_batch(world: &World, query: &str) -> Vec<Value> {
+pub(super) async fn first_batch(world: &World, query: &str) -> Vec<Value> {
     tokio::time::timeout(Duration::from_secs(5), read_batch(world, query)).await.unwrap()
 }
 

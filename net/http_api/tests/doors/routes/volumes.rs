@@ -7,6 +7,7 @@ use state::Command;
 use super::populate::World;
 use super::replay::Recording;
 use super::shapes::check;
+use super::stream::first_batch;
 
 /// The node says that it has a volume.
 fn offer(world: &World, name: &str, id: &str) {
@@ -86,6 +87,9 @@ async fn a_volume_that_nobody_uses_is_deleted() {
     let answer = deleted.send(&world, Some(&path)).await;
     assert_eq!((answer.status, answer.json()["Index"].as_u64()), (200, Some(answer.index)));
     assert_eq!(world.get(&path).await.status, 404);
+    let events = first_batch(&world, &format!("topic=HostVolume&index={}", answer.index)).await;
+    assert_eq!(events[0]["Type"], "HostVolumeDeleted");
+    assert_eq!(events[0]["Payload"]["Volume"]["Name"], made["Volume"]["Name"]);
     assert_eq!(world.put("/v1/client/volume/create", &json!({})).await.status, 403, "only servers may");
     assert_eq!(world.get("/v1/client/foreign/report").await.status, 403, "only servers may");
     assert_eq!(world.put("/v1/tls/renewal", &json!({})).await.status, 403, "only agents may");
