@@ -110,7 +110,7 @@ fn the_version_is_printed_by_flag_and_command() {
 }
 
 /// Every command that does something, by the words that reach it.
-const COMMANDS: [&str; 57] = [
+const COMMANDS: [&str; 58] = [
     "explain job",
     "explain alloc",
     "explain eval",

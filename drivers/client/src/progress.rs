@@ -1,4 +1,4 @@
-//! What an allocation waits for, and what has happened to its tasks so far: the figures behind a client's metrics.
+//! Progress of an allocation: what it waits for and what has happened to its tasks, as a client's metrics count it.
 //!
 //! Limits: kills for lack of memory are counted since this agent started.
 

@@ -86,17 +86,7 @@ fn words(kind: &TaskEventKind) -> Words {
         TaskEventKind::Terminated { exit_code, signal, oom_killed, message } => {
             terminated(*exit_code, *signal, *oom_killed, message)
         }
-        TaskEventKind::Restarting { reason, start_delay } => {
-            let why = match &**reason {
-                "" | "Restart within policy" => String::new(),
-                reason => format!("{reason} - "),
-            };
-            Words::new("Restarting", format!("{why}Task restarting in {start_delay}"))
-                .field("RestartReason", &**reason)
-                .field("StartDelay", start_delay.0)
-                .detail("restart_reason", reason)
-                .detail("start_delay", start_delay.0)
-        }
+        TaskEventKind::Restarting { reason, start_delay } => restarting(reason, *start_delay),
         TaskEventKind::NotRestarting { reason } => {
             Words::message("Not Restarting", "RestartReason", "restart_reason", reason)
                 .field("FailsTask", true)
@@ -139,6 +129,18 @@ fn words(kind: &TaskEventKind) -> Words {
         }
         TaskEventKind::Hook { .. } => Words::new("", ""),
     }
+}
+
+fn restarting(reason: &str, start_delay: Nanos) -> Words {
+    let why = match reason {
+        "" | "Restart within policy" => String::new(),
+        reason => format!("{reason} - "),
+    };
+    Words::new("Restarting", format!("{why}Task restarting in {start_delay}"))
+        .field("RestartReason", reason)
+        .field("StartDelay", start_delay.0)
+        .detail("restart_reason", reason)
+        .detail("start_delay", start_delay.0)
 }
 
 fn terminated(code: i32, signal: i32, oom_killed: bool, message: &str) -> Words {

@@ -1,4 +1,4 @@
-//! What pages say of the condition of a job and of its changes.
+//! Pages about jobs: their condition and their changes.
 
 use std::sync::Arc;
 
