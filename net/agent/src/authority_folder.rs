@@ -180,7 +180,6 @@ pub(crate) fn with_chain(before: &str, chain: &str) -> String {
 mod tests {
     use std::time::Duration;
 
-    use wire::Credentials;
     use wire::ca::LeafRequest;
 
     use super::*;
@@ -201,9 +200,12 @@ mod tests {
             fs::write(dir.path().join(name), text).unwrap();
         }
         let read = |name: &str| fs::read_to_string(dir.path().join(name)).unwrap();
+        // By key, time and names; the test of the binary has agents check the signatures.
         let counts_for = |trusted: &str| {
-            let own = Credentials::from_pem(trusted, &read("cli.pem"), &cli.key_pem).unwrap();
-            own.are_vouched_for_by(trusted, SystemTime::now())
+            let chain: Vec<CertInfo> = each(&read("cli.pem")).map(|one| info(&one).unwrap()).collect();
+            assert_eq!(chain[0].key_fingerprint, info(&cli.cert_pem).unwrap().key_fingerprint);
+            let now = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs().cast_signed();
+            chain[0].not_after_s > now && chain.iter().any(|one| one.issuer_common_name == name_of(trusted))
         };
         assert!(!counts_for(&pair.cert_pem));
         let folder = AuthorityFolder::open(dir.path()).unwrap();

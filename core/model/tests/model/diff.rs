@@ -235,7 +235,7 @@ fn unchanged_parts_and_false_switches_of_a_changed_block_are_shown() {
     };
     let old = group(json!(["x", "y"]), "/old", Value::Null, Value::Null, 1);
     let ports = json!([{ "Label": "p", "Value": 80 }]);
-    let disconnect = json!({ "LostAfter": 5, "Replace": false });
+    let disconnect = json!({ "LostAfter": 5, "Replace": false, "StopOnClientAfter": 7 });
     let new = group(json!(["z", "y"]), "/new", ports, disconnect, 2);
     let annotations = model::PlanAnnotations::default();
     let diff = serde_json::to_value(job_diff(Some(&old), Some(&new), Some(&annotations))).unwrap();
@@ -248,7 +248,7 @@ fn unchanged_parts_and_false_switches_of_a_changed_block_are_shown() {
         "Edited Datacenters\n  Added Datacenters \"\" => \"z\"\n  None Datacenters \"a\" => \"a\"\n  Deleted Datacenters \"x\" => \"\"\n",
         "Added Disconnect\n  Added LostAfter \"\" => \"5\"\n  None Reconcile \"\" => \"\"\n  Added Replace \"\" => \"false\"\n",
         "  None Specs\n    None Specs \"@daily\" => \"@daily\"\n",
-        " StopOnClientAfter \"\" => ",
+        "  Added StopOnClientAfter \"\" => \"7\"\n",
         "    Added IgnoreCollision \"\" => \"false\"\n",
         "  Added DNS\n    Added Servers \"\" => \"1.1.1.1,9.9.9.9\"\n",
         "  None CanaryTags\n    None CanaryTags \"same\" => \"same\"\n",

@@ -75,10 +75,8 @@ async fn over<S: AsyncRead + AsyncWrite + Unpin + Send + 'static>(
     tokio::pin!(answer);
     tokio::select! {
         answer = &mut answer => Ok(answer?),
-        ended = connection => {
-            ended?;
-            Ok(answer.await?)
-        }
+        // An answer counts even if its server then hangs up without closing TLS.
+        ended = connection => answer.await.map_err(|error| ended.err().unwrap_or(error).into()),
     }
 }
 

@@ -49,8 +49,11 @@ pub(super) async fn make(
     let (own, name) = (Arc::clone(context), task.to_owned());
     let made = shared.block(move || make_now(&own, &name, users)).await;
     made.ok_or_else(SetupError::shutting_down)?.map_err(|error| {
-        // Only what is about the host's moment may pass.
-        SetupError::new(&error, matches!(error, DirectoryError::Create(CreateError::Io { .. })))
+        // Only what is about the host may pass: a user can still be added.
+        SetupError::new(
+            &error,
+            matches!(error, DirectoryError::Create(CreateError::Io { .. } | CreateError::User(_))),
+        )
     })?;
     let opened = open_socket(shared, context, task).await;
     opened.map_err(|source| SetupError::new(&DirectoryError::Socket(source), true))
