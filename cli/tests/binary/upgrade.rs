@@ -38,6 +38,9 @@ fn every_agent_runs_each_of(first: PathBuf, programs: &[PathBuf], clients: usize
     std::fs::write(&file, sleep_job(4)).unwrap();
     nomadctl(&hosts.http(0), &["job", "run", "-detach", file.to_str().unwrap()]).expect(0);
     let allocs = eventually(SETTLE, || Some(running(&hosts.http(0), "sleep")).filter(|all| all.len() == 4));
+    // Until it is written, `NodeLimitForFeasibilityChecks` is 100 in the state of c7db3fa and 0 here. It has no effect.
+    let settings = ["operator", "scheduler", "set-config", "-node-limit-for-feasibility-checks=0"];
+    nomadctl(&hosts.http(0), &settings).expect(0);
     let pids = || -> BTreeSet<u32> {
         allocs.iter().flat_map(|alloc| task_pids(alloc["ID"].as_str().unwrap())).collect()
     };
