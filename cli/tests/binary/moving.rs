@@ -316,7 +316,6 @@ pub(crate) fn a_broken_import_is_repeated() {
     let (old, new) = (nomad.start(), Target::new());
     let args = ["import", "-from", &old.address, "-yes"];
     let mut import = new.command(&args).stdout(std::process::Stdio::null()).spawn().unwrap();
-    let count = |target: &Target| target.get("/v1/jobs?namespace=*").as_array().map_or(0, Vec::len);
     eventually(SETTLE, || (count(&new) >= 10).then_some(()));
     import.kill().unwrap();
     import.wait().unwrap();
@@ -334,6 +333,12 @@ pub(crate) fn a_broken_import_is_repeated() {
     assert_eq!(names(&again, |item| !is_step("equal")(item)), Vec::<String>::new());
 }
 
+/// The jobs of a cluster, without those that a periodic one has launched meanwhile.
+fn count(target: &Target) -> usize {
+    let jobs = target.get("/v1/jobs?namespace=*");
+    jobs.as_array().into_iter().flatten().filter(|job| job["ParentID"] == "").count()
+}
+
 /// A cluster of the release that `NOMADCTL_RELEASED` names is filled with what it accepts, and taken over.
 pub(crate) fn a_released_cluster_is_taken_over() {
     let Some(released) = std::env::var_os("NOMADCTL_RELEASED").map(PathBuf::from) else {
@@ -342,7 +347,6 @@ pub(crate) fn a_released_cluster_is_taken_over() {
     };
     let (nomad, old, new) = (Nomad::new().start(), Target::of_program(&released), Target::new());
     old.nomadctl(&["import", "-from", &nomad.address, "-yes"]);
-    let count = |target: &Target| target.get("/v1/jobs?namespace=*").as_array().map_or(0, Vec::len);
     assert!(count(&old) >= 150, "the release took only {} jobs", count(&old));
     new.import(&old.address, &[], 0);
     assert_eq!(count(&new), count(&old));
