@@ -1,6 +1,6 @@
 //! Reading the configuration again while the agent runs.
 //!
-//! What can change without a restart: the level of the log, the contents of the files of the `tls` block, and how a client
+//! Three things change without a restart: the level of the log, the contents of the files of the `tls` block, and how a client
 //! reaches Vault. Everything else is said to need one.
 
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};

@@ -161,7 +161,7 @@ impl Clients {
         alive
     }
 
-    /// Tells all clients something for their logs, as far as their version knows the message.
+    /// Sends all clients a notice between their pushes, as far as their version knows the message.
     pub(crate) fn tell(&self, notice: &ServerMessage) {
         for one in self.table().by_node.values() {
             *one.wake.notice() = Some(notice.clone());
