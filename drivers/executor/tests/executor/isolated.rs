@@ -131,12 +131,12 @@ fn mounts_show_nowhere_else() {
         return;
     }
     let host = Host::new();
-    let mounts = || fs::read_to_string("/proc/self/mountinfo").expect("mountinfo");
-    let before = mounts();
     let spec = isolated(&host, "cat /proc/self/mountinfo; mkdir /own; exec sleep 60");
     let executor = host.launch(&spec);
     super::eventually("the mounts of the task", || host.log("t.stdout.0").contains("/dev/pts"));
-    assert_eq!(mounts(), before);
+    // Other programs mount and unmount meanwhile. All mounts of the task are below its root.
+    let outside = fs::read_to_string("/proc/self/mountinfo").expect("mountinfo");
+    assert!(!outside.contains(host.dir.path().to_str().expect("text")), "{outside}");
     let inside = host.log("t.stdout.0");
     for (target, option) in
         [("/", "nosuid,nodev"), ("/usr", "ro,nosuid,nodev"), ("/sys", "ro,nosuid,nodev,noexec")]
