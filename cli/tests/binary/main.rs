@@ -174,7 +174,7 @@ fn main() -> std::process::ExitCode {
 
 /// Runs tests once for each seed, one after the other.
 fn run(wanted: &[&Test]) -> std::process::ExitCode {
-    let mut failed = 0;
+    let mut failures = Vec::new();
     let mut passed = 0;
     for (seed, (name, test)) in chance::seeds().flat_map(|seed| wanted.iter().map(move |test| (seed, test))) {
         chance::begin(seed);
@@ -182,9 +182,19 @@ fn run(wanted: &[&Test]) -> std::process::ExitCode {
         let outcome = std::panic::catch_unwind(*test);
         let verdict = if outcome.is_ok() { "ok" } else { "FAILED" };
         println!("test {name} ... {verdict} ({:.1} s, seed {seed})", started.elapsed().as_secs_f64());
-        if outcome.is_ok() { passed += 1 } else { failed += 1 }
+        match outcome {
+            Ok(()) => passed += 1,
+            Err(panic) => {
+                let message = panic.downcast_ref::<String>().map(String::as_str);
+                let message = message.or(panic.downcast_ref::<&str>().copied()).unwrap_or_default();
+                failures.push(format!("{name}: {message:.1500}"));
+            }
+        }
     }
     web::close_browser();
+    // Once more at the end, where the output of the tests' processes does not bury them.
+    failures.iter().for_each(|failure| println!("\n{failure}"));
+    let failed = failures.len();
     println!(
         "\ntest result: {}. {passed} passed; {failed} failed; 0 ignored",
         if failed == 0 { "ok" } else { "FAILED" }
