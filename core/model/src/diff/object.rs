@@ -23,6 +23,7 @@ pub(super) enum Context {
 fn scalars(document: Option<&Value>, shape: &Shape) -> BTreeMap<String, String> {
     let mut texts = BTreeMap::new();
     let Some(object) = document.and_then(Value::as_object) else { return texts };
+    texts.extend(shape.defaults.iter().map(|&(name, text)| (name.to_owned(), text.to_owned())));
     let nested: BTreeSet<&str> = shape.children.iter().map(|child| child.field).collect();
     let counts = |name: &str| {
         !nested.contains(name)

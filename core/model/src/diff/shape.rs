@@ -39,11 +39,13 @@ pub(super) struct Shape {
     pub(super) ignored: &'static [&'static str],
     /// If any, the only scalar fields that count.
     pub(super) only: &'static [&'static str],
+    /// Optional scalar fields that are listed even when they are not set, with the text that they have then.
+    pub(super) defaults: &'static [(&'static str, &'static str)],
     pub(super) children: &'static [Child],
 }
 
 const fn plain(children: &'static [Child]) -> Shape {
-    Shape { ignored: &[], only: &[], children }
+    Shape { ignored: &[], only: &[], defaults: &[], children }
 }
 
 const fn child(field: &'static str, name: &'static str, matching: Matching, shape: &'static Shape) -> Child {
@@ -71,6 +73,7 @@ pub(super) static JOB: Shape = Shape {
         "DispatchIdempotencyToken",
     ],
     only: &[],
+    defaults: &[],
     children: &[
         strings("Datacenters"),
         child("Constraints", "Constraint", Matching::Equal, &LEAF),
@@ -94,6 +97,7 @@ static REGION: Shape = plain(&[strings("Datacenters")]);
 pub(super) static GROUP: Shape = Shape {
     ignored: &["Name", "StopAfterClientDisconnect", "MaxClientDisconnect", "MaxRunDuration"],
     only: &[],
+    defaults: &[],
     children: &[
         child("Constraints", "Constraint", Matching::Equal, &LEAF),
         child("Affinities", "Affinity", Matching::Equal, &LEAF),
@@ -103,7 +107,7 @@ pub(super) static GROUP: Shape = Shape {
         child("EphemeralDisk", "EphemeralDisk", Matching::One, &LEAF),
         child("Consul", "Consul", Matching::One, &LEAF),
         child("Update", "Update", Matching::One, &UPDATE),
-        child("Disconnect", "Disconnect", Matching::One, &LEAF),
+        child("Disconnect", "Disconnect", Matching::One, &DISCONNECT),
         child("Networks", "Network", Matching::Equal, &NETWORK),
         child("Scaling", "Scaling", Matching::One, &SCALING),
         child("Services", "Service", Matching::Score, &SERVICE),
@@ -111,10 +115,17 @@ pub(super) static GROUP: Shape = Shape {
     ],
 };
 
-static UPDATE: Shape = Shape { ignored: &["Stagger"], only: &[], children: &[] };
+static UPDATE: Shape = Shape { ignored: &["Stagger"], only: &[], defaults: &[], children: &[] };
+static DISCONNECT: Shape = Shape {
+    ignored: &[],
+    only: &[],
+    defaults: &[("LostAfter", "0"), ("StopOnClientAfter", "")],
+    children: &[],
+};
 static NETWORK: Shape = Shape {
     ignored: &[],
     only: &["Hostname", "Mode"],
+    defaults: &[],
     children: &[
         child("ReservedPorts", "Static Port", Matching::Equal, &LEAF),
         child("DynamicPorts", "Dynamic Port", Matching::Equal, &DYNAMIC_PORT),
@@ -122,10 +133,12 @@ static NETWORK: Shape = Shape {
         child("CNI", "CNIConfig", Matching::One, &LEAF),
     ],
 };
-static DYNAMIC_PORT: Shape = Shape { ignored: &["Value", "IgnoreCollision"], only: &[], children: &[] };
+static DYNAMIC_PORT: Shape =
+    Shape { ignored: &["Value", "IgnoreCollision"], only: &[], defaults: &[], children: &[] };
 static SCALING: Shape = Shape {
     ignored: &[],
     only: &["Enabled", "Max", "Min"],
+    defaults: &[],
     children: &[child("Policy", "Policy", Matching::Config, &LEAF)],
 };
 static VOLUME: Shape = plain(&[child("MountOptions", "MountOptions", Matching::One, &MOUNT_OPTIONS)]);
@@ -142,6 +155,7 @@ static SERVICE: Shape = plain(&[
 static CHECK: Shape = Shape {
     ignored: &["Advertise"],
     only: &[],
+    defaults: &[],
     children: &[
         strings("Args"),
         child("Header", "Header", Matching::Config, &LEAF),
@@ -183,6 +197,7 @@ static IDENTITY: Shape = plain(&[strings("Audience")]);
 pub(super) static TASK: Shape = Shape {
     ignored: &["Name"],
     only: &[],
+    defaults: &[],
     children: &[
         child("Config", "Config", Matching::Config, &LEAF),
         child("Constraints", "Constraint", Matching::Equal, &LEAF),
@@ -203,7 +218,7 @@ pub(super) static TASK: Shape = Shape {
     ],
 };
 
-static LOG_CONFIG: Shape = Shape { ignored: &["Enabled"], only: &[], children: &[] };
+static LOG_CONFIG: Shape = Shape { ignored: &["Enabled"], only: &[], defaults: &[], children: &[] };
 static RESOURCES: Shape = plain(&[
     child("Networks", "Network", Matching::Equal, &NETWORK),
     child("Devices", "Device", Matching::By("Name"), &DEVICE),

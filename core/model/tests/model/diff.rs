@@ -221,6 +221,21 @@ fn shown(objects: &Value, depth: usize, out: &mut String) {
 }
 
 #[test]
+fn an_added_disconnect_block_lists_the_times_that_are_not_set() {
+    let with =
+        |block: Value| job(&json!({ "ID": "j", "TaskGroups": [{ "Name": "g", "Disconnect": block }] }));
+    let (old, new) = (with(Value::Null), with(json!({ "Replace": true })));
+    let diff = serde_json::to_value(job_diff(Some(&old), Some(&new), None)).unwrap();
+    let mut out = String::new();
+    shown(&diff["TaskGroups"][0]["Objects"], 0, &mut out);
+    for part in
+        ["Added Disconnect\n  Added LostAfter \"\" => \"0\"\n", "  None StopOnClientAfter \"\" => \"\"\n"]
+    {
+        assert!(out.contains(part), "{part}\nis not in\n{out}");
+    }
+}
+
+#[test]
 fn unchanged_parts_and_false_switches_of_a_changed_block_are_shown() {
     let group = |tags: Value, mount: &str, port: Value, disconnect: Value, files: u64| {
         let mounts = json!([{ "Volume": "v", "Destination": mount }]);
