@@ -45,6 +45,12 @@ pub enum ReadError {
         /// What it says.
         found: u32,
     },
+    /// Nomad wrote it.
+    #[error(
+        "this is a snapshot of Nomad, whose format is not supported yet: restore it into a Nomad cluster, then copy \
+         that with `nomadctl import`"
+    )]
+    FromNomad,
     /// A file is not what was written.
     #[error("failed to read snapshot: the checksum of {file} does not match")]
     Checksum {

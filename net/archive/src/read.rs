@@ -129,6 +129,10 @@ fn small(entry: &mut impl Read, name: &str, limit: u64) -> Result<Vec<u8>, ReadE
 fn described(text: &[u8]) -> Result<Meta, ReadError> {
     // The format comes first, so that a newer layout is named instead of called damaged.
     let document: serde_json::Value = serde_json::from_slice(text)?;
+    // Nomad's archives have the same files and version number, but list Raft's members and name no region.
+    if document.get("Configuration").is_some() && document.get("Region").is_none() {
+        return Err(ReadError::FromNomad);
+    }
     let found = document.get("Version").and_then(serde_json::Value::as_u64).unwrap_or(0);
     let found = u32::try_from(found).unwrap_or(u32::MAX);
     if found != FORMAT {

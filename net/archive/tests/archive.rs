@@ -67,12 +67,19 @@ fn strangers_are_refused_by_name() {
     let text = |bytes: &[u8]| archive::read(bytes).unwrap_err().to_string();
     assert_eq!(text(b"garbage"), "failed to decompress snapshot: unexpected EOF");
     assert_eq!(text(&[7; 100]), "failed to decompress snapshot: gzip: invalid header");
+    assert_eq!(text(&packed("other", "hi")), "failed to read snapshot: \"other\" is not expected there");
+    let meta = r#"{"Version":1,"ID":"2-18-1795363493746","Index":18,"Term":2,"Configuration":{"Servers":[]},"Size":9}"#;
+    let refusal = text(&packed("meta.json", meta));
+    assert!(refusal.contains("a snapshot of Nomad") && refusal.contains("nomadctl import"), "{refusal}");
+}
+
+/// An archive of one file.
+fn packed(name: &str, content: &str) -> Vec<u8> {
     let mut tar = tar::Builder::new(flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast()));
     let mut header = tar::Header::new_gnu();
-    header.set_size(2);
-    tar.append_data(&mut header, "other", b"hi".as_slice()).unwrap();
-    let bytes = tar.into_inner().unwrap().finish().unwrap();
-    assert_eq!(text(&bytes), "failed to read snapshot: \"other\" is not expected there");
+    header.set_size(content.len() as u64);
+    tar.append_data(&mut header, name, content.as_bytes()).unwrap();
+    tar.into_inner().unwrap().finish().unwrap()
 }
 
 #[test]
