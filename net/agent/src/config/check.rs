@@ -48,8 +48,8 @@ impl AgentConfig {
         }
         if let (true, Some(provider)) = (self.server.enabled, &self.server.limits.sealed_by) {
             return invalid(&format!(
-                "keyring {provider:?}: this server seals root keys by itself and by no other service; say \
-                 active = false there, or remove the block"
+                "keyring {provider:?}: key services are not supported yet, and servers seal their root keys \
+                 themselves; set active = false in the block, or remove it"
             ));
         }
         self.log_settings()?;
