@@ -199,6 +199,8 @@ mod tests {
         let (v6, v4) = text.split_once("table ip nomad {").unwrap();
         assert!(v6.contains("elements = { 2001:db8::5 . 9090 : fd00:1::2 . 90 }"), "{v6}");
         assert!(v6.contains("elements = { 8080 : fd00:1::2 . 80 }"), "{v6}");
+        let masked = "ip6 saddr { fd00:1::/64, ::1 } oifname \"nomad\" ct status dnat masquerade";
+        assert!(v6.contains(masked), "callers from elsewhere keep their address: {v6}");
         assert!(!v4.contains("9090"), "a port of one address is open on no other: {v4}");
     }
 }

@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, Ipv6Addr, TcpListener, TcpStream, UdpSocket};
 use std::sync::Arc;
 use std::time::Duration;
 
-use client::{Client, NetworkSettings, ShutdownMode};
+use client::{Client, Config, NetworkSettings, ShutdownMode};
 use docker::fixture::{IMAGE, TestDaemon};
 use model::document::Any;
 use model::{AllocId, Assigned, AssignedPort, ClientStatus, Dns, Job, NetworkAsk, Service, ServiceInstance};
@@ -18,6 +18,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("ports_of_the_host_lead_into_the_bridge_network_also_after_a_restart", bridge),
     ("who_sends_by_udp_finds_the_next_owner_of_a_port", udp_port_changes_hands),
     ("what_a_plugin_had_begun_is_removed_by_the_next_agent", begun_by_a_plugin),
+    ("the_resolvers_of_a_plugin_count_unless_the_group_names_its_own", resolvers_of_a_plugin),
     ("a_container_and_a_process_share_the_bridge_network_of_their_allocation", container),
     ("a_network_of_mode_none_has_only_loopback", none),
     ("tasks_have_the_host_name_and_the_resolvers_of_their_job", names),
@@ -181,22 +182,28 @@ echo "$CNI_COMMAND $CNI_CONTAINERID" >> "$0.calls"
 [ "$CNI_COMMAND" = DEL ] || exec sleep 60
 "#;
 
+/// Settings with the network `cni/net`, which a script makes.
+fn with_plugin(host: &Host, script: &str) -> Config {
+    let plugin = host.dir.path().join("own");
+    std::fs::write(&plugin, script).expect("plugin");
+    std::fs::set_permissions(&plugin, std::os::unix::fs::PermissionsExt::from_mode(0o755)).expect("mode");
+    std::fs::write(host.dir.path().join("net.conf"), r#"{"name":"net","type":"own"}"#).expect("file");
+    let mut config = host.config();
+    config.network = NetworkSettings {
+        cni_path: vec![host.dir.path().to_owned()],
+        cni_config_dir: host.dir.path().to_owned(),
+        ..NetworkSettings::default()
+    };
+    config
+}
+
 fn begun_by_a_plugin() {
     if skipped() {
         return;
     }
     block_on(async {
         let host = Host::new();
-        let plugin = host.dir.path().join("own");
-        std::fs::write(&plugin, PLUGIN).expect("plugin");
-        std::fs::set_permissions(&plugin, std::os::unix::fs::PermissionsExt::from_mode(0o755)).expect("mode");
-        std::fs::write(host.dir.path().join("net.conf"), r#"{"name":"net","type":"own"}"#).expect("file");
-        let mut config = host.config();
-        config.network = NetworkSettings {
-            cni_path: vec![host.dir.path().to_owned()],
-            cni_config_dir: host.dir.path().to_owned(),
-            ..NetworkSettings::default()
-        };
+        let config = with_plugin(&host, PLUGIN);
         let client = host.client_with(config.clone()).await;
         let alloc = id();
         let job = asking(shell("service", 0, "exec sleep 60"), |ask| ask.mode = "cni/net".to_owned());
@@ -209,6 +216,36 @@ fn begun_by_a_plugin() {
         // The allocation may begin anew before the client has heard that nobody wants it.
         let removed = format!("ADD {alloc}\nDEL {alloc}\n");
         eventually(|| calls().starts_with(&removed), || format!("calls: {}", calls())).await;
+    });
+}
+
+/// A plugin that names a resolver.
+const RESOLVING_PLUGIN: &str = r#"#!/bin/sh
+[ "$1" = --version ] && exit
+cat > /dev/null
+echo '{"cniVersion":"1.0.0","ips":[{"address":"10.9.0.5/24"}],"dns":{"nameservers":["10.9.0.1"]}}'
+"#;
+
+fn resolvers_of_a_plugin() {
+    if skipped() {
+        return;
+    }
+    block_on(async {
+        let host = Host::new();
+        let client = host.client_with(with_plugin(&host, RESOLVING_PLUGIN)).await;
+        let own = Dns { servers: vec!["10.9.0.2".to_owned()], ..Dns::default() };
+        for (dns, expected) in [(None, "nameserver 10.9.0.1\n"), (Some(own), "nameserver 10.9.0.2\n")] {
+            let job = asking(shell("service", 0, "exec sleep 60"), |ask| {
+                ask.mode = "cni/net".to_owned();
+                ask.dns = dns;
+            });
+            let alloc = id();
+            host.servers.assign(&job, &[alloc]);
+            host.reach(alloc, ClientStatus::Running).await;
+            let file = host.dir.path().join(format!("state/network/{alloc}.resolv"));
+            assert_eq!(std::fs::read_to_string(file).expect("resolvers"), expected);
+        }
+        client.shutdown(ShutdownMode::Leave).await;
     });
 }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use client::CheckStatus;
-use model::{Assigned, AssignedPort, Check, ClientStatus, Nanos, NetworkAsk, PortAsk, Service};
+use model::{AllocId, Assigned, AssignedPort, Check, ClientStatus, Nanos, NetworkAsk, PortAsk, Service};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
@@ -352,6 +352,7 @@ fn consul() {
             name: "up".to_owned(),
             check_type: "script".to_owned(),
             command: "/bin/true".to_owned(),
+            initial_status: "warning".to_owned(),
             interval: Nanos::from_secs(1),
             timeout: Nanos::from_secs(5),
             ..Check::default()
@@ -359,6 +360,7 @@ fn consul() {
         let consul = |name| Service { provider: "consul".to_owned(), ..service(name) };
         let mut own = Service { checks: vec![check], enable_tag_override: true, ..consul("web") };
         own.meta.insert("team".to_owned(), "t-${NOMAD_ALLOC_INDEX}".to_owned());
+        own.canary_meta.insert("team".to_owned(), "trial".to_owned());
         own.tagged_addresses.insert("lan".to_owned(), "10.0.0.7".to_owned());
         own.weights = Some(model::ServiceWeights { passing: 5, warning: 1 });
         agent.lock().expect("agent").forbidden = Some("alien");
@@ -369,15 +371,7 @@ fn consul() {
         eventually(|| told().replace("deregister stale, ", "").starts_with(wanted), told).await;
         let said = || host.events(alloc).contains("service \\\"alien\\\" is not registered");
         eventually(said, || host.events(alloc)).await;
-        let web = agent.lock().expect("agent").services.values().find(|one| one["Name"] == "web").cloned();
-        let web = web.expect("service");
-        let node_of = &web["Meta"]["nomadctl-node"];
-        assert_eq!((&web["Meta"]["team"], node_of.as_str()), (&"t-0".into(), Some(&*node)), "{web}");
-        assert_eq!(
-            web["TaggedAddresses"]["lan"],
-            serde_json::json!({ "Address": "10.0.0.7", "Port": 8_080 })
-        );
-        assert_eq!((&web["Weights"]["Passing"], &web["EnableTagOverride"]), (&5.into(), &true.into()));
+        every_field_arrives(&host, &agent, alloc, &node).await;
         // It is tried again.
         agent.lock().expect("agent").forbidden = None;
         eventually(|| told().contains("register alien"), told).await;
@@ -393,4 +387,20 @@ fn consul() {
         let left: Vec<String> = agent.lock().expect("agent").services.keys().cloned().collect();
         assert!(left.contains(&"_nomad-task-x".to_owned()), "{left:?}");
     });
+}
+
+/// Checks what Consul has of the service `web`, also once its allocation is a canary.
+async fn every_field_arrives(host: &Host, agent: &std::sync::Mutex<Agent>, alloc: AllocId, node: &str) {
+    let registered = || {
+        let agent = agent.lock().expect("agent");
+        agent.services.values().find(|one| one["Name"] == "web").cloned().expect("service")
+    };
+    let web = registered();
+    let node_of = &web["Meta"]["nomadctl-node"];
+    assert_eq!((&web["Meta"]["team"], node_of.as_str()), (&"t-0".into(), Some(node)), "{web}");
+    assert_eq!(web["TaggedAddresses"]["lan"], serde_json::json!({ "Address": "10.0.0.7", "Port": 8_080 }));
+    assert_eq!((&web["Weights"]["Passing"], &web["EnableTagOverride"]), (&5.into(), &true.into()));
+    assert_eq!(web["Checks"][0]["Status"], "warning");
+    host.servers.change(alloc, |assignment, _| assignment.deployment = Some(true));
+    eventually(|| registered()["Meta"]["team"] == "trial", || registered().to_string()).await;
 }
