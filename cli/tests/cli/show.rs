@@ -98,6 +98,20 @@ fn a_job_says_that_a_drain_has_ended_its_work() {
 }
 
 #[test]
+fn a_job_says_how_many_of_its_complete_allocations_were_evicted() {
+    let job: JobView = serde_json::from_str(r#"{"ID":"sums","Type":"batch","Status":"dead"}"#).unwrap();
+    let allocs = r#"[{"ID":"a","DesiredStatus":"evict","ClientStatus":"complete"},
+        {"ID":"b","DesiredStatus":"run","ClientStatus":"complete"}]"#;
+    let page =
+        show::JobPage { job, allocs: serde_json::from_str(allocs).unwrap(), ..show::JobPage::default() };
+    let text = show::job_status(&page, &clock(), Length::Short);
+    assert!(
+        text.contains("Preemptions\n\"Complete\" includes 1 evicted for jobs of higher priority"),
+        "{text}"
+    );
+}
+
+#[test]
 fn a_template_says_what_a_dispatch_must_give() {
     let job: JobView = serde_json::from_str(
         r#"{"ID":"resize","Type":"batch","ParameterizedJob":

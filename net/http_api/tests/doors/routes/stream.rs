@@ -95,3 +95,15 @@ async fn a_stream_that_misses_something_ends_and_says_where_to_go_on() {
         assert_eq!(&frame[..] == b"{}\n", complete, "{index}: {frame:?}");
     }
 }
+
+#[tokio::test]
+async fn a_purged_node_is_sent_as_it_last_was() {
+    let world = World::populated().await;
+    let node = world.get("/v1/nodes").await.json()[0].clone();
+    let index = world.fake.snapshot().index + 1;
+    let path = format!("/v1/node/{}/purge", node["ID"].as_str().unwrap());
+    assert_eq!(world.ask("PUT", &path, None).await.status, 200);
+    let events = first_batch(&world, &format!("topic=Node&index={index}")).await;
+    assert_eq!(events[0]["Type"], "NodeDeregistration");
+    assert_eq!(events[0]["Payload"]["Node"]["Name"], node["Name"]);
+}
