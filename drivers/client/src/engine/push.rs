@@ -107,6 +107,13 @@ impl Engine {
         if updated {
             self.tell(id, Event::Update { job, in_deployment, offers });
         }
+        // What only Consul keeps, such as metadata and checks, can change while the report stays the same.
+        if let Some(runner) = self.runners.get(&id)
+            && !runner.of_consul.is_empty()
+            && let Some(reported) = runner.machine.reported()
+        {
+            self.shared.consul.take(&mut reported.clone(), &runner.of_consul, &runner.specs);
+        }
     }
 
     /// Works the services of an allocation out again, now that it has a network.

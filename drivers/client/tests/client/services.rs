@@ -389,7 +389,7 @@ fn consul() {
     });
 }
 
-/// Checks what Consul has of the service `web`, also once its allocation is a canary.
+/// Checks what Consul has of the service `web`, also as a canary and after its promotion.
 async fn every_field_arrives(host: &Host, agent: &std::sync::Mutex<Agent>, alloc: AllocId, node: &str) {
     let registered = || {
         let agent = agent.lock().expect("agent");
@@ -401,6 +401,8 @@ async fn every_field_arrives(host: &Host, agent: &std::sync::Mutex<Agent>, alloc
     assert_eq!(web["TaggedAddresses"]["lan"], serde_json::json!({ "Address": "10.0.0.7", "Port": 8_080 }));
     assert_eq!((&web["Weights"]["Passing"], &web["EnableTagOverride"]), (&5.into(), &true.into()));
     assert_eq!(web["Checks"][0]["Status"], "warning");
-    host.servers.change(alloc, |assignment, _| assignment.deployment = Some(true));
-    eventually(|| registered()["Meta"]["team"] == "trial", || registered().to_string()).await;
+    for (canary, team) in [(true, "trial"), (false, "t-0")] {
+        host.servers.change(alloc, |assignment, _| assignment.deployment = Some(canary));
+        eventually(|| registered()["Meta"]["team"] == team, || registered().to_string()).await;
+    }
 }
