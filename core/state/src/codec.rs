@@ -5,12 +5,13 @@
 //! its own level, even where it could decode it: the fields that it does not know would be lost.
 
 use std::collections::BTreeMap;
-use std::io;
 
+use model::Job;
 use model::link::AllocPush;
+use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
-use serde::{Deserialize, Serialize};
 
+use crate::decoder::Decoder;
 use crate::{Entry, FEATURE_LEVEL};
 
 /// Largest encoded entry in bytes.
@@ -19,6 +20,8 @@ pub const MAX_ENTRY_BYTES: usize = 64 << 20;
 pub const WHOLE_BYTES: usize = (1 << 20) - 1024;
 /// Feature level of the servers that know parts of entries.
 const PARTS_LEVEL: u8 = 1;
+/// Bytes that are reserved before encoding: most entries and jobs fit.
+const USUAL_BYTES: usize = 2 << 10;
 
 /// Why an entry could not be encoded.
 #[derive(Debug, thiserror::Error)]
@@ -68,7 +71,8 @@ pub enum DecodeError {
 /// # Errors
 /// [`EncodeError::TooLarge`] names the size.
 pub fn encode(entry: &Entry) -> Result<Vec<u8>, EncodeError> {
-    let mut bytes = vec![entry.command.level()];
+    let mut bytes = Vec::with_capacity(USUAL_BYTES);
+    bytes.push(entry.command.level());
     rmp_serde::encode::write_named(&mut bytes, entry)?;
     if bytes.len() > MAX_ENTRY_BYTES {
         return Err(EncodeError::TooLarge { bytes: bytes.len() });
@@ -76,29 +80,19 @@ pub fn encode(entry: &Entry) -> Result<Vec<u8>, EncodeError> {
     if bytes.len() > WHOLE_BYTES {
         bytes[0] = bytes[0].max(PARTS_LEVEL);
     }
+    // The log keeps recent entries in memory, and counts their length.
+    bytes.shrink_to_fit();
     Ok(bytes)
 }
 
-/// How many bytes a record takes in the log.
+/// How many bytes a job takes in the log.
 #[must_use]
-pub fn size_of(record: &impl Serialize) -> usize {
-    struct Counter(usize);
-
-    impl io::Write for Counter {
-        fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-            self.0 += bytes.len();
-            Ok(bytes.len())
-        }
-
-        fn flush(&mut self) -> io::Result<()> {
-            Ok(())
-        }
-    }
-
-    let mut counter = Counter(0);
+pub fn size_of(job: &Job) -> usize {
+    // Into a vector, as entries are: another kind of writer would have all of a job's encoding compiled again.
+    let mut bytes: Vec<u8> = Vec::with_capacity(USUAL_BYTES);
     // What has no such form is refused when it is to be written.
-    let _ = rmp_serde::encode::write_named(&mut counter, record);
-    counter.0
+    let _ = rmp_serde::encode::write_named(&mut bytes, job);
+    bytes.len()
 }
 
 /// The feature level that a server needs to keep an encoded entry and to carry it out.
@@ -119,9 +113,12 @@ pub fn decode(bytes: &[u8]) -> Result<Entry, DecodeError> {
     if level > FEATURE_LEVEL {
         return Err(DecodeError::Newer { found: level });
     }
-    let mut rest = rest;
-    let entry = rmp_serde::from_read(&mut rest)?;
-    if rest.is_empty() { Ok(entry) } else { Err(DecodeError::Trailing { bytes: rest.len() }) }
+    let mut decoder = Decoder::new(rest);
+    let entry = decoder.value()?;
+    match decoder.trailing() {
+        None => Ok(entry),
+        Some(bytes) => Err(DecodeError::Trailing { bytes }),
+    }
 }
 
 /// Encodes the allocations that a client offers for adoption.
@@ -137,8 +134,8 @@ pub fn encode_allocs(allocs: &AllocPush) -> Result<Vec<u8>, rmp_serde::encode::E
 ///
 /// # Errors
 /// The bytes are something else.
-pub fn decode_allocs(mut bytes: &[u8]) -> Result<AllocPush, rmp_serde::decode::Error> {
-    rmp_serde::from_read(&mut bytes)
+pub fn decode_allocs(bytes: &[u8]) -> Result<AllocPush, rmp_serde::decode::Error> {
+    Decoder::new(bytes).value()
 }
 
 /// An entry of the log that this version cannot carry out. The log's checksums exclude damage: a newer version wrote it.
@@ -185,5 +182,5 @@ fn peek<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
     struct Peeked<T> {
         command: T,
     }
-    rmp_serde::from_slice::<Peeked<T>>(bytes.get(1..)?).ok().map(|peeked| peeked.command)
+    Decoder::new(bytes.get(1..)?).value::<Peeked<T>>().ok().map(|peeked| peeked.command)
 }

@@ -15,6 +15,7 @@ mod builder;
 mod check;
 pub mod codec;
 pub mod columns;
+mod decoder;
 mod excerpt;
 mod over_committed;
 mod own_scores;

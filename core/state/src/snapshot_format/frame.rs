@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 use super::{ReadError, WriteError};
 use crate::FEATURE_LEVEL;
 use crate::codec::MAX_ENTRY_BYTES;
+use crate::decoder::Decoder;
 
 /// A frame is written out once it has this many bytes.
 pub const FRAME_BYTES: usize = 64 << 10;
@@ -242,10 +243,13 @@ impl Frame {
                 return rows.into_iter().try_for_each(take);
             }
         };
-        let mut rest = bytes.as_slice();
+        let mut decoder = Decoder::new(&bytes);
         for _ in 0..count {
-            take(rmp_serde::from_read(&mut rest)?)?;
+            take(decoder.value()?)?;
         }
-        if rest.is_empty() { Ok(()) } else { Err(ReadError::Trailing { bytes: rest.len() }) }
+        match decoder.trailing() {
+            None => Ok(()),
+            Some(bytes) => Err(ReadError::Trailing { bytes }),
+        }
     }
 }
