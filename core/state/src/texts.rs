@@ -30,13 +30,6 @@ impl Texts {
     /// Shares the texts of a client's report.
     pub(crate) fn share_report(&mut self, alloc: &mut Alloc) {
         self.share(&mut alloc.client_description);
-        let tasks = std::sync::Arc::make_mut(&mut alloc.tasks);
-        *tasks = std::mem::take(tasks)
-            .into_iter()
-            .map(|(mut name, state)| {
-                self.share(&mut name);
-                (name, state)
-            })
-            .collect();
+        std::sync::Arc::make_mut(&mut alloc.tasks).share_names(|name| self.share(name));
     }
 }

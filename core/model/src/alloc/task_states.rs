@@ -82,6 +82,13 @@ impl TaskStates {
         self.0.iter_mut().map(|(name, state)| (&*name, state))
     }
 
+    /// Lets `share` replace each name by another copy of the same text.
+    pub fn share_names(&mut self, mut share: impl FnMut(&mut Name)) {
+        for (name, _) in &mut self.0 {
+            share(name);
+        }
+    }
+
     /// Names.
     pub fn keys(&self) -> impl Iterator<Item = &Name> {
         self.0.iter().map(|entry| &entry.0)

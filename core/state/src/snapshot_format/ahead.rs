@@ -1,45 +1,52 @@
-//! Frames in their order, decoded by a second thread while the caller puts into place what came before.
+//! Frames in their order, decoded by other threads while the caller puts into place what came before.
 //!
 //! Limits: [`AHEAD`] frames are on their way; only rows that there can be very many of are decoded ahead.
 
 use std::io::Read;
 use std::sync::mpsc::sync_channel;
 
-use model::{Deployment, Eval, PassMetrics};
+use model::{Deployment, Eval, Node, PassMetrics};
 
 use super::ReadError;
 use super::alloc_row::{AllocRow, JobRecordRow, JobRow, SubmissionRow, SummaryRow};
 use super::frame::{Frame, Kind};
 
 /// Frames that were read and not taken yet.
-const AHEAD: usize = 4;
+const AHEAD: usize = 8;
+/// Threads that decode, each every so many frames. Decoding a job takes several times as long as storing it.
+const DECODERS: usize = 2;
 
 /// Hands every frame over, the last one included.
 pub(super) fn each_frame(
     input: &mut dyn Read,
     mut take: impl FnMut(Frame) -> Result<(), ReadError>,
 ) -> Result<(), ReadError> {
-    let (raw, waiting) = sync_channel::<Frame>(AHEAD);
-    let (done, decoded) = sync_channel(AHEAD);
     std::thread::scope(|scope| {
-        scope.spawn(move || {
-            for frame in waiting {
-                if done.send(decode(frame)).is_err() {
-                    return;
+        // The threads end with their channels, also when something is wrong.
+        let mut decoders = Vec::new();
+        for _ in 0..DECODERS {
+            let (raw, waiting) = sync_channel::<Frame>(AHEAD);
+            let (done, decoded) = sync_channel::<Result<Frame, ReadError>>(AHEAD);
+            scope.spawn(move || {
+                for frame in waiting {
+                    if done.send(decode(frame)).is_err() {
+                        return;
+                    }
                 }
-            }
-        });
-        // The thread ends with them, also when something is wrong.
-        let (raw, decoded) = (raw, decoded);
-        let mut open = 0;
+            });
+            decoders.push((raw, decoded));
+        }
+        let (mut read, mut taken) = (0_usize, 0_usize);
         loop {
             let frame = Frame::read(input)?;
             let is_last = frame.kind == Kind::End;
-            raw.send(frame).expect("the thread decodes as long as there are frames");
-            open += 1;
-            while open > if is_last { 0 } else { AHEAD } {
+            let (raw, _) = &decoders[read % DECODERS];
+            raw.send(frame).expect("a thread decodes as long as there are frames");
+            read += 1;
+            while read - taken > if is_last { 0 } else { AHEAD } {
+                let (_, decoded) = &decoders[taken % DECODERS];
                 take(decoded.recv().expect("every frame comes back")?)?;
-                open -= 1;
+                taken += 1;
             }
             if is_last {
                 return Ok(());
@@ -50,6 +57,7 @@ pub(super) fn each_frame(
 
 fn decode(frame: Frame) -> Result<Frame, ReadError> {
     match frame.kind {
+        Kind::Nodes => frame.decoded::<Node>(),
         Kind::JobVersions => frame.decoded::<JobRow>(),
         Kind::Submissions => frame.decoded::<SubmissionRow>(),
         Kind::Summaries => frame.decoded::<SummaryRow>(),
@@ -61,7 +69,6 @@ fn decode(frame: Frame) -> Result<Frame, ReadError> {
         Kind::Root
         | Kind::Namespaces
         | Kind::NodePools
-        | Kind::Nodes
         | Kind::Services
         | Kind::Acl
         | Kind::Variables

@@ -17,7 +17,7 @@ use super::frame::{Frame, Kind, read_start};
 use crate::apply::Restoring;
 use crate::own_scores::OwnScores;
 use crate::store::Indexes;
-use crate::tables::parent_of;
+use crate::tables::{AllocLoader, parent_of};
 use crate::{FEATURE_LEVEL, State};
 
 /// Why bytes are no state.
@@ -111,6 +111,7 @@ struct Reader {
     /// Passes, each with the metrics that allocations without scores share.
     passes: Vec<Arc<AllocMetric>>,
     own_scores: OwnScores,
+    allocs: AllocLoader,
     complete: bool,
 }
 
@@ -123,6 +124,9 @@ impl Reader {
             return Err(ReadError::OutOfOrder);
         }
         self.newest = Some(frame.kind);
+        if frame.kind > Kind::Allocs {
+            self.allocs.flush(&mut self.state, &self.jobs);
+        }
         let state = &mut self.state;
         match frame.kind {
             Kind::Root => frame.every(|root| self.indexes = Some(take_root(state, root))),
@@ -161,7 +165,9 @@ impl Reader {
 
     fn take_alloc(&mut self, row: AllocRow) -> Result<(), ReadError> {
         let missing = |what| ReadError::Dangling { alloc: row.id(), what };
-        let (key, job) = self.jobs.get(row.job as usize).cloned().ok_or_else(|| missing("job version"))?;
+        let position = row.job as usize;
+        let job = self.jobs.get(position).map(|(_, job)| Arc::clone(job));
+        let job = job.ok_or_else(|| missing("job version"))?;
         let pass = self.passes.get(row.pass as usize).ok_or_else(|| missing("pass"))?;
         let mut metrics = self.own_scores.metrics((row.pass, pass), row.node, &row.scores);
         if row.coalesced_failures > 0 {
@@ -176,8 +182,8 @@ impl Reader {
         let state = &mut self.state;
         state.texts.share(&mut alloc.group);
         state.texts.share_report(&mut alloc);
-        state.put_alloc(&key, Arc::new(alloc));
-        Ok(())
+        // An allocation that is there twice stands in the place of another.
+        if self.allocs.put(state, &self.jobs, position, alloc) { Ok(()) } else { Err(ReadError::Incomplete) }
     }
 
     fn counts_agree(&self, end: &EndRow) -> bool {

@@ -142,7 +142,7 @@ const LAST: AllocId = AllocId(u128::MAX);
 
 /// Sorted records in an order that fills the leaves of a tree: every second one, then those between them. One after the
 /// other they would leave every leaf half empty.
-fn filling<T>(sorted: &[T]) -> impl Iterator<Item = &T> {
+pub(super) fn filling<T>(sorted: &[T]) -> impl Iterator<Item = &T> {
     sorted.iter().step_by(2).chain(sorted.iter().skip(1).step_by(2))
 }
 

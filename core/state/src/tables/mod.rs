@@ -2,6 +2,7 @@
 
 mod acl;
 mod alloc;
+mod alloc_loader;
 mod cluster;
 mod csi;
 mod csi_queue;
@@ -21,6 +22,7 @@ mod volume;
 
 pub(crate) use acl::AclTables;
 pub use acl::StoredPolicy;
+pub(crate) use alloc_loader::AllocLoader;
 pub use csi::{CsiDetails, CsiKey, CsiTable, CsiUse};
 pub use csi_queue::CsiQueue;
 pub(crate) use job::parent_of;

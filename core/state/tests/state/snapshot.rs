@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use model::{ClientStatus, RunState, TaskState};
 use state::snapshot_format::ReadError;
-use state::{Command, State};
+use state::{Builder, Command, State};
 use testkit::{job, node_id};
 
 use crate::world::{World, update};
@@ -58,6 +58,21 @@ fn a_state_that_is_read_goes_on_like_the_one_that_was_written() {
     assert_ne!(read.hash(), State::new().hash());
     assert_eq!(read.alloc(id).unwrap().client, world.alloc(id).client);
     assert_eq!(read.job_summary(&job("web").key()), world.state.job_summary(&job("web").key()));
+}
+
+#[test]
+fn a_state_of_many_frames_and_batches_comes_back_with_whole_indexes() {
+    let jobs = ["a", "b", "c"].map(|id| Arc::new(job(id)));
+    let nodes = [1, 2, 3, 4, 5].map(testkit::node);
+    let allocs: Vec<_> = (0..33_000_u32)
+        .map(|at| testkit::alloc(&jobs[at as usize % 3], at, &nodes[at as usize % 5]))
+        .collect();
+    let builder = nodes.into_iter().fold(Builder::new(), Builder::node);
+    let state = jobs.into_iter().fold(builder, Builder::job).allocs(allocs).build();
+    let read = State::read_snapshot(&mut bytes(&state).as_slice()).unwrap();
+    assert_eq!(read.allocs_of_job(&job("b").key()).count(), 11_000);
+    assert_eq!(read.allocs_on_node(node_id(5)).count(), 6_600);
+    assert_eq!(read.check().0, state.check().0);
 }
 
 #[test]
