@@ -42,7 +42,7 @@ impl State {
 
     /// Stores a job as the current version. Indexes on the document are the caller's.
     pub(crate) fn put_job(&mut self, job: Arc<Job>) {
-        let key = job.key();
+        let key = self.key_of(&job);
         self.job_versions.entry(key.clone()).or_default().insert(job.version, Arc::clone(&job));
         let parent = parent_of(&key, &job);
         let known = self.jobs.get(&key).and_then(|known| parent_of(&key, known));

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 
 use equivalent::{Comparable, Equivalent};
 use imbl::OrdSet;
-use model::{AllocId, DeploymentId, EvalId, Job, JobKey};
+use model::{AllocId, DeploymentId, EvalId, Job, JobKey, Name};
 
 use crate::State;
 
@@ -48,11 +48,28 @@ impl State {
     /// The key of a job; the one that the tables share where there is one.
     pub(crate) fn key_of(&self, job: &Job) -> JobKey {
         let key = KeyRef { namespace: &job.namespace, id: &job.id };
-        self.job_links.get_key_value(&key).map_or_else(|| job.key(), |(key, _)| key.clone())
+        self.job_links.get_key_value(&key).map_or_else(|| self.shared_key(&key), |(key, _)| key.clone())
+    }
+
+    /// The key that the table of jobs has, or a new one with the namespace's own name. The first write after a snapshot
+    /// copies some dozens of keys in each table and counts a reference to each text: the fewer texts, the fewer cache misses.
+    fn shared_key(&self, key: &KeyRef<'_>) -> JobKey {
+        if let Some((known, _)) = self.jobs.get_key_value(key) {
+            return known.clone();
+        }
+        let namespace = self.namespaces.get_key_value(key.namespace);
+        JobKey::new(
+            namespace.map_or_else(|| Name::from(key.namespace), |(name, _)| Name::clone(name)),
+            key.id,
+        )
     }
 
     pub(crate) fn links_mut(&mut self, key: &JobKey) -> &mut JobLinks {
-        self.job_links.entry(key.clone()).or_default()
+        if !self.job_links.contains_key(key) {
+            let shared = self.shared_key(&KeyRef { namespace: &key.namespace, id: &key.id });
+            self.job_links.insert(shared, JobLinks::default());
+        }
+        self.job_links.get_mut(key).expect("it was there, or has just been inserted")
     }
 
     /// Changes what belongs to a job, and forgets the entry once it is empty.
@@ -62,5 +79,27 @@ impl State {
         if links.is_empty() {
             self.job_links.remove(key);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use model::{Eval, EvalTrigger, JobKind};
+
+    use super::*;
+
+    #[test]
+    fn tables_share_the_texts_of_job_keys() {
+        let mut state = State::new();
+        for id in ["a", "b"] {
+            state.put_job(Arc::new(testkit::job(id)));
+        }
+        let own = testkit::job("a").key();
+        state.put_eval(Eval::new(EvalId(1), own, JobKind::Service, 50, EvalTrigger::JobRegister));
+        let keys: Vec<&JobKey> = state.jobs.keys().collect();
+        assert!(Arc::ptr_eq(&keys[0].namespace, &keys[1].namespace));
+        assert!(Arc::ptr_eq(&keys[0].id, &state.job_links.keys().next().unwrap().id));
     }
 }

@@ -31,7 +31,13 @@ impl State {
 
     /// Stores a summary. Indexes on the record are the caller's.
     pub(crate) fn put_summary(&mut self, key: JobKey, summary: JobSummary) {
-        self.job_summaries.insert(key, Arc::new(summary));
+        let summary = Arc::new(summary);
+        if let Some(known) = self.job_summaries.get_mut(&key) {
+            // Inserting would replace the key, whose texts the table shares with others.
+            *known = summary;
+        } else {
+            self.job_summaries.insert(key, summary);
+        }
         self.indexes.set(Table::JobSummaries, self.index);
     }
 }
