@@ -80,8 +80,7 @@ impl Machine for Store {
         };
         let start = Instant::now();
         let reply = lock(&self.working).apply(index, &entry, codec::level_of(&command.bytes));
-        metrics::time(name_of(&entry.command), start);
-        metrics::time("nomad.raft.fsm.apply", start);
+        metrics::time_all(&[name_of(&entry.command), "nomad.raft.fsm.apply"], start);
         Ok(Reply(reply))
     }
 

@@ -198,9 +198,7 @@ async fn carry_out(
             let plan = pool.claim(store, &outcome.plan).then(|| outcome.plan.clone());
             let _claimed = Claimed { pool, plan };
             let answer = calls.leader(PeerRequest::Submit { token, outcome }).await;
-            for name in ["nomad.nomad.worker.submit_plan", "nomad.nomad.plan.submit"] {
-                metrics::time(name, start);
-            }
+            metrics::time_all(&["nomad.nomad.worker.submit_plan", "nomad.nomad.plan.submit"], start);
             Some(WorkerEvent::Answered(match answer {
                 Ok(PeerResponse::Plan(result)) => Ok(result),
                 Ok(PeerResponse::Busy) => Err(PlanError::QueueFull),

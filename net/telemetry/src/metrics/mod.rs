@@ -12,6 +12,6 @@ mod report;
 mod series;
 
 pub use gauge::{Gauge, Gauges};
-pub use registry::{INTERVAL, MAX_SERIES, Registry, count, count_of, report, time, took};
+pub use registry::{INTERVAL, MAX_SERIES, Registry, count, count_of, report, time, time_all, took};
 pub use report::{Measured, Report};
 pub use series::Series;

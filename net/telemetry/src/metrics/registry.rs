@@ -1,6 +1,6 @@
 //! The registry of metrics.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -37,7 +37,16 @@ pub fn count_of(series: Series, amount: u32) {
 
 /// Notes how long something took since `start`.
 pub fn time(name: &'static str, start: Instant) {
-    took(name, start.elapsed());
+    time_all(&[name], start);
+}
+
+/// Notes how long something took since `start`, under each of several names.
+pub fn time_all(names: &[&'static str], start: Instant) {
+    let now = Instant::now();
+    let mut inner = OF_PROCESS.turned(now);
+    for name in names {
+        inner.time(Series::new(*name), now, now.saturating_duration_since(start));
+    }
 }
 
 /// Notes how long something took.
@@ -60,11 +69,24 @@ pub struct Registry {
 #[derive(Debug)]
 struct Inner {
     since: Instant,
-    now: Interval,
-    last: Option<Interval>,
-    /// Everything since the start.
-    total: Interval,
-    recent: BTreeMap<Series, Recent>,
+    /// Whether a whole interval has passed.
+    has_turned: bool,
+    counters: Table,
+    times: Table,
+}
+
+/// All figures of a series lie together: a job is measured some dozens of times on its way, each with one lookup.
+type Table = HashMap<Series, Figures>;
+
+#[derive(Debug, Default)]
+struct Figures {
+    /// Of the interval that runs.
+    now: Measured,
+    /// Of the last whole interval.
+    last: Measured,
+    /// Since the start.
+    total: Measured,
+    recent: Recent,
 }
 
 /// What happened in a stretch of time.
@@ -76,45 +98,39 @@ pub(super) struct Interval {
 
 impl Default for Registry {
     fn default() -> Self {
-        let (now, total) = (Interval::default(), Interval::default());
-        Self {
-            inner: Mutex::new(Inner {
-                since: Instant::now(),
-                now,
-                last: None,
-                total,
-                recent: BTreeMap::new(),
-            }),
-        }
+        let inner =
+            Inner { since: Instant::now(), has_turned: false, counters: Table::new(), times: Table::new() };
+        Self { inner: Mutex::new(inner) }
     }
 }
 
 impl Registry {
     /// Counts something.
     pub fn count(&self, series: Series, amount: f64) {
-        self.turned(Instant::now()).record(&series, amount, |interval| &mut interval.counters);
+        record(&mut self.turned(Instant::now()).counters, series, amount);
     }
 
     /// Notes how long something took; shown in milliseconds.
     pub fn time(&self, series: Series, took: Duration) {
-        let (now, millis) = (Instant::now(), took.as_secs_f64() * 1e3);
-        let mut inner = self.turned(now);
-        if inner.record(&series, millis, |interval| &mut interval.times) {
-            let recent = inner.recent.entry(series).or_default();
-            recent.truncate(MAX_RECENT - 1);
-            recent.push_front((now, millis));
-        }
+        let now = Instant::now();
+        self.turned(now).time(series, now, took);
     }
 
     /// What is known now: `gauges`, and what was gathered in the last whole interval, or since the start while there is
     /// none.
     #[must_use]
     pub fn report(&self, gauges: Vec<Gauge>) -> Report {
-        let inner = self.turned(Instant::now());
-        let interval = inner.last.as_ref().unwrap_or(&inner.now).clone();
         let now = Instant::now();
-        let quantiles = inner.recent.iter().map(|(series, recent)| (series.clone(), quantiles(recent, now)));
-        Report { gauges, interval, total: inner.total.clone(), quantiles: quantiles.collect() }
+        let inner = self.turned(now);
+        let interval = inner.interval(|figures| if inner.has_turned { figures.last } else { figures.now });
+        let timed = inner.times.iter().filter(|(_, figures)| !figures.recent.is_empty());
+        let quantiles = timed.map(|(series, figures)| (series.clone(), quantiles(&figures.recent, now)));
+        Report {
+            gauges,
+            interval,
+            total: inner.interval(|figures| figures.total),
+            quantiles: quantiles.collect(),
+        }
     }
 
     /// The figures, after a new interval was begun if it is time.
@@ -122,31 +138,46 @@ impl Registry {
         let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
         let passed = now.saturating_duration_since(inner.since);
         if passed >= INTERVAL {
-            let ended = std::mem::take(&mut inner.now);
-            // After a long silence the last whole interval is an empty one.
-            inner.last = Some(if passed < INTERVAL * 2 { ended } else { Interval::default() });
-            inner.since = now;
+            let Inner { since, has_turned, counters, times } = &mut *inner;
+            for figures in counters.values_mut().chain(times.values_mut()) {
+                let ended = std::mem::take(&mut figures.now);
+                // After a long silence the last whole interval is an empty one.
+                figures.last = if passed < INTERVAL * 2 { ended } else { Measured::default() };
+            }
+            *since = now;
+            *has_turned = true;
         }
         inner
     }
 }
 
 impl Inner {
-    /// Adds a value to its series. False when there are too many series for a new one.
-    fn record(
-        &mut self,
-        series: &Series,
-        value: f64,
-        part: impl Fn(&mut Interval) -> &mut BTreeMap<Series, Measured>,
-    ) -> bool {
-        let total = part(&mut self.total);
-        let fits = total.contains_key(series) || total.len() < MAX_SERIES;
-        let (series, value) =
-            if fits { (series.clone(), value) } else { (Series::new("nomad.telemetry.dropped"), 1.0) };
-        total.entry(series.clone()).or_default().add(value);
-        part(&mut self.now).entry(series).or_default().add(value);
-        fits
+    fn time(&mut self, series: Series, now: Instant, took: Duration) {
+        let millis = took.as_secs_f64() * 1e3;
+        if let Some(figures) = record(&mut self.times, series, millis) {
+            figures.recent.truncate(MAX_RECENT - 1);
+            figures.recent.push_front((now, millis));
+        }
     }
+
+    /// The series of which something was measured in the stretch of time that `part` picks.
+    fn interval(&self, part: impl Fn(&Figures) -> Measured) -> Interval {
+        let of = |table: &Table| -> BTreeMap<Series, Measured> {
+            let measured = table.iter().filter(|(_, figures)| part(figures).count > 0);
+            measured.map(|(series, figures)| (series.clone(), part(figures))).collect()
+        };
+        Interval { counters: of(&self.counters), times: of(&self.times) }
+    }
+}
+
+/// Adds a value to its series and returns that; none when there are too many series for a new one.
+fn record(table: &mut Table, series: Series, value: f64) -> Option<&mut Figures> {
+    let fits = table.len() < MAX_SERIES || table.contains_key(&series);
+    let (series, value) = if fits { (series, value) } else { (Series::new("nomad.telemetry.dropped"), 1.0) };
+    let figures = table.entry(series).or_default();
+    figures.now.add(value);
+    figures.total.add(value);
+    fits.then_some(figures)
 }
 
 /// The quantiles of the times of the last minute; none when there were none.
@@ -175,5 +206,26 @@ mod tests {
         assert_eq!(quantiles(&recent, now), [("0.5", 50.0), ("0.9", 90.0), ("0.99", 99.0)]);
         assert_eq!(quantiles(&[(now, 7.0)].into(), now), [("0.5", 7.0), ("0.9", 7.0), ("0.99", 7.0)]);
         assert!(quantiles(&recent, now + RECENT).is_empty());
+    }
+
+    #[test]
+    fn a_report_has_the_last_whole_interval_and_the_sums_since_the_start() {
+        let registry = Registry::default();
+        let (early, late) = (Series::new("early"), Series::new("late"));
+        // Time that lies ahead: no interval ends by itself, however slow the test is.
+        let start = Instant::now() + INTERVAL * 1_000;
+        let shown = |at: Instant| {
+            drop(registry.turned(at));
+            let report = registry.report(Vec::new());
+            (report.interval.counters.into_keys().collect::<Vec<Series>>(), report.total.counters.len())
+        };
+        assert_eq!(shown(start), (Vec::new(), 0));
+        registry.count(early.clone(), 1.0);
+        assert_eq!(shown(start + INTERVAL), (vec![early.clone()], 1));
+        registry.count(late.clone(), 1.0);
+        assert_eq!(shown(start + INTERVAL), (vec![early], 2));
+        assert_eq!(shown(start + INTERVAL * 2), (vec![late.clone()], 2));
+        registry.count(late, 1.0);
+        assert_eq!(shown(start + INTERVAL * 5), (Vec::new(), 2));
     }
 }

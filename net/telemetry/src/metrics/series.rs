@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 /// A name with its labels, in the order in which they were given.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Series {
     /// Parts joined by dots, such as `nomad.raft.apply`.
     pub name: Cow<'static, str>,
