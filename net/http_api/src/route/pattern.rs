@@ -51,6 +51,15 @@ impl Pattern {
         (literals, !self.segments.iter().any(|segment| matches!(segment, Segment::Many(_))))
     }
 
+    /// Returns the second segment, such as `job`, if only paths that have it there can match.
+    #[must_use]
+    pub fn noun(&self) -> Option<&'static str> {
+        match self.segments.as_slice() {
+            [Segment::Literal(_), Segment::Literal(noun), ..] => Some(*noun),
+            _ => None,
+        }
+    }
+
     /// Splits a decoded path for [`Pattern::matches`]; `None` if it does not begin with a slash.
     #[must_use]
     pub fn split(path: &str) -> Option<Vec<&str>> {

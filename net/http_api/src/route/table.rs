@@ -2,7 +2,9 @@
 //!
 //! Purpose: find the route of a request, and tell apart an unknown path, an unknown resource below a known one,
 //! and a wrong method.
-//! Limits: looks at every pattern; a few hundred short ones cost microseconds.
+//! Limits: tries every pattern that has the path's second segment, a few dozen at most.
+
+use std::collections::HashMap;
 
 use super::{Method, Params, Pattern, Route};
 use crate::ApiError;
@@ -10,6 +12,10 @@ use crate::ApiError;
 /// All endpoints of the API.
 pub struct RouteTable<B: ?Sized> {
     routes: Vec<(Pattern, Route<B>)>,
+    /// Positions of the routes that may match a path, by its second segment.
+    by_noun: HashMap<&'static str, Vec<usize>>,
+    /// Those that may match any other path.
+    others: Vec<usize>,
 }
 
 /// A route and the values in its path.
@@ -25,7 +31,14 @@ impl<B: ?Sized> RouteTable<B> {
     /// Makes the table of all routes.
     #[must_use]
     pub fn new(routes: impl IntoIterator<Item = Route<B>>) -> RouteTable<B> {
-        RouteTable { routes: routes.into_iter().map(|route| (Pattern::new(route.path), route)).collect() }
+        let routes: Vec<(Pattern, Route<B>)> =
+            routes.into_iter().map(|route| (Pattern::new(route.path), route)).collect();
+        let nouns: Vec<Option<&'static str>> = routes.iter().map(|(pattern, _)| pattern.noun()).collect();
+        let may_match = |noun: Option<&'static str>| -> Vec<usize> {
+            (0..nouns.len()).filter(|&at| nouns[at].is_none() || nouns[at] == noun).collect()
+        };
+        let by_noun = nouns.iter().flatten().map(|&noun| (noun, may_match(Some(noun)))).collect();
+        RouteTable { routes, by_noun, others: may_match(None) }
     }
 
     /// Lists the routes in the order of their registration.
@@ -36,9 +49,10 @@ impl<B: ?Sized> RouteTable<B> {
     /// Finds the route of a decoded path.
     pub fn find(&self, method: &http::Method, path: &str) -> Result<Found<'_, B>, ApiError> {
         let given = Pattern::split(path).unwrap_or_default();
-        let matching: Vec<(&Pattern, &Route<B>, Params)> = self
-            .routes
+        let candidates = given.get(1).and_then(|noun| self.by_noun.get(*noun)).unwrap_or(&self.others);
+        let matching: Vec<(&Pattern, &Route<B>, Params)> = candidates
             .iter()
+            .map(|&at| &self.routes[at])
             .filter_map(|(pattern, route)| Some((pattern, route, pattern.matches(&given)?)))
             .collect();
         let Some(best) = matching.iter().map(|(pattern, ..)| pattern.rank()).max() else {
@@ -101,6 +115,7 @@ mod tests {
             route(Method::Put, "/v1/system/gc"),
             route(Method::Get, "/v1/var/*path"),
             route(Method::Any, "/v1/var/*path"),
+            route(Method::Get, "/ui/*path"),
         ])
     }
 
@@ -129,6 +144,17 @@ mod tests {
                 POST /v1/job/x/periodic/force: Write /v1/job/*id/periodic/force Params([("id", "x")])
                 GET /v1/node/pools: Get /v1/node/pools Params([])
                 GET /v1/node/x: Get /v1/node/:id Params([("id", "x")])
+            "#]],
+        );
+    }
+
+    #[test]
+    fn a_hole_in_the_second_segment_takes_the_nouns_of_other_routes_too() {
+        check(
+            "GET /ui/jobs, GET /ui/else/where",
+            expect![[r#"
+                GET /ui/jobs: Get /ui/*path Params([("path", "jobs")])
+                GET /ui/else/where: Get /ui/*path Params([("path", "else/where")])
             "#]],
         );
     }
