@@ -20,7 +20,7 @@ use telemetry::metrics;
 use tower::Service;
 use wire::http::Door;
 
-use crate::answer::{ResponseFormat, render, render_error};
+use crate::answer::{ResponseFormat, SharedAnswers, render, render_error};
 use crate::audit::{Audit, Recording};
 use crate::authorize::{Caller, Nothing, Permit, Scope, Token, authorize};
 use crate::query::Consistency;
@@ -54,6 +54,7 @@ struct Shared<B: ?Sized> {
     config: ApiConfig,
     routes: RouteTable<B>,
     streams: Streams,
+    answers: Arc<SharedAnswers>,
     backend: Arc<B>,
 }
 
@@ -88,7 +89,13 @@ impl<B: Backend + ?Sized> Api<B> {
     /// Makes the API of a backend.
     #[must_use]
     pub fn new(config: ApiConfig, routes: RouteTable<B>, backend: Arc<B>) -> Api<B> {
-        Api(Arc::new(Shared { config, routes, streams: Streams::default(), backend }))
+        Api(Arc::new(Shared {
+            config,
+            routes,
+            streams: Streams::default(),
+            answers: Arc::default(),
+            backend,
+        }))
     }
 
     /// Answers a request of this agent itself, as if it had come by its unix socket.
@@ -282,6 +289,7 @@ impl<B: Backend + ?Sized> Api<B> {
             authorized,
             parts: asked.parts.clone(),
             body: body.into(),
+            answers: Arc::clone(&self.0.answers),
         })
     }
 

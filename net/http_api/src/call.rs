@@ -10,6 +10,7 @@ use axum::body::Body;
 use futures::future::BoxFuture;
 use http::request::Parts;
 
+use crate::answer::{Asker, SharedAnswers};
 use crate::route::Params;
 use crate::{ApiError, Authorized, Backend, Meta, Query, body};
 
@@ -28,6 +29,7 @@ pub struct Call<B: ?Sized> {
     pub parts: Parts,
     /// The body, unread; behind a lock only so that a call can be shared between threads.
     pub body: Mutex<Body>,
+    pub(crate) answers: Arc<SharedAnswers>,
 }
 
 impl<B: Backend + ?Sized> Call<B> {
@@ -60,6 +62,15 @@ impl<B: ?Sized> Call<B> {
     #[must_use]
     pub fn param(&self, name: &str) -> &str {
         self.params.get(name)
+    }
+
+    /// Counts a blocking query among those that ask the same; `None` for any other request.
+    pub(crate) fn asker(&self) -> Option<Asker<'_>> {
+        if self.parts.method != http::Method::GET || self.query.index == 0 {
+            return None;
+        }
+        let target = self.parts.uri.path_and_query()?.as_str();
+        Some(self.answers.join(target, self.authorized.caller(), Arc::clone(self.authorized.permit())))
     }
 
     /// Takes the body as it came.

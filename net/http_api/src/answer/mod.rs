@@ -7,8 +7,10 @@ mod compress;
 mod pretty;
 mod render;
 mod reply;
+mod shared;
 
 pub use reply::{ContactMeta, Meta, Reply, ReplyBody};
 
 pub(crate) use compress::Compressed;
 pub(crate) use render::{ResponseFormat, render, render_error};
+pub(crate) use shared::{Asker, SharedAnswers};

@@ -12,7 +12,7 @@ use crate::forward::{AGENT, Forwarded};
 pub(crate) const TOKEN_HEADER: &str = "x-nomad-token";
 
 /// A secret id or a workload's identity token. Has no `Display`, and its `Debug` hides it.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Token(String);
 
 impl Token {

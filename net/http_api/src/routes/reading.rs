@@ -3,6 +3,7 @@
 use std::str::FromStr;
 use std::sync::Arc;
 
+use futures::future::Either;
 use model::{JobKey, Nanos};
 use serde_json::Value;
 use state::watch::WatchKey;
@@ -19,8 +20,42 @@ pub(super) async fn object<C: Cluster>(
     topics: &[impl Clone + Into<WatchKey>],
     read: impl FnMut(&Snapshot) -> Result<Read<Value>, ApiError>,
 ) -> Result<Reply, ApiError> {
-    let found = blocking(&*call.backend, &call.query, topics, read).await?;
-    Ok(Reply::json(&found.value)?.with_meta(call.read_meta(found.index)))
+    let encode = |found: Read<Value>| -> Result<Reply, ApiError> {
+        Ok(Reply::json(&found.value)?.with_meta(call.read_meta(found.index)))
+    };
+    answer_once(call, topics, read, encode).await
+}
+
+/// Answers a query that may block. Of those that ask the same and are woken together, only the first reads and encodes.
+async fn answer_once<C: Cluster, T>(
+    call: &Call<C>,
+    topics: &[impl Clone + Into<WatchKey>],
+    mut read: impl FnMut(&Snapshot) -> Result<Read<T>, ApiError>,
+    encode: impl FnOnce(Read<T>) -> Result<Reply, ApiError>,
+) -> Result<Reply, ApiError> {
+    let asker = call.asker();
+    let mut arrival: Option<u64> = None;
+    let found = blocking(&*call.backend, &call.query, topics, |state: &Snapshot| {
+        let since = *arrival.get_or_insert(state.index);
+        if let Some(shared) = asker.as_ref().and_then(|asker| asker.find(since)) {
+            return Ok(Read { index: shared.index(), value: Either::Left(shared) });
+        }
+        let Read { index, value } = read(state)?;
+        Ok(Read { index, value: Either::Right((state.index, value)) })
+    })
+    .await?;
+    let Read { index, value } = found;
+    match value {
+        Either::Left(shared) => Ok(shared.reply()),
+        Either::Right((state, value)) => {
+            let reply = encode(Read { index, value })?;
+            // One whose time was up has nothing that others wait for.
+            if let Some(asker) = asker.as_ref().filter(|_| index > call.query.index) {
+                asker.offer(state, &reply);
+            }
+            Ok(reply)
+        }
+    }
 }
 
 /// Returns the record, or 404 with the table's index.
@@ -117,11 +152,15 @@ impl<C: Cluster> Listing<'_, C> {
         &self,
         collect: impl Fn(&Snapshot) -> Result<Vec<Entry>, ApiError>,
     ) -> Result<Reply, ApiError> {
-        let call = self.call;
-        let found = blocking(&*call.backend, &call.query, self.tables, |state| {
+        let read = |state: &Snapshot| -> Result<Read<Vec<Entry>>, ApiError> {
             Ok(Read { index: index_of(state, self.tables), value: collect(state)? })
-        })
-        .await?;
+        };
+        answer_once(self.call, self.tables, read, |found: Read<Vec<Entry>>| self.encode(found)).await
+    }
+
+    /// Filters and pages the entries that were found.
+    fn encode(&self, found: Read<Vec<Entry>>) -> Result<Reply, ApiError> {
+        let call = self.call;
         let mut entries = found.value;
         if self.order == Order::Falling {
             entries.reverse();

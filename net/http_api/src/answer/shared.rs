@@ -1,0 +1,167 @@
+//! Shared answers of blocking queries.
+//!
+//! Purpose: when one change wakes thousands who ask the same, the first makes the answer and the others copy its bytes.
+//! Limits: an answer is shared only between requests with the same path, query, token and rights, is never older than the
+//! state that a request found when it came, and is forgotten with the last of them. There is one at most for each request
+//! that waits.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use super::{Meta, Reply, ReplyBody};
+use crate::authorize::{Caller, Permit, Token};
+
+/// Everything about a request that its answer may depend on, but for its rights.
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct Question {
+    /// Path and query.
+    target: String,
+    token: Option<Token>,
+    /// Servers that ask for themselves are shown secrets.
+    by_agent: bool,
+}
+
+/// The newest answer to a question.
+type Slot = Arc<Mutex<Option<Arc<SharedAnswer>>>>;
+
+/// The questions of the blocking queries that wait, each with how many ask it.
+#[derive(Default)]
+pub(crate) struct SharedAnswers(Mutex<HashMap<Question, (usize, Slot)>>);
+
+/// An answer that was made for one request and serves others.
+pub(crate) struct SharedAnswer {
+    /// Index of the state that it was made of.
+    state: u64,
+    /// Of the request that it was made for.
+    permit: Arc<dyn Permit>,
+    json: Vec<u8>,
+    meta: Meta,
+    filtered: bool,
+}
+
+/// One request among those that ask the same.
+pub(crate) struct Asker<'a> {
+    all: &'a SharedAnswers,
+    question: Question,
+    permit: Arc<dyn Permit>,
+    slot: Slot,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl SharedAnswers {
+    /// Counts a request among those that ask the same, until the result is dropped.
+    pub(crate) fn join(&self, target: &str, caller: &Caller, permit: Arc<dyn Permit>) -> Asker<'_> {
+        let question =
+            Question { target: target.to_owned(), token: caller.token.clone(), by_agent: caller.is_agent() };
+        let mut waiting = lock(&self.0);
+        let (askers, slot) = waiting.entry(question.clone()).or_default();
+        *askers += 1;
+        let slot = Arc::clone(slot);
+        Asker { all: self, question, permit, slot }
+    }
+}
+
+impl std::fmt::Debug for SharedAnswers {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("SharedAnswers").finish_non_exhaustive()
+    }
+}
+
+impl Asker<'_> {
+    /// Returns the answer that another got, if it was made of the state of index `since` or a newer one.
+    pub(crate) fn find(&self, since: u64) -> Option<Arc<SharedAnswer>> {
+        let answer = Arc::clone(lock(&self.slot).as_ref()?);
+        // The same token may be worth less now than when the other was checked.
+        let same_rights = answer.permit.access() == self.permit.access()
+            && answer.permit.is_management() == self.permit.is_management();
+        (same_rights && answer.state >= since).then_some(answer)
+    }
+
+    /// Offers a reply that was made of the state of index `state` to the others.
+    pub(crate) fn offer(&self, state: u64, reply: &Reply) {
+        // The table holds the slot, and each who asks.
+        let is_alone = Arc::strong_count(&self.slot) <= 2;
+        if !is_alone && let (ReplyBody::Json(json), Some(meta)) = (&reply.body, &reply.meta) {
+            let (permit, filtered) = (Arc::clone(&self.permit), reply.filtered);
+            let answer = SharedAnswer { state, permit, json: json.clone(), meta: meta.clone(), filtered };
+            *lock(&self.slot) = Some(Arc::new(answer));
+        }
+    }
+}
+
+impl Drop for Asker<'_> {
+    fn drop(&mut self) {
+        let mut waiting = lock(&self.all.0);
+        let Some((askers, _)) = waiting.get_mut(&self.question) else { return };
+        *askers -= 1;
+        if *askers == 0 {
+            waiting.remove(&self.question);
+        }
+    }
+}
+
+impl SharedAnswer {
+    /// Returns the index of what was read.
+    pub(crate) fn index(&self) -> u64 {
+        self.meta.index
+    }
+
+    /// Makes a reply of it.
+    pub(crate) fn reply(&self) -> Reply {
+        let reply = Reply::new(ReplyBody::Json(self.json.clone())).with_meta(self.meta.clone());
+        Reply { filtered: self.filtered, ..reply }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use wire::http::Door;
+
+    use super::*;
+    use crate::authorize::{Management, Nothing};
+
+    const TARGET: &str = "/v1/jobs?index=3";
+
+    fn caller(secret: &str) -> Caller {
+        Caller { token: Token::new(secret), door: Door::Unix, forwarded: None }
+    }
+
+    fn reply() -> Reply {
+        Reply::json("web").unwrap().with_meta(Meta::write(5))
+    }
+
+    #[test]
+    fn only_who_asks_the_same_with_the_same_rights_gets_the_answer_of_another() {
+        let all = SharedAnswers::default();
+        let first = all.join(TARGET, &caller("a"), Arc::new(Management));
+        let same = all.join(TARGET, &caller("a"), Arc::new(Management));
+        let others = [
+            all.join("/v1/jobs?index=3&prefix=w", &caller("a"), Arc::new(Management)),
+            all.join(TARGET, &caller("b"), Arc::new(Management)),
+            all.join(TARGET, &caller(""), Arc::new(Management)),
+            all.join(TARGET, &caller("a"), Arc::new(Nothing)),
+        ];
+        assert!(same.find(3).is_none());
+        first.offer(7, &reply());
+        let copy = same.find(3).unwrap().reply();
+        assert!(matches!(&copy.body, ReplyBody::Json(json) if json.as_slice() == b"\"web\""));
+        assert_eq!(copy.meta, Some(Meta::write(5)));
+        assert!(others.iter().all(|other| other.find(3).is_none()));
+    }
+
+    #[test]
+    fn an_answer_serves_nobody_who_came_later_and_goes_with_the_last_who_asks() {
+        let all = SharedAnswers::default();
+        let first = all.join(TARGET, &caller("a"), Arc::new(Management));
+        let second = all.join(TARGET, &caller("a"), Arc::new(Management));
+        first.offer(7, &reply());
+        drop(first);
+        assert!(second.find(7).is_some());
+        assert!(second.find(8).is_none());
+        drop(second);
+        assert!(lock(&all.0).is_empty());
+    }
+}
