@@ -5,6 +5,7 @@
 //! these as the machine has proposals open, and they end with the loop.
 
 use std::collections::BTreeMap;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,6 +13,7 @@ use control::notice::notices;
 use control::{
     Action, CallError, CallId, Delivery, Event, Fate, LeaderCall, PlanError, Proposal, ServerStats, Start,
 };
+use futures::StreamExt as _;
 use model::{Nanos, NodeId, PlanResult, Timestamp};
 use raft::{Consensus, Encoded, Leadership, Turn, Turns};
 use rayon::iter::{IntoParallelIterator as _, ParallelIterator as _};
@@ -92,7 +94,7 @@ impl Shell {
     /// Runs until consensus stops or nobody can reach the loop any more.
     pub(crate) async fn run(self, machine: control::Server, mut inputs: mpsc::Receiver<Input>) {
         let (reports, mut reported) = mpsc::channel(REPORTS);
-        let mut leadership = self.consensus.leadership();
+        let leadership = self.consensus.leadership();
         let mut all_know = self.levels.watch();
         let mut running = Running {
             machine,
@@ -106,14 +108,23 @@ impl Shell {
             shell: self,
         };
         running.led(leadership.current());
+        // Both outlive a turn of the loop: made anew for each event, they would lock consensus and the timers each time.
+        let mut changes = pin!(futures::stream::unfold(leadership, |mut leadership| async move {
+            let change = leadership.changed().await;
+            Some((change, leadership))
+        }));
+        let mut timer = pin!(tokio::time::sleep(Duration::ZERO));
         loop {
-            let timer = running.wake_at;
+            let wake_at = running.wake_at;
+            if let Some(at) = wake_at.filter(|at| *at != timer.deadline()) {
+                timer.as_mut().reset(at);
+            }
             tokio::select! {
                 input = inputs.recv() => match input {
                     Some(input) => running.take(input),
                     None => return,
                 },
-                change = leadership.changed() => match change {
+                Some(change) = changes.next() => match change {
                     Ok(change) => running.led(change),
                     Err(fatal) => {
                         tracing::error!(%fatal, "consensus has stopped");
@@ -126,19 +137,12 @@ impl Shell {
                     running.handle(Event::AllKnow { level });
                 }
                 Some(report) = reported.recv() => running.report(report),
-                () = until(timer) => {
+                () = timer.as_mut(), if wake_at.is_some() => {
                     running.wake_at = None;
                     running.handle(Event::Tick);
                 }
             }
         }
-    }
-}
-
-async fn until(at: Option<Instant>) {
-    match at {
-        Some(at) => tokio::time::sleep_until(at).await,
-        None => std::future::pending().await,
     }
 }
 
