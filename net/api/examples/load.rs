@@ -115,7 +115,8 @@ impl Client {
             self.ask("PUT", "/v1/jobs", job(&format!("bench-{client}-{number}")).to_string()).await?;
         let answer: Value = serde_json::from_slice(&answer).map_err(|error| error.to_string())?;
         let path = format!("/v1/evaluation/{}", answer["EvalID"].as_str().unwrap_or_default());
-        let mut seen = 0;
+        // The evaluation is pending as it was created: there is no need to ask for that.
+        let mut seen = answer["EvalCreateIndex"].as_u64().unwrap_or(0);
         loop {
             let (index, eval) =
                 self.ask("GET", &format!("{path}?index={seen}&wait=5s"), String::new()).await?;

@@ -21,8 +21,10 @@ use crate::run::{cargo, root, stage};
 
 /// Seconds of each run of writes or jobs.
 const SECONDS: u32 = 5;
-/// Simulated nodes that jobs are placed on.
+/// Simulated nodes that are filled with allocations before the restart.
 const NODES: u32 = 200;
+/// Simulated nodes that jobs of one allocation are placed on.
+const JOB_NODES: u32 = 5_000;
 /// Jobs that are filled with allocations before the restart, and how many each has.
 const FILL: (u32, u32) = (8, 9_500);
 /// Blocked queries, and how often they are woken.
@@ -90,26 +92,24 @@ fn measure(programs: &Programs, parts: &[&str], rows: &mut Vec<Row>) -> Result<(
         let (clients, rounds) = WATCHERS;
         let woken = load(&programs.load, "watch", server.http, clients, rounds)?;
         let mut row =
-            Row::new("5,000 blocked queries woken by one write, p99", Unit::Seconds).goal(0.06).nomad(0.19);
+            Row::new("5,000 blocked queries woken by one write, p99", Unit::Seconds).goal(0.09).nomad(0.19);
         row.add(woken.p99);
         rows.push(row);
     }
-    if wanted("jobs") || wanted("restart") {
+    if wanted("restart") {
         let mut fleet = Fleet::start(&programs.fleet, &server, 0, NODES)?;
         let registered = |counts: &Value| counts["registered"] == json!(NODES);
         fleet.wait(Instant::now(), LIMIT, registered)?;
-        if wanted("jobs") {
-            jobs(programs, &server, rows)?;
-        }
-        if wanted("restart") {
-            fill(&server)?;
-            restart(&mut server, rows)?;
-        }
+        fill(&server)?;
+        restart(&mut server, rows)?;
     }
     let mut row = Row::new("server, resident after all that", Unit::Megabytes);
     row.add(process::resident(server.pid())?.megabytes());
     rows.push(row);
     drop(server);
+    if wanted("jobs") {
+        jobs(programs, rows)?;
+    }
     if wanted("dispatches") {
         dispatches(programs, rows)?;
     }
@@ -190,11 +190,14 @@ fn writes(programs: &Programs, server: &Server, rows: &mut Vec<Row>) -> Result<(
     Ok(())
 }
 
-/// Jobs of one allocation, until each is placed.
-fn jobs(programs: &Programs, server: &Server, rows: &mut Vec<Row>) -> Result<()> {
+/// Jobs of one allocation on thousands of nodes, until each is placed.
+fn jobs(programs: &Programs, rows: &mut Vec<Row>) -> Result<()> {
+    let server = Server::start(&programs.server)?;
+    let mut fleet = Fleet::start(&programs.fleet, &server, 0, JOB_NODES)?;
+    fleet.wait(Instant::now(), LIMIT, |counts| counts["registered"] == json!(JOB_NODES))?;
     for clients in [16, 64] {
         let placed = load(&programs.load, "jobs", server.http, clients, SECONDS)?;
-        let mut row = Row::rate(&format!("{clients} clients: jobs of one allocation placed"), Some(2_500.0));
+        let mut row = Row::rate(&format!("{clients} clients: jobs of one allocation placed"), Some(4_000.0));
         row = row.nomad(200.0);
         row.add(placed.rate);
         rows.push(row);
@@ -244,7 +247,7 @@ fn restart(server: &mut Server, rows: &mut Vec<Row>) -> Result<()> {
         &format!("killed with {} allocations: first consistent read", count * each),
         Unit::Seconds,
     );
-    row = row.goal(0.8).nomad(23.4);
+    row = row.goal(0.4).nomad(23.4);
     for _ in 0..3 {
         let killed = Instant::now();
         server.restart()?;
