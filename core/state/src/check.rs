@@ -137,6 +137,8 @@ impl State {
             });
             found.require(same, child, "token is listed of another child than the one that has it");
         }
+        let system = self.jobs.iter().filter(|(_, job)| job.kind().is_system()).map(|(key, _)| key);
+        found.require(system.eq(self.system_jobs.iter()), "system jobs", "index differs from the jobs");
         for (parent, children) in &self.job_children {
             for child in children {
                 let named = self.job(child).is_some_and(|child| child.parent_id == *parent.id);

@@ -48,6 +48,8 @@ pub struct State {
     pub(crate) quota_uses: OrdMap<Name, QuotaUse>,
     pub(crate) nodes: OrdMap<NodeId, Arc<Node>>,
     pub(crate) jobs: OrdMap<JobKey, Arc<Job>>,
+    /// Jobs that run on every feasible node: each node that comes has them looked at.
+    pub(crate) system_jobs: OrdSet<JobKey>,
     /// Every version that is kept, the current one included.
     pub(crate) job_versions: OrdMap<JobKey, OrdMap<u64, Arc<Job>>>,
     pub(crate) job_children: OrdMap<JobKey, OrdSet<JobKey>>,
@@ -159,6 +161,7 @@ impl State {
             quota_uses: OrdMap::new(),
             nodes: OrdMap::new(),
             jobs: OrdMap::new(),
+            system_jobs: OrdSet::new(),
             job_versions: OrdMap::new(),
             job_children: OrdMap::new(),
             job_records: OrdMap::new(),

@@ -3,7 +3,7 @@
 //! Whoever brings a node back has the system jobs evaluated that it knows. One that was registered meanwhile was planned
 //! without the node, and the end of a drain names only the jobs that are still on the node: nobody would look again.
 //!
-//! Limits: looks at every job when a node comes back.
+//! Limits: looks at every system job when a node comes back.
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ impl Leader {
         let snapshot = Arc::clone(&self.snapshot);
         let changes = nodes.iter().filter_map(|id| snapshot.node(*id)).map(|node| node.modify_index);
         let Some(changed) = changes.max() else { return };
-        let system = snapshot.jobs().filter(|job| wants_new_nodes(job));
+        let system = snapshot.system_jobs().filter(|job| wants_new_nodes(job));
         let missed =
             system.filter(|job| snapshot.evals_of_job(&job.key()).all(|eval| eval.create_index < changed));
         let evals: Vec<Eval> =

@@ -224,7 +224,7 @@ fn evals_of_return(state: &State, now: Timestamp, ids: &mut EvalIds, node: &Node
 /// System jobs run on every feasible node, so each may want this one.
 fn evals_of_system_jobs(state: &State, now: Timestamp, ids: &mut EvalIds, node: &Node) -> Vec<Eval> {
     state
-        .jobs()
+        .system_jobs()
         .filter(|job| wants_new_nodes(job))
         .map(|job| about(node, eval_of(now, ids.next_id(), job, EvalTrigger::NodeUpdate)))
         .collect()

@@ -18,6 +18,11 @@ impl State {
         self.jobs.values()
     }
 
+    /// Every system and sysbatch job in its current version, by namespace and id.
+    pub fn system_jobs(&self) -> impl Iterator<Item = &Arc<Job>> {
+        self.system_jobs.iter().filter_map(|key| self.jobs.get(key))
+    }
+
     /// A kept version of a job.
     #[must_use]
     pub fn job_version(&self, key: &JobKey, version: u64) -> Option<&Arc<Job>> {
@@ -55,6 +60,11 @@ impl State {
             }
             self.job_children.entry(parent).or_default().insert(key.clone());
         }
+        if job.kind().is_system() {
+            self.system_jobs.insert(key.clone());
+        } else {
+            self.system_jobs.remove(&key);
+        }
         self.jobs.insert(key, job);
         self.indexes.set(Table::Jobs, self.index);
     }
@@ -62,6 +72,7 @@ impl State {
     /// Forgets a job with its versions, submissions and summary.
     pub(crate) fn remove_job(&mut self, key: &JobKey) -> Option<Arc<Job>> {
         let removed = self.jobs.remove(key)?;
+        self.system_jobs.remove(key);
         self.job_versions.remove(key);
         self.submissions.remove(key);
         self.job_summaries.remove(key);
@@ -138,4 +149,24 @@ fn token_of(job: &Job) -> Option<Name> {
 pub(crate) fn parent_of(key: &JobKey, job: &Job) -> Option<JobKey> {
     let named = !job.parent_id.is_empty() && job.parent_id != *key.id;
     named.then(|| JobKey::new(key.namespace.clone(), job.parent_id.as_str()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn system_jobs_are_listed_as_long_as_they_are_such() {
+        let job = |id: &str, kind: &str| Arc::new(Job { job_type: kind.to_owned(), ..testkit::job(id) });
+        let listed = |state: &State| state.system_jobs().map(|job| job.id.clone()).collect::<Vec<String>>();
+        let mut state = State::new();
+        for (id, kind) in [("c", "system"), ("b", "service"), ("a", "sysbatch")] {
+            state.put_job(job(id, kind));
+        }
+        assert_eq!(listed(&state), ["a", "c"]);
+        state.put_job(job("a", "batch"));
+        assert_eq!(listed(&state), ["c"]);
+        state.remove_job(&testkit::job("c").key());
+        assert!(state.system_jobs.is_empty());
+    }
 }
