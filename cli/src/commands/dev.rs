@@ -97,6 +97,10 @@ impl DevArgs {
         context.ui.print("\nPress Ctrl-C to stop every task and end the cluster.");
         cluster.stop_requested().await;
         context.ui.print("\n==> Stopping every task");
+        if self.log_level.parse() == Ok(log::Level::Warn) {
+            // The servers would warn of every client that leaves, and of every job that has no room without it.
+            log::set_level(log::Level::Error);
+        }
         cluster.shutdown().await;
         context.ui.print("==> Stopped");
         Ok(exit)
