@@ -184,7 +184,7 @@ fn of_eval(before: &State, after: &State, id: EvalId) -> Option<Notice> {
         format!("-namespace={} ", eval.job.namespace)
     };
     Some(Notice::warning(format!(
-        "job {job} finds no room for {}; see 'nomadctl explain {flag}{}'",
+        "job {job} finds no room for {}; see 'nomadctl explain job {flag}{}'",
         groups.join(" and "),
         eval.job.id
     )))
@@ -198,6 +198,8 @@ fn main_reason(metric: &AllocMetric) -> String {
     }
     let all = pass.dimension_exhausted.iter().chain(&pass.constraint_filtered);
     match all.max_by_key(|(_, nodes)| **nodes) {
+        // A system job records the first node that refused it.
+        Some((reason, _)) if pass.nodes_evaluated == 1 => reason.to_string(),
         Some((reason, nodes)) => format!("{reason}: {nodes} of {} nodes", pass.nodes_evaluated),
         None => "no client is ready that the job allows".to_owned(),
     }

@@ -99,7 +99,7 @@ fn a_service_without_room_is_told_with_the_main_reason_and_a_queue_is_not() {
         &first,
         id(1),
         &expect![
-            "! job web finds no room for 3 of group api (memory: 9 of 12 nodes); see 'nomadctl explain web'"
+            "! job web finds no room for 3 of group api (memory: 9 of 12 nodes); see 'nomadctl explain job web'"
         ],
     );
     let again = state(vec![blocked(1, JobKind::Service), blocked(2, JobKind::Service)]);
