@@ -16,15 +16,18 @@ mod scripts;
 
 use std::path::Path;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 
-use crate::run::{cargo, root, stage};
+use crate::run::{release, root};
+use crate::tidy::size;
 
-/// Builds the program and packs it below `target/dist`.
+/// Builds the program and packs it below `dist` in the target directory, unless it is too large.
 pub(crate) fn dist() -> Result<()> {
-    stage("release build", &mut cargo(&["build", "--release", "--package", "nomadctl", "--quiet"]))?;
-    let binary = root().join("target/release/nomadctl");
-    let folder = root().join("target/dist");
+    let binary = release()?;
+    if let Some(finding) = size::check(&binary) {
+        bail!("{finding}");
+    }
+    let folder = binary.ancestors().nth(2).context("the program is in no target directory")?.join("dist");
     std::fs::create_dir_all(&folder)?;
     for (name, bytes) in packages(&binary, commit_time()?)? {
         let path = folder.join(name);

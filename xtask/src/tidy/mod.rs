@@ -1,8 +1,9 @@
 //! Checks of our own that no lint does.
 //!
-//! Limits: text only. It reads the files that git tracks or would track, and no other.
+//! Limits: it compiles nothing. It reads the files that git tracks or would track, and the size of the last release build.
 
 mod manifest;
+pub(crate) mod size;
 mod source;
 
 use std::fmt;
@@ -14,7 +15,7 @@ use anyhow::{Context, Result, bail};
 use crate::run::root;
 
 /// A rule that a file breaks.
-struct Finding {
+pub(crate) struct Finding {
     path: PathBuf,
     line: usize,
     rule: String,
@@ -26,7 +27,7 @@ impl fmt::Display for Finding {
     }
 }
 
-/// Checks every Rust file and manifest.
+/// Checks every Rust file and manifest, and the size of the program.
 pub(crate) fn tidy() -> Result<()> {
     let mut findings = Vec::new();
     let files = tracked_files()?;
@@ -38,6 +39,7 @@ pub(crate) fn tidy() -> Result<()> {
             manifest::check(path, &read()?, &mut findings);
         }
     }
+    findings.extend(size::check(&size::program()));
     for finding in &findings {
         println!("{finding}");
     }
