@@ -23,10 +23,36 @@ const NOT_FOR_CORE: [&str; 14] = [
 ];
 
 /// Ours from `drivers`: not for `net`, except where both meet.
-const DRIVERS: [&str; 7] = ["artifact", "builtin", "client", "driver", "executor", "fingerprint", "sandbox"];
+const DRIVERS: [&str; 11] = [
+    "artifact",
+    "builtin",
+    "client",
+    "docker",
+    "driver",
+    "executor",
+    "fingerprint",
+    "grpc",
+    "plugin",
+    "render",
+    "sandbox",
+];
 
 /// Ours from `net`: not for `drivers`.
-const NET: [&str; 8] = ["agent", "api", "gossip", "http_api", "raft", "server", "sim", "wire"];
+const NET: [&str; 13] = [
+    "agent",
+    "api",
+    "archive",
+    "gossip",
+    "http_api",
+    "keyring",
+    "login",
+    "raft",
+    "server",
+    "sim",
+    "telemetry",
+    "web",
+    "wire",
+];
 
 /// Checks the dependencies of one manifest.
 pub(super) fn check(path: &Path, text: &str, findings: &mut Vec<Finding>) {
@@ -46,6 +72,22 @@ pub(super) fn check(path: &Path, text: &str, findings: &mut Vec<Finding>) {
                 let rule = format!("{} must not depend on {name}", area(path));
                 findings.push(Finding { path: path.to_owned(), line: number, rule });
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use super::check;
+
+    #[test]
+    fn net_and_drivers_do_not_depend_on_each_other() {
+        for (path, name) in [("net/server/Cargo.toml", "docker"), ("drivers/client/Cargo.toml", "keyring")] {
+            let mut findings = Vec::new();
+            check(Path::new(path), &format!("[dependencies]\n{name}.workspace = true\n"), &mut findings);
+            assert_eq!(findings.len(), 1, "{path}");
         }
     }
 }
