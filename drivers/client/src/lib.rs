@@ -32,6 +32,7 @@ mod network;
 mod node;
 mod outage;
 mod progress;
+mod redaction;
 mod remote;
 mod reports;
 mod server_link;

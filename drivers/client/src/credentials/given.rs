@@ -11,6 +11,7 @@ use tokio::task::JoinHandle;
 use super::identities::{DEFAULT, wanted};
 use super::{Access, SOCKET};
 use crate::background::Background;
+use crate::redaction::replace_secrets;
 use crate::state_db::StateDb;
 
 /// An identity that a task was given.
@@ -98,22 +99,11 @@ impl TaskCredentials {
 
     /// Replaces a task's tokens and the values of its secrets in a message by their references.
     pub(crate) fn redact(&self, task: &str, message: String) -> String {
-        /// Shorter values would match parts of ordinary words.
-        const SHORTEST: usize = 4;
         let access = self.lock().get(task).and_then(|given| given.access.clone());
         let message = access.iter().fold(message, |message, access| access.redact(message));
         let secrets = self.secrets(task);
-        let mut secrets: Vec<_> = secrets.iter().filter(|(_, value)| value.len() >= SHORTEST).collect();
-        secrets.sort_by_key(|(_, value)| std::cmp::Reverse(value.len()));
-        secrets.into_iter().fold(message, |message, (name, value)| {
-            let (reference, quoted) = (format!("${{secret.{name}}}"), format!("{value:?}"));
-            let escaped = &quoted[1..quoted.len() - 1];
-            message
-                .split(escaped)
-                .map(|part| part.replace(value, &reference))
-                .collect::<Vec<_>>()
-                .join(&reference)
-        })
+        let references = secrets.iter().map(|(name, value)| (value.as_str(), format!("${{secret.{name}}}")));
+        replace_secrets(message, references.collect())
     }
 
     /// The variables by which a task finds its tokens; `secrets` is its directory as it sees it.

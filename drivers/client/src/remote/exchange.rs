@@ -11,13 +11,12 @@ use hyper::body::Bytes;
 use hyper::http::request::Builder;
 use serde_json::Value;
 
+use crate::redaction::redacted;
 use crate::services::http::{self, Answer};
 use crate::services::tls::Tls;
 
 const MAX_RESPONSE: usize = 16 << 20;
 const MAX_MESSAGE: usize = 300;
-/// Shorter values are not removed from messages: they would match parts of ordinary words.
-const MIN_REDACTED: usize = 4;
 
 /// Why a request to Vault or Consul failed. The message quotes no token and nothing secret that was sent.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -113,13 +112,6 @@ pub(super) fn decode(name: &str, answer: &Answer, secret: &Value) -> Result<Valu
     let passes = status.is_server_error()
         || matches!(status, StatusCode::TOO_MANY_REQUESTS | StatusCode::PRECONDITION_FAILED);
     Err(if passes { RemoteError::Unavailable(message) } else { RemoteError::Refused { status, message } })
-}
-
-/// Removes secrets from a text; long ones first, since they may contain shorter ones.
-pub(crate) fn redacted(text: String, mut secrets: Vec<&str>) -> String {
-    secrets.retain(|secret| secret.len() >= MIN_REDACTED);
-    secrets.sort_by_key(|secret| std::cmp::Reverse(secret.len()));
-    secrets.into_iter().fold(text, |text, secret| text.replace(secret, "<redacted>"))
 }
 
 /// Every string in a document, however deep.

@@ -15,7 +15,7 @@ mod vault;
 pub use consul::ConsulSettings;
 pub(crate) use consul::attributes as consul_attributes;
 pub use exchange::RemoteError;
-pub(crate) use exchange::{encode_path, redacted, strings};
+pub(crate) use exchange::{encode_path, strings};
 pub(crate) use lease::Lease;
 pub(crate) use pacer::Pacer;
 pub use retry::RetryPolicy;

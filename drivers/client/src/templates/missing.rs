@@ -8,7 +8,8 @@ use super::Notes;
 use super::answers::TemplateData;
 use super::notes::template_event;
 use super::plan::TemplateError;
-use crate::remote::{RemoteError, redacted, strings};
+use crate::redaction::redacted;
+use crate::remote::{RemoteError, strings};
 use crate::task::AllocContext;
 
 /// Needs that one event names.
