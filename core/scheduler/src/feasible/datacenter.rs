@@ -2,19 +2,7 @@
 
 /// Whether a datacenter is on the list.
 pub(crate) fn in_datacenters(list: &[String], datacenter: &str) -> bool {
-    list.iter().any(|pattern| matches_glob(pattern, datacenter))
-}
-
-/// Matches `*` against any text, and nothing else specially. Linear: the last star takes all it needs.
-fn matches_glob(pattern: &str, text: &str) -> bool {
-    let Some((head, rest)) = pattern.split_once('*') else { return pattern == text };
-    let Some(mut text) = text.strip_prefix(head) else { return false };
-    let Some((middle, tail)) = rest.rsplit_once('*') else { return text.ends_with(rest) };
-    for piece in middle.split('*') {
-        let Some(at) = text.find(piece) else { return false };
-        text = &text[at + piece.len()..];
-    }
-    text.ends_with(tail)
+    list.iter().any(|pattern| text::matches_wildcard(pattern, datacenter))
 }
 
 #[cfg(test)]
@@ -33,7 +21,7 @@ mod tests {
             ("a*b*c", "axxbyyc", true),
             ("a*b*c", "axxc", false),
         ] {
-            assert_eq!(matches_glob(pattern, text), expected, "{pattern} {text}");
+            assert_eq!(in_datacenters(&[pattern.to_owned()], text), expected, "{pattern} {text}");
         }
     }
 }
