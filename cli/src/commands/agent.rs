@@ -66,7 +66,7 @@ pub(crate) struct AgentArgs {
     #[arg(long, value_name = "address")]
     retry_join: Vec<String>,
 
-    /// The same
+    /// The same as -retry-join
     #[arg(long, value_name = "address")]
     join: Vec<String>,
 
@@ -134,7 +134,7 @@ pub(crate) struct AgentArgs {
     #[arg(long, value_name = "key=value")]
     meta: Vec<String>,
 
-    /// Ask for tokens
+    /// Enable ACLs
     #[arg(long)]
     acl_enabled: bool,
 

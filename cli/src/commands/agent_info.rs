@@ -6,7 +6,7 @@ use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Show measurements of the agent
+/// Show the status of the agent
 #[derive(clap::Args, Debug)]
 pub(super) struct AgentInfoArgs {
     #[command(flatten)]

@@ -9,7 +9,7 @@ use crate::{CommandResult, Exit};
 /// Exit code when something is missing.
 const CRITICAL: Exit = Exit(2);
 
-/// Check whether an agent is well
+/// Check the health of an agent
 ///
 /// The exit code is 0 when it is and 2 when it is not; only a failure prints something.
 #[derive(clap::Args, Debug)]

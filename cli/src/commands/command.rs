@@ -51,7 +51,7 @@ enum Command {
     Run(RunArgs),
     Stop(StopArgs),
     Status(status::StatusArgs),
-    /// Work with ACLs: who may do what
+    /// Work with ACL policies, roles and tokens
     #[command(subcommand)]
     Acl(AclCommand),
     /// Work with jobs
@@ -88,19 +88,19 @@ enum Command {
     /// Work with namespaces
     #[command(subcommand)]
     Namespace(NamespaceCommand),
-    /// Tools of operators
+    /// Tools for cluster operators
     #[command(subcommand)]
     Operator(OperatorCommand),
-    /// Work with quotas: what namespaces may use together
+    /// Work with resource quotas
     #[command(subcommand)]
     Quota(QuotaCommand),
-    /// Work with plugins that make volumes
+    /// Work with storage plugins
     #[command(subcommand)]
     Plugin(PluginCommand),
     /// Work with recommendations of sizes; there are none
     #[command(subcommand, hide = true)]
     Recommendation(RecommendationCommand),
-    /// Work with what autoscalers may do
+    /// Work with scaling policies
     #[command(subcommand)]
     Scaling(ScalingCommand),
     /// Work with Sentinel policies; there are none
@@ -115,7 +115,7 @@ enum Command {
     /// Have Consul and Vault trust the identities of tasks
     #[command(subcommand)]
     Setup(SetupCommand),
-    /// Have the servers tidy up
+    /// Run garbage collection and other maintenance
     #[command(subcommand)]
     System(SystemCommand),
     /// Make and read TLS certificates

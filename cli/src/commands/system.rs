@@ -8,7 +8,7 @@ use crate::{CommandError, CommandResult, Exit};
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum SystemCommand {
     Gc(GcArgs),
-    /// Put right what the servers have counted
+    /// Recompute what the servers derive from their state
     #[command(subcommand)]
     Reconcile(ReconcileCommand),
 }
@@ -19,7 +19,7 @@ pub(super) enum ReconcileCommand {
     Summaries(SummariesArgs),
 }
 
-/// Forget everything that is over
+/// Run garbage collection now
 ///
 /// Dead jobs, ended evaluations, allocations and deployments, and nodes that are down go at once, whatever their age.
 #[derive(clap::Args, Debug)]
@@ -28,7 +28,7 @@ pub(super) struct GcArgs {
     global: GlobalArgs,
 }
 
-/// Count the summaries of all jobs anew
+/// Recompute the summaries of all jobs
 #[derive(clap::Args, Debug)]
 pub(super) struct SummariesArgs {
     #[command(flatten)]

@@ -23,10 +23,10 @@ pub(super) enum AclCommand {
     /// Work with tokens
     #[command(subcommand)]
     Token(token::TokenCommand),
-    /// Work with ways to log in
+    /// Work with auth methods: logins by OIDC or JWT
     #[command(subcommand)]
     AuthMethod(auth_method::AuthMethodCommand),
-    /// Work with what somebody who logs in is given
+    /// Work with binding rules, which grant rights at login
     #[command(subcommand)]
     BindingRule(binding_rule::BindingRuleCommand),
 }

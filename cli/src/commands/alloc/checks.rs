@@ -7,7 +7,7 @@ use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Show what the checks of an allocation found last
+/// Show the latest results of an allocation's health checks
 #[derive(clap::Args, Debug)]
 pub(crate) struct ChecksArgs {
     #[command(flatten)]

@@ -4,7 +4,7 @@ use super::change::ChangeArgs;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// Let a paused deployment go on
+/// Resume a paused deployment
 #[derive(clap::Args, Debug)]
 pub(crate) struct ResumeArgs {
     #[command(flatten)]

@@ -24,7 +24,7 @@ use crate::format::{canonical_json, colour_diff};
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Take over what another cluster has
+/// Import jobs, variables and settings from another cluster
 ///
 /// Reads a cluster of Nomad or nomadctl over its HTTP API and gives this one the node pools, quotas, namespaces, scheduler
 /// settings, ACLs, variables, volumes and jobs that it lacks or has otherwise. The other cluster is not changed. First it is

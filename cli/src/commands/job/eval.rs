@@ -7,7 +7,7 @@ use crate::format::Length;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Have the scheduler look at a job again
+/// Force an evaluation of a job
 #[derive(clap::Args, Debug)]
 pub(crate) struct EvalArgs {
     #[command(flatten)]

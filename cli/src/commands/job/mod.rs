@@ -69,7 +69,7 @@ pub(super) enum JobCommand {
     Start(StartArgs),
     Status(StatusArgs),
     Stop(StopArgs),
-    /// Name the versions of jobs
+    /// Work with tags of job versions
     #[command(subcommand)]
     Tag(tag::TagCommand),
     Validate(ValidateArgs),

@@ -6,7 +6,7 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// List what was said about the counts of a job's groups
+/// List the scaling events of a job
 #[derive(clap::Args, Debug)]
 pub(crate) struct ScalingEventsArgs {
     #[command(flatten)]

@@ -21,7 +21,7 @@ const WAIT: Duration = Duration::from_secs(1);
 const PAUSE: Duration = Duration::from_millis(200);
 const HELP: &str = "For additional help try 'nomadctl node drain -help'";
 
-/// Move everything off a node
+/// Drain a node: move its allocations to other nodes
 ///
 /// Allocations leave a few at a time, as the `migrate` blocks of their jobs say, and all of them at the deadline.
 /// The node takes no new ones until its drain is disabled. The command follows the drain to its end.

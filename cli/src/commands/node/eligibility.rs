@@ -6,7 +6,7 @@ use crate::format::Length;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Say whether a node takes new allocations
+/// Make a node eligible or ineligible for new allocations
 ///
 /// What runs on the node stays there either way.
 #[derive(clap::Args, Debug)]

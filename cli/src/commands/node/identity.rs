@@ -29,7 +29,7 @@ impl IdentityCommand {
     }
 }
 
-/// Show the claims by which a node proves who it is
+/// Show the identity claims of a node
 #[derive(clap::Args, Debug)]
 pub(crate) struct GetArgs {
     #[command(flatten)]
@@ -75,7 +75,7 @@ fn shown(claims: &Value, context: &Context<'_>) -> String {
     table.render()
 }
 
-/// Have a node prove anew who it is
+/// Renew the identity of a node
 #[derive(clap::Args, Debug)]
 pub(crate) struct RenewArgs {
     #[command(flatten)]

@@ -25,13 +25,13 @@ pub(super) enum NodeCommand {
     Config(ConfigArgs),
     Drain(DrainArgs),
     Eligibility(eligibility::EligibilityArgs),
-    /// Work with how nodes prove who they are
+    /// Work with node identities
     #[command(subcommand)]
     Identity(identity::IdentityCommand),
     /// Introduce new clients
     #[command(subcommand)]
     Intro(intro::IntroCommand),
-    /// Work with what is said of nodes
+    /// Work with node metadata
     #[command(subcommand)]
     Meta(meta::MetaCommand),
     /// Work with node pools

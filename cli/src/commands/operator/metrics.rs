@@ -7,7 +7,7 @@ use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Print the figures of an agent
+/// Print the metrics of an agent
 #[derive(clap::Args, Debug)]
 pub(crate) struct MetricsArgs {
     #[command(flatten)]

@@ -23,7 +23,7 @@ use crate::context::Context;
 pub(super) enum OperatorCommand {
     Api(api::ApiArgs),
     Audit(audit::AuditArgs),
-    /// Look at how the servers are, and change how they look after their group
+    /// Work with autopilot, which watches servers and removes dead ones
     #[command(subcommand)]
     Autopilot(autopilot::AutopilotCommand),
     ClientState(client_state::ClientStateArgs),
@@ -32,13 +32,13 @@ pub(super) enum OperatorCommand {
     Gossip(gossip::GossipCommand),
     Debug(Box<DebugArgs>),
     Metrics(metrics::MetricsArgs),
-    /// Look at consensus and change who takes part
+    /// Work with the Raft peers and log
     #[command(subcommand)]
     Raft(raft::RaftCommand),
-    /// Look at and change what seals variables and signs identities
+    /// Work with the root keys, which encrypt variables and sign identities
     #[command(subcommand)]
     Root(root::RootCommand),
-    /// Look at and change how the cluster schedules
+    /// Work with the scheduler configuration
     #[command(subcommand)]
     Scheduler(scheduler::SchedulerCommand),
     /// Save and restore the state of the servers

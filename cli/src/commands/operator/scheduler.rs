@@ -15,7 +15,7 @@ pub(crate) enum SchedulerCommand {
     SetConfig(SetArgs),
 }
 
-/// Show how the cluster schedules
+/// Show the scheduler configuration
 #[derive(clap::Args, Debug)]
 pub(crate) struct GetArgs {
     #[command(flatten)]
@@ -24,7 +24,7 @@ pub(crate) struct GetArgs {
     output: OutputArgs,
 }
 
-/// Change how the cluster schedules
+/// Change the scheduler configuration
 ///
 /// What is not given stays as it is.
 #[derive(clap::Args, Debug)]

@@ -8,7 +8,7 @@ use crate::format::{Length, OutputArgs};
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Show the plugins that make volumes, or one with what runs it
+/// List storage plugins, or show one with its instances
 #[derive(clap::Args, Debug)]
 pub(crate) struct StatusArgs {
     #[command(flatten)]

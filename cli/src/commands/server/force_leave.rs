@@ -4,7 +4,7 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Take a failed server out of the group at once
+/// Force a failed server to leave the cluster
 ///
 /// Servers that failed are taken out by themselves after a while, if the autopilot's CleanupDeadServers is on. One that
 /// still answers is not taken out: the leader lists it as leaving for a minute, and takes it out if it stops in that time.

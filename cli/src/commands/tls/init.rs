@@ -14,7 +14,7 @@ use crate::commands::runtime;
 use crate::context::Context;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Equip this host with certificates
+/// Set up TLS certificates for this host
 ///
 /// On the first server it makes an authority, a certificate for the server and one for the command line. On every other host
 /// it takes a token that 'nomadctl tls token' has printed, makes a key that never leaves the host, and has it certified. Then

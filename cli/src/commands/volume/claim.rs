@@ -24,7 +24,7 @@ impl ClaimCommand {
     }
 }
 
-/// List the volumes that groups hold on to
+/// List the volume claims of task groups
 #[derive(clap::Args, Debug)]
 pub(crate) struct ListArgs {
     #[command(flatten)]
@@ -64,7 +64,7 @@ impl ListArgs {
     }
 }
 
-/// Let go of a volume that a group holds
+/// Delete a volume claim of a task group
 ///
 /// The next allocation of the group may then use another volume.
 #[derive(clap::Args, Debug)]

@@ -19,7 +19,7 @@ const PATIENCE: u32 = 150;
 /// Pause between two looks at it.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// Have a node, or a CSI plugin, make a volume
+/// Create a host volume or a CSI volume
 ///
 /// The input is a file with the volume in HCL, - for stdin. A volume of the same id is changed.
 #[derive(clap::Args, Debug)]
@@ -44,7 +44,7 @@ pub(crate) struct CreateArgs {
     input: String,
 }
 
-/// Make a volume known that a node, or a CSI plugin, has already
+/// Register an existing host volume or CSI volume
 ///
 /// The input is a file with the volume in HCL, - for stdin.
 #[derive(clap::Args, Debug)]

@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Have the servers forget a volume of a CSI plugin
+/// Deregister a CSI volume and keep its data
 ///
 /// The volume itself stays; `volume delete` deletes it.
 #[derive(clap::Args, Debug)]

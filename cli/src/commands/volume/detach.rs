@@ -7,7 +7,7 @@ use crate::format::Length;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Take a volume of a CSI plugin off a node
+/// Detach a CSI volume from a node
 #[derive(clap::Args, Debug)]
 pub(crate) struct DetachArgs {
     #[command(flatten)]

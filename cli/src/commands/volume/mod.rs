@@ -21,7 +21,7 @@ use crate::context::Context;
 /// What can be done with volumes.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum VolumeCommand {
-    /// Work with volumes that groups hold on to
+    /// Work with the volume claims of task groups
     #[command(subcommand)]
     Claim(claim::ClaimCommand),
     Create(create::CreateArgs),

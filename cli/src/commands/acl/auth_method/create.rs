@@ -8,7 +8,7 @@ use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Create a way to log in
+/// Create an auth method
 #[derive(clap::Args, Debug)]
 pub(crate) struct CreateArgs {
     #[command(flatten)]
@@ -16,7 +16,7 @@ pub(crate) struct CreateArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Name of the way to log in
+    /// Name of the auth method
     #[arg(long, value_name = "name")]
     name: String,
 

@@ -4,13 +4,13 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Delete a way to log in, with its binding rules
+/// Delete an auth method and its binding rules
 #[derive(clap::Args, Debug)]
 pub(crate) struct DeleteArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Name of a way to log in
+    /// Name of an auth method
     #[arg(value_name = "method")]
     id: String,
 }

@@ -5,13 +5,13 @@ use crate::commands::answer::AnswerArgs;
 use crate::commands::show;
 use crate::context::Context;
 
-/// Show a way to log in
+/// Show an auth method
 #[derive(clap::Args, Debug)]
 pub(crate) struct InfoArgs {
     #[command(flatten)]
     answer: AnswerArgs,
 
-    /// Name of a way to log in
+    /// Name of an auth method
     #[arg(value_name = "method")]
     id: String,
 }

@@ -5,7 +5,7 @@ use crate::commands::answer::AnswerArgs;
 use crate::commands::show;
 use crate::context::Context;
 
-/// List the ways to log in
+/// List auth methods
 #[derive(clap::Args, Debug)]
 pub(crate) struct ListArgs {
     #[command(flatten)]

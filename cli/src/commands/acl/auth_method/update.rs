@@ -7,7 +7,7 @@ use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Change a way to log in
+/// Change an auth method
 ///
 /// What is not given stays as it is.
 #[derive(clap::Args, Debug)]
@@ -41,7 +41,7 @@ pub(crate) struct UpdateArgs {
     #[arg(long, value_name = "config")]
     config: Option<String>,
 
-    /// Name of a way to log in
+    /// Name of an auth method
     #[arg(value_name = "method")]
     name: String,
 }

@@ -8,7 +8,7 @@ use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Create a binding rule: what somebody who logs in is given
+/// Create a binding rule, which grants rights at login
 #[derive(clap::Args, Debug)]
 pub(crate) struct CreateArgs {
     #[command(flatten)]

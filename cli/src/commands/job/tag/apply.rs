@@ -7,7 +7,7 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Give a version of a job a name
+/// Tag a version of a job
 ///
 /// A version with a name is never forgotten, and can be compared with and gone back to by that name.
 #[derive(clap::Args, Debug)]

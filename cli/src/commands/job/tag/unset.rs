@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Take the name of a version of a job away
+/// Remove a tag from a version of a job
 #[derive(clap::Args, Debug)]
 pub(crate) struct UnsetArgs {
     #[command(flatten)]

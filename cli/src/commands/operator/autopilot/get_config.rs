@@ -5,7 +5,7 @@ use crate::commands::answer::AnswerArgs;
 use crate::commands::show;
 use crate::context::Context;
 
-/// Show how the servers look after their group
+/// Show the autopilot configuration
 #[derive(clap::Args, Debug)]
 pub(crate) struct GetConfigArgs {
     #[command(flatten)]

@@ -6,7 +6,7 @@ use crate::format::canonical_json;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Show how the servers are
+/// Show the health of the servers
 ///
 /// It is what the leader sees. The exit code is 0 as soon as there is an answer.
 #[derive(clap::Args, Debug)]

@@ -6,7 +6,7 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Change how the servers look after their group
+/// Change the autopilot configuration
 ///
 /// What is not given stays as it is.
 #[derive(clap::Args, Debug)]

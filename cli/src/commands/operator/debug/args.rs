@@ -8,7 +8,7 @@ use crate::CommandError;
 use crate::commands::span;
 use crate::global::GlobalArgs;
 
-/// Gather what helps to find a fault into one file
+/// Collect debugging data into an archive
 ///
 /// Reads the state of the cluster again and again for a while, and meanwhile the logs and profiles of its servers and of some
 /// clients. Variables, tokens and keys are never read. The exit code is 2 when something could not be read; the file is

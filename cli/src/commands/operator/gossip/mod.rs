@@ -9,7 +9,7 @@ use crate::context::Context;
 /// What can be done with gossip.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum GossipCommand {
-    /// Look at and change the keys that all servers share
+    /// Work with the gossip encryption keys
     #[command(subcommand)]
     Keyring(keyring::KeyringCommand),
 }

@@ -6,7 +6,7 @@ use super::log::read;
 use crate::context::Context;
 use crate::{CommandResult, Exit};
 
-/// Show how long the log of a stopped server is
+/// Show the length of a stopped server's Raft log
 ///
 /// No server is needed, and none may run on the directory. Nothing is changed.
 #[derive(clap::Args, Debug)]

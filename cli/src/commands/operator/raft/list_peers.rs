@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// List the voters
+/// List the Raft peers
 #[derive(clap::Args, Debug)]
 pub(crate) struct ListPeersArgs {
     #[command(flatten)]

@@ -10,7 +10,7 @@ use crate::context::Context;
 use crate::format::NONE;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Have a server go on without the others, which are gone for good
+/// Recover a server whose peers are permanently lost
 ///
 /// For a cluster that has no leader, because most of its servers are lost and will not come back. As long as they can
 /// come back, start them instead: then nothing is lost.

@@ -4,7 +4,7 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Take a server out of the group
+/// Remove a server from the Raft peers
 ///
 /// For a server that failed and will not come back. One that still runs stays out until it is started again.
 #[derive(clap::Args, Debug)]

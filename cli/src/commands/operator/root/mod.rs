@@ -13,7 +13,7 @@ use crate::format::{Length, Table};
 /// What can be done with the secrets of servers.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum RootCommand {
-    /// Look at and change the root keys
+    /// Work with the root keyring
     #[command(subcommand)]
     Keyring(KeyringCommand),
 }

@@ -4,7 +4,7 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Forget a root key
+/// Remove a root key
 ///
 /// The active key cannot be forgotten, nor one that sealed a variable or signs identities of running allocations.
 #[derive(clap::Args, Debug)]

@@ -18,7 +18,7 @@ use crate::{CommandError, CommandResult, Exit};
 const PREFIX: &str = "nomad-state-";
 const SUFFIX: &str = ".snap";
 
-/// Save the state again and again
+/// Save snapshots at regular intervals
 ///
 /// Runs until it is interrupted. A save that fails is reported and tried again at the next time; older files are removed
 /// only after a newer one was written and checked.

@@ -9,7 +9,7 @@ use crate::context::Context;
 use crate::format::ordered_json;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Show what a saved state holds
+/// Show a summary of a snapshot
 ///
 /// No server is needed. Every byte of the file is checked.
 #[derive(clap::Args, Debug)]

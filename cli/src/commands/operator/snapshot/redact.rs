@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use crate::context::Context;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Take the root keys out of a saved state
+/// Remove the root keys from a snapshot
 ///
 /// The file is checked, and written anew if there are any in it.
 #[derive(clap::Args, Debug)]

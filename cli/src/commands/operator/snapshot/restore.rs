@@ -7,7 +7,7 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Replace the state of all servers by a saved one
+/// Restore the state of all servers from a snapshot
 ///
 /// Everything that the servers know now is lost. Nodes that the saved state does not have register anew; those that only
 /// it has count as lost once they stay silent. A damaged file is refused and changes nothing.

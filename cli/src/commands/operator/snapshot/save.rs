@@ -9,7 +9,7 @@ use crate::format::go_time;
 use crate::global::GlobalArgs;
 use crate::{CommandResult, Exit};
 
-/// Save the state of the servers to a file
+/// Save a snapshot of the servers' state to a file
 ///
 /// The file holds jobs, nodes, allocations and everything else that the servers know, secrets among it: keep it as you
 /// keep them. Without a name it is called nomad-state-<date>-<seconds>.snap.

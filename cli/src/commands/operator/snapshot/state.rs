@@ -9,7 +9,7 @@ use crate::context::Context;
 use crate::format::ordered_json;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Print what a saved state holds as JSON
+/// Print the contents of a snapshot as JSON
 ///
 /// No server is needed. Secrets of tokens and items of variables are left out.
 #[derive(clap::Args, Debug)]
