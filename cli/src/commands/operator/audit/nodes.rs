@@ -15,7 +15,10 @@ pub(super) const RULES: [Rule; 5] = [
                 text(node, "Status") == "ready" && text(node, "SchedulingEligibility") == "eligible"
             };
             let ready = facts.list("nodes")?.iter().filter(takes).count();
-            Ok(unless(ready >= 2, format!("{ready} nodes take allocations")))
+            Ok(unless(
+                ready >= 2,
+                format!("{} node takes allocations", if ready == 0 { "no" } else { "one" }),
+            ))
         },
     },
     Rule {
