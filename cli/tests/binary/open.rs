@@ -107,6 +107,9 @@ pub(crate) fn five_hosts_form_a_cluster() {
     open.host("c2", 22, CLIENT);
     open.await_voters("s2", 3);
     open.await_ready("s3", 2);
+    for path in ["/v1/status/leader", "/v1/status/peers", "/v1/regions"] {
+        eventually(SETTLE, || (open.get("c1", path) == open.get("s1", path)).then_some(()));
+    }
     let file = open.dir.write("sleep.nomad.hcl", &sleep_job(2));
     open.nomadctl("s1", &["job", "run", "-detach", file.to_str().unwrap()]).expect(0);
     let running = |open: &Open| {

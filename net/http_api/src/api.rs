@@ -299,7 +299,7 @@ impl<B: Backend + ?Sized> Api<B> {
         let authority = Some(backend.authority()).filter(|authority| *authority != backend.region());
         let wanted = match route.reach {
             Reach::Authority => authority.or(query.region.as_deref()),
-            Reach::Agent | Reach::Region | Reach::Leader => query.region.as_deref(),
+            Reach::Agent | Reach::Server | Reach::Region | Reach::Leader => query.region.as_deref(),
         };
         let is_other = |region: &&str| !region.eq_ignore_ascii_case(backend.region());
         if let Some(region) = wanted.filter(|region| is_other(region) && route.minds_region()) {
@@ -307,6 +307,7 @@ impl<B: Backend + ?Sized> Api<B> {
         }
         let needs_leader = match route.reach {
             Reach::Agent => return None,
+            Reach::Server => false,
             Reach::Region => query.consistency != Consistency::Stale,
             Reach::Leader | Reach::Authority => true,
         };

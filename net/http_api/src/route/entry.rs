@@ -49,6 +49,8 @@ impl Method {
 pub enum Reach {
     /// Each agent for itself, client agents included.
     Agent,
+    /// Each server for itself, also without a leader; a client agent asks one.
+    Server,
     /// Any server of the wanted region, from its state and as fresh as the query wants it.
     Region,
     /// The leader of the wanted region.
@@ -106,7 +108,8 @@ impl<B: ?Sized> Route<B> {
     /// Tells whether a request that names another region is answered there.
     #[must_use]
     pub(crate) fn minds_region(&self) -> bool {
-        self.reach != Reach::Agent || OF_A_REGION.iter().any(|start| self.path.starts_with(start))
+        !matches!(self.reach, Reach::Agent | Reach::Server)
+            || OF_A_REGION.iter().any(|start| self.path.starts_with(start))
     }
 
     /// An endpoint of the whole cluster, whose answer is not filtered.

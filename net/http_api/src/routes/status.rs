@@ -9,19 +9,19 @@ use crate::{ApiError, Call, Reply, Route};
 
 /// The endpoints about the servers that anybody may ask.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
-    let get = |path, reach, handler: Handler<C>| Route {
+    let get = |path, handler: Handler<C>| Route {
         method: Method::Get,
         path,
         capability: &[],
         scope: Scope::Open,
         filter: Filter::None,
-        reach,
+        reach: Reach::Server,
         handler,
     };
     vec![
-        get("/v1/status/leader", Reach::Agent, handler(leader::<C>)),
-        get("/v1/status/peers", Reach::Agent, handler(peers::<C>)),
-        get("/v1/regions", Reach::Agent, handler(regions::<C>)),
+        get("/v1/status/leader", handler(leader::<C>)),
+        get("/v1/status/peers", handler(peers::<C>)),
+        get("/v1/regions", handler(regions::<C>)),
     ]
 }
 
