@@ -45,12 +45,15 @@ pub(super) fn below_a_prefix() {
     let _nginx = Running::start_program(Path::new("nginx"), dir.path(), &args);
     eventually(SETTLE, || std::net::TcpStream::connect(&listen).ok());
     let browser = Browser::start(&format!("http://{listen}"));
-    for prefix in ["", "/defaults", "/ops/nomad"] {
+    for (earlier, prefix) in ["", "/defaults", "/ops/nomad"].into_iter().enumerate() {
         browser.visit(&format!("http://{listen}{prefix}/ui/jobs"));
         browser.until("$('#live').textContent === 'live'");
         let id = format!("web{prefix}");
         site.deploy(&id, TICKING, "", "");
+        // The row moves when its release ends, and a click at that moment would open another job.
+        browser.see(&format!("{} running", earlier + 1));
         browser.click(&id);
+        browser.until(&format!("$('h1').textContent === '{id}'"));
         assert_eq!(browser.reload(), id);
         browser.click("Logs");
         let ticks = browser.until("$('.log').textContent.match(/tick/g).length");
@@ -63,10 +66,13 @@ pub(super) fn below_a_prefix() {
             browser.click("Connect");
             browser.see("must pass WebSockets on");
         }
+        // Otherwise the page goes on asking, and its requests would count for the next prefix.
+        browser.visit("about:blank");
         let urls = browser.assert_clean(if prefix == "/ops/nomad" { &[] } else { &["WebSocket handshake"] });
         assert!(urls.iter().all(|url| url.starts_with(&format!("http://{listen}{prefix}/"))), "{urls:#?}");
     }
 
+    browser.visit(&format!("http://{listen}/ops/nomad/ui/jobs"));
     browser.click("Servers");
     browser.until(
         "performance.getEntriesByType('navigation')[0].name.endsWith('/servers') && $('#live').textContent",
