@@ -1,22 +1,42 @@
 // Commands in tasks: the terminal, whose screen the client emulates, and the output of job actions.
 
-// Opens a session, and returns the function that sends to it. The token goes in the first message.
+// Opens a session, and returns the function that sends to it. On a WebSocket the token goes in the first message.
 function openSession(path, signal, onOutput, onEnd) {
   const socket = new WebSocket(address(`${path}&ws_handshake=true`, ["region"]).replace(/^http/, "ws"));
-  const [decoder, early] = [new TextDecoder(), [{ version: 1, auth_token: token() }]];
-  const send = (frame) => (socket.readyState ? socket.readyState === 1 && socket.send(JSON.stringify(frame)) : early.push(frame));
-  let outcome = "";
-  socket.onopen = () => early.splice(0).forEach(send);
-  socket.onmessage = ({ data }) => {
-    const { stdout, stderr, exited, result } = JSON.parse(data);
+  const [decoder, queue] = [new TextDecoder(), []];
+  let [outcome, flush] = ["", null];
+  const receive = ({ stdout, stderr, exited, result, error }) => {
     const bytes = (stdout ?? stderr)?.data;
     if (bytes) onOutput(decoder.decode(fromBase64(bytes), { stream: true }));
-    if (exited) outcome = `Exited with code ${result.exit_code ?? 0}.`;
+    if (exited || error) outcome = error ?? `Exited with code ${result.exit_code ?? 0}.`;
   };
-  const lost = () => (early.length ? "No connection could be opened. A proxy in between must pass WebSockets on." : "The connection was lost.");
-  socket.onclose = ({ reason }) => signal.aborted || onEnd(outcome || reason || lost());
+  const end = (reason) => {
+    flush = () => queue.splice(0);
+    if (!signal.aborted) onEnd(outcome || reason || "The connection was lost.");
+  };
+  // Without a WebSocket, one request brings the output. Others carry the input, one at a time to keep its order.
+  const overHttp = async () => {
+    const post = (session) => request(`${path}&session=${session}`, { method: "POST", body: queue.splice(0).join("\n"), signal });
+    const reader = (await post("")).body.pipeThrough(new TextDecoderStream()).getReader();
+    let sent = Promise.resolve();
+    for (let rest = "", piece; !(piece = await reader.read()).done; ) {
+      const lines = (rest + piece.value).split("\n");
+      rest = lines.pop();
+      for (const frame of lines.map((line) => JSON.parse(line))) {
+        if (!frame.session) receive(frame);
+        else (flush = () => (sent = sent.then(() => queue.length && post(frame.session)).catch(() => reader.cancel().catch(String))))();
+      }
+    }
+  };
+  socket.onopen = () => {
+    queue.unshift(JSON.stringify({ version: 1, auth_token: token() }));
+    (flush = () => queue.splice(0).forEach((frame) => socket.readyState === 1 && socket.send(frame)))();
+  };
+  socket.onmessage = ({ data }) => receive(JSON.parse(data));
+  const failed = ({ status, message }) => end(status === 405 ? "Upgrade the agents, or have the proxy pass WebSockets on." : message);
+  socket.onclose = ({ reason }) => (flush || signal.aborted ? end(reason) : overHttp().then(end, failed));
   signal.addEventListener("abort", () => socket.close());
-  return send;
+  return (frame) => queue.push(JSON.stringify(frame)) && flush?.();
 }
 
 handlers.runAction = ({ dataset }) => {

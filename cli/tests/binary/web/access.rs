@@ -33,6 +33,12 @@ pub(super) fn rights() {
         reader["SecretID"]
     );
     assert_eq!(browser.eval(&format!("{by_hand}.then((response) => response.status)")), 403);
+    let exec =
+        format!("{}/v1/client/allocation/{alloc}/exec?task=server&command=%5B%22true%22%5D", site.address());
+    let refused = http("POST", &exec, &text(&reader["SecretID"]), &json!({})).unwrap_err();
+    assert!(refused.contains("Permission denied"), "{refused}");
+    let printed = http("POST", &exec, &site.token, &json!({ "stdin": { "close": true } }));
+    assert!(printed.is_ok(), "{printed:?}");
     browser.open("administration");
     browser.see("does not allow this");
     browser.open(&format!("allocations/{alloc}/server/logs"));

@@ -59,17 +59,15 @@ pub(super) fn below_a_prefix() {
         let ticks = browser.until("$('.log').textContent.match(/tick/g).length");
         browser.until(&format!("$('.log').textContent.includes('tick ' + ({ticks} + 1))"));
         browser.click("Terminal");
-        if prefix == "/ops/nomad" {
-            super::tasks::connect(&browser);
-        } else {
-            // By default nginx passes no WebSocket on.
-            browser.click("Connect");
-            browser.see("must pass WebSockets on");
-        }
+        // By default nginx passes no WebSocket on, and the session runs over plain requests.
+        super::tasks::connect(&browser);
+        browser.insert("exit 7\n");
+        browser.see("Exited with code 7.");
         // Otherwise the page goes on asking, and its requests would count for the next prefix.
         browser.visit("about:blank");
         let urls = browser.assert_clean(if prefix == "/ops/nomad" { &[] } else { &["WebSocket handshake"] });
         assert!(urls.iter().all(|url| url.starts_with(&format!("http://{listen}{prefix}/"))), "{urls:#?}");
+        assert_eq!(urls.iter().any(|url| url.contains("&session=")), prefix != "/ops/nomad", "{urls:#?}");
     }
 
     browser.visit(&format!("http://{listen}/ops/nomad/ui/jobs"));

@@ -13,8 +13,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use axum::extract::ws::{Message, WebSocket};
-use futures::stream::{SplitSink, SplitStream};
-use futures::{SinkExt as _, StreamExt as _};
+use futures::{Sink, SinkExt as _, StreamExt as _};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::watch;
 
@@ -38,7 +37,8 @@ pub(crate) enum Manner {
     Prompt,
 }
 
-type Sink = SplitSink<WebSocket, Message>;
+/// What comes from a client.
+type Received = Result<Message, axum::Error>;
 
 /// Connects a client with a command until one of them ends.
 ///
@@ -50,15 +50,7 @@ pub(crate) async fn attend(
     manner: Manner,
 ) -> Result<(), (WebSocket, ApiError)> {
     let (mut to_client, mut from_client) = socket.split();
-    let terminal = command.errors.is_none();
-    let (input_ended, input) = watch::channel(terminal || manner == Manner::Prompt);
-    let TaskCommand { input: stdin, output, errors, resize, exit } = command;
-    let outcome = {
-        let feed = feed(&mut from_client, stdin, terminal, &*resize, &input_ended);
-        let print = print(&mut to_client, output, errors, exit, input);
-        // The client's going away ends the command: its future is dropped with this function.
-        tokio::select! { fed = feed => fed, printed = print => printed }
-    };
+    let outcome = exchange(&mut to_client, &mut from_client, command, manner).await;
     match outcome {
         Ok(()) => Ok(()),
         Err(text) => {
@@ -68,9 +60,25 @@ pub(crate) async fn attend(
     }
 }
 
+/// As [`attend`], whatever carries the frames.
+pub(super) async fn exchange(
+    to_client: &mut (impl Sink<Message> + Unpin),
+    from_client: &mut (impl futures::Stream<Item = Received> + Unpin),
+    command: TaskCommand,
+    manner: Manner,
+) -> Result<(), String> {
+    let terminal = command.errors.is_none();
+    let (input_ended, input) = watch::channel(terminal || manner == Manner::Prompt);
+    let TaskCommand { input: stdin, output, errors, resize, exit } = command;
+    let feed = feed(from_client, stdin, terminal, &*resize, &input_ended);
+    let print = print(to_client, output, errors, exit, input);
+    // The client's going away ends the command: its future is dropped with this function.
+    tokio::select! { fed = feed => fed, printed = print => printed }
+}
+
 /// Passes on what the client sends, until it goes away.
 async fn feed(
-    from_client: &mut SplitStream<WebSocket>,
+    from_client: &mut (impl futures::Stream<Item = Received> + Unpin),
     stdin: CommandInput,
     terminal: bool,
     resize: &(dyn Fn(u16, u16) + Send + Sync),
@@ -109,7 +117,7 @@ async fn feed(
 
 /// Passes on what the command writes, and how it ended.
 async fn print(
-    to_client: &mut Sink,
+    to_client: &mut (impl Sink<Message> + Unpin),
     mut output: CommandOutput,
     mut errors: Option<CommandOutput>,
     exit: impl Future<Output = Result<i32, String>>,

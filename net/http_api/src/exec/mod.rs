@@ -1,7 +1,7 @@
 //! Commands that run in tasks, over WebSockets.
 //!
 //! Purpose: the frames of `alloc exec` and `job action`, a session with a command of this agent's own client
-//! ([`attend`]), and one that another agent attends ([`relay`]).
+//! ([`attend`]), one that another agent attends ([`relay`]), and those without a WebSocket ([`Sessions`]).
 //! Limits: nothing is queued but one message in each direction, so whoever is slow holds the other side back. A
 //! session ends with its connection, its command, or the right of the caller to have it.
 
@@ -9,6 +9,7 @@ mod attend;
 mod close;
 mod command;
 mod frame;
+mod plain;
 mod relay;
 mod screen;
 
@@ -17,6 +18,7 @@ pub use command::{CommandInput, CommandOutput, TaskCommand};
 pub(crate) use attend::{Manner, attend};
 pub(crate) use close::refuse;
 pub(crate) use frame::handshake;
+pub(crate) use plain::{Owner, Sessions};
 pub(crate) use relay::relay;
 pub(crate) use screen::emulate;
 

@@ -2,6 +2,7 @@
 //!
 //! The agent that is asked accepts the WebSocket, checks the caller and finds the node; what is wrong is said in the
 //! close frame, since clients read no other answer. It ends the session when the caller loses the right to it.
+//! A write to the same paths is ours: the same session over plain HTTP (see `exec::plain`).
 
 use axum::extract::FromRequestParts as _;
 use axum::extract::ws::{Message, WebSocket, WebSocketUpgrade};
@@ -15,8 +16,8 @@ use super::reading::job_key;
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, On, Scope, TOKEN_HEADER, Token};
 use crate::cluster::Cluster;
-use crate::exec::{MAX_MESSAGE, Manner, attend, emulate, handshake, refuse, relay};
-use crate::route::{Filter, Handler, Method, Reach, handler};
+use crate::exec::{MAX_MESSAGE, Manner, Owner, Sessions, attend, emulate, handshake, refuse, relay};
+use crate::route::{Filter, Method, Reach, handler};
 use crate::{ApiError, Call, Reply, Route, body};
 use text::percent_encode;
 
@@ -28,19 +29,31 @@ const HANDSHAKE_LIMIT: std::time::Duration = std::time::Duration::from_secs(10);
 
 /// The endpoints of commands in tasks.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
-    let get = |path, reach, handler: Handler<C>| Route {
-        method: Method::Get,
-        path,
-        capability: &[Capability::Namespace("alloc-exec")],
-        scope: Scope::Object,
-        filter: Filter::None,
-        reach,
-        handler,
+    let sessions = Sessions::default();
+    let route = |path, reach, find: Find<C>| {
+        let sessions = sessions.clone();
+        Route {
+            method: Method::GetOrWrite,
+            path,
+            capability: &[Capability::Namespace("alloc-exec")],
+            scope: Scope::Object,
+            filter: Filter::None,
+            reach,
+            handler: handler(move |call| begin::<C>(call, sessions.clone(), find)),
+        }
     };
     vec![
-        get("/v1/client/allocation/:id/exec", Reach::Agent, handler(exec::<C>)),
-        get("/v1/job/*id/action", Reach::Region, handler(action::<C>)),
+        route("/v1/client/allocation/:id/exec", Reach::Agent, exec::<C>),
+        route("/v1/job/*id/action", Reach::Region, action::<C>),
     ]
+}
+
+async fn begin<C: Cluster>(call: Call<C>, sessions: Sessions, find: Find<C>) -> Result<Reply, ApiError> {
+    if call.parts.method == http::Method::GET {
+        accept(call, find).await
+    } else {
+        without_socket(call, sessions, find).await
+    }
 }
 
 /// What is run, and where.
@@ -59,51 +72,45 @@ type Find<C> = for<'a> fn(&'a Call<C>) -> Result<SessionRequest, ApiError>;
 ///
 /// `prompt=true` is ours: the end of the command is told without waiting for the end of the input. So is
 /// `screen=true`: the output is that of an emulated screen, for the web interface.
-async fn exec<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    accept(call, |call| {
-        let command = body::json(call.query.raw.text("command").as_bytes())
-            .and_then(|command| {
-                serde_json::from_value(command).map_err(|error| ApiError::bad_request(error.to_string()))
-            })
-            .map_err(|error| {
-                ApiError::internal(format!("failed to marshal command into json: {}", error.text()))
-            })?;
-        wanted(call, alloc_id(call.param("id"))?, command)
-    })
-    .await
+fn exec<C: Cluster>(call: &Call<C>) -> Result<SessionRequest, ApiError> {
+    let command = body::json(call.query.raw.text("command").as_bytes())
+        .and_then(|command| {
+            serde_json::from_value(command).map_err(|error| ApiError::bad_request(error.to_string()))
+        })
+        .map_err(|error| {
+            ApiError::internal(format!("failed to marshal command into json: {}", error.text()))
+        })?;
+    wanted(call, alloc_id(call.param("id"))?, command)
 }
 
 /// `GET /v1/job/:id/action?action=…&allocID=…&group=…&task=…&tty=…`
-async fn action<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    accept(call, |call| {
-        let raw = &call.query.raw;
-        let (name, group, task) = (raw.text("action"), raw.text("group"), raw.text("task"));
-        let missing = |what: &str| ApiError::bad_request(format!("{what} is required"));
-        if name.is_empty() {
-            return Err(missing("action name"));
+fn action<C: Cluster>(call: &Call<C>) -> Result<SessionRequest, ApiError> {
+    let raw = &call.query.raw;
+    let (name, group, task) = (raw.text("action"), raw.text("group"), raw.text("task"));
+    let missing = |what: &str| ApiError::bad_request(format!("{what} is required"));
+    if name.is_empty() {
+        return Err(missing("action name"));
+    }
+    if task.is_empty() {
+        return Err(missing("task name"));
+    }
+    let state = call.backend.snapshot();
+    let alloc = match raw.text("allocID") {
+        "" => {
+            let key = job_key(call);
+            let mut running = state.allocs_of_job(&key).filter(|alloc| {
+                alloc.client == ClientStatus::Running && (group.is_empty() || *alloc.group == *group)
+            });
+            let none = || ApiError::not_found(format!("no running allocation of job {:?}", &*key.id));
+            running.next().ok_or_else(none)?
         }
-        if task.is_empty() {
-            return Err(missing("task name"));
+        id => {
+            let id = alloc_id(id)?;
+            state.alloc(id).ok_or_else(|| unknown_alloc(id))?
         }
-        let state = call.backend.snapshot();
-        let alloc = match raw.text("allocID") {
-            "" => {
-                let key = job_key(call);
-                let mut running = state.allocs_of_job(&key).filter(|alloc| {
-                    alloc.client == ClientStatus::Running && (group.is_empty() || *alloc.group == *group)
-                });
-                let none = || ApiError::not_found(format!("no running allocation of job {:?}", &*key.id));
-                running.next().ok_or_else(none)?
-            }
-            id => {
-                let id = alloc_id(id)?;
-                state.alloc(id).ok_or_else(|| unknown_alloc(id))?
-            }
-        };
-        let command = command_of(alloc, task, name)?;
-        wanted(call, alloc.id, command)
-    })
-    .await
+    };
+    let command = command_of(alloc, task, name)?;
+    wanted(call, alloc.id, command)
 }
 
 /// The command line of an action.
@@ -141,6 +148,34 @@ fn wanted<C: Cluster>(
         terminal: raw.boolean("tty")?.unwrap_or(false),
         manner,
     })
+}
+
+/// Opens a session over plain HTTP, or passes input on to the one that `session` names.
+async fn without_socket<C: Cluster>(
+    mut call: Call<C>,
+    sessions: Sessions,
+    find: Find<C>,
+) -> Result<Reply, ApiError> {
+    let (wanted, place) = prepare(&mut call, find).await?;
+    let local = match place {
+        Place::Elsewhere(reply) => return Ok(reply),
+        Place::Here(local) => local,
+    };
+    let frames = body::collect_at_most(call.unread_body(), MAX_MESSAGE).await?;
+    let owner = Owner { alloc: wanted.alloc, token: call.authorized.caller().token.clone() };
+    let session = call.query.raw.text("session");
+    if !session.is_empty() {
+        sessions.send(session, &owner, frames).await?;
+        return Ok(Reply::empty());
+    }
+    let started = local.exec(wanted.alloc, wanted.task, wanted.command, wanted.terminal).await;
+    let command = started.map_err(ApiError::internal)?;
+    let command = if wanted.screen { emulate(command) } else { command };
+    let id = format!("{:032x}", call.backend.random_id());
+    let output = sessions.open(id, owner, frames, command, wanted.manner);
+    // Otherwise nginx holds the output back until its buffer is full.
+    Ok(Reply::new(ReplyBody::Stream("application/x-ndjson", output))
+        .with_header(HeaderName::from_static("x-accel-buffering"), HeaderValue::from_static("no")))
 }
 
 /// Accepts the WebSocket; everything else happens on it.
@@ -228,8 +263,9 @@ fn point_at<C: Cluster>(call: &mut Call<C>, wanted: &SessionRequest) -> Result<(
     let command =
         serde_json::to_string(&wanted.command).map_err(|error| ApiError::internal(error.to_string()))?;
     let uri = format!(
-        "/v1/client/allocation/{}/exec?task={}&tty={}&screen={}&prompt={}&command={}",
+        "/v1/client/allocation/{}/exec?session={}&task={}&tty={}&screen={}&prompt={}&command={}",
         wanted.alloc,
+        percent_encode(call.query.raw.text("session")),
         percent_encode(&wanted.task),
         wanted.terminal,
         wanted.screen,
