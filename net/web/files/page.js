@@ -51,6 +51,7 @@ async function show() {
       for (let tries = 0; have && tries < 20 && Date.now() - pointedAt < 500; tries++) await sleep(100);
       if (signal.aborted) return;
       if (html) draw(title, html, location.pathname + query().get("region") + refused);
+      $("#holder")?.replaceChildren(decodeURIComponent(response.headers.get("X-Token-Name") || "Your token"));
       [have, failures, leaderless] = [hash, 0, response.headers.get("X-Nomad-KnownLeader") === "false"];
       heard = serverTime() - Number(response.headers.get("X-Nomad-LastContact"));
       if (leaderless) setStatus("wait", "no leader", heard);

@@ -52,7 +52,7 @@ pub(crate) fn page(state: &State, reader: &Reader<'_>, section: Section, title: 
             }
             (place(state, reader))
             button #jump type="button" data-click="palette" { "Jump to …" kbd { "Ctrl K" } }
-            (account(state, reader))
+            (account(reader))
         }
         nav #sections popover aria-label="Sections" { (sections(state, reader, section)) }
         main #main tabindex="-1" data-region=(reader.region) { (main) }
@@ -120,16 +120,16 @@ fn place(state: &State, reader: &Reader<'_>) -> Markup {
     }
 }
 
-fn account(state: &State, reader: &Reader<'_>) -> Markup {
+fn account(reader: &Reader<'_>) -> Markup {
     html! {
         div .account {
             span #live data-widget="" {}
             @match reader.account {
                 Account::Open => {}
                 Account::Anonymous => { a href="/ui/settings/tokens" { "Sign in" } }
-                Account::Token(accessor) => {
-                    @let name = state.acl_token(accessor).map(|token| token.name.as_str()).filter(|name| !name.is_empty());
-                    a href="/ui/settings/tokens" { (name.unwrap_or("Your token")) }
+                Account::Token(_) => {
+                    // The script fills in the token's name, so that readers with the same rights get the same page.
+                    a href="/ui/settings/tokens" { span #holder data-widget="" { "Your token" } }
                     button type="button" data-click="signOut" { "Sign out" }
                 }
             }

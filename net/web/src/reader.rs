@@ -40,7 +40,7 @@ pub enum Account {
     Open,
     /// Without a token.
     Anonymous,
-    /// With the token that has this accessor.
+    /// With the token that has this accessor, which only the page of the token is told.
     Token(String),
 }
 

@@ -17,6 +17,14 @@ pub(super) fn rights() {
     assert_eq!(browser.open("jobs"), "Sign in");
     browser.screenshots("sign-in");
     browser.sign_in(&text(&reader["SecretID"]));
+    browser.until("$('#holder').textContent === 'reader'");
+    // Readers with the same rights share one rendering.
+    let twin =
+        site.post("/v1/acl/token", json!({ "Name": "twin", "Type": "client", "Policies": ["readers"] }));
+    let url = format!("{}/v1/ui/variables", site.address());
+    let page = |secret: &str| http("GET", &url, secret, &Value::Null).unwrap();
+    assert_eq!(page(&text(&reader["SecretID"])), page(&text(&twin["SecretID"])));
+    assert_ne!(page(&text(&twin["SecretID"])), page(&site.token));
     for path in [
         "jobs",
         "jobs/web",

@@ -210,7 +210,7 @@ impl<'a> Grid<'a> {
             let narrowed = term.split_once('=').and_then(|(name, text)| Some((self.named(name)?, text)));
             let (columns, text) =
                 narrowed.map_or((&self.columns[..], term), |(one, text)| (std::slice::from_ref(one), text));
-            rows.retain(|at| columns.iter().any(|column| (column.key)(*at).1.to_lowercase().contains(text)));
+            rows.retain(|at| columns.iter().any(|column| holds(&(column.key)(*at).1, text)));
         }
         rows
     }
@@ -314,6 +314,15 @@ impl<'a> Grid<'a> {
     }
 }
 
+/// Tells whether a text holds a term in lower case. Most texts are ASCII, and need no copy for that.
+fn holds(text: &str, term: &str) -> bool {
+    if !text.is_ascii() {
+        return text.to_lowercase().contains(term);
+    }
+    term.is_empty()
+        || text.as_bytes().windows(term.len()).any(|part| part.eq_ignore_ascii_case(term.as_bytes()))
+}
+
 impl Column<'_> {
     /// Orders rows by this column, but only the first `shown`: the rest follow in any order.
     fn sorted(&self, rows: &[usize], descending: bool, shown: usize) -> Vec<usize> {
@@ -332,5 +341,16 @@ impl Column<'_> {
 
     fn class(&self) -> Option<&str> {
         Some(self.class.trim_end()).filter(|class| !class.is_empty())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn terms_are_found_in_any_case() {
+        assert!(holds("Web-API", "b-a") && holds("GRÜN", "rün") && holds("", ""));
+        assert!(!holds("web", "webs") && !holds("grun", "ü"));
     }
 }

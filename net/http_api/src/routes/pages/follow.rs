@@ -6,7 +6,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use http::header::{CACHE_CONTROL, HeaderValue, X_CONTENT_TYPE_OPTIONS};
+use http::header::{CACHE_CONTROL, HeaderName, HeaderValue, X_CONTENT_TYPE_OPTIONS};
+use model::AclToken;
 use serde_json::json;
 use state::watch::WatchKey;
 use state::{Snapshot, Table};
@@ -14,9 +15,10 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 use web::{Account, Question};
 
 use super::Source;
-use super::cache::{Address, Cache, Rendered};
+use super::cache::{Address, Cache, Rendered, Slot};
 use super::render::render;
-use crate::authorize::On;
+use super::rest::Rest;
+use crate::authorize::{On, policy_names};
 use crate::cluster::Cluster;
 use crate::{ApiError, Call, Reply};
 
@@ -25,14 +27,20 @@ const MAX_WAIT: Duration = Duration::from_secs(60);
 const TICK: Duration = Duration::from_secs(2);
 /// After this time a page is rendered again, since some of what it says depends on the clock.
 const MAX_AGE: Duration = Duration::from_secs(60);
-/// A page rests this many times as long as it took to render, within [`REST`].
-const REST_FACTOR: u32 = 20;
-const REST: [Duration; 2] = [Duration::from_millis(100), Duration::from_secs(5)];
-/// Rest for each further reader of a page beyond [`FEW_READERS`], all of whom have to be answered.
-const REST_PER_READER: Duration = Duration::from_millis(5);
-const FEW_READERS: usize = 100;
+/// The name of the reader's token, percent-encoded. It is not in the page, which readers with other tokens share.
+const TOKEN_NAME: HeaderName = HeaderName::from_static("x-token-name");
 /// Parameters that say how to ask, not what for.
 const HOW: [&str; 5] = ["have", "index", "wait", "stale", "region"];
+
+/// The page that a reader asks for.
+struct Wanted {
+    address: Address,
+    slot: Arc<Slot>,
+    tables: Vec<Table>,
+    source: Source,
+    /// When they asked, unless they have the page already.
+    opened: Option<Instant>,
+}
 
 pub(super) async fn follow<C: Cluster>(
     call: Call<C>,
@@ -40,65 +48,86 @@ pub(super) async fn follow<C: Cluster>(
     tables: &'static [Table],
     source: Source,
 ) -> Result<Reply, ApiError> {
-    let (address, have) = (address(&call), call.query.raw.text("have"));
+    let (address, have) = (address(&call, source), call.query.raw.text("have"));
     let opened = have.is_empty().then(Instant::now);
     let deadline = Instant::now() + call.query.wait.min(MAX_WAIT);
     let tables = [tables, &[Table::Namespaces]].concat();
     let topics: Vec<WatchKey> = tables.iter().copied().map(WatchKey::from).collect();
     let (slot, knew_leader) = (cache.slot(&address), call.backend.contact().known_leader);
+    let wanted = Wanted { address, slot, tables, source, opened };
     loop {
-        let mut cached = slot.lock().await;
-        let (now, state) = (Instant::now(), call.backend.snapshot());
-        authorize_object(&call, &state, source)?;
-        let index = state.indexes.newest(&tables);
-        let is_usable = |page: &Arc<Rendered>| {
-            page.is_recent(index, now, opened) && page.access.as_ref() == call.authorized.access()
-        };
-        let page = if let Some(page) = cached.clone().filter(is_usable) {
-            page
-        } else {
-            let (hash, body) = Box::pin(render(&call, &state, &address, source)).await?;
-            let rests_until = Instant::now() + rest(source, now.elapsed(), Arc::strong_count(&slot));
-            let expires = now + if matches!(source, Source::Servers) { TICK / 2 } else { MAX_AGE };
-            let access = call.authorized.access().cloned();
-            Arc::clone(cached.insert(Arc::new(Rendered {
-                access,
-                index,
-                hash,
-                body,
-                taken: now,
-                rests_until,
-                expires,
-            })))
-        };
-        drop(cached);
+        let (page, state) = Box::pin(current(&call, &wanted)).await?;
+        let now = Instant::now();
         if page.hash != have || now >= deadline || knew_leader != call.backend.contact().known_leader {
             let reply = if page.hash == have {
                 Reply::json(&json!({ "hash": have, "build": *web::BUILD }))?
             } else {
                 page.body.reply("application/json", &call.parts.headers)?
             };
-            return Ok(reply
+            return Ok(with_token_name(reply, &call, &state)
                 .with_meta(call.read_meta(state.index))
                 .with_header(CACHE_CONTROL, HeaderValue::from_static("no-store"))
                 .with_header(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")));
         }
-        if page.index == index {
+        if page.index == state.indexes.newest(&wanted.tables) {
             // Changed or not, the next round finds out.
             let _ = timeout_at(deadline.min(now + TICK), call.backend.changed(&state, &topics)).await;
         } else {
             drop(state);
-            sleep_until(deadline.min(page.rests_until)).await;
+            sleep_until(deadline.min(page.rest.until)).await;
         }
     }
 }
 
-fn rest(source: Source, cost: Duration, readers: usize) -> Duration {
-    if matches!(source, Source::WhatIf) {
-        return REST[1].max(cost * REST_FACTOR);
+/// Returns a rendering that will do, with the present state. One reader renders when there is none; the others wait.
+async fn current<C: Cluster>(call: &Call<C>, wanted: &Wanted) -> Result<(Arc<Rendered>, Snapshot), ApiError> {
+    let (slot, source) = (&wanted.slot, wanted.source);
+    let permit = call.authorized.access().map(|access| &access.permit);
+    let (mut pages, mut turn) = (slot.page.subscribe(), None);
+    loop {
+        let last = pages.borrow_and_update().clone();
+        let (taken, state) = (Instant::now(), call.backend.snapshot());
+        authorize_object(call, &state, source)?;
+        let index = state.indexes.newest(&wanted.tables);
+        let previous = last.as_ref().map(|page| page.rest);
+        let usable =
+            last.filter(|page| page.is_recent(index, taken, wanted.opened) && page.permit.as_ref() == permit);
+        if let Some(page) = usable {
+            return Ok((page, state));
+        }
+        if turn.is_none() {
+            drop(state);
+            turn = tokio::select! {
+                biased;
+                _ = pages.changed() => None,
+                mine = slot.turn.lock() => Some(mine),
+            };
+            continue;
+        }
+        let (hash, body) = Box::pin(render(call, &state, &wanted.address, source)).await?;
+        let (now, took) = (Instant::now(), taken.elapsed());
+        let rest = if matches!(source, Source::WhatIf) {
+            Rest::long(now, took)
+        } else {
+            Rest::after(previous, now, took, Arc::strong_count(slot))
+        };
+        let expires = taken + if matches!(source, Source::Servers) { TICK / 2 } else { MAX_AGE };
+        let page = Arc::new(Rendered { permit: permit.cloned(), index, hash, body, taken, rest, expires });
+        slot.page.send_replace(Some(Arc::clone(&page)));
+        return Ok((page, state));
     }
-    let crowd = REST_PER_READER * u32::try_from(readers.saturating_sub(FEW_READERS)).unwrap_or(u32::MAX);
-    (cost * REST_FACTOR).max(crowd).clamp(REST[0], REST[1])
+}
+
+fn own_token<'a, C: Cluster>(call: &Call<C>, state: &'a Snapshot) -> Option<&'a Arc<AclToken>> {
+    state.acl_token(&call.authorized.access()?.accessor)
+}
+
+fn with_token_name<C: Cluster>(reply: Reply, call: &Call<C>, state: &Snapshot) -> Reply {
+    let name = own_token(call, state).map(|token| text::percent_encode(&token.name));
+    match name.and_then(|name| HeaderValue::try_from(name).ok()) {
+        Some(name) => reply.with_header(TOKEN_NAME, name),
+        None => reply,
+    }
 }
 
 /// Checks the right to an allocation, whose namespace the request does not name.
@@ -110,17 +139,21 @@ fn authorize_object<C: Cluster>(call: &Call<C>, state: &Snapshot, source: Source
     call.authorized.require(alloc.map_or(On::AnyNamespace, |alloc| On::Namespace(&alloc.job.namespace)))
 }
 
-fn address<C: Cluster>(call: &Call<C>) -> Address {
+fn address<C: Cluster>(call: &Call<C>, source: Source) -> Address {
+    let state = call.backend.snapshot();
+    let token = own_token(call, &state);
+    let rights = token.map(|token| (token.is_management(), policy_names(&state, token)));
     let account = match (call.backend.acl().enabled, &call.authorized.caller().token) {
         (false, _) => Account::Open,
         (true, None) => Account::Anonymous,
         (true, Some(_)) => {
-            Account::Token(call.authorized.access().map(|access| access.accessor.clone()).unwrap_or_default())
+            let named = token.filter(|_| matches!(source, Source::Account));
+            Account::Token(named.map(|token| token.accessor_id.clone()).unwrap_or_default())
         }
     };
     // The script adds region and namespace to links by itself.
     let asked =
         call.query.raw.pairs().filter(|(name, _)| name != "namespace" && !HOW.contains(&name.as_str()));
     let (path, namespace) = (call.parts.uri.path().to_owned(), call.query.namespace.clone());
-    Address { path, namespace, question: Question::new(asked.cloned().collect()), account }
+    Address { path, namespace, question: Question::new(asked.cloned().collect()), account, rights }
 }

@@ -5,6 +5,7 @@
 mod cache;
 mod follow;
 mod render;
+mod rest;
 
 use std::sync::Arc;
 
@@ -26,6 +27,8 @@ enum Source {
     List(fn(&State, &Reader<'_>, &Question) -> Page),
     /// From the state alone; the address may name something that does not exist.
     Lookup(fn(&State, &Reader<'_>, &Question) -> Result<Page, Missing>),
+    /// About the reader's own token; no other page depends on more than its rights.
+    Account,
     Job,
     Allocation,
     Client,
@@ -66,7 +69,6 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             handler,
         }
     };
-    let sign_in = List(|state, reader, question| web::sign_in(state, reader, question.text("why")));
     vec![
         page("/v1/ui/overview", LIST, Namespace, WORK, List(|state, reader, _| web::overview(state, reader))),
         page("/v1/ui/jobs", LIST, Namespace, WORK, List(web::jobs)),
@@ -96,8 +98,8 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             scope: Object,
             ..Route::of_cluster(Method::Write, "/v1/ui/plan/*id", PLAN, Reach::Leader, handler(plan::<C>))
         },
-        page("/v1/ui/settings", ANY, Open, ACCESS, sign_in),
-        page("/v1/ui/sign-in", &[], Open, ACCESS, sign_in),
+        page("/v1/ui/settings", ANY, Open, ACCESS, Source::Account),
+        page("/v1/ui/sign-in", &[], Open, ACCESS, Source::Account),
         page("/v1/ui/:other", ANY, Open, &[], Lookup(|_, _, _| Err(Missing("page")))),
     ]
 }

@@ -83,6 +83,9 @@ async fn prepare<C: Cluster>(
     Ok(match source {
         Source::List(page) => Box::new(move |state, reader, question| Ok(page(state, reader, question))),
         Source::Lookup(page) => Box::new(page),
+        Source::Account => {
+            Box::new(|state, reader, question| Ok(web::sign_in(state, reader, question.text("why"))))
+        }
         Source::Job => {
             let key = job_key(call);
             let asks = web::needs_explanation(state, question, &key);
