@@ -85,11 +85,15 @@ async fn converse<S>(
     // Only costs latency where it fails.
     let _ = stream.set_nodelay(true);
     let Some(acceptor) = acceptor else { return connection::serve(stream, service, door).await };
-    match tokio::time::timeout(limit, handshake(&acceptor, stream)).await {
-        Ok(Ok(stream)) => connection::serve(stream, service, door).await,
-        Ok(Err(error)) => tracing::debug!(%error, peer = ?peer_of(&door), "a TLS handshake failed"),
-        Err(_) => tracing::debug!(peer = ?peer_of(&door), "a TLS handshake took too long"),
-    }
+    // On the heap, or every plain connection would have room for the state of TLS.
+    let secured = Box::pin(async move {
+        match tokio::time::timeout(limit, handshake(&acceptor, stream)).await {
+            Ok(Ok(stream)) => connection::serve(stream, service, door).await,
+            Ok(Err(error)) => tracing::debug!(%error, peer = ?peer_of(&door), "a TLS handshake failed"),
+            Err(_) => tracing::debug!(peer = ?peer_of(&door), "a TLS handshake took too long"),
+        }
+    });
+    secured.await;
 }
 
 /// Does the TLS handshake. A client that speaks plain HTTP is told so, in the words of Go's servers.
