@@ -1,11 +1,12 @@
 // Updates: changes what is shown into what is to be shown, and leaves the rest alone, so that focus and selection survive.
 
 function update(old, fresh) {
+  if (old.isEqualNode(fresh)) return;
   if (old.nodeType !== Node.ELEMENT_NODE) {
-    if (old.data !== fresh.data) old.data = fresh.data;
+    old.data = fresh.data;
   } else if (old.nodeName !== fresh.nodeName || "widget" in old.dataset || "widget" in fresh.dataset) {
     if (old.nodeName !== fresh.nodeName || JSON.stringify(old.dataset) !== JSON.stringify(fresh.dataset)) old.replaceWith(fresh);
-  } else if (!old.isEqualNode(fresh) && !old.matches(".error[role=alert]")) {
+  } else if (!old.matches(".error[role=alert]")) {
     for (const name of old.getAttributeNames()) if (!fresh.hasAttribute(name)) old.removeAttribute(name);
     for (const { name, value } of fresh.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
     const { value } = fresh;

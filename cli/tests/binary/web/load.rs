@@ -128,6 +128,8 @@ pub(super) fn many_nodes() {
         browser.until(&format!("$$('tbody tr').reduce((sum, row) => sum + Number(row.cells[{column}].textContent), 0) === {total}"));
     }
     browser.screenshots("many-nodes");
+    browser.open("topology?job=job-000000&colour=reason");
+    browser.see("not ready, or not in its pool and datacenters: 1");
     browser.assert_clean(&[]);
 }
 

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use control::explain::{ExplainError, Explained, GroupAnswer, Subject, explain};
 use http::StatusCode;
 use model::JobKey;
+use scheduler::NodeVerdict;
 use serde_json::{Value, json};
 use state::Snapshot;
 use tokio::sync::Semaphore;
@@ -113,6 +114,21 @@ pub(super) async fn for_page<C: Cluster>(
     let shown = Shown { node: String::new(), skip: 0, nodes };
     let view = serde_json::from_value(whole(call, state, &explained, &shown));
     view.map(Some).map_err(|error| ApiError::internal(error.to_string()))
+}
+
+/// What the map says of a job: each node's reason for the first group that waits, or else for the first.
+pub(super) async fn for_map(state: &Snapshot, job: JobKey) -> Result<Option<web::Reasons>, ApiError> {
+    let state = Arc::clone(state);
+    beside(move || {
+        let groups = explain(&state, &Subject::Job(job), None).ok()?.groups;
+        let group = groups.into_iter().min_by_key(|group| group.queued == 0)?.explained;
+        let nodes = group.nodes.into_iter().map(|one| match one.verdict {
+            NodeVerdict::Scored(_) => (one.node, None),
+            NodeVerdict::Filtered(reason) | NodeVerdict::Exhausted(reason) => (one.node, Some(reason)),
+        });
+        Some(web::Reasons { group: group.group.to_string(), nodes: nodes.collect() })
+    })
+    .await
 }
 
 /// The groups of an answer.

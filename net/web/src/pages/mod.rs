@@ -50,6 +50,6 @@ pub use servers::{Server, servers};
 pub use services::services;
 pub use sign_in::sign_in;
 pub use storage::storage;
-pub use topology::topology;
+pub use topology::{Reasons, mapped_job, topology};
 pub use variables::variables;
 pub use what_if::{hypothesis, what_if};

@@ -1,7 +1,9 @@
-//! The map: every client as a cell that shows how full it is, grouped by datacenter, pool, class or metadata.
+//! The map: every client as a cell that shows how full it is or why a job does not fit, grouped by datacenter, pool, class or metadata.
 //!
-//! Limits: about [`CELLS`] cells; with more clients a cell stands for several that are alike. At most [`GROUPS`] groups.
+//! Limits: about [`CELLS`] cells; with more clients a cell stands for several that are alike. At most [`GROUPS`] groups,
+//! and as many reasons as there are [`LETTERS`].
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -18,21 +20,58 @@ const CELLS: usize = 1_000;
 const GROUPS: usize = 100;
 /// Up to this many clients are drawn as tiles with their names.
 const NAMED: usize = 48;
+/// What tells reasons apart besides their colour.
+const LETTERS: [&str; 8] = ["A", "B", "C", "D", "E", "F", "G", "H"];
+const LEVELS: [&str; 6] = ["empty", "up to 25 %", "up to 50 %", "up to 75 %", "up to 90 %", "full"];
+
+/// Why clients would not take one more allocation of a group.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Reasons {
+    /// The name of the group.
+    pub group: String,
+    /// Every client that the scheduler looks at, with its reason; none if it would take it.
+    pub nodes: BTreeMap<NodeId, Option<String>>,
+}
+
+/// An entry of the legend: how cells look, and what that means.
+struct Shade {
+    class: String,
+    sign: &'static str,
+    words: String,
+}
 
 /// One client on the map.
 struct Place<'a> {
     node: &'a Arc<Node>,
     full: u64,
+    /// Its entry of the legend.
+    shade: usize,
     allocs: u64,
     /// Whether it runs the job that is looked for.
     has: bool,
 }
 
+/// The job whose [`Reasons`] colour the map, if they are asked for and the reader may see them.
+#[must_use]
+pub fn mapped_job(
+    state: &State,
+    question: &Question,
+    shown: &str,
+    may: &dyn Fn(Right<'_>) -> bool,
+) -> Option<JobKey> {
+    if question.text("colour") != "reason" {
+        return None;
+    }
+    jobs_named(state, question.text("job"), shown, may).into_iter().next()
+}
+
 /// The map of all clients.
 #[must_use]
-pub fn topology(state: &State, reader: &Reader<'_>, question: &Question) -> Page {
+pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons: Option<&Reasons>) -> Page {
     let (job, by) = (question.text("job"), question.text("by"));
     let with_job = running(state, reader, job);
+    let common = reasons.map(most_common).unwrap_or_default();
+    let shades = if reasons.is_some() { reason_shades(&common) } else { level_shades() };
     let mut groups: BTreeMap<&str, Vec<Place<'_>>> = BTreeMap::new();
     for node in state.nodes() {
         let totals = Totals::of(state, [node]);
@@ -42,7 +81,8 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question) -> Page
             "disk" => totals.disk.percent(),
             _ => totals.cpu.percent().max(totals.memory.percent()),
         };
-        let place = Place { node, full, allocs: totals.allocs, has: with_job.contains(&node.id) };
+        let shade = reasons.map_or(level(full), |reasons| reason_shade(reasons.nodes.get(&node.id), &common));
+        let place = Place { node, full, shade, allocs: totals.allocs, has: with_job.contains(&node.id) };
         groups.entry(group_of(node, by)).or_default().push(place);
     }
     let total = state.node_count();
@@ -51,9 +91,11 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question) -> Page
         (heading("Map", html! { span .muted { (many(total as u64, "client")) } }, html! {}))
         (controls(state, question))
         @if !job.is_empty() { p { (job) " runs on " (many(with_job.len() as u64, "client")) ", framed below." } }
-        (legend(each))
+        @if let Some(reasons) = reasons { p { "Would a client take one more allocation of group " (reasons.group) "?" } }
+        @else if question.text("colour") == "reason" { p { "Enter the id of a job to see why it does not fit." } }
+        (legend(&shades, &groups, each))
         @if total == 0 { p .none { "No client has joined." } }
-        div .columns { @for (name, places) in groups.iter_mut().take(GROUPS) { (group(by, name, places, each, total <= NAMED)) } }
+        div .columns { @for (name, places) in groups.iter_mut().take(GROUPS) { (group(by, name, places, &shades, each, total <= NAMED)) } }
         @if groups.len() > GROUPS { p .muted { "Only the first " (GROUPS) " of " (groups.len()) " groups are shown." } }
         (table(&["Group", "#Clients", "#Unavailable", "#Allocations", "#CPU", "#Memory"], html! {
             @for (name, places) in groups.iter().take(GROUPS) {
@@ -78,7 +120,13 @@ fn controls(state: &State, question: &Question) -> Markup {
     let groupings = [("", "By datacenter"), ("pool", "By node pool"), ("class", "By class")];
     let groupings =
         groupings.into_iter().chain(keys.iter().map(|(value, text)| (value.as_str(), text.as_str())));
-    let colours = [("", "CPU or memory"), ("cpu", "CPU"), ("memory", "Memory"), ("disk", "Disk")];
+    let colours = [
+        ("", "CPU or memory"),
+        ("cpu", "CPU"),
+        ("memory", "Memory"),
+        ("disk", "Disk"),
+        ("reason", "Why the job does not fit"),
+    ];
     html! {
         form #filter .filter data-input="filter" {
             (field::search("Show where a job runs", "job", question.text("job")))
@@ -110,31 +158,75 @@ fn or_none(name: &str) -> &str {
     if name.is_empty() { "(none)" } else { name }
 }
 
-/// The clients that run a job of the namespaces that are shown.
-fn running(state: &State, reader: &Reader<'_>, job: &str) -> BTreeSet<NodeId> {
-    let (id, namespace) = job.rsplit_once('@').unwrap_or((job, ""));
-    if id.is_empty() {
-        return BTreeSet::new();
-    }
-    let wanted = |name: &str| if namespace.is_empty() { reader.shows(name) } else { name == namespace };
-    let namespaces =
-        state.namespaces().filter(|one| wanted(&one.name) && reader.may(Right::ReadJob(&one.name)));
-    let keys = namespaces.map(|one| JobKey::new(one.name.as_str(), id));
-    keys.flat_map(|key| {
-        state
-            .allocs_of_job(&key)
-            .filter(|alloc| !alloc.is_terminal())
-            .map(|alloc| alloc.node)
-            .collect::<Vec<_>>()
-    })
-    .collect()
+/// The jobs that `id` or `id@namespace` means; `shown` is the namespace that lists are about.
+fn jobs_named(state: &State, job: &str, shown: &str, may: &dyn Fn(Right<'_>) -> bool) -> Vec<JobKey> {
+    let (id, namespace) = job.rsplit_once('@').unwrap_or((job, shown));
+    let wanted = |name: &str| (namespace == "*" || name == namespace) && may(Right::ReadJob(name));
+    let keys =
+        state.namespaces().filter(|one| wanted(&one.name)).map(|one| JobKey::new(one.name.as_str(), id));
+    keys.filter(|key| state.job(key).is_some()).collect()
 }
 
-fn legend(each: usize) -> Markup {
+/// The clients that run a job of the namespaces that are shown.
+fn running(state: &State, reader: &Reader<'_>, job: &str) -> BTreeSet<NodeId> {
+    let mut nodes = BTreeSet::new();
+    for key in jobs_named(state, job, reader.namespace, reader.may) {
+        nodes.extend(state.allocs_of_job(&key).filter(|alloc| !alloc.is_terminal()).map(|alloc| alloc.node));
+    }
+    nodes
+}
+
+/// The reasons that get a letter, that of most clients first.
+fn most_common(reasons: &Reasons) -> Vec<&str> {
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    for reason in reasons.nodes.values().flatten() {
+        *counts.entry(reason.trim()).or_default() += 1;
+    }
+    let mut counts: Vec<_> = counts.into_iter().collect();
+    counts.sort_by_key(|(_, count)| Reverse(*count));
+    counts.into_iter().take(LETTERS.len()).map(|(reason, _)| reason).collect()
+}
+
+fn level_shades() -> Vec<Shade> {
+    let levels = LEVELS.into_iter().enumerate();
+    levels.map(|(at, words)| Shade { class: format!("l{at}"), sign: "", words: words.to_owned() }).collect()
+}
+
+fn reason_shades(common: &[&str]) -> Vec<Shade> {
+    let shade = |class: &str, sign: &'static str, words: &str| Shade {
+        class: class.to_owned(),
+        sign,
+        words: words.to_owned(),
+    };
+    let mut shades = vec![shade("fits", "", "fits")];
+    for (at, reason) in common.iter().enumerate() {
+        shades.push(shade(&format!("r{}", at % 3), LETTERS[at], reason));
+    }
+    shades.push(shade("l0", "?", "another reason"));
+    shades.push(shade("l0", "–", "not ready, or not in its pool and datacenters"));
+    shades
+}
+
+/// The position in [`reason_shades`] of what the scheduler says of a client.
+fn reason_shade(said: Option<&Option<String>>, common: &[&str]) -> usize {
+    match said {
+        Some(None) => 0,
+        Some(Some(reason)) => 1 + common.iter().position(|one| *one == reason.trim()).unwrap_or(common.len()),
+        None => 2 + common.len(),
+    }
+}
+
+/// The shades that are on the map, each with the number of its clients.
+fn legend(shades: &[Shade], groups: &BTreeMap<&str, Vec<Place<'_>>>, each: usize) -> Markup {
+    let mut counts = vec![0_u64; shades.len()];
+    for place in groups.values().flatten() {
+        counts[place.shade] += 1;
+    }
+    let used = shades.iter().zip(counts).filter(|(_, count)| *count > 0);
     html! {
         p .legend {
-            @for (level, words) in ["empty", "up to 25 %", "up to 50 %", "up to 75 %", "up to 90 %", "full"].iter().enumerate() {
-                span { i class=(format!("cell l{level}")) aria-hidden="true" {} (words) }
+            @for (shade, count) in used {
+                span { i class={ "cell " (shade.class) } aria-hidden="true" { (shade.sign) } (shade.words) ": " (count) }
             }
             span { (shape(Mark::Bad)) "down" } span { (shape(Mark::Wait)) "ineligible" } span {
                 (shape(Mark::Busy)) "draining"
@@ -155,42 +247,63 @@ const fn level(full: u64) -> usize {
     }
 }
 
-fn group(by: &str, name: &str, places: &mut [Place<'_>], each: usize, named: bool) -> Markup {
+fn group(
+    by: &str,
+    name: &str,
+    places: &mut [Place<'_>],
+    shades: &[Shade],
+    each: usize,
+    named: bool,
+) -> Markup {
+    let kind = |place: &Place<'_>| (of_node(place.node), Reverse(place.shade), place.has);
     if each == 1 {
         places.sort_by(|a, b| natural(&a.node.name, &b.node.name));
     } else {
-        places.sort_by_key(|place| (of_node(place.node).0, std::cmp::Reverse(place.full), place.node.id));
+        places.sort_by_cached_key(kind);
     }
     let list = list_address(by, name);
-    let alike = places.chunk_by(|one, next| of_node(one.node) == of_node(next.node));
+    let runs = places.chunk_by(|one, next| kind(one) == kind(next));
     html! {
         section .map.named[named] {
             h2 { (or_none(name)) }
-            @for some in alike.flat_map(|alike| alike.chunks(each)) { (cell(&list, some, named)) }
+            @if each == 1 { @for place in places.iter() { (cell(place, &shades[place.shade], named)) } }
+            @else { @for alike in runs { (run(&list, alike, &shades[alike[0].shade], each)) } }
         }
     }
 }
 
-/// One client, or several that are alike. Small cells are skipped by the keyboard, which has the table.
-fn cell(list: &str, group: &[Place<'_>], named: bool) -> Markup {
-    let Some(first) = group.first() else { return html! {} };
-    let (mark, word) = of_node(first.node);
-    let full = group.iter().map(|place| place.full).sum::<u64>() / group.len() as u64;
-    let has = if group.iter().any(|place| place.has) { " has" } else { "" };
-    let (href, title) = if group.len() == 1 {
-        let title =
-            format!("{}: {word}, {full} % full, {}", first.node.name, many(first.allocs, "allocation"));
-        (format!("/ui/clients/{}", first.node.id), title)
-    } else {
-        let title = format!("{} clients: {word}, {full} % full", group.len());
-        (format!("{list}&status={word}"), title)
-    };
+/// The class of a cell, and what is written in it.
+fn look(place: &Place<'_>, shade: &Shade) -> (String, &'static str) {
+    let mark = of_node(place.node).0;
+    let class = format!("{}{}", shade.class, if place.has { " has" } else { "" });
+    (class, if mark == Mark::Ok { shade.sign } else { mark.sign() })
+}
+
+/// One client. Small cells are skipped by the keyboard, which has the table.
+fn cell(place: &Place<'_>, shade: &Shade, named: bool) -> Markup {
+    let ((mark, word), (class, sign)) = (of_node(place.node), look(place, shade));
+    let allocs = many(place.allocs, "allocation");
+    let reason = if shade.sign.is_empty() { String::new() } else { format!("; {}", shade.words) };
+    let title = format!("{}: {word}, {} % full, {allocs}{reason}", place.node.name, place.full);
+    // A link without text is named by its title.
+    let label = (named || !sign.is_empty()).then_some(&title);
     html! {
-        a class=(format!("cell l{}{has}", level(full))) href=(href) title=(title) aria-label=(title) tabindex=[(!named).then_some(-1)] {
+        a class={ "cell " (class) } href=(format!("/ui/clients/{}", place.node.id)) title=(title) aria-label=[label] tabindex=[(!named).then_some(-1)] {
             @if named {
-                b { (first.node.name) }
-                span { @if mark != Mark::Ok { (mark.sign()) " " (word) ", " } (full) " %, " (many(first.allocs, "allocation")) }
-            } @else if mark != Mark::Ok { (mark.sign()) }
+                b { (place.node.name) }
+                span { @if mark != Mark::Ok { (sign) " " (word) ", " } (place.full) " %, " (allocs) (reason) }
+            } @else { (sign) }
+        }
+    }
+}
+
+/// Clients that are alike, as one link with a cell for `each` of them.
+fn run(list: &str, alike: &[Place<'_>], shade: &Shade, each: usize) -> Markup {
+    let (word, (class, sign)) = (of_node(alike[0].node).1, look(&alike[0], shade));
+    let title = format!("{}: {word}, {}", many(alike.len() as u64, "client"), shade.words);
+    html! {
+        a class={ "run " (class) } href={ (list) "&status=" (word) } title=(title) aria-label=(title) tabindex="-1" {
+            @for _ in 0..alike.len().div_ceil(each) { i { (sign) } }
         }
     }
 }

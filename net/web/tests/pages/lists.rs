@@ -38,3 +38,31 @@ fn an_expression_takes_the_place_of_the_words_of_a_filter() {
     assert!(page.contains("node-2") && !page.contains("node-1"), "{page}");
     assert!(listed(&|_| Err("no such field".to_owned())).contains("no such field"));
 }
+
+#[test]
+fn the_map_of_many_clients_takes_a_few_bytes_for_each() {
+    let state = fleet(3_000);
+    let page = read(&|_| true, |reader| web::topology(&state, reader, &ask(&[]), None));
+    assert_eq!(page.html.matches("<i></i>").count(), 1_000);
+    assert!(page.html.len() < 6 * 3_000, "{}", page.html.len());
+}
+
+#[test]
+fn the_map_tells_reasons_apart_by_letters_the_most_common_first() {
+    let state = fleet(5);
+    let said =
+        [None, Some("rack = r1"), Some("memory"), Some("memory")].map(|reason| reason.map(str::to_owned));
+    let nodes = state.nodes().map(|node| node.id).zip(said).collect();
+    let reasons = web::Reasons { group: "g".to_owned(), nodes };
+    let page = text(&read(&|_| true, |reader| web::topology(&state, reader, &ask(&[]), Some(&reasons))));
+    assert!(page.contains("fits: 1 Amemory: 2 Brack = r1: 1 –not ready"), "{page}");
+    assert_eq!(page.matches("; memory").count(), 2, "{page}");
+}
+
+#[test]
+fn the_map_explains_only_jobs_that_the_reader_may_see() {
+    let (state, question) = (super::cluster(), ask(&[("job", "render"), ("colour", "reason")]));
+    assert_eq!(web::mapped_job(&state, &question, "*", &|_| true), Some(testkit::job("render").key()));
+    assert_eq!(web::mapped_job(&state, &question, "*", &|_| false), None);
+    assert_eq!(web::mapped_job(&state, &ask(&[("job", "render")]), "*", &|_| true), None);
+}

@@ -319,7 +319,7 @@ fn foreign_text_never_becomes_markup() {
             web::allocation(&state, reader, &question, id).unwrap(),
             web::clients(&state, reader, &question),
             web::client(&state, reader, &question, node_id).unwrap(),
-            web::topology(&state, reader, &question),
+            web::topology(&state, reader, &question, None),
             web::search(&state, reader, &question),
         ]
         .map(|page| page.html)

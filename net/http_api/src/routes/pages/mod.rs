@@ -33,6 +33,7 @@ enum Source {
     Allocation,
     Client,
     Servers,
+    Map,
     WhatIf,
 }
 
@@ -82,7 +83,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         page("/v1/ui/clients", NODES, Cluster, FLEET, List(web::clients)),
         page("/v1/ui/client/:id", NODES, Cluster, FLEET, Source::Client),
         page("/v1/ui/servers", NODES, Cluster, &[], Source::Servers),
-        page("/v1/ui/topology", NODES, Cluster, FLEET, List(web::topology)),
+        page("/v1/ui/topology", NODES, Cluster, &[Table::Nodes, Table::Allocs, Table::Jobs], Source::Map),
         page("/v1/ui/whatif", &[Capability::OperatorRead], Cluster, WORK, Source::WhatIf),
         page("/v1/ui/quotas", &[Capability::QuotaRead], Cluster, ALL, List(web::quotas)),
         page(

@@ -108,6 +108,18 @@ async fn prepare<C: Cluster>(
                 call.backend.servers().into_iter().map(|one| server(&*call.backend, one)).collect();
             Box::new(move |state, reader, question| web::servers(state, reader, question, &servers))
         }
+        Source::Map => {
+            let job = web::mapped_job(state, question, &call.query.namespace, &|right| {
+                allows(&call.authorized, right)
+            });
+            let reasons = match job {
+                Some(job) => explain::for_map(state, job).await?,
+                None => None,
+            };
+            Box::new(move |state, reader, question| {
+                Ok(web::topology(state, reader, question, reasons.as_ref()))
+            })
+        }
         Source::WhatIf => {
             let answer = simulate(call, state, question).await?;
             Box::new(move |state, reader, question| {

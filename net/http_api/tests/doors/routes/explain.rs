@@ -30,6 +30,15 @@ async fn a_group_that_fits_is_explained_by_its_scores() {
 }
 
 #[tokio::test]
+async fn the_map_is_coloured_by_the_reasons_of_the_explanation() {
+    let world = World::populated().await;
+    let json = get(&world, "/v1/job/too-big/explain").await;
+    let reason = json["Groups"][0]["Nodes"][0]["Reason"].as_str().unwrap();
+    let map = get(&world, "/v1/ui/topology?job=too-big&colour=reason").await;
+    assert!(map["html"].as_str().unwrap().contains(&format!(">A</i>{}: 1", reason.trim())), "{map}");
+}
+
+#[tokio::test]
 async fn a_group_that_does_not_fit_says_what_would_help() {
     let world = World::populated().await;
     let json = get(&world, "/v1/job/too-big/explain").await;
