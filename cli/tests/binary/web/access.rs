@@ -176,6 +176,8 @@ pub(super) fn administration() {
         browser.keys(ENTER);
         browser.click("team");
         browser.click("Save");
+        // Until the list is back, "team" may be a link to the role or the policy.
+        browser.until("$('h1').textContent === 'Administration'");
         browser.click("team");
     }
     browser.see("Namespace team");

@@ -21,6 +21,16 @@ const CONTROL: char = '\u{e009}';
 const PRELUDE: &str =
     "const $ = (s) => document.querySelector(s), $$ = (s) => [...document.querySelectorAll(s)];";
 
+/// Notes the element that is about to be clicked, until it was. A click that lands elsewhere, because the page has changed
+/// since the element's position was taken, has no effect.
+const AIM: &str = "(element) => { \
+    if (!('aim' in window)) addEventListener('click', (event) => { \
+        if (!window.aim || window.aim.contains(event.target)) return void (window.aim = null); \
+        event.preventDefault(); \
+        event.stopImmediatePropagation(); \
+    }, true); \
+    return (window.aim = element); }";
+
 pub(super) struct Browser {
     session: String,
     /// The address of the agent, with the prefix of a proxy.
@@ -166,12 +176,16 @@ impl Browser {
         self.until(&format!("document.body.innerText.includes({})", json!(text)));
     }
 
+    /// Clicks an element, again if it has moved away under the pointer.
     #[track_caller]
-    fn on_element(&self, expression: &str, action: &str, body: Value) {
+    fn click_element(&self, expression: &str) {
         self.retry(expression, || {
-            let element = self.truthy(expression)?;
+            let element = self.truthy(&format!("({AIM})({expression})"))?;
             let id = text(element.as_object().unwrap().values().next().unwrap());
-            self.try_command(&format!("element/{id}/{action}"), &body)
+            self.try_command(&format!("element/{id}/click"), &json!({}))?;
+            // Only a click that hit can have made the document go away.
+            let missed = self.try_eval("Boolean(window.aim)").is_ok_and(|aims| aims == true);
+            if missed { Err("the click missed".to_owned()) } else { Ok(element) }
         });
     }
 
@@ -183,13 +197,13 @@ impl Browser {
             "c.checkVisibility() && !c.disabled && (c.ariaLabel ?? c.textContent.trim()) === {}",
             json!(name)
         );
-        self.on_element(&format!("{controls}.find((c) => {is_it})"), "click", json!({}));
+        self.click_element(&format!("{controls}.find((c) => {is_it})"));
     }
 
     /// Clicks the button of the open dialog, and waits until the change is made.
     #[track_caller]
     pub(super) fn submit(&self) {
-        self.on_element("$('dialog[open] [type=submit]')", "click", json!({}));
+        self.click_element("$('dialog[open] [type=submit]')");
         self.until("!$('dialog[open]')");
     }
 
@@ -202,11 +216,7 @@ impl Browser {
     /// Replaces the text of a field.
     #[track_caller]
     pub(super) fn fill(&self, selector: &str, text: &str) {
-        self.on_element(
-            &format!("$$({}).findLast((field) => field.checkVisibility())", json!(selector)),
-            "click",
-            json!({}),
-        );
+        self.click_element(&format!("$$({}).findLast((field) => field.checkVisibility())", json!(selector)));
         self.eval("document.activeElement.select()");
         self.insert(text);
     }
