@@ -45,7 +45,11 @@ pub fn shell(path: &str) -> String {
                 script type="module" src=(file("js")) {}
             }
             body {
-                div #page { noscript { "This page needs JavaScript." } }
+                div #page {
+                    // Painted while the script asks for the page.
+                    header #top { a .brand { "nomadctl" } }
+                    noscript { "This page needs JavaScript." }
+                }
                 div #announcement .unseen role="status" {}
                 (dialogs())
             }
@@ -83,6 +87,7 @@ mod tests {
     #[test]
     fn files_are_named_relative_to_the_page_and_nothing_is_inline() {
         assert!(shell("/ui/jobs").contains("src=\"files/nomadctl-"));
+        assert!(shell("/ui/jobs").contains("<header id=\"top\">"));
         let deep = shell("/ui/jobs/a/b@default");
         assert!(
             deep.contains("src=\"../files/nomadctl-") && !deep.contains("http") && !deep.contains("style=")

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 use std::time::{Duration, Instant, SystemTime};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::browser::Browser;
 use super::site::{Site, client, register_mock, text};
@@ -15,8 +15,12 @@ use crate::process::eventually;
 
 /// Opens a page, and returns the milliseconds from the start of the navigation until it was painted.
 fn paint_time(browser: &Browser, path: &str) -> f64 {
+    // The first paint is that of the shell, so the frame that has the heading is looked for.
+    let source = "new MutationObserver(() => document.querySelector('h1') && requestAnimationFrame(() => \
+        setTimeout(() => (window.painted ??= performance.now())))).observe(document, { childList: true, subtree: true })";
+    browser.devtools("Page.addScriptToEvaluateOnNewDocument", json!({ "source": source }));
     browser.open(path);
-    browser.until("performance.getEntriesByName('first-contentful-paint')[0].startTime").as_f64().unwrap()
+    browser.until("window.painted").as_f64().unwrap()
 }
 
 /// Prints the size of the script, without comments and blank lines, and of the style sheet.
@@ -58,7 +62,7 @@ pub(super) fn first_page() {
         figure(&format!("{visit} page, bytes"), bytes as f64, most_bytes as f64);
         figure(&format!("{visit} page, requests"), sizes.len() as f64, most_requests as f64);
         assert!(bytes <= most_bytes && sizes.len() <= most_requests, "{sizes:?}");
-        let first = browser.eval("performance.getEntriesByType('paint')[0].startTime");
+        let first = browser.until("performance.getEntriesByType('paint')[0].startTime");
         figure(&format!("{visit} page, first paint, ms"), first.as_f64().unwrap(), 150.0);
         figure(&format!("{visit} page complete, ms"), painted, 250.0);
     }
