@@ -65,6 +65,8 @@ pub(super) fn first_page() {
         let first = browser.until("performance.getEntriesByType('paint')[0].startTime");
         figure(&format!("{visit} page, first paint, ms"), first.as_f64().unwrap(), 150.0);
         figure(&format!("{visit} page complete, ms"), painted, 250.0);
+        // The browser loads the icon when it likes, and the next visit must find it in the cache.
+        browser.eval("fetch($('[rel=icon]').href).then((icon) => icon.text())");
     }
     figure(
         "next page, ms",
