@@ -1,10 +1,12 @@
 //! Drainer: empties nodes, a few allocations of each group at a time, all that is left at the deadline.
 //!
 //! ```text
-//!  drain set ──▶ services move, batch work goes on, system jobs leave last ──▶ all gone ──▶ drain over
+//!  drain set ──▶ services move, batch work goes on, system jobs leave last ──▶ all stop ──▶ drain over
 //!                     │ max_parallel of a group at a time                          ▲
 //!                     └── deadline ──▶ everything leaves ──────────────────────────┘
 //! ```
+//!
+//! As in Nomad, a drain is over once everything has been told to stop; tasks may still be shutting down then.
 //!
 //! Batch work that has not ended by the deadline is stopped for good, as in Nomad: it may have had effects already, and is not
 //! begun anew elsewhere.
@@ -140,7 +142,7 @@ fn needs_storage_plugins(state: &State, now: Timestamp, node: NodeId, drain: &Dr
             || crate::csi::is_releasing(state, node))
 }
 
-/// Adds what may move off `node` now; returns whether anything is left on it that has to go.
+/// Adds what may move off `node` now; returns whether anything on it has yet to be told to stop.
 fn plan_node(state: &State, now: Timestamp, node: &Node, moves: &mut Moves) -> bool {
     let Some(drain) = &node.drain else { return true };
     let forced = is_forced(drain, now);
@@ -152,7 +154,7 @@ fn plan_node(state: &State, now: Timestamp, node: &Node, moves: &mut Moves) -> b
         if kind.is_system() && drain.ignore_system_jobs {
             continue;
         }
-        left = true;
+        left |= !alloc.is_terminal();
         if runs_storage_plugin(alloc) && needs_storage_plugins(state, now, node.id, drain) {
             continue;
         }

@@ -11,7 +11,7 @@ use state::{Builder, Command, State};
 use testkit::{alloc, alloc_id, group, job, node, node_id, running};
 
 use crate::cluster::Cluster;
-use crate::servers::{add_node, register};
+use crate::servers::{add_node, register, stop};
 
 const NOW: Timestamp = Timestamp(1_000_000_000_000);
 
@@ -171,4 +171,23 @@ fn the_end_of_a_drain_says_whether_its_time_was_over() {
     drain(&mut cluster, Some(Nanos::from_mins(60)));
     drain(&mut cluster, None);
     assert_eq!(last(&cluster), ("Node drain disabled".to_owned(), None));
+}
+
+#[test]
+fn a_drain_is_over_once_everything_is_told_to_stop_and_system_jobs_are_told_last() {
+    let mut cluster = Cluster::new(1);
+    add_node(&mut cluster, 1);
+    register(&mut cluster, testkit::batch_job("sums"), 1);
+    register(&mut cluster, testkit::system_job("logs"), 2);
+    obey(&mut cluster);
+    drain(&mut cluster, Some(Nanos::from_mins(60)));
+    let drains = |cluster: &Cluster| cluster.state.node(node_id(1)).expect("it is there").drain.is_some();
+    stop(&mut cluster, "sums", 3);
+    assert!(cluster.show("sums").contains("node-1 stop/running"), "{}", cluster.show("sums"));
+    assert!(cluster.show("logs").contains("node-1 run/running"), "{}", cluster.show("logs"));
+    assert!(drains(&cluster));
+    obey(&mut cluster);
+    pass(&mut cluster, 2);
+    assert!(cluster.show("logs").contains("node-1 stop/running"), "{}", cluster.show("logs"));
+    assert!(!drains(&cluster));
 }
