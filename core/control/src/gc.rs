@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use model::{ClientStatus, Eval, JobKey, Nanos, NodeStatus, Timestamp};
+use model::{ClientStatus, Deployment, Eval, JobKey, Nanos, NodeStatus, Timestamp};
 use state::apply::{AclCommand, GcBatch};
 use state::{Command, State};
 
@@ -76,16 +76,20 @@ pub fn collect(state: &State, now: Timestamp, options: &GcOptions) -> Vec<Comman
         evals.extend(state.evals_of_job(key).map(|eval| eval.id));
         allocs.extend(state.allocs_of_job(key).map(|alloc| alloc.id));
     }
-    batch.evals = evals.into_iter().collect();
-    batch.allocs = allocs.into_iter().collect();
-    batch.jobs = jobs.into_iter().collect();
     batch.deployments = state
         .deployments()
         .filter(|deployment| !deployment.status.is_active())
         .filter(|deployment| now.since(deployment.modify_time) >= options.deployments)
-        .filter(|deployment| state.allocs_of_deployment(deployment.id).all(|alloc| alloc.is_terminal()))
+        .filter(|deployment| {
+            let mut its = state.allocs_of_deployment(deployment.id);
+            its.all(|alloc| allocs.contains(&alloc.id) && state.is_released(alloc))
+        })
+        .filter(|deployment| !is_last_of_living_job(state, deployment))
         .map(|deployment| deployment.id)
         .collect();
+    batch.evals = evals.into_iter().collect();
+    batch.allocs = allocs.into_iter().collect();
+    batch.jobs = jobs.into_iter().collect();
     batch.nodes = state
         .nodes()
         .filter(|node| node.status == NodeStatus::Down && now.since(node.status_updated_at) >= options.nodes)
@@ -96,6 +100,13 @@ pub fn collect(state: &State, now: Timestamp, options: &GcOptions) -> Vec<Comman
     let tokens = state.has_expired_acl_tokens(since);
     let tokens = tokens.then_some(Command::Acl(AclCommand::CollectTokens { since }));
     split(batch).into_iter().chain(tokens).collect()
+}
+
+/// Whether a deployment is the one that the status of a job shows, and that job is not dead.
+fn is_last_of_living_job(state: &State, deployment: &Deployment) -> bool {
+    let job = state.job(&deployment.job);
+    job.is_some_and(|job| job.status != "dead" && job.create_index == deployment.job_create_index)
+        && state.latest_deployment(&deployment.job).is_some_and(|last| last.id == deployment.id)
 }
 
 /// Dead jobs none of whose evaluations and allocations is needed or young.
@@ -148,15 +159,15 @@ fn old_eval(
     })
 }
 
-/// Jobs go with the last of their evaluations, so they come last.
+/// The state keeps whatever an allocation refers to, so allocations come first and jobs last.
 fn split(batch: GcBatch) -> Vec<Command> {
     let mut commands = Vec::new();
     let mut push = |batch: GcBatch| commands.push(Command::Gc(batch));
-    for evals in batch.evals.chunks(BATCH) {
-        push(GcBatch { evals: evals.to_vec(), ..GcBatch::default() });
-    }
     for allocs in batch.allocs.chunks(BATCH) {
         push(GcBatch { allocs: allocs.to_vec(), ..GcBatch::default() });
+    }
+    for evals in batch.evals.chunks(BATCH) {
+        push(GcBatch { evals: evals.to_vec(), ..GcBatch::default() });
     }
     for deployments in batch.deployments.chunks(BATCH) {
         push(GcBatch { deployments: deployments.to_vec(), ..GcBatch::default() });
@@ -210,6 +221,34 @@ mod tests {
         };
         assert_eq!(collected(ClientStatus::Running), []);
         assert!(!collected(ClientStatus::Complete).is_empty());
+    }
+
+    #[test]
+    fn evaluations_and_deployments_go_with_their_allocations_but_for_the_last_deployment() {
+        let now = Timestamp(1) + Nanos::from_mins(48 * 60);
+        let node = testkit::node(1);
+        let job = Arc::new(model::Job { status: "running".to_owned(), ..testkit::job("web") });
+        let over = |number: u64| Deployment {
+            status: model::DeploymentStatus::Successful,
+            create_index: number,
+            modify_time: Timestamp(1),
+            ..testkit::deployment(number, &job)
+        };
+        let left = |ended: Timestamp| {
+            let eval =
+                Eval { status: EvalStatus::Complete, modify_time: Timestamp(1), ..testkit::eval(1, &job) };
+            let mut alloc = testkit::finished(testkit::alloc(&job, 0, &node), false, ended);
+            (alloc.eval, alloc.deployment, alloc.modify_time) = (eval.id, over(1).id, ended);
+            let built = state::Builder::new().node(node.clone()).job(Arc::clone(&job)).eval(eval);
+            let mut state = built.deployment(over(1)).deployment(over(2)).alloc(alloc).build();
+            for command in collect(&state, now, &GcOptions::default()) {
+                let _applied = state.apply(state.index + 1, &state::Entry { now, command });
+            }
+            let deployments = [1, 2].map(|number| state.deployment(over(number).id).is_some());
+            (state.alloc_count(), state.evals().count(), deployments)
+        };
+        assert_eq!(left(now), (1, 1, [true, true]));
+        assert_eq!(left(Timestamp(1)), (0, 0, [false, true]));
     }
 
     #[test]
