@@ -1,6 +1,6 @@
 //! Deployments.
 
-use model::{Deployment, DeploymentGroup};
+use model::{Deployment, DeploymentGroup, DeploymentStatus, Timestamp};
 use serde_json::{Map, Value, json};
 
 use super::{list, time};
@@ -8,8 +8,11 @@ use super::{list, time};
 /// One deployment.
 #[must_use]
 pub fn deployment(deployment: &Deployment) -> Value {
-    let groups: Map<String, Value> =
-        deployment.groups.iter().map(|(name, progress)| (name.to_string(), group(progress))).collect();
+    let groups: Map<String, Value> = deployment
+        .groups
+        .iter()
+        .map(|(name, progress)| (name.to_string(), group(deployment, progress)))
+        .collect();
     json!({
         "CreateIndex": deployment.create_index, "CreateTime": deployment.create_time.0,
         "EvalPriority": deployment.eval_priority, "ID": deployment.id.to_string(), "IsMultiregion": false,
@@ -36,13 +39,45 @@ pub fn deployment_status(deployment: &Deployment) -> Value {
     })
 }
 
-fn group(group: &DeploymentGroup) -> Value {
+/// When a group has to have made progress. A pause starts its time anew, which the state records only when it is resumed.
+fn progress_by(deployment: &Deployment, group: &DeploymentGroup) -> Timestamp {
+    if deployment.status == DeploymentStatus::Paused && !group.require_progress_by.is_never() {
+        deployment.modify_time + group.progress_deadline
+    } else {
+        group.require_progress_by
+    }
+}
+
+fn group(deployment: &Deployment, group: &DeploymentGroup) -> Value {
     json!({
         "AutoPromote": group.auto_promote, "AutoRevert": group.auto_revert,
         "DesiredCanaries": group.desired_canaries, "DesiredTotal": group.desired_total,
         "HealthyAllocs": group.healthy, "PlacedAllocs": group.placed,
         "PlacedCanaries": list(group.placed_canaries.iter().map(|id| id.to_string().into()).collect()),
         "ProgressDeadline": group.progress_deadline.0, "Promoted": group.promoted,
-        "RequireProgressBy": time(group.require_progress_by), "UnhealthyAllocs": group.unhealthy,
+        "RequireProgressBy": time(progress_by(deployment, group)), "UnhealthyAllocs": group.unhealthy,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use model::Nanos;
+
+    use super::*;
+
+    #[test]
+    fn a_pause_moves_the_progress_deadline_of_what_was_placed() {
+        let at = |minutes: i64| Timestamp(1) + Nanos::from_mins(minutes);
+        let shown = |status: DeploymentStatus, by: Timestamp| {
+            let mut one =
+                Deployment { status, modify_time: at(4), ..testkit::deployment(1, &testkit::job("web")) };
+            for group in one.groups.values_mut() {
+                (group.progress_deadline, group.require_progress_by) = (Nanos::from_mins(10), by);
+            }
+            deployment(&one)["TaskGroups"]["web"]["RequireProgressBy"].clone()
+        };
+        assert_eq!(shown(DeploymentStatus::Running, at(10)), time(at(10)));
+        assert_eq!(shown(DeploymentStatus::Paused, at(10)), time(at(14)));
+        assert_eq!(shown(DeploymentStatus::Paused, Timestamp::NEVER), Value::Null);
+    }
 }
