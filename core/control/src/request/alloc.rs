@@ -72,8 +72,10 @@ pub(crate) fn merge_updates(
     let mut triggers = BTreeMap::new();
     let mut kept = Vec::with_capacity(updates.len());
     let mut reported = BTreeSet::new();
-    for (node, update) in updates {
+    for (node, mut update) in updates {
         let Some(alloc) = state.alloc(update.id).filter(|alloc| alloc.node == node) else { continue };
+        // A client repeats its verdict in every report; one that an operator gave since then stands.
+        update.healthy = update.healthy.filter(|(_, time)| !is_judged_after(alloc, *time));
         // What follows another report of the same allocation may take that one back.
         if reported.insert(alloc.id) && is_known(state, alloc, &update) {
             reported.remove(&alloc.id);
@@ -88,6 +90,11 @@ pub(crate) fn merge_updates(
     let evals =
         triggers.into_values().map(|(job, trigger)| eval_of(now, ids.next_id(), &job, trigger)).collect();
     Command::UpdateAllocs { updates: kept, evals }
+}
+
+/// Whether the health of an allocation was decided later than `time`.
+fn is_judged_after(alloc: &Alloc, time: Timestamp) -> bool {
+    alloc.health.is_some_and(|health| health.healthy.is_some() && health.time > time)
 }
 
 /// Whether a report changes nothing: a client that comes back tells everything once more.

@@ -1,10 +1,10 @@
 //! Deployments that wait: for people, for consensus.
 
-use control::{Event, LeaderCall};
+use control::{Event, LeaderCall, request};
 use expect_test::expect;
 use model::{AllocUpdate, ClientStatus, Deployment, Job, JobKey, Nanos, Reschedule};
 use state::Command;
-use testkit::node_id;
+use testkit::{eval_id, node_id};
 
 use crate::cluster::{Cluster, Consensus};
 use crate::servers::{add_node, counted, register, report_all_healthy};
@@ -137,4 +137,29 @@ fn an_unhealthy_allocation_that_runs_on_is_replaced_after_the_delay() {
         1 × node-1 stop/running
     "#]]
     .assert_eq(&cluster.show("web"));
+}
+
+#[test]
+fn the_verdict_of_an_operator_outlasts_the_one_that_a_client_repeats() {
+    let mut cluster = Cluster::new(1);
+    add_node(&mut cluster, 1);
+    register(&mut cluster, counted("web", 2), 1);
+    let (id, judged) = (cluster.state.allocs().next().expect("an instance").id, cluster.now);
+    let report = |cluster: &mut Cluster| {
+        let update =
+            AllocUpdate { healthy: Some((true, judged)), ..testkit::update(id, ClientStatus::Running) };
+        let call = cluster.call();
+        cluster.send(Event::Call {
+            id: call,
+            call: LeaderCall::UpdateAllocs { node: node_id(1), seen: 0, updates: vec![update] },
+        });
+        cluster.state.alloc(id).and_then(|alloc| alloc.health?.healthy)
+    };
+    assert_eq!(report(&mut cluster), Some(true));
+    cluster.pass(Nanos::from_secs(1));
+    let rollout = deployment(&cluster).id;
+    let verdict =
+        request::set_alloc_health(&cluster.state, cluster.now, rollout, vec![], vec![id], eval_id(2));
+    cluster.commit(verdict.expect("it is active"));
+    assert_eq!(report(&mut cluster), Some(false));
 }
