@@ -2,7 +2,7 @@
 //!
 //! Restarts are counted in windows of `interval`, which begin with the first restart after the last window.
 //! Beyond `attempts` the task fails, or waits for the next window (`mode = "delay"`).
-//! Limits: a task is restarted at most `attempts` times in a window; a delay of up to a quarter is added, so
+//! Limits: a task is restarted at most `attempts` times in a window; up to a quarter is added to `delay`, so
 //! that tasks that failed together do not start together.
 
 use model::{Name, Nanos, Restart, Timestamp, splitmix};
@@ -112,7 +112,7 @@ impl RestartTracker {
         }
         let reason = Name::from("Exceeded allowed attempts, applying a delay");
         let rest = (self.window + self.policy.interval).since(now);
-        Verdict::Restart { delay: self.jitter(rest.max(self.policy.delay)), reason }
+        Verdict::Restart { delay: rest.max(self.policy.delay), reason }
     }
 
     fn jitter(&mut self, delay: Nanos) -> Nanos {

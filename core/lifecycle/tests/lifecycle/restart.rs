@@ -149,7 +149,7 @@ fn mode_delay_waits_for_the_next_window() {
                 report pending (No tasks have started) web=pending
             5m0s (tick)
                 report pending (No tasks have started) web=pending unhealthy
-            10m42.8s (tick)
+            10m1s (tick)
                 web: prepare
             20m0s web prepared
                 web: start
