@@ -19,7 +19,7 @@ const NOMAD: &str = "nomad";
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AlgorithmError {
     /// There is no such algorithm.
-    #[error("invalid scheduler algorithm {0:?}: binpack and spread exist")]
+    #[error("invalid scheduler algorithm: {0} (binpack and spread exist)")]
     Algorithm(String),
     /// There is no such score.
     #[error("invalid binpack score {0:?}: pack and nomad exist")]
@@ -212,7 +212,7 @@ mod tests {
         let refused = |algorithm: &str, score: &str| {
             config(algorithm, score).stored(&config("pack", "")).unwrap_err().to_string()
         };
-        assert_eq!(refused("best", ""), "invalid scheduler algorithm \"best\": binpack and spread exist");
+        assert_eq!(refused("best", ""), "invalid scheduler algorithm: best (binpack and spread exist)");
         assert_eq!(refused("pack", "best"), "invalid binpack score \"best\": pack and nomad exist");
         let alone = pool("", "pack").stored(None, &config("pack", ""));
         assert_eq!(alone.unwrap_err(), AlgorithmError::ScoreAlone);

@@ -75,7 +75,7 @@ async fn clients_see_two_algorithms_and_change_the_score_of_binpack_only_by_its_
     ];
     assert_eq!(seen, expected);
     let refused = world.ask("PUT", PATH, Some(json!({ "SchedulerAlgorithm": "best" }).to_string())).await;
-    let text = "invalid scheduler algorithm \"best\": binpack and spread exist";
+    let text = "invalid scheduler algorithm: best (binpack and spread exist)";
     assert_eq!((refused.status, refused.text.as_str()), (400, text));
 }
 
