@@ -6,7 +6,7 @@ use super::{Action, Event, Exit, Step, StopCause, TaskRules};
 use crate::restart::{Ended, RestartTracker, RestartWindow, Verdict};
 
 /// Why a task is stopped whose group has run for as long as it may, as the API words it.
-pub const EXPIRED: &str = "allocation exceeded max_run_duration";
+pub const EXPIRED: &str = TaskEventKind::EXPIRED;
 
 /// How long after the kill timeout a driver may take before the task is destroyed.
 pub const STOP_MARGIN: Nanos = Nanos::from_secs(5);

@@ -134,4 +134,6 @@ pub enum TaskEventKind {
 impl TaskEventKind {
     /// The type of a wrong `config` block. It travels as a [`Self::Hook`], which older servers can read.
     pub const FAILED_VALIDATION: &str = "Failed Validation";
+    /// The reason of a [`Self::Killing`] whose group has run for as long as it may. Every other reason fails the task.
+    pub const EXPIRED: &str = "allocation exceeded max_run_duration";
 }

@@ -202,6 +202,8 @@ fn killing(kill_timeout: Nanos, reason: &str) -> Words {
     let words =
         Words::new("Killing", display).field("KillTimeout", kill_timeout.0).field("KillReason", reason);
     let words = if reason.is_empty() { words } else { words.detail("kill_reason", reason) };
+    let fails = !reason.is_empty() && reason != TaskEventKind::EXPIRED;
+    let words = if fails { words.field("FailsTask", true).detail("fails_task", true) } else { words };
     if kill_timeout == Nanos::ZERO { words } else { words.detail("kill_timeout", kill_timeout) }
 }
 
@@ -265,5 +267,18 @@ mod tests {
         let kill_timeout = Nanos::from_secs(5);
         let killing = event(TaskEventKind::Killing { kill_timeout, reason: reason.into() });
         assert_eq!(killing["DisplayMessage"], reason);
+    }
+
+    #[test]
+    fn a_kill_says_whether_it_fails_the_task() {
+        let fails = |reason: &str| {
+            let kind = TaskEventKind::Killing { kill_timeout: Nanos::from_secs(5), reason: reason.into() };
+            let event = task_event(&TaskEvent { time: Timestamp(7), kind });
+            (event["FailsTask"].clone(), event["Details"]["fails_task"].clone())
+        };
+        assert_eq!(fails("Template script failed, task is being killed"), (json!(true), json!("true")));
+        for harmless in ["", TaskEventKind::EXPIRED] {
+            assert_eq!(fails(harmless), (json!(false), Value::Null));
+        }
     }
 }
