@@ -94,7 +94,7 @@ impl Drivers {
             .or_else(|| self.external().into_iter().find(|driver| driver.name() == name))
     }
 
-    /// Returns what the drivers say about themselves, absent ones included.
+    /// Returns what the drivers say about themselves, absent ones included and denied ones left out.
     pub(crate) async fn fingerprint(&self) -> BTreeMap<Name, DriverInfo> {
         let now = clock::now();
         let mut found = BTreeMap::new();
@@ -114,6 +114,7 @@ impl Drivers {
         found.extend(
             left_out.map(|(name, why)| (Name::from(name.as_str()), info(&Fingerprint::undetected(why), now))),
         );
+        found.retain(|name, _| !is_built_in(name) || self.filter.allows(name));
         found.extend(self.fingerprint_plugins().await);
         found
     }
@@ -230,5 +231,24 @@ fn info(fingerprint: &Fingerprint, now: model::Timestamp) -> DriverInfo {
         description: Name::from(fingerprint.description.as_str()),
         updated_at: now,
         attributes: attributes.map(|(k, v)| (Name::from(k.as_str()), Name::from(v.as_str()))).collect(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_denied_driver_is_not_listed_and_one_that_is_off_is() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let mut config = Config::new(dir.path().join("state"), dir.path().join("alloc"));
+        for row in &DRIVERS {
+            (row.switch_off)(&mut config.drivers);
+        }
+        config.drivers.filter.denied = ["docker", "raw_exec"].map(str::to_owned).into();
+        let found = Drivers::new(&config).fingerprint().await;
+        let listed: Vec<String> =
+            found.iter().map(|(name, info)| format!("{name} {}", info.description)).collect();
+        assert_eq!(listed, ["exec disabled", "java disabled", "qemu disabled"]);
     }
 }
