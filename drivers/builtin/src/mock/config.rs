@@ -55,6 +55,8 @@ pub(super) struct Config {
     pub(super) kill_after: Duration,
     pub(super) plugin_exit_after: Option<Duration>,
     pub(super) signal_error: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) exec_command: Option<Box<Command>>,
 }
 
 /// What runs, prints and exits: the task, or a command in it.
@@ -95,6 +97,7 @@ impl Config {
             kill_after: span("kill_after"),
             plugin_exit_after: decoded.duration("plugin_exit_after").filter(|span| !span.is_zero()),
             signal_error: filled(decoded.text("signal_error")),
+            exec_command: decoded.block("exec_command").map(|block| Box::new(command(&block))),
         })
     }
 }

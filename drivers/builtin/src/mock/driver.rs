@@ -16,7 +16,7 @@ use tokio::time::Instant;
 use super::config::Config;
 use super::fingerprint::fingerprint;
 use super::handle::{State, Task};
-use super::output;
+use super::{exec, output};
 
 const NAME: &str = "mock_driver";
 
@@ -97,7 +97,7 @@ impl Driver for Mock {
     }
 
     fn capabilities(&self) -> Capabilities {
-        Capabilities { send_signals: true, exec: false, fs_isolation: self.options.fs_isolation }
+        Capabilities { send_signals: true, exec: true, fs_isolation: self.options.fs_isolation }
     }
 
     fn fingerprint(&self) -> BoxFuture<'_, Fingerprint> {
@@ -138,12 +138,9 @@ impl Driver for Mock {
     fn exec<'a>(
         &'a self,
         id: &'a TaskId,
-        _request: ExecRequest,
+        request: ExecRequest,
     ) -> BoxFuture<'a, Result<ExecSession, TaskError>> {
-        let reason = "an imagined task runs no commands".to_owned();
-        Box::pin(
-            async move { Err(self.task(id).err().unwrap_or(TaskError::Failed { id: id.clone(), reason })) },
-        )
+        Box::pin(async move { exec::start(id.clone(), self.task(id)?, request.terminal.is_some()) })
     }
 
     fn stats<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<TaskStats, TaskError>> {

@@ -10,7 +10,7 @@ use tokio::sync::watch;
 use tokio::task::AbortHandle;
 use tokio::time::Instant;
 
-use super::config::Config;
+use super::config::{Command, Config};
 use super::plan::{End, Plan};
 
 /// The driver's part of a handle: enough to go on with the same plan.
@@ -98,6 +98,19 @@ impl Task {
             pids: 1,
             processes: Vec::new(),
             at_ns: now_ns(),
+        })
+    }
+
+    /// Returns what every command in the task does.
+    ///
+    /// # Errors
+    /// [`TaskError::NotRunning`] at the end, and a failure if the task has no `exec_command`.
+    pub(super) fn exec_command(&self) -> Result<Command, TaskError> {
+        self.running()?;
+        let command = self.state.config.exec_command.as_deref().cloned();
+        command.ok_or_else(|| TaskError::Failed {
+            id: self.id.clone(),
+            reason: "its config has no exec_command".to_owned(),
         })
     }
 

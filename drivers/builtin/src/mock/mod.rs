@@ -4,6 +4,7 @@
 
 pub(crate) mod config;
 mod driver;
+mod exec;
 mod fingerprint;
 mod handle;
 mod output;

@@ -8,8 +8,8 @@ use std::time::Duration;
 use driver::conformance::{self, Fixture, Script};
 use driver::signal::Signal;
 use driver::{
-    ConfigMap, Driver, Health, LogConfig, Resources, StartError, StopRequest, TaskConfig, TaskDirs,
-    TaskError, TaskId,
+    ConfigMap, Driver, ExecRequest, Health, LogConfig, Resources, StartError, StopRequest, TaskConfig,
+    TaskDirs, TaskError, TaskId,
 };
 use serde_json::{Value, json};
 
@@ -70,6 +70,10 @@ impl Fixture for MockFixture {
     }
 
     fn survives(&self) -> bool {
+        false
+    }
+
+    fn runs_programs(&self) -> bool {
         false
     }
 
@@ -222,4 +226,25 @@ async fn the_driver_can_be_shut_down_for_a_while() {
     assert_eq!(mock.fingerprint().await.health, Health::Unhealthy);
     tokio::time::sleep(Duration::from_secs(31)).await;
     assert_eq!(mock.fingerprint().await.health, Health::Healthy);
+}
+
+#[tokio::test]
+async fn a_command_does_what_its_block_says_and_ends_with_its_task() {
+    let dir = tempfile::tempdir().expect("directory");
+    let mock = Mock::new(MockOptions::default());
+    let start = |name: &str, command: Value| {
+        mock.start(task(dir.path(), name, json!({"run_for": "1h", "exec_command": [command]})))
+    };
+    let read = |from: std::os::fd::OwnedFd| std::io::read_to_string(std::fs::File::from(from)).expect("text");
+
+    let command = json!({"stdout_string": "out", "stderr_string": "err", "exit_code": 3});
+    let id = start("quick", command).await.expect("start").id;
+    let session = mock.exec(&id, ExecRequest::default()).await.expect("a command");
+    assert_eq!(session.exit.await.expect("exit").exit_code, 3);
+    assert_eq!([read(session.output), read(session.errors.expect("errors"))], ["out", "err"]);
+
+    let id = start("slow", json!({"run_for": "1h"})).await.expect("start").id;
+    let session = mock.exec(&id, ExecRequest::default()).await.expect("a command");
+    mock.signal(&id, Signal::KILL).await.expect("a signal");
+    assert!(matches!(session.exit.await, Err(TaskError::NotRunning(_))));
 }

@@ -205,7 +205,7 @@ async fn read_all(from: OwnedFd) -> String {
 async fn command(fixture: &dyn Fixture, case: &'static str) -> Verdict {
     let Some(running) = start(fixture, case, &Script::Run).await else { return Verdict::NotApplicable };
     let (driver, id) = (running.driver.clone(), running.task.id.clone());
-    if !driver.capabilities().exec {
+    if !driver.capabilities().exec || !fixture.runs_programs() {
         let refused = driver.exec(&id, request(&["true"])).await;
         assert!(matches!(refused, Err(TaskError::Failed { .. })), "{case}");
         running.end(fixture).await;
@@ -246,7 +246,7 @@ async fn command(fixture: &dyn Fixture, case: &'static str) -> Verdict {
 
 async fn terminal(fixture: &dyn Fixture, case: &'static str) -> Verdict {
     let Some(running) = start(fixture, case, &Script::Run).await else { return Verdict::NotApplicable };
-    if !running.driver.capabilities().exec {
+    if !running.driver.capabilities().exec || !fixture.runs_programs() {
         running.end(fixture).await;
         return Verdict::NotApplicable;
     }

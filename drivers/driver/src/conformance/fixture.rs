@@ -38,6 +38,11 @@ pub trait Fixture: Send + Sync {
     /// Returns whether tasks outlive the driver, so that [`Driver::recover`] can find them.
     fn survives(&self) -> bool;
 
+    /// Returns whether a command in a task is the program that was asked for; the mock only pretends.
+    fn runs_programs(&self) -> bool {
+        true
+    }
+
     /// Returns the host's pids of processes that the task itself knows by these.
     fn host_pids(&self, task: &TaskConfig, pids: &[i32]) -> Vec<i32> {
         let _ = task;
