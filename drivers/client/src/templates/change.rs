@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use tokio::net::unix::pipe;
 
 use super::Notes;
-use super::notes::template_event;
+use super::notes::{hook_failure, template_event};
 use super::plan::Plan;
 use crate::shared::Shared;
 use crate::task::AllocContext;
@@ -164,14 +164,7 @@ async fn run(shared: &Arc<Shared>, context: &AllocContext, notes: &Notes, script
         Ok(Err(problem)) => problem,
         Err(_) => format!("it took longer than {}", script.timeout),
     };
-    let message = Name::from(format!("Template ran script {called} on change but {problem}"));
-    notes
-        .note(TaskEventKind::Hook {
-            kind: Name::from("Task hook failed"),
-            details: [(Name::from("message"), Name::clone(&message))].into(),
-            message,
-        })
-        .await;
+    notes.note(hook_failure(format!("Template ran script {called} on change but {problem}"))).await;
     if script.fail_on_error {
         let reason = Name::from("Template script failed, task is being killed");
         notes.tell(Event::Fail { reason }).await;

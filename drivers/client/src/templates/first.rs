@@ -10,6 +10,7 @@ use render::{Need, Rendered};
 
 use super::answers::TemplateData;
 use super::missing::{Missing, note_own_services};
+use super::notes::hook_failure;
 use super::plan::{Plan, Planned, TemplateError};
 use super::{MAX_ROUNDS, Notes, Rights, env_file, file};
 use crate::setup::SetupError;
@@ -26,8 +27,13 @@ pub(crate) async fn render_first(
     let mut known = TemplateData::before_start(context.access(shared, notes.task())).await;
     let rendered = render_until_complete(shared, context, notes, &mut known).await;
     note_own_services(context, notes, &known).await;
-    // What failed would fail again: only the disk may have a better moment.
     rendered.map_err(|error| {
+        // Another task may still write the source, so the restart policy applies.
+        if matches!(error, TemplateError::Source { .. }) {
+            let kind = hook_failure(format!("template: {}", chain(&error)));
+            return SetupError { kind, recoverable: true };
+        }
+        // Anything else would fail again: only the disk may have a better moment.
         let recoverable = matches!(error, TemplateError::Write { .. } | TemplateError::ShuttingDown);
         let failed = Failed(error);
         if recoverable {

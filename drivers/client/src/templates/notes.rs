@@ -49,6 +49,13 @@ pub(super) fn template_event(message: String) -> TaskEventKind {
     hook_event("Template", message)
 }
 
+/// The event of a template's source that cannot be read, or of its script that failed.
+pub(super) fn hook_failure(message: String) -> TaskEventKind {
+    let message = Name::from(message);
+    let details = [(Name::from("message"), Name::clone(&message))].into();
+    TaskEventKind::Hook { kind: Name::from("Task hook failed"), message, details }
+}
+
 fn hook_event(kind: &str, message: String) -> TaskEventKind {
     let details = std::collections::BTreeMap::new();
     TaskEventKind::Hook { kind: Name::from(kind), message: Name::from(message), details }

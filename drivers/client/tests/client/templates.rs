@@ -87,7 +87,6 @@ fn broken() {
                 "leads out of the allocation's directory",
                 Template { source: "../../../etc/passwd".into(), ..template("", "local/a", "noop") },
             ),
-            ("No such file", Template { source: "/etc/passwd".into(), ..template("", "local/a", "noop") }),
             ("is not NAME=value", Template { env: true, ..template("nonsense", "local/a", "noop") }),
             ("permission denied", template("{{ nomadVar \"other\" }}", "local/a", "noop")),
             ("this client has no Consul", template("{{ key \"a\" }}", "local/a", "noop")),
@@ -98,6 +97,13 @@ fn broken() {
             assert!(events.contains("Template failed") && events.contains(message), "{message}: {events}");
             assert!(!events.contains("Started"), "{events}");
         }
+        // A source that is not there is looked for again.
+        let alloc = id();
+        let absent = Template { source: "/etc/passwd".into(), ..template("", "local/a", "noop") };
+        host.servers.assign(&with(shell("batch", 1, "true"), vec![absent]), &[alloc]);
+        let events = host.reach(alloc, ClientStatus::Failed).await;
+        assert_eq!(events.matches("Task hook failed").count(), 2, "{events}");
+        assert!(events.contains("No such file") && !events.contains("Started"), "{events}");
         // Another task may still write this one.
         let alloc = id();
         let outside = template("{{ file \"/local/other\" }}", "local/a", "noop");
