@@ -80,6 +80,8 @@ pub struct Config {
     pub secret_plugin_dir: PathBuf,
     /// The drivers.
     pub drivers: DriverSettings,
+    /// Which of the [`FINGERPRINTS`](crate::FINGERPRINTS) are taken.
+    pub fingerprints: NameFilter,
     /// GPUs of NVIDIA.
     pub nvidia: GpuSettings,
     /// GPUs of AMD.
@@ -147,6 +149,7 @@ impl Config {
             vault: None,
             secret_plugin_dir,
             drivers: DriverSettings::default(),
+            fingerprints: NameFilter::default(),
             nvidia: GpuSettings::default(),
             amd: GpuSettings::default(),
             max_kill_timeout: Duration::from_secs(30),
@@ -273,7 +276,7 @@ pub struct DriverSettings {
     /// Driver and device plugins that are separate programs.
     pub external: Vec<PluginConfig>,
     /// The drivers that may be used. Plugins reveal their names only when they run.
-    pub filter: DriverFilter,
+    pub filter: NameFilter,
     /// `qemu`, where it is installed; `None` switches it off.
     pub qemu: Option<QemuSettings>,
     /// What of the host is in the root of an isolated task, host path to path in the root; empty is the default.
@@ -290,20 +293,20 @@ pub struct DriverSettings {
     pub left_out: BTreeMap<String, String>,
 }
 
-/// The allowlist and denylist of drivers.
+/// An allowlist and a denylist, of drivers or of fingerprints.
 #[derive(Clone, Debug, Default)]
-pub struct DriverFilter {
+pub struct NameFilter {
     /// `None` allows all.
     pub allowed: Option<Vec<String>>,
     /// Wins over `allowed`.
     pub denied: Vec<String>,
 }
 
-impl DriverFilter {
-    /// Whether a driver may be used.
+impl NameFilter {
+    /// Whether a name passes both lists.
     #[must_use]
-    pub fn allows(&self, driver: &str) -> bool {
-        let listed = |names: &Vec<String>| names.iter().any(|name| name == driver);
+    pub fn allows(&self, name: &str) -> bool {
+        let listed = |names: &Vec<String>| names.iter().any(|listed| listed == name);
         !listed(&self.denied) && self.allowed.as_ref().is_none_or(listed)
     }
 }
@@ -316,7 +319,7 @@ impl Default for DriverSettings {
             docker: Some(DockerSettings::default()),
             podman: Some(PodmanSettings::default()),
             external: Vec::new(),
-            filter: DriverFilter::default(),
+            filter: NameFilter::default(),
             qemu: Some(QemuSettings::default()),
             chroot_env: BTreeMap::new(),
             denied_environment: Vec::new(),

@@ -14,7 +14,7 @@ use plugin::Plugins;
 use tokio::sync::watch;
 
 use crate::driver_table::{DRIVERS, Offered, executors_dir};
-use crate::{Config, DriverFilter, clock};
+use crate::{Config, NameFilter, clock};
 
 /// Drivers that simulated nodes claim to have; all of them are the mock driver.
 const SIMULATED: [&str; 3] = ["mock_driver", "exec", "docker"];
@@ -31,7 +31,7 @@ pub(crate) struct Drivers {
     optional: Option<&'static str>,
     /// External plugins; `None` until they are launched, and on a simulated node.
     plugins: Option<Arc<Plugins>>,
-    filter: DriverFilter,
+    filter: NameFilter,
 }
 
 impl Drivers {

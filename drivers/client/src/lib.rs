@@ -54,7 +54,7 @@ pub use artifact::Limits as ArtifactLimits;
 pub use builtin::{ExecSettings, QemuSettings, RawExecSettings};
 pub use client::{Client, LocalAlloc, ShutdownMode};
 pub use config::{
-    AddressFamily, ArtifactSettings, Config, DriverFilter, DriverSettings, TemplateSettings, Withheld,
+    AddressFamily, ArtifactSettings, Config, DriverSettings, NameFilter, TemplateSettings, Withheld,
 };
 pub use docker::DockerSettings;
 pub use docker::podman::PodmanSettings;
@@ -66,6 +66,7 @@ pub use fingerprint::gpu::{GpuSettings, GpuUsage, Reading};
 pub use identity::IdentityError;
 pub use lock::LockError;
 pub use network::NetworkSettings;
+pub use node::fingerprints::FINGERPRINTS;
 pub use node::host::COMPATIBLE_WITH;
 pub use node::host_networks::parse as parse_network;
 pub use node::metadata::Metadata;

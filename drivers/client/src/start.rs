@@ -88,7 +88,8 @@ pub(crate) async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<C
         devices.describe(drivers.plugins(), &mut node).await;
         volumes.describe(&config, &mut node).await;
         credentials::describe_providers(&config, &mut node).await;
-        Networks::describe(&config.network, &mut node).await;
+        Networks::describe(&config.network, &config.fingerprints, &mut node).await;
+        node::fingerprints::remove_denied(&config.fingerprints, &mut node);
     }
     let shared = Arc::new(Shared::new(Parts {
         config,

@@ -4,21 +4,15 @@
 
 use std::collections::BTreeMap;
 
-use client::{DRIVERS, DriverFilter, DriverSettings, RawExecSettings};
+use client::{DRIVERS, DriverSettings, FINGERPRINTS, NameFilter, RawExecSettings};
 use serde_json::{Map, Value};
 
-/// Names that change nothing, since what they ask for is so anyway: nothing but this host is asked about itself.
-const HOLD: [&str; 6] = [
-    "fingerprint.allowlist",
-    "fingerprint.denylist",
-    "fingerprint.whitelist",
-    "fingerprint.blacklist",
-    "fingerprint.network.disallow_link_local",
-    "test.tighten_network_timeouts",
-];
+/// A name that changes nothing, since what it asks for is so anyway: no cloud is waited for.
+const HOLDS: &str = "test.tighten_network_timeouts";
+const LINK_LOCAL: &str = "fingerprint.network.disallow_link_local";
 
-/// Names that are read; `whitelist` and `blacklist` are older words for two of them.
-const READ: [&str; 10] = [
+/// Names that are obeyed whatever their value; `whitelist` and `blacklist` are older words for two of them.
+const READ: [&str; 9] = [
     "driver.allowlist",
     "driver.denylist",
     "driver.whitelist",
@@ -26,7 +20,6 @@ const READ: [&str; 10] = [
     "driver.raw_exec.enable",
     "env.denylist",
     "env.blacklist",
-    "user.checked_drivers",
     "user.denylist",
     "user.blacklist",
 ];
@@ -51,13 +44,45 @@ const DOCKER: [(&str, &[&str]); 16] = [
     ("docker.nvidia_runtime", &["nvidia_runtime"]),
 ];
 
-/// Says which options nobody reads.
+/// Says which options, or which parts of them, have no effect.
 pub(crate) fn unheeded(options: &BTreeMap<String, String>) -> impl Iterator<Item = String> {
-    let known = |name: &str| {
-        READ.contains(&name) || HOLD.contains(&name) || DOCKER.iter().any(|(option, _)| *option == name)
+    options.iter().filter_map(|(name, value)| {
+        Some(format!("client.options: {name:?} {}", without_effect(name, value)?))
+    })
+}
+
+/// Returns what is to be said of an option that is not obeyed in full.
+fn without_effect(name: &str, value: &str) -> Option<String> {
+    let is_fingerprint = |part: &str| FINGERPRINTS.iter().any(|(known, _)| *known == part);
+    let others = |heeded: &dyn Fn(&str) -> bool, why: &str| {
+        let others: Vec<String> = parts(value).filter(|part| !heeded(part.as_str())).collect();
+        (!others.is_empty()).then(|| format!("has no effect on {}: {why}", others.join(", ")))
     };
-    let unknown = options.keys().filter(move |name| !known(name));
-    unknown.map(|name| format!("client.options: {name:?} has no effect: nobody reads it"))
+    match name {
+        "fingerprint.allowlist" | "fingerprint.whitelist" => {
+            others(&is_fingerprint, "there is no such fingerprint")
+        }
+        // Those of clouds are never taken, which is what their denial asks for.
+        "fingerprint.denylist" | "fingerprint.blacklist" => others(
+            &|part: &str| is_fingerprint(part) || part.starts_with("env_"),
+            "there is no such fingerprint",
+        ),
+        "user.checked_drivers" => others(&checks_users, "only exec and java check users"),
+        LINK_LOCAL => {
+            (!is_on(value)).then(|| "has no effect: link-local addresses are never used".to_owned())
+        }
+        HOLDS => None,
+        _ if READ.contains(&name) || DOCKER.iter().any(|(option, _)| *option == name) => None,
+        _ => Some("has no effect: nobody reads it".to_owned()),
+    }
+}
+
+fn checks_users(driver: &str) -> bool {
+    matches!(driver, "exec" | "java")
+}
+
+fn is_on(value: &str) -> bool {
+    matches!(value, "1" | "t" | "T" | "true" | "True" | "TRUE")
 }
 
 /// Adds what the options say of the docker driver to its block.
@@ -87,29 +112,40 @@ fn parts(list: &str) -> impl Iterator<Item = String> {
     list.split(',').map(str::trim).filter(|part| !part.is_empty()).map(str::to_owned)
 }
 
+/// Returns the entries of a list under all of its names; `None` when it is not given.
+fn list(options: &BTreeMap<String, String>, names: &[&str]) -> Option<Vec<String>> {
+    let given: Vec<&String> = names.iter().filter_map(|name| options.get(*name)).collect();
+    (!given.is_empty()).then(|| given.iter().flat_map(|text| parts(text)).collect())
+}
+
+/// Returns the allowlist and the denylist of `driver` or of `fingerprint`. An empty allowlist allows all.
+pub(crate) fn filter(options: &BTreeMap<String, String>, kind: &str) -> NameFilter {
+    let of_kind = |new: &str, old: &str| {
+        let (new, old) = (format!("{kind}.{new}"), format!("{kind}.{old}"));
+        list(options, &[new.as_str(), old.as_str()])
+    };
+    NameFilter {
+        allowed: of_kind("allowlist", "whitelist").filter(|names| !names.is_empty()),
+        denied: of_kind("denylist", "blacklist").unwrap_or_default(),
+    }
+}
+
 /// Applies the options to the settings of the drivers.
 pub(crate) fn apply(options: &BTreeMap<String, String>, settings: &mut DriverSettings) {
-    let list = |new: &str, old: &str| {
-        let text = options.get(new).or_else(|| options.get(old))?;
-        Some(parts(text).collect())
-    };
-    if options.get("driver.raw_exec.enable").is_some_and(|on| on == "1" || on == "true") {
+    if options.get("driver.raw_exec.enable").is_some_and(|value| is_on(value)) {
         settings.raw_exec.get_or_insert_with(RawExecSettings::default);
     }
-    let filter = DriverFilter {
-        allowed: list("driver.allowlist", "driver.whitelist"),
-        denied: list("driver.denylist", "driver.blacklist").unwrap_or_default(),
-    };
+    let filter = filter(options, "driver");
     for row in DRIVERS.iter().filter(|row| !filter.allows(row.keys.driver)) {
         (row.switch_off)(settings);
     }
     settings.filter = filter;
-    settings.denied_environment = list("env.denylist", "env.blacklist").unwrap_or_default();
-    if let Some(users) = list("user.denylist", "user.blacklist") {
+    settings.denied_environment = list(options, &["env.denylist", "env.blacklist"]).unwrap_or_default();
+    if let Some(users) = list(options, &["user.denylist", "user.blacklist"]) {
         settings.denied_users = users;
     }
-    let checked: Option<Vec<String>> = list("user.checked_drivers", "");
-    if checked.is_some_and(|checked| !checked.iter().any(|driver| driver == "exec" || driver == "java")) {
+    let checked = list(options, &["user.checked_drivers"]);
+    if checked.is_some_and(|checked| !checked.iter().any(|driver| checks_users(driver))) {
         settings.denied_users.clear();
     }
 }
@@ -145,6 +181,39 @@ mod tests {
             options(&[("user.deny", "x"), ("fingerprint.denylist", "consul"), ("docker.endpoint", "x")]);
         let told: Vec<String> = unheeded(&given).collect();
         assert_eq!(told, ["client.options: \"user.deny\" has no effect: nobody reads it"]);
+    }
+
+    #[test]
+    fn fingerprints_are_allowed_under_new_and_old_names() {
+        let passing = |given: &[(&str, &str)]| {
+            let filter = filter(&options(given), "fingerprint");
+            ["cpu", "consul", "vault"].map(|name| filter.allows(name))
+        };
+        assert_eq!(
+            passing(&[("fingerprint.denylist", "consul"), ("fingerprint.blacklist", "vault")]),
+            [true, false, false]
+        );
+        assert_eq!(passing(&[("fingerprint.whitelist", "cpu, vault")]), [true, false, true]);
+        assert_eq!(passing(&[("fingerprint.allowlist", "")]), [true; 3]);
+    }
+
+    #[test]
+    fn values_without_effect_are_told() {
+        let given = options(&[
+            ("fingerprint.allowlist", "cpu,env_aws"),
+            ("fingerprint.denylist", "env_gce,consul,valut"),
+            (LINK_LOCAL, "false"),
+            ("user.checked_drivers", "exec,raw_exec"),
+        ]);
+        let told: Vec<String> = unheeded(&given).map(|note| note.replace("client.options: ", "")).collect();
+        let expected = [
+            "\"fingerprint.allowlist\" has no effect on env_aws: there is no such fingerprint",
+            "\"fingerprint.denylist\" has no effect on valut: there is no such fingerprint",
+            "\"fingerprint.network.disallow_link_local\" has no effect: link-local addresses are never used",
+            "\"user.checked_drivers\" has no effect on raw_exec: only exec and java check users",
+        ];
+        assert_eq!(told, expected);
+        assert_eq!(unheeded(&options(&[(LINK_LOCAL, "true")])).count(), 0);
     }
 
     #[test]

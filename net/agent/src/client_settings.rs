@@ -91,6 +91,7 @@ pub(crate) fn client_config(config: &AgentConfig, data_dir: &Path) -> Result<Con
     client.templates = section.template.clone();
     client.expand_address = |template| expand(template).map_err(|error| error.to_string());
     client.drivers = drivers(config);
+    client.fingerprints = client_options::filter(&section.options, "fingerprint");
     set_gpus(&mut client, config);
     Ok(client)
 }

@@ -65,6 +65,9 @@ pub(crate) async fn describe(config: &Config, node: &mut Node) {
             (attribute("vault"), Name::from("1.0.0")),
         ]);
     }
+    if !config.fingerprints.allows("secrets_plugins") {
+        return;
+    }
     let Ok(mut entries) = tokio::fs::read_dir(&config.secret_plugin_dir).await else { return };
     while let Ok(Some(entry)) = entries.next_entry().await {
         let plugin = entry.file_name().to_string_lossy().into_owned();

@@ -132,9 +132,15 @@ impl Networks {
     }
 
     /// Adds to a node the modes that its allocations can ask for, and the plugins that are installed.
-    pub(crate) async fn describe(settings: &NetworkSettings, node: &mut Node) {
-        for (plugin, version) in cni::versions(settings).await {
-            node.attributes.insert(format!("plugins.cni.version.{plugin}").into(), version.into());
+    pub(crate) async fn describe(
+        settings: &NetworkSettings,
+        fingerprints: &crate::NameFilter,
+        node: &mut Node,
+    ) {
+        if fingerprints.allows("plugins_cni") {
+            for (plugin, version) in cni::versions(settings).await {
+                node.attributes.insert(format!("plugins.cni.version.{plugin}").into(), version.into());
+            }
         }
         let hairpin = Name::from(settings.hairpin.to_string());
         node.attributes.insert(Name::from("nomad.bridge.hairpin_mode"), hairpin);

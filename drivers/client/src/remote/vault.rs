@@ -192,6 +192,9 @@ impl Vault<'_> {
 /// Keeps the node's `vault.*` attributes up to date. They stay during an outage.
 pub(crate) async fn fingerprint(shared: Arc<Shared>) {
     let Some(vault) = &shared.vault else { return };
+    if !shared.config.fingerprints.allows("vault") {
+        return;
+    }
     loop {
         if let Ok(status) = vault.status().await {
             shared.set_attributes(attributes(&status));

@@ -351,6 +351,9 @@ async fn look(
     let mut before = std::mem::take(&mut told.services);
     told.services = found.into_iter().map(|id| (Name::clone(&id), before.remove(&id).flatten())).collect();
     told.looked = Some(Instant::now());
+    if !shared.config.fingerprints.allows("consul") {
+        return Ok(());
+    }
     let own = match settings.get("/v1/agent/self").await {
         // Services can be registered without the right to read this.
         Err(RemoteError::Refused { .. }) => return Ok(()),

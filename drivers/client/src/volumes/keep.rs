@@ -65,9 +65,11 @@ impl Volumes {
 
     /// Adds the volumes to a node, and the versions of the plugins that make them.
     pub(crate) async fn describe(&self, config: &Config, node: &mut Node) {
-        for (name, version) in plugin::versions(config).await {
-            let key = format!("plugins.host_volume.{name}.version");
-            node.attributes.insert(Name::from(key), Name::from(version));
+        if config.fingerprints.allows("host_volume_plugins") {
+            for (name, version) in plugin::versions(config).await {
+                let key = format!("plugins.host_volume.{name}.version");
+                node.attributes.insert(Name::from(key), Name::from(version));
+            }
         }
         self.offer(node);
     }

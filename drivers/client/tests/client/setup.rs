@@ -174,6 +174,7 @@ fn node() {
         let mut config = host.config();
         config.class = "big".to_owned();
         config.cpu_total_mhz = Some(4_000);
+        config.fingerprints.denied = vec!["memory".to_owned(), "host_volume_plugins".to_owned()];
         let client = host.client_with(config).await;
         crate::fixture::eventually(|| !host.servers.nodes().is_empty(), || "no node".to_owned()).await;
         let node = host.servers.nodes().remove(0);
@@ -188,7 +189,9 @@ fn node() {
         ] {
             assert_eq!(node.attributes.get(key).map(|found| &**found), Some(value), "{key}");
         }
-        assert!(!node.attributes.contains_key("driver.docker"));
+        for key in ["driver.docker", "memory.totalbytes", "plugins.host_volume.mkdir.version"] {
+            assert!(!node.attributes.contains_key(key), "{key}");
+        }
         assert!(node.drivers["raw_exec"].healthy && !node.drivers["docker"].detected);
         assert_eq!(node.resources.cpu_mhz, 4_000);
         assert!(node.resources.memory_mb > 0 && node.resources.disk_mb > 0);
