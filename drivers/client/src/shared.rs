@@ -1,10 +1,10 @@
 //! Shared state of a client's loops.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
+use driver::DriverNetwork;
 use model::{AllocId, Name, Node, RunState, TaskStates};
 use tokio::sync::{Notify, Semaphore, watch};
 
@@ -93,7 +93,7 @@ pub(crate) struct Seen {
     /// What it runs.
     pub(crate) context: Option<Arc<AllocContext>>,
     /// Addresses that drivers have given to its tasks.
-    pub(crate) addresses: BTreeMap<Name, IpAddr>,
+    pub(crate) addresses: BTreeMap<Name, DriverNetwork>,
     /// Identities and secrets of its tasks.
     given: TaskCredentials,
 }
@@ -264,8 +264,8 @@ impl Shared {
     }
 
     /// Shows the address that a driver has given to a task.
-    pub(crate) fn show_address(&self, alloc: AllocId, task: &Name, address: IpAddr) {
-        self.lock().entry(alloc).or_default().addresses.insert(Name::clone(task), address);
+    pub(crate) fn show_address(&self, alloc: AllocId, task: &Name, network: DriverNetwork) {
+        self.lock().entry(alloc).or_default().addresses.insert(Name::clone(task), network);
     }
 
     /// Shows whether an allocation's directory is there.

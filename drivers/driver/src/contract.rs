@@ -1,9 +1,12 @@
 //! The trait that every driver implements.
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::pin::Pin;
 use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
 
 use crate::TaskStats;
 use crate::config::ConfigErrors;
@@ -45,6 +48,25 @@ pub struct StopRequest {
     pub signal: Option<Signal>,
     /// How long it may take before all its processes are killed.
     pub timeout: Duration,
+}
+
+/// The network that a driver has given to a task.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DriverNetwork {
+    /// The task's address.
+    pub address: IpAddr,
+    /// Whether services of the task with the address mode `auto` are registered at it.
+    pub advertise: bool,
+    /// Ports at that address by their labels, where they differ from the job's.
+    pub ports: BTreeMap<String, u16>,
+}
+
+impl DriverNetwork {
+    /// A network that is only an address, for services that ask for it.
+    #[must_use]
+    pub const fn at(address: IpAddr) -> Self {
+        Self { address, advertise: false, ports: BTreeMap::new() }
+    }
 }
 
 /// Runs tasks of one kind.
@@ -110,6 +132,12 @@ pub trait Driver: Send + Sync {
     fn address<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<IpAddr>> {
         let _ = id;
         Box::pin(async { None })
+    }
+
+    /// Returns [`Driver::address`] together with what else services need to know of the task's network.
+    fn network<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<DriverNetwork>> {
+        let address = self.address(id);
+        Box::pin(async move { address.await.map(DriverNetwork::at) })
     }
 
     /// Makes a network namespace for an allocation, for drivers whose tasks can join no other; `None` leaves it to the

@@ -19,7 +19,7 @@ mod stats;
 mod task;
 mod task_name;
 
-pub use contract::{BoxFuture, Capabilities, Driver, FsIsolation, StopRequest};
+pub use contract::{BoxFuture, Capabilities, Driver, DriverNetwork, FsIsolation, StopRequest};
 pub use error::{RecoverError, StartError, TaskError};
 pub use exec::{ExecExit, ExecRequest, ExecSession, TerminalSize};
 pub use exit::{ExitResult, exit_code};

@@ -2,11 +2,9 @@
 
 use std::time::Duration;
 
-use driver::ConfigMap;
 use driver::config::{ConfigError, ConfigErrors, Decoded, Field, Kind, decode};
+use driver::{ConfigMap, DriverNetwork};
 use serde::{Deserialize, Serialize};
-
-const PORTS: i64 = 65_535;
 
 const COMMAND: [Field; 10] = [
     Field::optional("run_for", Kind::Duration),
@@ -57,6 +55,8 @@ pub(super) struct Config {
     pub(super) signal_error: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) exec_command: Option<Box<Command>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) network: Option<DriverNetwork>,
 }
 
 /// What runs, prints and exits: the task, or a command in it.
@@ -85,9 +85,6 @@ impl Config {
     /// Every mistake, each with its place.
     pub(super) fn decode(config: &ConfigMap) -> Result<Self, ConfigErrors> {
         let decoded = decode(&FIELDS, config)?;
-        if let Some(map) = decoded.text("driver_port_map") {
-            check_port_map(&map)?;
-        }
         let span = |key| decoded.duration(key).unwrap_or_default();
         Ok(Self {
             command: command(&decoded),
@@ -98,6 +95,7 @@ impl Config {
             plugin_exit_after: decoded.duration("plugin_exit_after").filter(|span| !span.is_zero()),
             signal_error: filled(decoded.text("signal_error")),
             exec_command: decoded.block("exec_command").map(|block| Box::new(command(&block))),
+            network: network(&decoded)?,
         })
     }
 }
@@ -123,14 +121,21 @@ fn filled(text: Option<String>) -> Option<String> {
     text.filter(|text| !text.is_empty())
 }
 
+/// Reads the network of a task; without an address it has none.
+fn network(decoded: &Decoded) -> Result<Option<DriverNetwork>, ConfigError> {
+    let ports = filled(decoded.text("driver_port_map")).map(|map| port_map(&map)).transpose()?;
+    let Some(text) = filled(decoded.text("driver_ip")) else { return Ok(None) };
+    let Ok(address) = text.parse() else {
+        return Err(ConfigError::new("config.driver_ip", format!("expected an IP address, found {text:?}")));
+    };
+    let advertise = decoded.bool("driver_advertise").unwrap_or(false);
+    Ok(Some(DriverNetwork { address, advertise, ports: ports.into_iter().collect() }))
+}
+
 /// A port map is `label:port`, one pair.
-fn check_port_map(map: &str) -> Result<(), ConfigError> {
-    let port = map
-        .split_once(':')
-        .and_then(|(label, port)| (!label.is_empty()).then(|| port.parse::<i64>().ok())?);
-    match port {
-        Some(port) if (1..=PORTS).contains(&port) => Ok(()),
-        _ if map.is_empty() => Ok(()),
+fn port_map(map: &str) -> Result<(String, u16), ConfigError> {
+    match map.split_once(':').map(|(label, port)| (label, port.parse::<u16>())) {
+        Some((label, Ok(port))) if !label.is_empty() && port > 0 => Ok((label.to_owned(), port)),
         _ => Err(ConfigError::new("config.driver_port_map", format!("expected label:port, found {map:?}"))),
     }
 }

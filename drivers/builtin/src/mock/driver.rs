@@ -1,14 +1,16 @@
 //! The driver: a map of plans.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use driver::config::ConfigErrors;
 use driver::signal::Signal;
 use driver::{
-    BoxFuture, Capabilities, ConfigMap, Driver, ExecRequest, ExecSession, ExitResult, Fingerprint,
-    FsIsolation, RecoverError, StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
+    BoxFuture, Capabilities, ConfigMap, Driver, DriverNetwork, ExecRequest, ExecSession, ExitResult,
+    Fingerprint, FsIsolation, RecoverError, StartError, StopRequest, TaskConfig, TaskError, TaskHandle,
+    TaskId, TaskStats,
 };
 use executor::now_ns;
 use tokio::time::Instant;
@@ -122,6 +124,14 @@ impl Driver for Mock {
 
     fn wait<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<ExitResult, TaskError>> {
         Box::pin(async { Ok(self.task(id)?.wait().await) })
+    }
+
+    fn address<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<IpAddr>> {
+        Box::pin(async { Some(self.task(id).ok()?.network()?.address) })
+    }
+
+    fn network<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<DriverNetwork>> {
+        Box::pin(async { self.task(id).ok()?.network() })
     }
 
     fn stop<'a>(&'a self, id: &'a TaskId, request: StopRequest) -> BoxFuture<'a, Result<(), TaskError>> {

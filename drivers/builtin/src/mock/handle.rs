@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use driver::{CpuStats, MemoryStats};
-use driver::{ExitResult, TaskError, TaskId, TaskStats, exit_code};
+use driver::{DriverNetwork, ExitResult, TaskError, TaskId, TaskStats, exit_code};
 use executor::now_ns;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
@@ -112,6 +112,10 @@ impl Task {
             id: self.id.clone(),
             reason: "its config has no exec_command".to_owned(),
         })
+    }
+
+    pub(super) fn network(&self) -> Option<DriverNetwork> {
+        self.state.config.network.clone()
     }
 
     fn running(&self) -> Result<(), TaskError> {

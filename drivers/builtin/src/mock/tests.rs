@@ -214,6 +214,10 @@ fn mistakes_are_named_with_their_place() {
         error(json!({"driver_port_map": "http"})),
         "config.driver_port_map: expected label:port, found \"http\""
     );
+    assert_eq!(
+        error(json!({"driver_ip": "here"})),
+        "config.driver_ip: expected an IP address, found \"here\""
+    );
 }
 
 #[tokio::test(start_paused = true)]

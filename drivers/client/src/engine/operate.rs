@@ -142,8 +142,8 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, task: &N
 /// Asks the driver of a running task for its address, where a service is to be found at it.
 pub(super) async fn learn_address(shared: &Shared, context: &AllocContext, task: &Name, driver: &dyn Driver) {
     let wanted = context.task_group().is_some_and(services::want_addresses_of_drivers);
-    if wanted && let Some(address) = driver.address(&context.task_id(task)).await {
-        shared.show_address(context.id, task, address);
+    if wanted && let Some(network) = driver.network(&context.task_id(task)).await {
+        shared.show_address(context.id, task, network);
     }
 }
 

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
+use driver::DriverNetwork;
 use lifecycle::offer::{CheckRestartRules, CheckRules, Offer};
 use model::document::GoMap;
 use model::{
     AssignedPort, Check, CheckRestart, IdentityName, MAX_SERVICES, Name, Nanos, NetworkStatus, Node,
-    SERVICE_ID_PREFIX, Service, ServiceInstance, TaskGroup,
+    SERVICE_ID_PREFIX, Service, ServiceInstance, Task, TaskGroup,
 };
 use sha2::{Digest, Sha256};
 
@@ -28,7 +29,7 @@ pub(crate) struct Place<'a> {
     /// Its network, once it has one of its own.
     pub(crate) network: Option<NetworkStatus>,
     /// Addresses that drivers have given to its tasks.
-    pub(crate) addresses: BTreeMap<Name, IpAddr>,
+    pub(crate) addresses: BTreeMap<Name, DriverNetwork>,
     /// Whether it is a canary.
     pub(crate) canary: bool,
     /// Whether this host has a Consul agent.
@@ -92,10 +93,13 @@ pub(crate) fn notes(place: &Place<'_>) -> BTreeMap<Name, String> {
         place.network.clone().or_else(|| (mode == "bridge" || mode.starts_with("cni/")).then(later));
     // Containers get theirs when they start.
     let contained = tasks.iter().filter(|task| {
-        matches!(&*task.driver, "docker" | "podman") || !crate::drivers::is_built_in(&task.driver)
+        matches!(&*task.driver, "docker" | "podman")
+            || mocks_network(task)
+            || !crate::drivers::is_built_in(&task.driver)
     });
-    let addresses =
-        contained.map(|task| (Name::from(task.name.as_str()), IpAddr::from([0, 0, 0, 0]))).collect();
+    let addresses = contained
+        .map(|task| (Name::from(task.name.as_str()), DriverNetwork::at(IpAddr::from([0, 0, 0, 0]))))
+        .collect();
     each(&Place { network, addresses, ..*place }, |owned| {
         let name = &owned.service.name;
         let mut said = match owned.instance() {
@@ -128,7 +132,13 @@ pub(crate) fn want_addresses_of_drivers(group: &TaskGroup) -> bool {
     let by_driver = |service: &Service| {
         service.address_mode == "driver" || service.checks.iter().any(|check| check.address_mode == "driver")
     };
-    group.services.iter().chain(of_tasks).any(by_driver)
+    group.services.iter().chain(of_tasks).any(by_driver) || group.tasks.iter().any(mocks_network)
+}
+
+/// Whether a task is a mock with an address, which its services may get without asking.
+fn mocks_network(task: &Task) -> bool {
+    let config = task.config.as_ref().and_then(|config| config.entries());
+    task.driver == "mock_driver" && config.is_some_and(|config| config.get("driver_ip").is_some())
 }
 
 fn each(place: &Place<'_>, mut found: impl FnMut(&Owned<'_>)) {
@@ -162,7 +172,13 @@ impl Owned<'_> {
         }
         let label = self.scope.text(&service.port_label);
         let fixed = self.scope.text(&service.address);
-        let (address, port) = self.address(&label, &service.address_mode, &fixed)?;
+        let advertised =
+            self.task.and_then(|task| self.place.addresses.get(task)).is_some_and(|given| given.advertise);
+        let mode = match service.address_mode.as_str() {
+            "" | "auto" if advertised && fixed.is_empty() => "driver",
+            mode => mode,
+        };
+        let (address, port) = self.address(&label, mode, &fixed)?;
         let owner = match self.task {
             Some(task) => task.to_owned(),
             None => format!("group-{}", self.place.alloc.group),
@@ -242,7 +258,10 @@ impl Owned<'_> {
         let address = match (&self.place.network, of_task) {
             (Some(network), _) if mode == "alloc_ipv6" => network.address_v6.to_string(),
             (Some(network), _) => network.address.to_string(),
-            (None, Some(address)) if mode == "driver" => address.to_string(),
+            (None, Some(given)) if mode == "driver" => match given.ports.get(label) {
+                Some(port) => return Ok((given.address.to_string(), *port)),
+                None => given.address.to_string(),
+            },
             (None, _) => {
                 return Err(format!(
                     "address_mode {mode:?} needs a network of its own, and the group uses the host's"

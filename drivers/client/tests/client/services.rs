@@ -7,12 +7,13 @@ use model::{AllocId, Assigned, AssignedPort, Check, ClientStatus, Nanos, Network
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
-use crate::fixture::{Host, alive, block_on, eventually, id, shell};
+use crate::fixture::{Host, alive, block_on, eventually, id, set_config, shell};
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("services_are_registered_while_their_tasks_run", registered),
     ("checks_are_made_and_restart_what_fails", checked),
     ("a_service_and_its_check_use_the_port_of_their_tasks_own_network", on_own_port),
+    ("services_are_registered_in_the_network_that_a_mock_reports", mocked),
     ("a_script_checks_its_task_from_within", scripted),
     ("checks_speak_tls_with_those_whom_they_may_trust", trusting),
     ("an_agent_of_consul_hears_of_the_services_that_are_its_own", consul),
@@ -79,6 +80,39 @@ fn registered() {
         // Withdrawn first, and stopped when the delay is over.
         assert_eq!(pid, Some(ClientStatus::Running));
         host.reach(alloc, ClientStatus::Complete).await;
+    });
+}
+
+fn mocked() {
+    block_on(async {
+        let host = Host::new();
+        let mut config = host.config();
+        config.drivers.mock = Some(builtin::MockOptions::default());
+        let _client = host.client_with(config).await;
+        for (advertise, auto) in [(false, "auto 127.0.0.1:8080"), (true, "auto 127.0.0.9:80")] {
+            let alloc = id();
+            let mut job = shell("service", 0, "");
+            let config = serde_json::json!({
+                "run_for": "1h", "driver_ip": "127.0.0.9", "driver_port_map": "http:80", "driver_advertise": advertise,
+            });
+            set_config(&mut job, config);
+            job.id = format!("advertise-{advertise}");
+            let task = &mut job.task_groups[0].tasks[0];
+            "mock_driver".clone_into(&mut task.driver);
+            let by = |mode: &str| Service { address_mode: mode.to_owned(), ..service(mode) };
+            task.services = vec![by("auto"), by("driver"), by("host")];
+            host.servers.assign_with(&Arc::new(job), &[alloc], &port(8_080));
+            let offered = || {
+                let services = host.servers.update_of(alloc).into_iter().flat_map(|update| update.services);
+                let mut all: Vec<String> =
+                    services.map(|one| format!("{} {}:{}", one.name, one.address, one.port)).collect();
+                all.sort();
+                all
+            };
+            let wanted = [auto, "driver 127.0.0.9:80", "host 127.0.0.1:8080"];
+            eventually(|| offered() == wanted, || format!("{:?}", offered())).await;
+            assert!(!host.events(alloc).contains("is not registered"), "{}", host.events(alloc));
+        }
     });
 }
 
