@@ -1,6 +1,7 @@
 //! Accepting connections.
 //!
 //! Purpose: handshakes run beside each other, in turn ([`Queue`]); what comes out is admitted and typed by protocol.
+//! Other servers have a queue of their own: a request of consensus gives up long before thousands of clients are through.
 //! Limits: at most `max_half_open` peers wait for their handshake, each of which takes `limits.handshake` at most; a refused
 //! peer is told why and closed.
 
@@ -11,6 +12,7 @@ use quinn::crypto::rustls::HandshakeData;
 use tokio::task::JoinSet;
 
 use super::bind::Secrets;
+use super::gate::Gate;
 use super::hello;
 use super::queue::{Queue, Turn};
 use super::{Endpoint, Newcomer};
@@ -23,6 +25,8 @@ use crate::{Accepted, AdmissionError, Alpn, IdentityError, PeerIdentity, admit};
 pub struct Listener {
     endpoint: Endpoint,
     waiting: Queue<quinn::Incoming>,
+    /// Those who come from the address of another server.
+    servers: Queue<quinn::Incoming>,
     handshakes: JoinSet<Option<Accepted>>,
     counter: Counter,
 }
@@ -45,37 +49,42 @@ enum RejectError {
 impl Listener {
     pub(super) fn new(endpoint: Endpoint) -> Listener {
         let waiting = Queue::new(endpoint.config.max_half_open);
-        Listener { endpoint, waiting, handshakes: JoinSet::new(), counter: Counter::default() }
+        let servers = Queue::new(endpoint.config.max_half_open);
+        Listener { endpoint, waiting, servers, handshakes: JoinSet::new(), counter: Counter::default() }
     }
 
     /// Returns the next admitted connection; `None` when the endpoint was closed. Cancel safe.
     pub async fn next(&mut self) -> Option<Accepted> {
         loop {
+            // More than `retry_above` have proved their addresses: forged packets cannot shut the gate this way.
+            let is_crowded = self.waiting.is_crowded(self.endpoint.config.retry_above, Instant::now());
+            self.endpoint.gate.set_crowded(is_crowded);
             tokio::select! {
                 Some(done) = self.handshakes.join_next() => {
                     if let Ok(Some(accepted)) = done {
                         return Some(accepted);
                     }
                 }
-                (turn, incoming) = self.waiting.next() => match turn {
-                    Some(turn) => self.start(turn, incoming),
-                    None => incoming.refuse(),
-                },
+                (turn, incoming) = self.waiting.next() => self.start(turn, incoming),
+                (turn, incoming) = self.servers.next() => self.start(turn, incoming),
                 incoming = self.endpoint.incoming() => self.queue(incoming?),
             }
         }
     }
 
     fn queue(&mut self, incoming: quinn::Incoming) {
-        if self.waiting.len() >= self.endpoint.config.retry_above && !incoming.remote_address_validated() {
+        let is_server = self.endpoint.gate.is_server(incoming.remote_address());
+        let queue = if is_server { &mut self.servers } else { &mut self.waiting };
+        if queue.len() >= self.endpoint.config.retry_above && !incoming.remote_address_validated() {
             // An address without a token may always be asked to retry, so this cannot fail.
             let _ = incoming.retry();
             return;
         }
-        self.waiting.push(incoming, Instant::now()).into_iter().for_each(quinn::Incoming::refuse);
+        queue.push(incoming, Instant::now()).into_iter().for_each(quinn::Incoming::refuse);
     }
 
-    fn start(&mut self, turn: Turn, incoming: quinn::Incoming) {
+    fn start(&mut self, turn: Option<Turn>, incoming: quinn::Incoming) {
+        let Some(turn) = turn else { return incoming.refuse() };
         let addr = incoming.remote_address();
         let Some(permit) = self.counter.admit(addr.ip(), self.endpoint.config.limits) else {
             if incoming.remote_address_validated() {
@@ -90,11 +99,12 @@ impl Listener {
         let secrets = self.endpoint.secrets();
         let limit = self.endpoint.config.limits.handshake;
         let max_streams = self.endpoint.config.max_streams;
+        let gate = self.endpoint.gate.clone();
         self.handshakes.spawn(async move {
-            turn.begin().await;
+            turn.begin(gate.behind(Instant::now())).await;
             let connection = tokio::time::timeout(limit, incoming).await;
             let accepted = match connection {
-                Ok(connection) => greet(connection, &secrets, max_streams, permit, turn).await,
+                Ok(connection) => greet(connection, &secrets, &gate, max_streams, permit, turn).await,
                 Err(_) => Err(RejectError::Slow),
             };
             accepted.inspect_err(|error| log_rejected(addr, error, secrets.is_provisional)).ok()
@@ -106,6 +116,7 @@ impl Listener {
 async fn greet(
     connection: Result<quinn::Connection, quinn::ConnectionError>,
     secrets: &Secrets,
+    gate: &Gate,
     max_streams: u32,
     permit: Permit,
     turn: Turn,
@@ -116,6 +127,7 @@ async fn greet(
     }
     match identify(&connection, secrets) {
         Ok((alpn, peer)) => {
+            gate.note(connection.remote_address(), alpn);
             hello::send(&connection).await?;
             turn.limit();
             Ok(Accepted::new(alpn, connection, peer, max_streams, permit, turn))
@@ -182,6 +194,41 @@ fn without_times(error: String) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::time::SystemTime;
+
+    use super::Queue;
+    use crate::ca::{CaRequest, ClusterCa, LeafRequest};
+    use crate::{Client, Credentials, DialError, Endpoint, EndpointConfig, Expect, Peer, Raft, Region, Role};
+
+    #[tokio::test]
+    async fn a_known_server_gets_in_while_the_queue_of_clients_is_full() {
+        let ca = ClusterCa::create(&CaRequest::default(), SystemTime::now()).unwrap();
+        let region = Region::new("global").unwrap();
+        let bind = |role| {
+            let request = LeafRequest::new(role, region.clone());
+            let credentials = Credentials::issue(&ca, &request, SystemTime::now()).unwrap();
+            Endpoint::bind(EndpointConfig::new("127.0.0.1:0".parse().unwrap()), &credentials).unwrap()
+        };
+        let ((server, mut listener), (other, _), (client, _)) =
+            (bind(Role::Server), bind(Role::Server), bind(Role::Client));
+        let (addr, expect) = (server.local_addr().unwrap(), Expect::server(region.clone()));
+        let (met, _accepted) = tokio::join!(other.dial::<Peer>(addr, &expect), listener.next());
+        let _met = met.unwrap();
+
+        listener.waiting = Queue::new(0);
+        let accepting = tokio::spawn(async move {
+            let mut open = Vec::new();
+            while let Some(accepted) = listener.next().await {
+                open.push(accepted);
+            }
+            open
+        });
+        let error = client.dial::<Client>(addr, &expect).await.unwrap_err();
+        assert!(matches!(error, DialError::Busy { .. }), "{error:?}");
+        other.dial::<Raft>(addr, &expect).await.unwrap();
+        accepting.abort();
+    }
+
     #[test]
     fn another_authority_and_a_missing_tls_block_are_named() {
         let said = |alert| super::in_plain_words(quinn::TransportErrorCode::crypto(alert));

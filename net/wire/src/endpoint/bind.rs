@@ -13,6 +13,7 @@ use quinn::crypto::rustls::QuicServerConfig;
 use super::Faults;
 use super::accept::Listener;
 use super::faults::FaultySocket;
+use super::gate::{Gate, GatedSocket};
 use super::{newcomer, reset, socket, transport};
 use crate::limit::Limits;
 use crate::regions::Regions;
@@ -96,6 +97,7 @@ pub struct Endpoint {
     second: Arc<OnceLock<quinn::Endpoint>>,
     pub(super) config: Arc<EndpointConfig>,
     pub(super) secrets: Arc<RwLock<Arc<Secrets>>>,
+    pub(super) gate: Gate,
     accepts: bool,
 }
 
@@ -119,7 +121,7 @@ impl Endpoint {
     /// Accepts at one more port, for peers that were told that one; it dials from its first port. Returns the address.
     pub fn accept_at(&self, addr: SocketAddr, credentials: &Credentials) -> Result<SocketAddr, BindError> {
         let server = transport::server_config(&self.config, credentials.server_crypto(self.config.admits)?);
-        let (quic, bound) = open(&self.config, addr, credentials, Some(server))?;
+        let (quic, bound) = open(&self.config, addr, credentials, Some(server), None)?;
         // A third port would be dropped, and closed, at once.
         let _ = self.second.set(quic);
         Ok(bound)
@@ -132,12 +134,14 @@ impl Endpoint {
     ) -> Result<Endpoint, BindError> {
         let accepts = server.is_some();
         let secrets = Secrets::new(&config, credentials)?;
-        let (quic, _) = open(&config, config.addr, credentials, server)?;
+        let gate = Gate::default();
+        let (quic, _) = open(&config, config.addr, credentials, server, accepts.then(|| gate.clone()))?;
         Ok(Endpoint {
             quic,
             second: Arc::default(),
             config: Arc::new(config),
             secrets: Arc::new(RwLock::new(Arc::new(secrets))),
+            gate,
             accepts,
         })
     }
@@ -201,6 +205,7 @@ fn open(
     addr: SocketAddr,
     credentials: &Credentials,
     server: Option<quinn::ServerConfig>,
+    gate: Option<Gate>,
 ) -> Result<(quinn::Endpoint, SocketAddr), BindError> {
     let failed = |source| BindError::Socket { addr, source };
     let socket = socket::bind(addr).map_err(failed)?;
@@ -209,6 +214,9 @@ fn open(
     let mut socket = runtime.wrap_udp_socket(socket).map_err(failed)?;
     if let Some(faults) = &config.faults {
         socket = Arc::new(FaultySocket::new(socket, faults.clone()));
+    }
+    if let Some(gate) = gate {
+        socket = Arc::new(GatedSocket { socket, gate });
     }
     let settings = reset::endpoint_config(credentials, bound);
     let quic = quinn::Endpoint::new_with_abstract_socket(settings, server, socket, runtime);

@@ -169,6 +169,7 @@ impl Endpoint {
         expected: &str,
         check: impl Fn(&PeerIdentity) -> Result<(), String>,
     ) -> Result<Connection<P>, DialError> {
+        self.gate.note(addr, P::ALPN);
         let connecting = self
             .quic
             .connect_with(config, addr, expected)

@@ -3,11 +3,13 @@
 //! Purpose: one endpoint that accepts and dials connections of all protocols.
 //! Limits: 0-RTT is off; above [`EndpointConfig::retry_above`] half-open handshakes a stranger has to prove its
 //! address first, above [`EndpointConfig::max_half_open`] it is refused; few are worked on at a time, and a handshake takes 5 s at most.
+//! An overloaded endpoint leaves new connections unanswered, except those of other servers.
 
 mod accept;
 mod bind;
 mod dial;
 mod faults;
+mod gate;
 mod hello;
 mod newcomer;
 mod queue;

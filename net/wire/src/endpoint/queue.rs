@@ -7,6 +7,7 @@
 //!
 //! The number of those follows from how late the server is with its work ([`Pace`]): 256 at a time are right for distant
 //! peers, whose turns are spent waiting for packets, and far too many for a server that has a tenth of a core to itself.
+//! It is late when tasks wait for a thread, and when packets wait in its socket.
 //! The time that handshakes take says less: silent peers, which may mean it, would keep all others out.
 //!
 //! Limits: [`MOST`] turns; a turn ends after [`LONGEST_TURN`] at the latest, a wait after [`LONGEST_WAIT`].
@@ -20,13 +21,15 @@ use tokio::sync::Notify;
 /// Newcomers that are worked on at a time, at the most: 256 turns of 200 ms let 1,280 in each second.
 const MOST: usize = 256;
 /// The same at the least.
-const LEAST: usize = 32;
+const LEAST: usize = 16;
 /// The same at the start.
 const FIRST: usize = 64;
 /// How late a server may be. A handshake is a few pieces of work, each of which waits as long.
-const LATE: Duration = Duration::from_millis(100);
+pub(super) const LATE: Duration = Duration::from_millis(100);
 /// How long a newcomer waits for its turn. A dialler gives up 5 s after its first packet, and a handshake takes a while.
 const LONGEST_WAIT: Duration = Duration::from_secs(3);
+/// The wait from which on a queue needs no further newcomers.
+const LONG_WAIT: Duration = Duration::from_secs(1);
 /// How long a client agent may take from its first packet to its registration.
 const LONGEST_TURN: Duration = Duration::from_secs(10);
 
@@ -47,6 +50,11 @@ impl<T> Queue<T> {
     /// How many wait or are being worked on.
     pub(super) fn len(&self) -> usize {
         self.waiting.len() + self.turns.pace().taken
+    }
+
+    /// Whether more than `few` wait, and the first of them for long.
+    pub(super) fn is_crowded(&self, few: usize, now: Instant) -> bool {
+        self.waiting.len() > few && self.waiting.front().is_some_and(|(since, _)| now - *since > LONG_WAIT)
     }
 
     /// Puts a newcomer at the end, unless the queue is full. Returns those who have to be refused.
@@ -152,11 +160,12 @@ impl Turn {
         self.place().take();
     }
 
-    /// Lets everything go first that is ready to be worked on, and learns from how long that takes.
-    pub(super) async fn begin(&self) {
+    /// Lets everything go first that is ready to be worked on, and learns from how long that takes, and from how far
+    /// `behind` the server is with reading its socket.
+    pub(super) async fn begin(&self, behind: Duration) {
         let ready = Instant::now();
         tokio::task::yield_now().await;
-        self.learn(ready.elapsed());
+        self.learn(ready.elapsed().max(behind));
     }
 
     fn learn(&self, late: Duration) {
@@ -232,6 +241,23 @@ mod tests {
             }
             assert_eq!(turns.len() + 1, most, "beside the first");
         }
+    }
+
+    #[tokio::test]
+    async fn a_server_whose_packets_wait_is_late_although_its_tasks_do_not() {
+        let mut queue = Queue::new(1);
+        assert!(queue.push(0, Instant::now() + LONGEST_WAIT * 100).is_empty());
+        turn(&mut queue).await.0.begin(LATE * 2).await;
+        assert!(queue.turns.pace().most < FIRST);
+    }
+
+    #[test]
+    fn a_queue_is_crowded_when_many_wait_and_the_first_for_long() {
+        let (mut queue, now) = (Queue::new(9), Instant::now());
+        (0..3).for_each(|number| assert!(queue.push(number, now).is_empty()));
+        assert!(queue.is_crowded(2, now + LONG_WAIT * 2));
+        assert!(!queue.is_crowded(3, now + LONG_WAIT * 2));
+        assert!(!queue.is_crowded(2, now + LONG_WAIT));
     }
 
     #[test]

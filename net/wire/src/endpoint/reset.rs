@@ -19,7 +19,7 @@ use crate::Credentials;
 /// little.
 const INTERVAL: Duration = Duration::from_micros(200);
 /// Length of a connection id.
-const ID_BYTES: usize = 8;
+pub(super) const ID_BYTES: usize = 8;
 
 /// Returns the settings of an endpoint whose peers recognise it after a restart.
 pub(super) fn endpoint_config(credentials: &Credentials, addr: SocketAddr) -> EndpointConfig {
