@@ -8,6 +8,7 @@
 //! Limits: one connection at a time; a call takes at most [`CALL_LIMIT`]; servers are tried in turn, and what
 //! they say about further servers replaces the list. Those of the configuration are tried after it: all may have moved.
 
+mod link;
 mod notice;
 
 use std::os::fd::OwnedFd;
@@ -17,19 +18,15 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::extract::Request;
-use client::{BoxFuture, DataAnswer, DataRequest, LinkError, Registered, ServerLink};
+use client::{DataAnswer, DataRequest, LinkError};
 use futures::StreamExt;
 use http::StatusCode;
 use http_api::Api;
 use http_api::routes::{HEIR, heir_proof};
+use model::Secret;
 use model::link::{AllocPush, ClientMessage, LINK_VERSION, OLDEST_LINK_VERSION, ServerMessage};
-use model::lookup::{Findings, LookUp};
-use model::{
-    AllocId, AllocUpdate, CsiClaim, IdentityName, Name, Nanos, Node, NodeEvent, Secret, SignedIdentity,
-};
 use server::{CLIENT_FRAME, FromServer, ToServer};
 use tokio::io::AsyncWriteExt;
-use tokio::net::UnixListener;
 use tokio::net::unix::pipe;
 use tokio::sync::mpsc;
 use wire::frame::CallError;
@@ -40,11 +37,10 @@ use crate::call_failure::CallFailure;
 use crate::generations::Generations;
 use crate::push_pieces::PushPieces;
 use crate::trust::Trust;
+pub(crate) use link::Link;
 
 /// How long one call may take.
 const CALL_LIMIT: Duration = Duration::from_secs(10);
-/// Pushes that may wait to be looked at.
-const PUSHES: usize = 64;
 
 /// A client's way to its servers.
 pub(crate) struct QuicLink {
@@ -83,11 +79,13 @@ struct State {
 }
 
 impl State {
-    /// Takes a new connection and returns the one before. What its server knows is said by the registration.
-    fn connect(&mut self, connection: Connection<Client>) -> Option<Connection<Client>> {
+    /// Takes a new connection and closes the one before. What its server knows is said by the registration.
+    fn connect(&mut self, connection: Connection<Client>, reason: &str) {
         self.traffic.dialled += 1;
         self.version = OLDEST_LINK_VERSION;
-        self.connection.replace(connection)
+        if let Some(before) = self.connection.replace(connection).filter(|before| !before.is_closed()) {
+            before.close(reason);
+        }
     }
 }
 
@@ -274,15 +272,10 @@ impl QuicLink {
                     continue;
                 }
             };
-            let before = {
-                let mut state = self.state();
-                state.servers.clone_from(&servers);
-                state.configured.clone_from(&servers);
-                state.connect(connection)
-            };
-            if let Some(before) = before {
-                before.close("the client turns to other servers");
-            }
+            let mut state = self.state();
+            state.servers.clone_from(&servers);
+            state.configured.clone_from(&servers);
+            state.connect(connection, "the client turns to other servers");
             return Ok(());
         }
         Err(CallFailure::Unavailable(problem))
@@ -340,8 +333,7 @@ impl QuicLink {
         for server in known.chain(configured.iter().filter(|one| !servers.contains(one))) {
             match self.dial(server).await {
                 Ok(connection) => {
-                    // One that was closed needs no further word.
-                    drop(self.state().connect(connection.clone()));
+                    self.state().connect(connection.clone(), "the client has another connection");
                     return Ok(connection);
                 }
                 Err(_) if matches!(problem, CallFailure::Busy(_)) => {}
@@ -384,117 +376,5 @@ impl QuicLink {
             DialError::Busy { .. } => CallFailure::Busy(error.to_string()),
             error => CallFailure::Unavailable(with_causes(&error)),
         }
-    }
-}
-
-/// The link as a client holds it.
-pub(crate) struct Link(pub(crate) Arc<QuicLink>);
-
-impl Link {
-    fn tell(&self, message: ClientMessage) -> BoxFuture<'_, Result<(), LinkError>> {
-        Box::pin(async move { Ok(self.0.call(message).await.map(|_| ())?) })
-    }
-}
-
-impl ServerLink for Link {
-    fn register(&self, node: Node) -> BoxFuture<'_, Result<Registered, LinkError>> {
-        Box::pin(async move {
-            let introduction = self.0.introduction.get().cloned();
-            let message = ClientMessage::Register {
-                version: OLDEST_LINK_VERSION,
-                newest: LINK_VERSION,
-                node: Box::new(node),
-                introduction,
-            };
-            let answer = self.0.call(message).await;
-            if let Err(CallFailure::Unavailable(_)) = &answer {
-                // The next try asks another server: this one may be cut off from the leader.
-                self.0.hang_up("this server cannot register the client");
-            }
-            match answer? {
-                ServerMessage::Registered { ping_every, grace, .. } => {
-                    Ok(Registered { ping_every: ping_every.to_duration(), grace: grace.to_duration() })
-                }
-                other => Err(LinkError::Unavailable(format!("unexpected answer {other:?}"))),
-            }
-        })
-    }
-
-    fn ping(&self) -> BoxFuture<'_, Result<(), LinkError>> {
-        // The connection itself pings; what is left to find out is whether it is there.
-        let connected = self.0.state().connection.as_ref().is_some_and(|connection| !connection.is_closed());
-        let lost = || LinkError::Unavailable("the connection has ended".to_owned());
-        Box::pin(std::future::ready(if connected { Ok(()) } else { Err(lost()) }))
-    }
-
-    fn update(&self, updates: Vec<AllocUpdate>) -> BoxFuture<'_, Result<(), LinkError>> {
-        self.tell(ClientMessage::Update(updates))
-    }
-
-    fn data(&self, request: DataRequest, to: OwnedFd) -> BoxFuture<'_, Result<DataAnswer, LinkError>> {
-        Box::pin(self.0.data(request, to))
-    }
-
-    fn events(&self, events: Vec<NodeEvent>) -> BoxFuture<'_, Result<(), LinkError>> {
-        self.tell(ClientMessage::Events(events))
-    }
-
-    fn leaving(&self, back_in: Nanos) -> BoxFuture<'_, Result<(), LinkError>> {
-        self.tell(ClientMessage::Leaving { back_in })
-    }
-
-    fn drain(&self, deadline: Nanos, ignore_system_jobs: bool) -> BoxFuture<'_, Result<(), LinkError>> {
-        self.tell(ClientMessage::Drain { deadline, ignore_system_jobs })
-    }
-
-    fn look_up(&self, look_up: LookUp) -> BoxFuture<'_, Result<Findings, LinkError>> {
-        Box::pin(async move {
-            match self.0.call(ClientMessage::LookUp(look_up)).await? {
-                ServerMessage::Found(findings) => Ok(findings),
-                other => Err(LinkError::Unavailable(format!("unexpected answer {other:?}"))),
-            }
-        })
-    }
-
-    fn identities(
-        &self,
-        alloc: AllocId,
-        wanted: Vec<IdentityName>,
-    ) -> BoxFuture<'_, Result<Vec<SignedIdentity>, LinkError>> {
-        Box::pin(async move {
-            match self.0.call(ClientMessage::Identities { alloc, wanted }).await? {
-                ServerMessage::Identities(signed) => Ok(signed),
-                other => Err(LinkError::Unavailable(format!("unexpected answer {other:?}"))),
-            }
-        })
-    }
-
-    fn claim_volume(&self, alloc: AllocId, volume: Name) -> BoxFuture<'_, Result<CsiClaim, LinkError>> {
-        Box::pin(async move {
-            match self.0.call(ClientMessage::ClaimVolume { alloc, volume }).await? {
-                ServerMessage::Claim(claim) => Ok(claim),
-                other => Err(LinkError::Unavailable(format!("unexpected answer {other:?}"))),
-            }
-        })
-    }
-
-    fn serve_api(&self, listener: UnixListener) -> BoxFuture<'static, ()> {
-        let api = self.0.api.get().cloned();
-        Box::pin(async move {
-            if let Some(api) = api {
-                http_api::listen::serve_task(listener, api).await;
-            }
-        })
-    }
-
-    fn watch(&self) -> mpsc::Receiver<AllocPush> {
-        let (pushes, receiver) = mpsc::channel(PUSHES);
-        let link = Arc::clone(&self.0);
-        tokio::spawn(async move {
-            if let Err(error) = link.watch(pushes).await {
-                tracing::debug!(%error, "cannot watch allocations");
-            }
-        });
-        receiver
     }
 }

@@ -49,10 +49,9 @@ impl QuicLink {
             None
         };
         let Ok(Some(connection)) = tokio::time::timeout(SEARCH, first).await else { return false };
-        let before = self.state().connect(connection);
-        if let Some(before) = before {
-            before.close("another server has a leader");
-        }
+        // Only now: calls on the present connection go on during the search.
+        let _one_at_a_time = self.dialling.lock().await;
+        self.state().connect(connection, "another server has a leader");
         true
     }
 
