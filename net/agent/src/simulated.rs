@@ -1,7 +1,7 @@
 //! Simulated nodes: the real client and protocol with the mock driver, over a few shared endpoints.
 //!
 //! Limits: nodes start [`AT_ONCE`] at a time, each on a connection of its own; [`PER_ENDPOINT`] of them share a
-//! UDP port.
+//! UDP port, and [`HANDSHAKES`] dial at a time.
 
 use std::net::SocketAddr;
 use std::ops::Range;
@@ -13,7 +13,7 @@ use client::{
 use model::link::AllocPush;
 use model::lookup::{Findings, LookUp};
 use model::{AllocUpdate, Nanos, Node, NodeEvent, NodeId};
-use tokio::sync::{mpsc, watch};
+use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::task::JoinSet;
 use wire::{Credentials, Endpoint, EndpointConfig, Region};
 
@@ -22,6 +22,9 @@ use crate::server_link::{Link, QuicLink};
 
 /// Nodes that start at a time.
 const AT_ONCE: usize = 64;
+/// Nodes that dial at a time: more than a server works on. Real clients have a processor each; with tens of thousands of
+/// handshakes in one process, its connections time out whatever the servers do.
+const HANDSHAKES: usize = 1_024;
 /// Nodes that share an endpoint.
 const PER_ENDPOINT: usize = 1_000;
 
@@ -89,6 +92,7 @@ impl Fleet {
         held: impl Fn(Arc<QuicLink>) -> Arc<dyn ServerLink>,
     ) -> Result<Self, AgentError> {
         let mut endpoint = dialler(credentials)?;
+        let handshakes = Arc::new(Semaphore::new(HANDSHAKES));
         let mut starting = JoinSet::new();
         let mut fleet = Self { nodes: Vec::new(), servers: options.servers.clone() };
         for number in 0..options.count {
@@ -102,7 +106,7 @@ impl Fleet {
             let mut servers = options.servers.clone();
             servers.rotate_left((number as usize).checked_rem(options.servers.len()).unwrap_or(0));
             let link = QuicLink::new(endpoint.clone(), options.region.clone(), servers);
-            let link = Arc::new(link.refusing(NO_FILES));
+            let link = Arc::new(link.refusing(NO_FILES).taking_turns(Arc::clone(&handshakes)));
             let node = SimNode { index: options.first.saturating_add(number) };
             let (name, config) = (node.name(), Config::simulated(node));
             let held = held(Arc::clone(&link));

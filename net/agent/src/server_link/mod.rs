@@ -28,7 +28,7 @@ use model::link::{AllocPush, ClientMessage, LINK_VERSION, OLDEST_LINK_VERSION, S
 use server::{CLIENT_FRAME, FromServer, ToServer};
 use tokio::io::AsyncWriteExt;
 use tokio::net::unix::pipe;
-use tokio::sync::mpsc;
+use tokio::sync::{Semaphore, mpsc};
 use wire::frame::CallError;
 use wire::{Client, Connection, DialError, Endpoint, Expect, Region, with_causes};
 
@@ -52,6 +52,8 @@ pub(crate) struct QuicLink {
     introduction: OnceLock<Secret>,
     /// What servers ask for is answered with this refusal.
     refusal: Option<&'static str>,
+    /// Shared by simulated nodes, which have one processor for all their handshakes.
+    handshakes: Option<Arc<Semaphore>>,
     /// Which generations of its cluster the client has met.
     met: OnceLock<Generations>,
     /// How the agent gets its certificate without a `tls` block.
@@ -108,6 +110,7 @@ impl QuicLink {
             api: OnceLock::new(),
             introduction: OnceLock::new(),
             refusal: None,
+            handshakes: None,
             met: OnceLock::new(),
             trust: OnceLock::new(),
         }
@@ -116,6 +119,11 @@ impl QuicLink {
     /// The same for a client without an API: servers that ask for something get `refusal` at once.
     pub(crate) fn refusing(self, refusal: &'static str) -> Self {
         Self { refusal: Some(refusal), ..self }
+    }
+
+    /// The same for a client that holds one of these permits while it dials.
+    pub(crate) fn taking_turns(self, handshakes: Arc<Semaphore>) -> Self {
+        Self { handshakes: Some(handshakes), ..self }
     }
 
     /// Sets the token by which an operator introduces this client to the servers.
@@ -349,6 +357,10 @@ impl QuicLink {
         if let Some(trust) = self.trust.get() {
             trust.admitted_at(server).await.map_err(CallFailure::Unavailable)?;
         }
+        let _turn = match &self.handshakes {
+            Some(handshakes) => handshakes.acquire().await.ok(),
+            None => None,
+        };
         let expect = Expect::server(self.region.clone());
         let connection: Connection<Client> = match self.endpoint.dial(address, &expect).await {
             Ok(connection) => connection,
