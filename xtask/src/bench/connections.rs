@@ -18,6 +18,9 @@ use crate::run::{cargo, root, stage};
 
 /// Connections unless told otherwise.
 const COUNT: u32 = 5_000;
+/// Clients that have to be in after [`CROWD_IN`] seconds when they start at once.
+const CROWD: u32 = 50_000;
+const CROWD_IN: f64 = 90.0;
 /// How long each step may take.
 const LIMIT: Duration = Duration::from_secs(120);
 /// How long the server is left alone before its memory is read.
@@ -39,7 +42,7 @@ struct Plan {
 pub(crate) fn connections(args: &[&str]) -> Result<()> {
     let plan = Plan::parse(args)?;
     let (binary, program) = plan.build()?;
-    let mut rows = rows();
+    let mut rows = rows(plan.count);
     let done = measure(&plan, &binary, &program, &mut rows);
     println!("\n{} clients, each on a QUIC connection of its own\n{}", plan.count, table(&rows));
     done
@@ -82,15 +85,16 @@ impl Plan {
     }
 }
 
-fn rows() -> Vec<Row> {
+fn rows(count: u32) -> Vec<Row> {
     let seconds = |what| Row::new(what, Unit::Seconds);
+    let goal_for = |clients, goal, row: Row| if count == clients { row.goal(goal) } else { row };
     vec![
-        seconds("all registered"),
+        goal_for(CROWD, CROWD_IN, seconds("all registered")),
         Row::new("server, resident without clients", Unit::Megabytes),
         Row::new("server, resident with all clients", Unit::Megabytes),
-        Row::new("server, all connections", Unit::Megabytes).goal(350.0),
-        Row::new("server, for each connection", Unit::Kilobytes),
-        Row::new("server, one core at rest", Unit::Percent).goal(15.0),
+        goal_for(COUNT, 350.0, Row::new("server, all connections", Unit::Megabytes)),
+        Row::new("server, for each connection", Unit::Kilobytes).goal(25.0),
+        goal_for(COUNT, 7.0, Row::new("server, one core at rest", Unit::Percent)),
         Row::new("client process, one core at rest", Unit::Percent),
         seconds("a killed client noticed").goal(3.0).nomad(85.0),
         seconds("all connections cut: all back"),
