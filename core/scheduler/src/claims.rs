@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use model::{AllocId, Assigned, GroupAsk, NodeId, Plan};
 use state::State;
 
+use crate::group_cursor::GroupCursor;
+
 /// Placements of plans that are on their way.
 #[derive(Debug, Clone, Default)]
 pub struct Claims {
@@ -14,9 +16,12 @@ pub struct Claims {
 impl Claims {
     /// Adds the placements of a plan that was made on `snapshot`.
     pub fn add(&mut self, snapshot: &State, plan: &Plan) {
+        let mut groups = GroupCursor::default();
         for run in &plan.placements {
             let job = snapshot.job_version(&plan.job, run.job_version);
-            let Some(ask) = job.and_then(|job| job.group(&run.group)).map(GroupAsk::of) else { continue };
+            let Some(ask) = job.and_then(|job| groups.find(job, &run.group)).map(GroupAsk::of) else {
+                continue;
+            };
             for placement in &run.placements {
                 let claims = self.by_node.entry(placement.node).or_default();
                 claims.push((placement.id, ask, placement.assigned.clone()));

@@ -8,23 +8,34 @@ use std::sync::Arc;
 
 use model::{Alloc, AllocId, Job, Node, NodeId, TaskGroup, VolumeRequest};
 use state::State;
-use state::columns::CHUNK;
+use state::columns::{CHUNK, Room};
 use state::tables::CsiTable;
 
 use crate::feasible::in_datacenters;
 use crate::fits::{Misfit, fits};
-use crate::frame::{Frame, Slot, amounts};
-use crate::place::At;
+use crate::frame::{Frame, amounts, index};
+use crate::sparse::Sparse;
 use crate::usage::{Amounts, Claim, NodeUse};
+
+/// Looks at a changed row that take about as long as sorting its chunk into cohorts.
+const LOOKS_PER_STAMP: usize = 64;
 
 /// The candidate nodes of one evaluation.
 #[derive(Debug, Clone)]
 pub(crate) struct Cluster<'a> {
     snapshot: &'a State,
     frame: Arc<Frame>,
-    /// Where `changed` has the row of a slot: its place and 1; 0 where the columns of the snapshot say what is in use.
-    places: Vec<u32>,
+    /// Where `changed` has a row: its place and 1; 0 where the columns of the snapshot say what is in use.
+    places: Sparse<u32>,
     changed: Vec<Changed>,
+    /// The stamp of each chunk: that of the snapshot, or a new one that stands for the plan's changes as well.
+    stamps: Vec<u64>,
+    /// Whether the stamp of a chunk is such a new one.
+    restamped: Vec<bool>,
+    /// Places in `changed` of the rows that changed since their chunk got its stamp.
+    unstamped: Vec<usize>,
+    /// How many looks those have taken.
+    looks: usize,
     /// Nodes that are over-committed already, whatever the plan does.
     broken: BTreeMap<usize, Misfit>,
     /// Whether groups of this evaluation ask for ports, cores, devices or host volumes.
@@ -41,21 +52,21 @@ struct Changed {
     row: u32,
     used: Amounts,
     allocs: u32,
+    /// Whether it is in `unstamped`.
+    unstamped: bool,
     /// Ports, cores and devices in use; made when first needed.
     detail: Option<Box<NodeUse>>,
 }
 
-/// What a node has, by the number of its size, and what is in use on it, two dimensions to a word: comparing them is most
-/// of the work where thousands of nodes are alike, and smaller words would have to be put together first.
-#[derive(Debug, Clone, Copy, PartialEq)]
-pub(crate) struct Numbers {
-    size: u64,
-    cpu_and_memory: u64,
-    disk_and_mbits: u64,
-}
-
-fn both(left: i32, right: i32) -> u64 {
-    u64::from(left.cast_unsigned()) << 32 | u64::from(right.cast_unsigned())
+/// What is in use as the columns would hold it; none where it is too much for them.
+fn narrow(used: Amounts) -> Option<Room> {
+    let narrow = |quantity: u64| i32::try_from(quantity).ok();
+    Some(Room {
+        cpu_mhz: narrow(used.cpu_mhz)?,
+        memory_mb: narrow(used.memory_mb)?,
+        disk_mb: narrow(used.disk_mb)?,
+        mbits: narrow(used.mbits)?,
+    })
 }
 
 /// Whether a group asks for ports, cores or devices.
@@ -89,9 +100,14 @@ impl<'a> Cluster<'a> {
     /// other evaluations, and the rest stays in the columns.
     pub(crate) fn new(snapshot: &'a State, job: &Job) -> Self {
         let frame = Frame::of(snapshot, job);
+        let chunks = snapshot.columns().chunks();
         let mut cluster = Self {
             snapshot,
-            places: vec![0; frame.by_slot.len()],
+            places: Sparse::new(frame.len()),
+            stamps: frame.stamps.of(chunks),
+            restamped: vec![false; chunks.len()],
+            unstamped: Vec::new(),
+            looks: 0,
             frame,
             changed: Vec::new(),
             broken: BTreeMap::new(),
@@ -139,27 +155,16 @@ impl<'a> Cluster<'a> {
 
     /// The id of a row's node.
     pub(crate) fn id(&self, row: usize) -> NodeId {
-        self.frame.ids[row]
-    }
-
-    /// A row with its slot.
-    pub(crate) fn at(&self, row: usize) -> At {
-        At { row, slot: self.frame.slots[row] as usize }
-    }
-
-    /// What is asked again and again about the node of a slot.
-    pub(crate) fn slot(&self, slot: usize) -> &Slot {
-        &self.frame.by_slot[slot]
+        self.frame.rows[row].id
     }
 
     /// What a row has for allocations.
     pub(crate) fn has(&self, row: usize) -> Amounts {
-        self.frame.has[row]
+        amounts(&self.frame.rows[row].has)
     }
 
     fn change_of(&self, row: usize) -> Option<&Changed> {
-        let slot = self.frame.slots[row] as usize;
-        self.places[slot].checked_sub(1).map(|place| &self.changed[place as usize])
+        self.places.get(row).checked_sub(1).map(|place| &self.changed[place as usize])
     }
 
     /// What is in use on a row.
@@ -173,37 +178,67 @@ impl<'a> Cluster<'a> {
     }
 
     /// What the columns say is in use on a row, and by how many allocations.
-    pub(crate) fn as_in_columns(&self, row: usize) -> (Amounts, u32) {
-        let slot = self.frame.slots[row] as usize;
-        let chunk = &self.snapshot.columns().chunks()[slot / CHUNK];
-        (amounts(&chunk.used.at(slot % CHUNK)), chunk.allocs[slot % CHUNK])
+    fn as_in_columns(&self, row: usize) -> (Amounts, u32) {
+        let (used, allocs) = self.in_slot(self.frame.rows[row].slot as usize);
+        (amounts(&used), allocs)
     }
 
-    /// What the columns say the node of a slot has and what is in use on it; none where they may not say all.
     #[inline]
-    pub(crate) fn plain(&self, slot: usize) -> Option<Numbers> {
-        if !self.changed.is_empty() && self.places[slot] != 0 {
-            return None;
-        }
+    fn in_slot(&self, slot: usize) -> (Room, u32) {
         let chunk = &self.snapshot.columns().chunks()[slot / CHUNK];
-        let (used, at, size) = (&chunk.used, slot % CHUNK, u64::from(self.slot(slot).size));
+        let allocs = chunk.allocs[slot % CHUNK];
         // Where nothing runs, nothing is in use: four numbers less to read.
-        if chunk.allocs[at] == 0 {
-            return Some(Numbers { size, cpu_and_memory: 0, disk_and_mbits: 0 });
-        }
-        let cpu_and_memory = both(used.cpu_mhz[at], used.memory_mb[at]);
-        Some(Numbers { size, cpu_and_memory, disk_and_mbits: both(used.disk_mb[at], used.mbits[at]) })
+        (if allocs == 0 { Room::default() } else { chunk.used.at(slot % CHUNK) }, allocs)
     }
 
-    /// The rows of which the columns may not say what is in use.
-    pub(crate) fn changed_rows(&self) -> Vec<usize> {
-        let changed = self.changed.iter().map(|changed| changed.row as usize);
+    /// The stamp of each chunk.
+    pub(crate) fn stamps(&self) -> &[u64] {
+        &self.stamps
+    }
+
+    /// What is in use on a row, which is in that slot, as the stamp of its chunk stands for it.
+    #[inline]
+    pub(crate) fn as_stamped(&self, slot: usize, row: usize) -> (Room, u32) {
+        let changed = if self.restamped[slot / CHUNK] { self.change_of(row) } else { None };
+        changed
+            .and_then(|changed| Some((narrow(changed.used)?, changed.allocs)))
+            .unwrap_or_else(|| self.in_slot(slot))
+    }
+
+    /// Gives new stamps to the chunks that changed, once looking at their changed rows has cost as much as that will.
+    /// Without it every group of a job would look at the nodes of all groups before it.
+    pub(crate) fn stamp_changes(&mut self) {
+        self.looks += self.unstamped.len();
+        if self.looks < LOOKS_PER_STAMP * self.unstamped.len() {
+            return;
+        }
+        self.looks = 0;
+        self.unstamped.retain(|&place| {
+            let changed = &mut self.changed[place];
+            let chunk = self.frame.rows[changed.row as usize].slot as usize / CHUNK;
+            (self.stamps[chunk], self.restamped[chunk]) = (self.frame.stamps.fresh(), true);
+            changed.unstamped = narrow(changed.used).is_none();
+            changed.unstamped
+        });
+    }
+
+    /// The rows of which the stamps of their chunks do not say all.
+    pub(crate) fn unstamped_rows(&self) -> Vec<usize> {
+        let changed = self.unstamped.iter().map(|place| self.changed[*place].row as usize);
         changed.chain(self.broken.keys().copied()).collect()
+    }
+
+    /// The rows that changed or were looked at closely, with their ports, cores and devices where those were read.
+    pub(crate) fn changed(&self) -> impl Iterator<Item = (usize, Option<&NodeUse>)> {
+        self.changed.iter().map(|changed| (changed.row as usize, changed.detail.as_deref()))
     }
 
     /// The row of a node.
     pub(crate) fn row(&self, id: NodeId) -> Option<usize> {
-        self.frame.ids.binary_search(&id).ok()
+        // System jobs go through the nodes in order.
+        let last = self.changed.last().map_or(0, |changed| changed.row as usize);
+        let near = (last..last + 2).find(|row| self.frame.ids.get(*row) == Some(&id));
+        near.or_else(|| self.frame.ids.binary_search(&id).ok())
     }
 
     /// Why nothing fits on a row whatever it is; none for most.
@@ -213,14 +248,12 @@ impl<'a> Cluster<'a> {
 
     /// The place of a row in `changed`, where it is put if it is not there.
     fn place(&mut self, row: usize) -> usize {
-        let slot = self.frame.slots[row] as usize;
-        if self.places[slot] == 0 {
+        if self.places.get(row) == 0 {
             let (used, allocs) = self.as_in_columns(row);
-            let number = u32::try_from(row).expect("a region has fewer than 2^32 nodes");
-            self.changed.push(Changed { row: number, used, allocs, detail: None });
-            self.places[slot] = u32::try_from(self.changed.len()).expect("no more than there are rows");
+            self.changed.push(Changed { row: index(row), used, allocs, unstamped: false, detail: None });
+            *self.places.get_mut(row) = index(self.changed.len());
         }
-        self.places[slot] as usize - 1
+        self.places.get(row) as usize - 1
     }
 
     /// Whether an allocation may have a host volume of a row for itself.
@@ -257,7 +290,7 @@ impl<'a> Cluster<'a> {
 
     /// Gives a new allocation its volumes of storage plugins. They stay until its client is done with it.
     pub(crate) fn mount(&mut self, row: usize, id: AllocId, job: &Job, group: &TaskGroup, index: u32) {
-        self.csi.take(id, self.frame.ids[row], job, group, index);
+        self.csi.take(id, self.frame.rows[row].id, job, group, index);
     }
 
     /// Who has which volume of a storage plugin by now.
@@ -276,7 +309,10 @@ impl<'a> Cluster<'a> {
             self.node_use(row);
         }
         let place = self.place(row);
-        let Changed { used, allocs, detail, .. } = &mut self.changed[place];
+        let Changed { used, allocs, unstamped, detail, .. } = &mut self.changed[place];
+        if !std::mem::replace(unstamped, true) {
+            self.unstamped.push(place);
+        }
         if let Some(detail) = detail {
             change(detail);
             (*used, *allocs) = (detail.amounts, detail.allocs);

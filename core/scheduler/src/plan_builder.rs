@@ -142,21 +142,17 @@ impl<'a> PlanBuilder<'a> {
         let is_same = |run: &PlacementRun| {
             run.job_version == job.version && *run.group == *group && run.deployment == deployment
         };
-        let known = self.plan.placements.iter().rposition(is_same);
-        let at = match (known, pass) {
-            (Some(at), None) => at,
-            (known, pass) => {
-                let known = known.map(|at| self.plan.placements[at].pass.clone());
-                self.plan.placements.push(PlacementRun {
-                    job_version: job.version,
-                    group: group.into(),
-                    deployment,
-                    pass: pass.or(known).unwrap_or_default(),
-                    placements: Vec::new(),
-                });
-                self.plan.placements.len() - 1
-            }
-        };
+        let known = if pass.is_none() { self.plan.placements.iter().rposition(is_same) } else { None };
+        let at = known.unwrap_or_else(|| {
+            self.plan.placements.push(PlacementRun {
+                job_version: job.version,
+                group: group.into(),
+                deployment,
+                pass: pass.unwrap_or_default(),
+                placements: Vec::new(),
+            });
+            self.plan.placements.len() - 1
+        });
         &mut self.plan.placements[at]
     }
 
@@ -263,7 +259,7 @@ pub(crate) fn eligibility<'f>(all: impl Iterator<Item = &'f Feasibility>) -> (BT
     let mut escaped = false;
     for feasibility in all {
         escaped |= feasibility.escaped;
-        for (class, eligible) in &feasibility.classes {
+        for (class, eligible) in feasibility.classes.iter() {
             *classes.entry(*class).or_insert(false) |= eligible;
         }
     }

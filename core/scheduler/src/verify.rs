@@ -10,6 +10,7 @@ use crate::assign::pick;
 use crate::cluster::{asks_exclusive, asks_own_volume, in_scope, use_of};
 use crate::feasible::{GroupFilter, Mounts};
 use crate::fits::fits;
+use crate::group_cursor::GroupCursor;
 use crate::quota::QuotaLedger;
 use crate::usage::{Claim, NodeUse};
 
@@ -59,8 +60,10 @@ fn verify_keeping(
     let mut verifier = Verifier::new(state, plan, in_flight, kept);
     let mut verified = Verified { plan: plan.clone(), rejected: BTreeMap::new(), repaired: 0 };
     let mut dropped: BTreeSet<AllocId> = BTreeSet::new();
+    let mut groups = GroupCursor::default();
     for run in &mut verified.plan.placements {
-        let Some(job) = state.job_version(&plan.job, run.job_version) else {
+        let job = state.job_version(&plan.job, run.job_version);
+        let Some((job, group)) = job.and_then(|job| Some((job, groups.find(job, &run.group)?))) else {
             for placement in run.placements.drain(..) {
                 *verified.rejected.entry(placement.node).or_default() += 1;
                 dropped.insert(placement.id);
@@ -70,7 +73,7 @@ fn verify_keeping(
         let placements = std::mem::take(&mut run.placements);
         for mut placement in placements {
             let node = placement.node;
-            if verifier.accept(job, &run.group, &mut placement) {
+            if verifier.accept(job, group, &mut placement) {
                 verified.repaired += u32::from(placement.node != node);
                 run.placements.push(placement);
             } else {
@@ -154,8 +157,9 @@ impl<'a> Verifier<'a> {
             }
         }
         let incoming = incoming(state, in_flight);
+        let mut cursor = GroupCursor::default();
         let mut groups = plan.placements.iter().filter_map(|run| {
-            state.job_version(&plan.job, run.job_version).and_then(|job| job.group(&run.group))
+            state.job_version(&plan.job, run.job_version).and_then(|job| cursor.find(job, &run.group))
         });
         let own_volumes = groups.any(asks_own_volume);
         let mut csi = state.csi().clone();
@@ -169,8 +173,7 @@ impl<'a> Verifier<'a> {
     }
 
     /// Takes a placement if the quota of its namespace allows it and a node has room.
-    fn accept(&mut self, job: &Job, group: &str, placement: &mut Placement) -> bool {
-        let Some(task_group) = job.group(group) else { return false };
+    fn accept(&mut self, job: &Job, task_group: &TaskGroup, placement: &mut Placement) -> bool {
         let accepted =
             self.quota.exceeded(task_group).is_empty() && self.find_room(job, task_group, placement);
         if accepted {
@@ -202,7 +205,7 @@ impl<'a> Verifier<'a> {
             {
                 continue;
             }
-            if !self.may_share(job, &task_group.name, runner_up) {
+            if !self.may_share(job, task_group, runner_up) {
                 continue;
             }
             let picked = if asks_exclusive(task_group) {
@@ -225,12 +228,11 @@ impl<'a> Verifier<'a> {
     }
 
     /// A repair never brings two allocations of a job together that may have to keep apart.
-    fn may_share(&mut self, job: &Job, group: &str, node: NodeId) -> bool {
+    fn may_share(&mut self, job: &Job, group: &TaskGroup, node: NodeId) -> bool {
         let distinct = |constraints: &[model::Constraint]| {
             constraints.iter().any(|constraint| constraint.operand.starts_with("distinct_"))
         };
-        let rules =
-            distinct(&job.constraints) || job.group(group).is_some_and(|group| distinct(&group.constraints));
+        let rules = distinct(&job.constraints) || distinct(&group.constraints);
         let mut here = self.state.allocs_on_node(node).filter(|alloc| !alloc.client_terminal());
         !rules || !here.any(|alloc: &std::sync::Arc<Alloc>| alloc.job_key() == self.key)
     }
@@ -277,9 +279,10 @@ struct Incoming<'a> {
 /// What earlier plans place that the state does not hold yet, by node.
 fn incoming<'a>(state: &'a State, plans: &'a [Plan]) -> BTreeMap<NodeId, Vec<Incoming<'a>>> {
     let mut incoming: BTreeMap<NodeId, Vec<Incoming<'a>>> = BTreeMap::new();
+    let mut groups = GroupCursor::default();
     for (plan, run) in plans.iter().flat_map(|plan| plan.placements.iter().map(move |run| (plan, run))) {
         let Some(job) = state.job_version(&plan.job, run.job_version) else { continue };
-        let Some(group) = job.group(&run.group) else { continue };
+        let Some(group) = groups.find(job, &run.group) else { continue };
         let ask = GroupAsk::of(group);
         for placement in run.placements.iter().filter(|placement| state.alloc(placement.id).is_none()) {
             incoming.entry(placement.node).or_default().push(Incoming { job, group, ask, placement });

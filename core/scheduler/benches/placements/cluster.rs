@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use model::{
     Core, DeviceInstance, DriverInfo, Eval, EvalId, EvalTrigger, Job, JobDraft, Name, Node, NodeDevice,
-    NodeId, NodeNetwork, NodeStatus, Outcome, SchedulerConfig, SecretId, Timestamp,
+    NodeId, NodeNetwork, NodeStatus, Outcome, SchedulerConfig, SecretId, TaskGroup, Timestamp,
 };
 use scheduler::{Options, schedule};
 use serde_json::{Value, json};
-use state::{Builder, Snapshot};
+use state::apply::{PlanCommit, PlanGroup};
+use state::{Builder, Command, Entry, Snapshot};
 
 /// Node `i` of the simulated cluster.
 pub(crate) fn node(i: u32) -> Node {
@@ -93,9 +94,36 @@ pub(crate) fn job(kind: &str, count: u32, extra: &Value) -> Job {
 
 /// A state of so many simulated nodes, and one job.
 pub(crate) fn cluster(nodes: u32, job: &Job, algorithm: &str) -> Snapshot {
+    with_job(&cluster_of((0..nodes).map(node), algorithm), job)
+}
+
+/// A state of these nodes.
+pub(crate) fn cluster_of(nodes: impl Iterator<Item = Node>, algorithm: &str) -> Snapshot {
     let config = SchedulerConfig { algorithm: algorithm.to_owned(), ..SchedulerConfig::initial() };
-    let builder = Builder::new().index(1_000).config(config).job(job.clone());
-    Arc::new(builder.nodes((0..nodes).map(node)).build())
+    Arc::new(Builder::new().index(1_000).config(config).nodes(nodes).build())
+}
+
+/// The job with so many copies of its group.
+pub(crate) fn with_groups(mut job: Job, groups: u32) -> Job {
+    let copy = |at| TaskGroup { name: format!("g{at}"), ..job.task_groups[0].clone() };
+    job.task_groups = (0..groups).map(copy).collect::<Vec<_>>().into();
+    job
+}
+
+/// A state with a job in it.
+pub(crate) fn with_job(snapshot: &Snapshot, job: &Job) -> Snapshot {
+    Arc::new(Builder::from_state((**snapshot).clone()).job(job.clone()).build())
+}
+
+/// A state on which a plan was committed.
+pub(crate) fn committed(before: &Snapshot, outcome: Outcome) -> Snapshot {
+    let commit = PlanCommit { plan: outcome.plan, evals: vec![outcome.eval] };
+    let command = Command::ApplyPlans(PlanGroup::on(before, vec![commit]));
+    let entry = Entry { now: model::Timestamp(5), command };
+    let mut state = (**before).clone();
+    let index = state.index + 1;
+    state.apply(index, &entry).reply.unwrap();
+    Arc::new(state)
 }
 
 /// The outcome of registering a job.

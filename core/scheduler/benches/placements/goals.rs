@@ -3,15 +3,18 @@
 use std::collections::BTreeMap;
 
 /// Nodes at which goals are given.
-const AT: u32 = 10_000;
-/// Nodes at which a placement may cost twice as much.
+pub(crate) const AT: u32 = 10_000;
+/// Nodes at which a placement may cost [`GROWTH`] times as much.
 const LARGE: u32 = 100_000;
+/// Groups of two jobs; a placement of the second may cost [`GROWTH`] times as much.
+pub(crate) const GROUPS: [u32; 2] = [1_000, 10_000];
+/// What ten times the size may do to the cost of a placement.
+const GROWTH: f64 = 1.5;
 
 /// µs for each placement, by what is asked: at most.
-fn goal(ask: &str, kind: &str, vectors: &str) -> Option<f64> {
+fn goal(ask: &str, kind: &str) -> Option<f64> {
     Some(match (ask, kind) {
-        ("one alone", _) if vectors == "baseline" => 80.0,
-        ("one alone", _) => 40.0,
+        ("one alone" | "one after a plan", _) => 20.0,
         (_, "system") if ask == "plain" => 3.0,
         ("plain", _) => 2.9,
         ("2 constraints", _) => 3.0,
@@ -21,25 +24,29 @@ fn goal(ask: &str, kind: &str, vectors: &str) -> Option<f64> {
     })
 }
 
-/// Figures by ask, kind and how many were wanted: µs for each placement by nodes.
+/// Figures by ask, kind and how many were wanted: µs for each placement at [`AT`] nodes.
 #[derive(Debug, Default)]
-pub(crate) struct Goals(BTreeMap<(String, String, u32), BTreeMap<u32, f64>>);
+pub(crate) struct Goals(BTreeMap<(String, String, u32), f64>);
 
 impl Goals {
     /// Takes a figure; tells how it compares with its goal, if it has one.
-    pub(crate) fn note(&mut self, row: (&str, &str, u32), nodes: u32, micros: f64, vectors: &str) -> String {
+    pub(crate) fn note(&mut self, row: (&str, &str, u32), nodes: u32, micros: f64) -> String {
         let (ask, kind, count) = row;
-        let figures = self.0.entry((ask.to_owned(), kind.to_owned(), count)).or_default();
-        figures.insert(nodes, micros);
-        match goal(ask, kind, vectors).filter(|_| nodes == AT) {
+        let key = |count: u32| (ask.to_owned(), kind.to_owned(), count);
+        if nodes == AT {
+            self.0.insert(key(count), micros);
+        }
+        let growth = |count: u32, of: &str| {
+            let Some(base) = self.0.get(&key(count)) else { return String::new() };
+            let ratio = micros / base;
+            let verdict = if ratio <= GROWTH { "reached" } else { "MISSED" };
+            format!("{ratio:.2} times the figure at {of} (goal {GROWTH}): {verdict}")
+        };
+        match goal(ask, kind).filter(|_| nodes == AT) {
             Some(goal) if micros <= goal => format!("goal {goal}: reached"),
             Some(goal) => format!("goal {goal}: MISSED"),
-            None if nodes == LARGE && ask != "one alone" => {
-                let Some(base) = figures.get(&AT) else { return String::new() };
-                let ratio = micros / base;
-                let verdict = if ratio <= 2.0 { "reached" } else { "MISSED" };
-                format!("{ratio:.1} times the figure at 10,000 (goal 2): {verdict}")
-            }
+            None if nodes == LARGE && !ask.starts_with("one") => growth(count, "10,000"),
+            None if ask == "many groups" && count == GROUPS[1] => growth(GROUPS[0], "1,000 groups"),
             None => String::new(),
         }
     }

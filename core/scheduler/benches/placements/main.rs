@@ -14,8 +14,8 @@ mod measure;
 use serde_json::json;
 
 use asks::asks;
-use cluster::{cluster, job};
-use goals::Goals;
+use cluster::{cluster, cluster_of, committed, job, node, register, with_groups, with_job};
+use goals::{AT, GROUPS, Goals};
 use measure::{Figures, measure};
 use mimalloc::MiMalloc;
 
@@ -54,6 +54,9 @@ fn main() {
     for nodes in sizes {
         table.placements(nodes);
         table.single(nodes);
+        if nodes == AT {
+            table.groups(nodes);
+        }
         if nodes == PACKED {
             table.packing(nodes);
         }
@@ -67,6 +70,7 @@ impl Table {
 
     /// Every ask by every kind of job.
     fn placements(&mut self, nodes: u32) {
+        let empty = cluster_of((0..nodes).map(node), "pack");
         for (name, ask) in asks() {
             if !self.is_wanted(name) {
                 continue;
@@ -76,21 +80,44 @@ impl Table {
             {
                 let mut job = job(kind, count, &ask);
                 job.task_groups[0].count = i64::from(count);
-                let figures = measure(&cluster(nodes, &job, "pack"), &job, RUNS);
+                let figures = measure(&[with_job(&empty, &job)], &job, RUNS);
                 self.row(nodes, (name, kind, count), &figures);
             }
         }
     }
 
-    /// One placement alone: scores are cold, what filters say is known.
+    /// One placement alone: scores are cold, what filters say is known. Also after another job's plan was committed,
+    /// and on nodes of which no two are alike.
     fn single(&mut self, nodes: u32) {
         if !self.is_wanted("one alone") {
             return;
         }
+        let job = job("service", 1, &json!({}));
+        let other = model::Job { id: "other".into(), ..job.clone() };
         for algorithm in ["pack", "binpack", "spread"] {
-            let job = job("service", 1, &json!({}));
-            let figures = measure(&cluster(nodes, &job, algorithm), &job, 9);
-            self.row(nodes, ("one alone", algorithm, 1), &figures);
+            let before = with_job(&cluster(nodes, &job, algorithm), &other);
+            let both = [committed(&before, register(&before, &other)), before];
+            self.row(nodes, ("one alone", algorithm, 1), &measure(&both[1..], &job, 9));
+            self.row(nodes, ("one after a plan", algorithm, 1), &measure(&both, &job, 9));
+            let unlike = (0..nodes).map(|i| {
+                let mut node = node(i);
+                node.resources.memory_mb += u64::from(i);
+                node
+            });
+            let unlike = with_job(&cluster_of(unlike, algorithm), &job);
+            self.row(nodes, ("one, none alike", algorithm, 1), &measure(&[unlike], &job, 9));
+        }
+    }
+
+    /// Jobs of many groups, with one allocation each.
+    fn groups(&mut self, nodes: u32) {
+        if !self.is_wanted("many groups") {
+            return;
+        }
+        for groups in GROUPS {
+            let job = with_groups(job("service", 1, &json!({})), groups);
+            let figures = measure(&[cluster(nodes, &job, "pack")], &job, 1);
+            self.row(nodes, ("many groups", "service", groups), &figures);
         }
     }
 
@@ -101,7 +128,7 @@ impl Table {
         }
         for algorithm in ["pack", "binpack", "spread"] {
             let job = job("batch", 10_000, &json!({}));
-            let figures = measure(&cluster(nodes, &job, algorithm), &job, 1);
+            let figures = measure(&[cluster(nodes, &job, algorithm)], &job, 1);
             self.row(nodes, ("packing", algorithm, 10_000), &figures);
         }
     }
@@ -109,7 +136,7 @@ impl Table {
     fn row(&mut self, nodes: u32, row: (&str, &str, u32), figures: &Figures) {
         let Figures { placed, micros, scored, used, full } = figures;
         let (ask, kind, _) = row;
-        let goal = self.goals.note(row, nodes, *micros, scheduler::vector_level());
+        let goal = self.goals.note(row, nodes, *micros);
         println!(
             "{nodes:>7} {ask:<16} {kind:<8} {placed:>7} {micros:>9.2} {scored:>8} {used:>7} {:>5.1}% {goal}",
             full * 100.0

@@ -25,19 +25,23 @@ const SAMPLE: u64 = 20_000_000;
 /// Evaluations of one sample at most; their plans are kept until it ends, so that only deciding is measured.
 const MOST: u64 = 500;
 
-/// Runs a case so many times on one thread of its own. What filters say is known from a first run.
-pub(crate) fn measure(snapshot: &Snapshot, job: &Job, runs: usize) -> Figures {
+/// Runs a case so many times on one thread of its own. What filters say is known from a first run. Evaluations
+/// take the snapshots in turn.
+pub(crate) fn measure(snapshots: &[Snapshot], job: &Job, runs: usize) -> Figures {
     let pool = rayon::ThreadPoolBuilder::new().num_threads(1).build().unwrap();
     pool.install(|| {
+        let snapshot = &snapshots[0];
         let first = register(snapshot, job);
         let before = cpu_nanos();
         let mut last = register(snapshot, job);
         drop(first);
         let repeats = (SAMPLE / (cpu_nanos() - before).max(1)).clamp(1, MOST);
         let mut times = Vec::with_capacity(runs);
+        let mut in_turn = snapshots.iter().cycle();
         for _ in 0..runs {
             let before = cpu_nanos();
-            let mut outcomes: Vec<Outcome> = (0..repeats).map(|_| register(snapshot, job)).collect();
+            let mut outcomes: Vec<Outcome> =
+                (0..repeats).zip(&mut in_turn).map(|(_, snapshot)| register(snapshot, job)).collect();
             times.push((cpu_nanos() - before) / repeats);
             last = outcomes.pop().unwrap();
         }

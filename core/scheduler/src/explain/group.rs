@@ -146,7 +146,7 @@ fn node_of(pass: &GroupPass, cluster: &mut Cluster<'_>, row: usize, request: &Re
         name: node.name.clone(),
         verdict,
         lacks,
-        of_group: pass.counted().of_group[row],
+        of_group: pass.counted().of_group(row),
         fill: fill_of(cluster, row),
     }
 }

@@ -4,6 +4,7 @@
 //! node lacks of that, it may have again, so it never rules its class out.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use model::{Job, Name, Node, TaskGroup};
 use state::State;
@@ -39,7 +40,7 @@ pub(crate) struct Feasibility {
     /// By node: none when it may be used, else the reason that metrics count.
     pub(crate) reasons: Vec<Option<Name>>,
     /// Whether any node of a class may be used, now or without leaving its class.
-    pub(crate) classes: BTreeMap<u64, bool>,
+    pub(crate) classes: Arc<BTreeMap<u64, bool>>,
     /// Whether classes say nothing about the group.
     pub(crate) escaped: bool,
 }
@@ -161,12 +162,13 @@ impl GroupFilter {
     fn settle(&self, rows: Rows<'_>, reasons: Vec<Option<Filtered>>) -> Feasibility {
         let mut result = Feasibility { escaped: self.job_escaped || self.escaped, ..Feasibility::default() };
         let mut seen: BTreeSet<(u64, Name)> = BTreeSet::new();
+        let mut classes = BTreeMap::new();
         let mut last = None;
         for (row, reason) in reasons.into_iter().enumerate() {
             let class = rows.class(row);
             let eligible = reason.as_ref().is_none_or(|reason| !reason.lasts);
             if last != Some((class, eligible)) {
-                *result.classes.entry(class).or_insert(false) |= eligible;
+                *classes.entry(class).or_insert(false) |= eligible;
                 last = Some((class, eligible));
             }
             result.reasons.push(reason.map(|reason| {
@@ -175,7 +177,7 @@ impl GroupFilter {
                 if repeated { Name::from(INELIGIBLE) } else { reason.name }
             }));
         }
-        result
+        Feasibility { classes: Arc::new(classes), ..result }
     }
 }
 

@@ -11,6 +11,7 @@ use state::State;
 use state::columns::{NodeRow, Room};
 
 use super::Recent;
+use super::stamps::Stamps;
 use crate::cluster::in_scope;
 use crate::feasible::Rows;
 use crate::place::GroupFeasibility;
@@ -19,15 +20,31 @@ use crate::usage::Amounts;
 /// The row of a slot whose node is no candidate.
 const NO_ROW: u32 = u32::MAX;
 
-/// What is asked about the node of a slot again and again, side by side, so that memory is read in one stream.
+/// What cohorts need of the node of a slot, side by side, so that memory is read in one stream.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Slot {
     /// A hash of the node's id, for ties.
     pub(crate) mixed: u64,
     /// Its row, or [`NO_ROW`].
     pub(crate) row: u32,
-    /// Which of all the sizes of nodes it has: equal numbers mean equal room.
-    pub(crate) size: u32,
+    /// Its node class: a place in the frame's `classes`.
+    pub(crate) class: u32,
+}
+
+/// What a placement asks about its node, in one cache line.
+#[derive(Debug, Clone, Copy)]
+#[repr(align(64))]
+pub(crate) struct Row {
+    pub(crate) id: NodeId,
+    /// What it has for allocations.
+    pub(crate) has: Room,
+    /// A hash of its id, for ties.
+    pub(crate) mixed: u64,
+    pub(crate) slot: u32,
+    /// Allocations that it takes at most; 0 means any number.
+    pub(crate) max_allocs: u32,
+    /// Its node class: a place in the frame's `classes`.
+    pub(crate) class: u32,
 }
 
 /// The candidate nodes.
@@ -38,40 +55,28 @@ pub(crate) struct Frame {
     pub(crate) nodes: Vec<Arc<Node>>,
     /// Ids of the nodes, in order.
     pub(crate) ids: Vec<NodeId>,
-    /// What each node has for allocations.
-    pub(crate) has: Vec<Amounts>,
-    /// Allocations that the nodes take at most; 0 means any number.
-    pub(crate) max_allocs: Vec<u32>,
+    pub(crate) rows: Vec<Row>,
     /// Which kind each node is of: nodes of one class with the same offer.
     kinds: Vec<u32>,
     /// The first row of each kind.
     first: Vec<u32>,
-    /// The node class of each row: its place in `classes`.
-    pub(crate) class: Vec<u32>,
     /// Names of node classes.
     pub(crate) classes: Vec<Name>,
-    /// Slot of each row.
-    pub(crate) slots: Vec<u32>,
     /// As long as the columns.
     pub(crate) by_slot: Vec<Slot>,
     /// Candidates by datacenter.
     pub(crate) available: BTreeMap<Name, u32>,
     /// What filters said lately.
     pub(crate) feasible: Recent<GroupFeasibility, 64>,
-}
-
-/// What a node has in common with others, each by its number.
-#[derive(Debug, Clone, Copy)]
-struct Traits {
-    kind: u32,
-    class: u32,
-    size: u32,
+    /// Tells which chunks of the columns changed from one evaluation to the next.
+    pub(crate) stamps: Stamps,
 }
 
 /// The frames of one set of nodes.
 type Frames = Recent<Frame, 16>;
 
-fn index(number: usize) -> u32 {
+/// A row, a slot or a count of nodes in 32 bits.
+pub(crate) fn index(number: usize) -> u32 {
     u32::try_from(number).expect("a region has fewer than 2^32 nodes")
 }
 
@@ -101,12 +106,11 @@ impl Frame {
         let mut frame = Self {
             pool: job.node_pool.clone(),
             datacenters: job.datacenters.clone(),
-            by_slot: vec![Slot { mixed: 0, row: NO_ROW, size: 0 }; slots],
+            by_slot: vec![Slot { mixed: 0, row: NO_ROW, class: 0 }; slots],
             ..Self::default()
         };
         let mut known: BTreeMap<(u64, u64), Option<u32>> = BTreeMap::new();
         let mut classes: BTreeMap<Name, u32> = BTreeMap::new();
-        let mut sizes: BTreeMap<Amounts, u32> = BTreeMap::new();
         // All three are in the order of ids and hold the same nodes.
         let places = columns.in_order().zip(columns.slots());
         for (node, (read, slot)) in snapshot.nodes().zip(places).filter(|(_, (read, _))| read.ready) {
@@ -121,9 +125,7 @@ impl Frame {
                 frame.classes.push(node.class.clone());
                 index(frame.classes.len() - 1)
             });
-            let next = index(sizes.len());
-            let size = *sizes.entry(amounts(&read.capacity)).or_insert(next);
-            frame.push(node, &read, slot, Traits { kind, class, size });
+            frame.push(node, &read, slot, kind, class);
         }
         let mut counts = vec![0; frame.first.len()];
         frame.kinds.iter().for_each(|&kind| counts[kind as usize] += 1);
@@ -133,16 +135,20 @@ impl Frame {
         frame
     }
 
-    fn push(&mut self, node: &Arc<Node>, read: &NodeRow, slot: u32, Traits { kind, class, size }: Traits) {
+    fn push(&mut self, node: &Arc<Node>, read: &NodeRow, slot: u32, kind: u32, class: u32) {
         let mixed = splitmix(folded(read.id.0));
-        self.by_slot[slot as usize] = Slot { mixed, row: index(self.nodes.len()), size };
-        self.has.push(amounts(&read.capacity));
-        self.slots.push(slot);
+        self.by_slot[slot as usize] = Slot { mixed, row: index(self.nodes.len()), class };
+        self.rows.push(Row {
+            id: read.id,
+            has: read.capacity,
+            mixed,
+            slot,
+            max_allocs: read.max_allocs,
+            class,
+        });
         self.nodes.push(Arc::clone(node));
         self.ids.push(read.id);
-        self.max_allocs.push(read.max_allocs);
         self.kinds.push(kind);
-        self.class.push(class);
     }
 
     /// How many candidates there are.

@@ -6,6 +6,7 @@
 
 mod candidates;
 mod recent;
+mod stamps;
 
-pub(crate) use candidates::{Frame, Slot, amounts};
+pub(crate) use candidates::{Frame, amounts, index};
 pub(crate) use recent::Recent;

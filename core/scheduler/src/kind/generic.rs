@@ -11,6 +11,7 @@ use state::Snapshot;
 
 use super::stay::Stay;
 use crate::cluster::Cluster;
+use crate::group_cursor::GroupCursor;
 use crate::place::{Placer, Request, RuledOut};
 use crate::plan_builder::{Extras, PlanBuilder};
 use crate::reconcile::{
@@ -65,10 +66,20 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch
         now: options.now,
         placer: &mut placer,
         builder: &mut builder,
+        groups: GroupCursor::default(),
     };
     outcomes.iter().for_each(|outcome| writer.stop_and_update(outcome));
-    outcomes.iter().for_each(|outcome| writer.replace(outcome));
-    outcomes.iter().for_each(|outcome| writer.place(outcome));
+    // Outcomes are in the order of the job's groups.
+    for (group, outcome) in outcomes.iter().enumerate() {
+        writer.replace(outcome);
+        if outcome.place.is_empty() {
+            writer.placer.close(&job, group);
+        }
+    }
+    for (group, outcome) in outcomes.iter().enumerate() {
+        writer.place(outcome);
+        writer.placer.close(&job, group);
+    }
     let mut outcome = builder.finish(followups, placer.feasibility(), options.annotate);
     outcome.eval.deployment = deployment.unwrap_or(eval.deployment);
     outcome
@@ -90,9 +101,10 @@ fn reconcile(
     let known: BTreeSet<Name> = names.iter().cloned().collect();
     names.extend(by_group.keys().filter(|name| !known.contains(*name)).cloned());
     let mut outcomes = Vec::with_capacity(names.len());
-    for name in names {
+    for (at, name) in names.into_iter().enumerate() {
+        let group = scope.job.task_groups.get(at);
         let allocs = by_group.remove(&name).unwrap_or_default();
-        outcomes.push(reconcile_group(scope, name, allocs, followups, &mut |alloc, group| {
+        outcomes.push(reconcile_group(scope, name, group, allocs, followups, &mut |alloc, group| {
             stay.can_stay(alloc, group)
         }));
     }
@@ -107,6 +119,7 @@ struct Writer<'w, 'a> {
     now: model::Timestamp,
     placer: &'w mut Placer<'a>,
     builder: &'w mut PlanBuilder<'a>,
+    groups: GroupCursor,
 }
 
 impl Writer<'_, '_> {
@@ -181,7 +194,7 @@ impl Writer<'_, '_> {
     /// Places one allocation; after a first failure the others of the group are only counted.
     fn place_one(&mut self, outcome: &GroupOutcome, place: &Place) -> bool {
         let group = &*outcome.group;
-        let at = place.job.task_groups.iter().position(|candidate| candidate.name == group);
+        let at = self.groups.position(&place.job, group);
         let Some(at) = at.filter(|_| !self.builder.has_failed(group)) else {
             self.builder.fail(group, None);
             return false;

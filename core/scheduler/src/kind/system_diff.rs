@@ -46,8 +46,8 @@ pub(super) struct SystemScope<'a> {
 }
 
 impl SystemScope<'_> {
-    /// Compares what there is with what is wanted.
-    pub(super) fn diff(&self, allocs: Vec<Arc<Alloc>>) -> SystemDiff {
+    /// Compares what there is with what is wanted on the `usable` nodes.
+    pub(super) fn diff(&self, allocs: Vec<Arc<Alloc>>, usable: &[NodeId]) -> SystemDiff {
         let mut diff = SystemDiff::default();
         let mut filters = Filters::new();
         let mut taken: BTreeSet<Slot> = BTreeSet::new();
@@ -75,10 +75,12 @@ impl SystemScope<'_> {
             }
             diff.known.push((alloc, class));
         }
-        let usable = self.snapshot.nodes().filter(|node| node.is_ready() && in_scope(self.job, node));
+        let groups = self.job.task_groups.iter();
+        let groups: Vec<(Name, i64)> =
+            groups.map(|group| (group.name.as_str().into(), group.count)).collect();
         for node in usable {
-            for group in &self.job.task_groups {
-                self.fill(&mut diff, node.id, group, &taken, &ended);
+            for group in &groups {
+                self.fill(&mut diff, *node, group, &taken, &ended);
             }
         }
         diff
@@ -89,12 +91,11 @@ impl SystemScope<'_> {
         &self,
         diff: &mut SystemDiff,
         node: NodeId,
-        group: &TaskGroup,
+        (name, count): &(Name, i64),
         taken: &BTreeSet<Slot>,
         ended: &BTreeMap<Slot, Arc<Alloc>>,
     ) {
-        let name = Name::from(group.name.as_str());
-        for index in 0..u32::try_from(group.count).unwrap_or(0) {
+        for index in 0..u32::try_from(*count).unwrap_or(0) {
             let slot = (node, name.clone(), index);
             if taken.contains(&slot) {
                 continue;

@@ -6,9 +6,12 @@
 
 use std::sync::Arc;
 
-use super::group_feasibility::Sets;
-use super::ranking::{Ranked, RowScore};
-use crate::rank::{Bounds, Front, Key, Spreads, Tournament};
+use super::group_feasibility::{Seat, Sets};
+use super::ranking::Ranked;
+use super::roster::Single;
+use super::supply::Supply;
+use crate::frame::index;
+use crate::rank::{Front, Key, Spreads, Tournament};
 
 /// Rows in sets.
 #[derive(Debug, Clone)]
@@ -18,8 +21,8 @@ pub(super) struct BySet {
     lanes: Vec<Lane>,
     /// The other lanes of each set.
     more: Vec<Vec<u32>>,
-    /// In which lane each row is.
-    lane_of: Vec<u32>,
+    /// The rows of each set that left their cohorts; the others are in its first lane.
+    singles: Vec<Vec<u32>>,
     /// The best row of every set with the spread's term, apart from sets that changed since.
     heads: Tournament,
     /// Sets that changed.
@@ -35,46 +38,38 @@ struct Lane {
     front: Front,
 }
 
-/// Rows of one lane in exact order: what a row is ranked by.
-trait Exact: FnMut(usize) -> RowScore {}
-impl<F: FnMut(usize) -> RowScore> Exact for F {}
-
-fn number(index: usize) -> u32 {
-    u32::try_from(index).expect("a region has fewer than 2^32 nodes")
-}
-
 impl BySet {
-    /// All rows. `bound` is the sum of a row's terms in single precision, `terms` how many terms rows have at first,
-    /// and `expected` how many selections there will be.
-    pub(super) fn new(sets: &Arc<Sets>, bound: impl Fn(u32) -> f32, terms: u8, expected: usize) -> Self {
-        let each = expected / sets.sets.len().max(1);
-        let lanes = sets.sets.iter().map(|(_, rows)| {
-            let bounds = rows.iter().map(|row| bound(*row)).collect();
-            Lane { terms, front: Front::new(Bounds::new(bounds), each) }
-        });
+    /// All rows. `terms` is how many terms cohorts have, and `expected` how many selections there will be.
+    pub(super) fn new(sets: &Arc<Sets>, terms: u8, expected: usize) -> Self {
+        let count = sets.sets.len();
         Self {
-            lanes: lanes.collect(),
-            more: vec![Vec::new(); sets.sets.len()],
-            lane_of: sets.of_row.iter().map(|of_row| of_row.0).collect(),
-            heads: Tournament::new(sets.sets.len()),
+            lanes: vec![Lane { terms, front: Front::new(expected / count.max(1)) }; count],
+            more: vec![Vec::new(); count],
+            singles: vec![Vec::new(); count],
+            heads: Tournament::new(count),
             stale: Vec::new(),
             epoch: None,
             sets: Arc::clone(sets),
         }
     }
 
-    /// Changes one row; none closes it.
-    pub(super) fn set(&mut self, row: usize, row_score: Option<RowScore>) {
-        let (set, place) = self.sets.of_row[row];
-        let old = self.lane_of[row];
-        let lane = row_score.map_or(old, |row_score| self.lane(set, row_score.terms));
-        if lane != old {
-            self.lanes[old as usize].front.set(place as usize, number(row), None);
-            self.lane_of[row] = lane;
+    /// Follows a row that changed. `before` is none where it went with its cohort.
+    pub(super) fn set(&mut self, before: Option<Single>, now: Single) {
+        let set = self.sets.of_row[now.row as usize];
+        let old = match before {
+            Some(before) => before.score.map(|score| self.lane(set, score.terms)),
+            None => {
+                self.singles[set as usize].push(now.row);
+                Some(set)
+            }
+        };
+        if let Some(old) = old {
+            self.lanes[old as usize].front.remove(now.row);
         }
-        let key =
-            row_score.map(|row_score| Key { score: row_score.sum, tie: row_score.tie, row: number(row) });
-        self.lanes[lane as usize].front.set(place as usize, number(row), key);
+        if let Some(score) = now.score {
+            let lane = self.lane(set, score.terms);
+            self.lanes[lane as usize].front.insert(score.sum_key(now.row));
+        }
         if self.epoch.is_some() {
             self.stale.push(set);
         }
@@ -86,33 +81,26 @@ impl BySet {
         if let Some(&lane) = known.into_iter().find(|lane| self.lanes[**lane as usize].terms == terms) {
             return lane;
         }
-        let width = self.sets.sets[set as usize].1.len();
-        let front = Front::new(Bounds::new(vec![f32::NEG_INFINITY; width]), 0);
-        self.lanes.push(Lane { terms, front });
-        let lane = number(self.lanes.len() - 1);
+        self.lanes.push(Lane { terms, front: Front::new(0) });
+        let lane = index(self.lanes.len() - 1);
         self.more[set as usize].push(lane);
         lane
     }
 
-    /// The best rows, best first, at most `count`. `exact` says what an open row is ranked by.
-    pub(super) fn top(
-        &mut self,
-        spreads: &Spreads,
-        count: usize,
-        mut exact: impl FnMut(usize) -> RowScore,
-    ) -> Vec<Ranked> {
-        self.compare(spreads, &mut exact);
+    /// The best rows, best first, at most `count`.
+    pub(super) fn top(&mut self, spreads: &Spreads, count: usize, supply: &mut Supply<'_>) -> Vec<Ranked> {
+        self.compare(spreads, supply);
         if count <= 1 {
             return self.heads.best().map(Ranked::of).into_iter().collect();
         }
-        self.top_of(spreads, count, &mut exact)
+        self.top_of(spreads, count, supply)
     }
 
     /// Brings the heads up to date.
-    fn compare(&mut self, spreads: &Spreads, exact: &mut impl Exact) {
+    fn compare(&mut self, spreads: &Spreads, supply: &mut Supply<'_>) {
         if self.epoch == Some(spreads.epoch()) {
             while let Some(set) = self.stale.pop() {
-                let head = self.head(set as usize, spreads, exact);
+                let head = self.head(set as usize, spreads, supply);
                 self.heads.set(set as usize, head);
             }
             return;
@@ -120,20 +108,20 @@ impl BySet {
         self.epoch = Some(spreads.epoch());
         self.stale.clear();
         for set in 0..self.sets.sets.len() {
-            self.heads.keys_mut()[set] = self.head(set, spreads, exact);
+            self.heads.keys_mut()[set] = self.head(set, spreads, supply);
         }
         self.heads.replay();
     }
 
     /// The best row of a set, with the spread's term.
-    fn head(&mut self, set: usize, spreads: &Spreads, exact: &mut impl Exact) -> Option<Key> {
-        let (values, rows) = &self.sets.sets[set];
+    fn head(&mut self, set: usize, spreads: &Spreads, supply: &mut Supply<'_>) -> Option<Key> {
+        let (values, seats) = &self.sets.sets[set];
         let boost = spreads.boost(values);
         let mut head: Option<Key> = None;
         for lane in std::iter::once(set).chain(self.more[set].iter().map(|lane| *lane as usize)) {
-            let Lane { terms, front } = &mut self.lanes[lane];
-            let shift = Shift { boost, terms: *terms };
-            let best = front.best(1, |place| key_at(rows, place, exact)).last();
+            let shift = Shift { boost, terms: self.lanes[lane].terms };
+            let seats = if lane == set { &seats[..] } else { &[] };
+            let best = self.lanes[lane].best(1, seats, &self.singles[set], supply).last();
             let best = best.map(|key| shift.apply(*key));
             head = match (head, best) {
                 (Some(head), Some(best)) if !best.beats(&head) => Some(head),
@@ -144,7 +132,7 @@ impl BySet {
     }
 
     /// The best rows of those sets whose heads are best: no other set can have one of so many.
-    fn top_of(&mut self, spreads: &Spreads, count: usize, exact: &mut impl Exact) -> Vec<Ranked> {
+    fn top_of(&mut self, spreads: &Spreads, count: usize, supply: &mut Supply<'_>) -> Vec<Ranked> {
         let mut best: Vec<(Key, usize)> = Vec::with_capacity(count + 1);
         for (set, head) in self.heads.keys().iter().enumerate() {
             if let Some(head) = head {
@@ -154,12 +142,12 @@ impl BySet {
         let worst = best.last().map(|head| head.0).filter(|_| best.len() == count);
         let mut all: Vec<Key> = Vec::with_capacity(2 * count);
         for (_, set) in best {
-            let (values, rows) = &self.sets.sets[set];
+            let (values, seats) = &self.sets.sets[set];
             let boost = spreads.boost(values);
             for lane in std::iter::once(set).chain(self.more[set].iter().map(|lane| *lane as usize)) {
-                let Lane { terms, front } = &mut self.lanes[lane];
-                let shift = Shift { boost, terms: *terms };
-                let keys = front.best(count, |place| key_at(rows, place, exact));
+                let shift = Shift { boost, terms: self.lanes[lane].terms };
+                let seats = if lane == set { &seats[..] } else { &[] };
+                let keys = self.lanes[lane].best(count, seats, &self.singles[set], supply);
                 let shifted = keys.iter().rev().take(count).map(|key| shift.apply(*key));
                 all.extend(shifted.take_while(|key| worst.is_none_or(|worst| !worst.beats(key))));
             }
@@ -180,10 +168,14 @@ fn keep_best(heads: &mut Vec<(Key, usize)>, count: usize, key: Key, set: usize) 
     heads.truncate(count);
 }
 
-fn key_at(rows: &[u32], place: usize, exact: &mut impl Exact) -> Key {
-    let row = rows[place];
-    let RowScore { sum, tie, .. } = exact(row as usize);
-    Key { score: sum, tie, row }
+impl Lane {
+    /// The best of its rows, worst first: at least `count`, unless fewer are open.
+    fn best(&mut self, count: usize, seats: &[Seat], singles: &[u32], supply: &mut Supply<'_>) -> &[Key] {
+        self.front.best(count, |sieve| {
+            supply.in_cohorts(seats, sieve);
+            supply.singles(singles, self.terms, sieve);
+        })
+    }
 }
 
 /// How the spread's term moves the scores of one lane.

@@ -1,6 +1,54 @@
 //! Changes that a plan made so far to the counts of its own job: the log that every pass follows.
 
-use model::{Name, NodeId};
+use std::collections::BTreeMap;
+
+use model::{Job, Name, NodeId};
+
+use crate::cluster::Cluster;
+
+/// Changes in their order, which can be read for one group without going through those of the others.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Log {
+    changes: Vec<Change>,
+    /// Places of the first `sorted` changes, by group.
+    by_group: BTreeMap<Name, Vec<usize>>,
+    sorted: usize,
+}
+
+impl Log {
+    /// The allocations that a job has before the plan, each as if it was added.
+    pub(crate) fn existing(cluster: &Cluster<'_>, job: &Job) -> Self {
+        let key = job.key();
+        let allocs = cluster.snapshot().allocs_of_job(&key).filter(|alloc| !alloc.client_terminal());
+        let changes = allocs.map(|alloc| Change {
+            node: alloc.node,
+            row: cluster.row(alloc.node),
+            group: alloc.group.clone(),
+            kind: ChangeKind::Added,
+            live: !alloc.is_terminal(),
+        });
+        Self { changes: changes.collect(), ..Self::default() }
+    }
+
+    pub(crate) fn push(&mut self, change: Change) {
+        self.changes.push(change);
+    }
+
+    pub(crate) fn all(&self) -> &[Change] {
+        &self.changes
+    }
+
+    /// The changes of one group; without one, those of all.
+    pub(crate) fn of(&mut self, group: Option<&str>) -> Vec<&Change> {
+        let Some(group) = group else { return self.changes.iter().collect() };
+        for run in self.changes[self.sorted..].chunk_by(|left, right| left.group == right.group) {
+            let places = self.by_group.entry(run[0].group.clone()).or_default();
+            places.extend(self.sorted..self.sorted + run.len());
+            self.sorted += run.len();
+        }
+        self.by_group.get(group).into_iter().flatten().map(|place| &self.changes[*place]).collect()
+    }
+}
 
 /// One allocation of the job more, or less.
 #[derive(Debug, Clone)]

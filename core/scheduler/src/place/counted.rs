@@ -1,14 +1,15 @@
 //! The allocations of a job on the nodes, as anti-affinity, distinct rules and spreads count them.
 
-use model::{Alloc, Job, Name, TaskGroup};
+use model::{Job, Name, TaskGroup};
 use state::State;
 
 use super::GroupFeasibility;
-use super::change::{Change, ChangeKind};
+use super::change::{Change, ChangeKind, Log};
 use crate::cluster::Cluster;
 use crate::feasible::{DistinctHosts, DistinctProperty};
 use crate::rank::{NO_VALUE, Property, Spreads};
 use crate::reason::Reason;
+use crate::sparse::Sparse;
 
 /// Counts by node and by property value.
 #[derive(Debug, Clone)]
@@ -16,23 +17,24 @@ pub(crate) struct Counted {
     group: Name,
     hosts: DistinctHosts,
     /// Allocations of the group by row.
-    pub(crate) of_group: Vec<u32>,
+    of_group: Sparse<u32>,
     /// Allocations of the job by row; only kept for `distinct_hosts` of the job.
-    of_job: Vec<u32>,
-    /// Rows on which the job had allocations before the plan.
+    of_job: Sparse<u32>,
+    /// Rows on which something was counted.
     rows: Vec<usize>,
     properties: Vec<(DistinctProperty, Property)>,
     pub(crate) spreads: Spreads,
 }
 
 impl Counted {
-    /// The counts of the snapshot.
+    /// The counts of the snapshot, in which the job has the `existing` allocations.
     pub(crate) fn new(
         cluster: &Cluster<'_>,
         job: &Job,
         group: &TaskGroup,
         feasible: &GroupFeasibility,
         earlier_weight: f64,
+        existing: &mut Log,
     ) -> Self {
         let properties = DistinctProperty::of(job, group).into_iter().map(|rule| {
             let property = feasible.property(&rule.target);
@@ -42,19 +44,19 @@ impl Counted {
         let mut counted = Self {
             group: group.name.as_str().into(),
             hosts,
-            of_group: vec![0; cluster.len()],
-            of_job: vec![0; if hosts == DistinctHosts::Job { cluster.len() } else { 0 }],
+            of_group: Sparse::new(cluster.len()),
+            of_job: Sparse::new(if hosts == DistinctHosts::Job { cluster.len() } else { 0 }),
             rows: Vec::new(),
             properties: properties.collect(),
             spreads: Spreads::of(job, group, earlier_weight, |target| feasible.property(target)),
         };
-        for alloc in cluster.snapshot().allocs_of_job(&job.key()) {
-            counted.count_existing(cluster, alloc);
+        for change in existing.of(counted.only_group()) {
+            counted.follow(cluster, change);
         }
         counted
     }
 
-    /// Rows on which the job had allocations before the plan.
+    /// Rows on which something was counted.
     pub(crate) fn rows(&self) -> &[usize] {
         &self.rows
     }
@@ -64,24 +66,14 @@ impl Counted {
         !self.properties.is_empty()
     }
 
-    fn count_existing(&mut self, cluster: &Cluster<'_>, alloc: &Alloc) {
-        if alloc.client_terminal() {
-            return;
-        }
-        let change = Change {
-            node: alloc.node,
-            row: cluster.row(alloc.node),
-            group: alloc.group.clone(),
-            kind: ChangeKind::Added,
-            live: !alloc.is_terminal(),
-        };
-        let row = self.follow(cluster, &change);
-        self.rows.extend(row);
+    /// The name of the group, unless allocations of other groups count as well.
+    pub(crate) fn only_group(&self) -> Option<&str> {
+        (self.hosts != DistinctHosts::Job && !self.limits_properties()).then_some(&self.group)
     }
 
-    /// Whether a row that the plan did not change has no allocation of the group.
-    pub(crate) fn is_alone(&self, row: usize) -> bool {
-        self.rows.is_empty() || self.of_group[row] == 0
+    /// Allocations of the group on a row.
+    pub(crate) fn of_group(&self, row: usize) -> u32 {
+        self.of_group.get(row)
     }
 
     /// Name of the group.
@@ -94,11 +86,10 @@ impl Counted {
         let row = change.row;
         let mine = change.group == self.group;
         if let Some(row) = row {
-            if mine {
-                shift(&mut self.of_group[row], change.kind);
-            }
-            if let Some(count) = self.of_job.get_mut(row) {
-                shift(count, change.kind);
+            let in_group = mine && shift(self.of_group.get_mut(row), change.kind);
+            let in_job = self.hosts == DistinctHosts::Job && shift(self.of_job.get_mut(row), change.kind);
+            if in_group || in_job {
+                self.rows.push(row);
             }
         }
         if change.live {
@@ -121,8 +112,8 @@ impl Counted {
     pub(crate) fn reason(&self, row: usize) -> Option<Reason> {
         let hosts = match self.hosts {
             DistinctHosts::Off => 0,
-            DistinctHosts::Group => self.of_group[row],
-            DistinctHosts::Job => self.of_job[row],
+            DistinctHosts::Group => self.of_group.get(row),
+            DistinctHosts::Job => self.of_job.get(row),
         };
         if hosts > 0 {
             return Some(Reason::DistinctHosts);
@@ -163,11 +154,13 @@ impl Counted {
     }
 }
 
-fn shift(count: &mut u32, kind: ChangeKind) {
+/// Counts one in or out; tells whether it is the first.
+fn shift(count: &mut u32, kind: ChangeKind) -> bool {
     match kind {
         ChangeKind::Added => *count += 1,
         ChangeKind::Removed => *count = count.saturating_sub(1),
     }
+    kind == ChangeKind::Added && *count == 1
 }
 
 /// The value of the node that a change is about.

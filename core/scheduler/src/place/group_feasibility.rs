@@ -1,7 +1,7 @@
 //! Feasibility and affinity of every candidate, for all groups that ask alike: shared between evaluations.
 //!
 //! It depends on the nodes and on what [`asks_alike`] compares, and on nothing else: not on what is in use, and not
-//! on the plan.
+//! on the plan. Only its cohorts do, and they are checked before each use.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -9,13 +9,14 @@ use std::sync::Arc;
 use model::{AllocId, DeviceAsk, Job, Node, Numa, Spread, Task, TaskGroup};
 use state::State;
 
+use super::cohorts::CohortCache;
 use super::group_pass::Exclusive;
-use super::picks::{DeviceTerms, Picks, PicksByRow};
+use super::picks::{DeviceTerms, PicksByRow};
 use super::tally::{Tally, Verdict};
 use crate::assign::{pick, pick_ports};
 use crate::cluster::Cluster;
 use crate::feasible::{DistinctProperty, Feasibility, GroupFilter, Target};
-use crate::frame::Frame;
+use crate::frame::{Frame, index};
 use crate::rank::{NodeAffinity, Property, Telling, spread_blocks};
 use crate::usage::NodeUse;
 
@@ -27,32 +28,40 @@ pub(crate) struct GroupFeasibility {
     pub(crate) filter: GroupFilter,
     pub(crate) feasibility: Feasibility,
     /// The verdict of the filters, by row.
-    pub(crate) verdicts: Arc<Vec<Verdict>>,
+    pub(crate) verdicts: Vec<Verdict>,
     /// Counts of them.
     pub(crate) tally: Tally,
-    /// 1 by slot where filters let the group in.
-    pub(crate) open: Vec<u8>,
     /// The affinity's term by row.
     pub(crate) affinity: Option<Vec<f64>>,
-    /// The same by slot; empty without affinities.
-    pub(crate) affinity_by_slot: Vec<f32>,
     /// Ports that are free for any allocation, by row; 0 where that takes a closer look. Empty when no ports are
     /// asked for.
     pub(crate) ports: Vec<u32>,
+    /// The open rows where it takes a closer look.
+    pub(crate) unsure_of_ports: Vec<usize>,
     /// What would be picked on each row if nothing were in use there. Empty where scores do not depend on it, and
     /// where cores are asked for: how many is not compared.
     pub(super) picks: PicksByRow,
     properties: Vec<Property>,
     pub(crate) sets: Option<Arc<Sets>>,
+    pub(super) cohorts: CohortCache,
 }
 
 /// Rows by the values of all spreads.
 #[derive(Debug)]
 pub(crate) struct Sets {
-    /// Values and rows of each set.
-    pub(crate) sets: Vec<(Vec<u32>, Vec<u32>)>,
-    /// Set and place in it of every row.
-    pub(crate) of_row: Vec<(u32, u32)>,
+    /// Values of each set, and its feasible rows in the order of their slots.
+    pub(crate) sets: Vec<(Vec<u32>, Vec<Seat>)>,
+    /// The set of every row.
+    pub(crate) of_row: Vec<u32>,
+}
+
+/// A row of a set.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Seat {
+    /// A hash of its node's id, for ties.
+    pub(crate) mixed: u64,
+    pub(crate) row: u32,
+    pub(crate) slot: u32,
 }
 
 /// Whether filters, affinities and spreads of two groups are the same.
@@ -127,21 +136,24 @@ impl GroupFeasibility {
             job: Arc::clone(job),
             group,
             filter,
-            verdicts: Arc::default(),
+            verdicts: Vec::new(),
             tally: Tally::default(),
-            open: vec![0; frame.by_slot.len()],
-            affinity_by_slot: affinity.as_ref().map_or_else(Vec::new, |scores| by_slot(frame, scores)),
             affinity,
             ports: Vec::new(),
+            unsure_of_ports: Vec::new(),
             picks: PicksByRow::default(),
             properties: properties(frame, job, task_group),
             sets: None,
+            cohorts: CohortCache::default(),
             feasibility,
         };
         feasible.judge(frame);
         if task_group.all_networks().next().is_some() {
             feasible.ports =
                 (0..frame.len()).map(|row| feasible.free_ports(frame, row, task_group)).collect();
+            let is_unsure =
+                |row: &usize| feasible.verdicts[*row] == Verdict::Open && feasible.ports[*row] == 0;
+            feasible.unsure_of_ports = (0..frame.len()).filter(is_unsure).collect();
         }
         if Exclusive::of(task_group) == Exclusive::Scored && !asks_cores(task_group) {
             feasible.picks = feasible.picks_unused(frame, task_group);
@@ -156,16 +168,13 @@ impl GroupFeasibility {
         let mut verdicts = Vec::with_capacity(frame.len());
         for (row, reason) in self.feasibility.reasons.iter().enumerate() {
             let verdict = match reason {
-                None => {
-                    self.open[frame.slots[row] as usize] = 1;
-                    Verdict::Open
-                }
+                None => Verdict::Open,
                 Some(reason) => Verdict::Filtered(self.tally.reason(reason)),
             };
-            self.tally.count(verdict, frame.class[row], 1);
+            self.tally.count(verdict, frame.rows[row].class, 1);
             verdicts.push(verdict);
         }
-        self.verdicts = Arc::new(verdicts);
+        self.verdicts = verdicts;
     }
 
     /// How many ports are free on a row on which nothing runs, if the group can have its ports there then.
@@ -189,7 +198,7 @@ impl GroupFeasibility {
         for (row, node) in frame.nodes.iter().enumerate().filter(|row| self.verdicts[row.0] == Verdict::Open)
         {
             if let Ok(picked) = pick(node, &NodeUse::default(), group, AllocId::NONE) {
-                picks.set(row, Picks { cpu_mhz: 0, devices: DeviceTerms::of(&picked) });
+                picks.set(row, DeviceTerms::of(&picked));
             }
         }
         picks
@@ -205,11 +214,15 @@ impl GroupFeasibility {
             let values: Vec<u32> = values.iter().map(|telling| telling.value(row)).collect();
             let set = *ids.entry(values).or_insert_with_key(|values| {
                 grouped.sets.push((values.clone(), Vec::new()));
-                index_of(grouped.sets.len() - 1)
+                index(grouped.sets.len() - 1)
             });
-            let rows = &mut grouped.sets[set as usize].1;
-            grouped.of_row.push((set, index_of(rows.len())));
-            rows.push(index_of(row));
+            grouped.of_row.push(set);
+        }
+        for (slot, node) in frame.by_slot.iter().enumerate() {
+            if self.verdicts.get(node.row as usize) == Some(&Verdict::Open) {
+                let seats = &mut grouped.sets[grouped.of_row[node.row as usize] as usize].1;
+                seats.push(Seat { mixed: node.mixed, row: node.row, slot: index(slot) });
+            }
         }
         grouped
     }
@@ -219,20 +232,6 @@ impl GroupFeasibility {
         let known = self.properties.iter().find(|property| property.target() == target);
         known.cloned().expect("properties of all rules were looked up")
     }
-}
-
-fn index_of(number: usize) -> u32 {
-    u32::try_from(number).expect("a region has fewer than 2^32 nodes")
-}
-
-fn by_slot(frame: &Frame, scores: &[f64]) -> Vec<f32> {
-    let mut by_slot = vec![0.0; frame.by_slot.len()];
-    for (slot, score) in frame.slots.iter().zip(scores) {
-        #[expect(clippy::cast_possible_truncation, reason = "rounding is far below the margin of bounds")]
-        let score = *score as f32;
-        by_slot[*slot as usize] = score;
-    }
-    by_slot
 }
 
 fn properties(frame: &Frame, job: &Job, group: &TaskGroup) -> Vec<Property> {

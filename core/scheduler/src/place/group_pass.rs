@@ -6,10 +6,11 @@ use std::sync::Arc;
 use model::{EvalId, GroupAsk, Job, TaskGroup};
 
 use super::GroupFeasibility;
-use super::change::Change;
+use super::change::{Change, Log};
+use super::cohorts::AllCohorts;
 use super::counted::Counted;
-use super::picks::PicksByRow;
-use super::ranking::{At, Ranking, RowScore};
+use super::ranking::{Ranking, RowScore};
+use super::roster::{Roster, Single};
 use super::tally::{Tally, Verdict};
 use crate::cluster::{Cluster, asks_exclusive, asks_host_volume, asks_own_volume};
 use crate::feasible::{Feasibility, Mounts};
@@ -37,10 +38,7 @@ pub(crate) struct GroupPass {
     pub(super) index: u32,
     pub(super) counted: Counted,
     pub(super) mounts: Mounts,
-    /// Those of the filters until one changes.
-    pub(super) verdicts: Arc<Vec<Verdict>>,
-    /// What was picked on each row, as far as scores depend on it.
-    pub(super) picks: PicksByRow,
+    pub(super) roster: Roster,
     pub(super) tally: Tally,
     pub(super) ranking: Option<Ranking>,
     /// How much of the log has been followed.
@@ -109,13 +107,15 @@ pub(crate) struct PassRules<'r> {
 }
 
 impl GroupPass {
-    /// Looks at every candidate.
+    /// Looks at every candidate. `existing` is what the job had before the plan, and `log` what the plan did since.
     pub(crate) fn new(
         cluster: &mut Cluster<'_>,
         job: &Arc<Job>,
         group: usize,
         rules: PassRules<'_>,
         index: u32,
+        existing: &mut Log,
+        log: &mut Log,
     ) -> Self {
         let task_group = &job.task_groups[group];
         let feasible = GroupFeasibility::of(cluster, job, group, rules.ruled_out, index);
@@ -129,13 +129,12 @@ impl GroupPass {
             anti_affinity,
             eval: rules.eval,
             index,
-            counted: Counted::new(cluster, job, task_group, &feasible, rules.earlier_weight),
+            counted: Counted::new(cluster, job, task_group, &feasible, rules.earlier_weight, existing),
             mounts: Mounts::default(),
-            verdicts: Arc::default(),
-            picks: PicksByRow::default(),
+            roster: Roster::new(cluster.frame(), AllCohorts::default()),
             tally: Tally::default(),
             ranking: None,
-            followed: 0,
+            followed: log.all().len(),
             // Where allocations need not keep apart, the best row stays the best one for a while.
             expected: if anti_affinity { rules.expected } else { rules.expected / 16 },
             ruled_out: rules.ruled_out.cloned(),
@@ -144,6 +143,10 @@ impl GroupPass {
             group,
         };
         pass.scan(cluster);
+        // The scan saw the room that other groups took.
+        for change in log.of(pass.counted.only_group()) {
+            pass.follow(cluster, change);
+        }
         pass
     }
 
@@ -172,7 +175,10 @@ impl GroupPass {
     }
 
     pub(crate) fn verdict(&self, row: usize) -> Verdict {
-        self.verdicts[row]
+        match self.feasible.verdicts[row] {
+            Verdict::Open => self.roster.verdict(row),
+            closed @ (Verdict::Filtered(_) | Verdict::Exhausted(_)) => closed,
+        }
     }
 
     /// Why filters keep the group off a node, whatever was said of its class.
@@ -183,7 +189,11 @@ impl GroupPass {
     /// Why volumes that others have, or distinct rules, keep the group off a row; none when they do not.
     pub(super) fn kept_off(&self, cluster: &mut Cluster<'_>, row: usize) -> Option<Reason> {
         let volume = self.lacks_volume(cluster, row).then_some(Reason::HostVolumeMissing);
-        let mounted = || self.mounts.reason(cluster.csi(), cluster.node(row)).map(Reason::CsiVolume);
+        let mounted = || {
+            // Most groups mount nothing, and then the node's record is not read.
+            let mounts = Some(&self.mounts).filter(|mounts| !mounts.is_empty())?;
+            mounts.reason(cluster.csi(), cluster.node(row)).map(Reason::CsiVolume)
+        };
         volume.or_else(mounted).or_else(|| self.counted.reason(row))
     }
 
@@ -205,12 +215,7 @@ impl GroupPass {
     /// Catches up with the log, and with another number where filters depend on it.
     pub(crate) fn catch_up(&mut self, cluster: &mut Cluster<'_>, log: &[Change], index: u32) {
         for change in &log[self.followed.min(log.len())..] {
-            if let Some(row) = self.counted.follow(cluster, change) {
-                self.refresh(cluster, row);
-                for row in self.counted.sharing(row) {
-                    self.refresh(cluster, row);
-                }
-            }
+            self.follow(cluster, change);
         }
         self.followed = log.len();
         if self.feasible.filter.per_alloc() && self.index != index {
@@ -221,29 +226,36 @@ impl GroupPass {
         }
     }
 
-    /// Looks at one row again.
-    pub(crate) fn refresh(&mut self, cluster: &mut Cluster<'_>, row: usize) {
-        let looked = self.look(cluster, row);
-        self.settle(cluster, row, looked);
+    fn follow(&mut self, cluster: &mut Cluster<'_>, change: &Change) {
+        if let Some(row) = self.counted.follow(cluster, change) {
+            self.refresh(cluster, row);
+            for row in self.counted.sharing(row) {
+                self.refresh(cluster, row);
+            }
+        }
     }
 
-    /// Notes what a look at a row found.
+    /// Looks at one row again, unless filters keep the group off it.
+    pub(crate) fn refresh(&mut self, cluster: &mut Cluster<'_>, row: usize) {
+        if self.feasible.verdicts[row] == Verdict::Open {
+            let looked = self.look(cluster, row);
+            self.settle(cluster, row, looked);
+        }
+    }
+
+    /// Notes what a look at a feasible row found.
     pub(super) fn settle(&mut self, cluster: &Cluster<'_>, row: usize, looked: (Verdict, Option<RowScore>)) {
-        let (verdict, row_score) = looked;
-        let old = self.verdicts[row];
+        let (verdict, score) = looked;
+        let old = self.roster.verdict(row);
         if old != verdict {
-            Arc::make_mut(&mut self.verdicts)[row] = verdict;
-            let class = cluster.frame().class[row];
+            let class = cluster.frame().rows[row].class;
             self.tally.count(old, class, -1);
             self.tally.count(verdict, class, 1);
         }
-        self.rank(cluster.at(row), row_score);
-    }
-
-    /// Changes what one row is ranked by; none closes it.
-    pub(super) fn rank(&mut self, at: At, row_score: Option<RowScore>) {
+        let now = Single { row: crate::frame::index(row), verdict, score };
+        let before = self.roster.set(now);
         if let Some(ranking) = &mut self.ranking {
-            ranking.set(at, row_score);
+            ranking.set(before, now);
         }
     }
 }

@@ -43,7 +43,7 @@ impl GroupPass {
             Verdict::Exhausted(_) => Verdict::Exhausted(reason),
             Verdict::Open => Verdict::Open,
         };
-        alone.count(verdict, cluster.frame().class[row], 1);
+        alone.count(verdict, cluster.frame().rows[row].class, 1);
         PassMetrics { nodes_evaluated: 1, ..self.counts(cluster, &alone) }
     }
 }

@@ -2,6 +2,7 @@
 
 mod by_set;
 mod change;
+mod cohorts;
 mod counted;
 mod group_feasibility;
 mod group_pass;
@@ -13,15 +14,16 @@ mod placer;
 mod preempt;
 mod ranking;
 mod request;
+mod roster;
 mod scan;
 mod score;
 mod select;
+mod supply;
 mod tally;
 
 pub(crate) use group_feasibility::GroupFeasibility;
 pub(crate) use group_pass::GroupPass;
 pub(crate) use placer::{Placed, Placer, Rejection, RuledOut};
-pub(crate) use ranking::At;
 pub(crate) use request::Request;
 pub(crate) use select::Detail;
 pub(crate) use tally::Verdict;

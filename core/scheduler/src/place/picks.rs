@@ -1,15 +1,8 @@
-//! Cores and devices picked on each row, as far as scores depend on them.
+//! Devices that would be picked on each row if nothing were in use there, as far as scores depend on them.
 //!
-//! Rows refer to a short list, since most are alike: that is quick to copy for every evaluation.
+//! Rows refer to a short list, since most are alike.
 
 use crate::assign::Picked;
-
-/// What was picked on a row, as far as its score depends on it.
-#[derive(Debug, Clone, Copy, PartialEq, Default)]
-pub(crate) struct Picks {
-    pub(super) cpu_mhz: u64,
-    pub(super) devices: DeviceTerms,
-}
 
 /// What scores say of the devices that were picked: how well they are liked, and how full their groups are.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
@@ -27,27 +20,21 @@ impl DeviceTerms {
 /// How many of the newest picks are looked through for one that is the same.
 const NEAR: usize = 8;
 
-/// What was picked, by row.
+/// What would be picked, by row.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PicksByRow {
-    /// Place in `known`; 0 where nothing was picked yet.
+    /// Place in `known`; 0 where nothing can be picked.
     of_row: Vec<u32>,
-    known: Vec<Picks>,
+    known: Vec<DeviceTerms>,
 }
 
 impl PicksByRow {
     /// So many rows on which nothing was picked yet.
     pub(super) fn new(rows: usize) -> Self {
-        Self { of_row: vec![0; rows], known: vec![Picks::default()] }
+        Self { of_row: vec![0; rows], known: vec![DeviceTerms::default()] }
     }
 
-    /// The same for a group that asks for so much CPU and for no cores.
-    pub(super) fn asking(&self, cpu_mhz: u64) -> Self {
-        let known = self.known.iter().map(|picks| Picks { cpu_mhz, ..*picks }).collect();
-        Self { of_row: self.of_row.clone(), known }
-    }
-
-    /// Whether scores depend on nothing that is picked.
+    /// Whether nothing is known of any row.
     pub(super) const fn is_empty(&self) -> bool {
         self.of_row.is_empty()
     }
@@ -58,20 +45,19 @@ impl PicksByRow {
         self.of_row.get(row).copied().unwrap_or(0)
     }
 
-    /// What was picked on a row; none where scores do not depend on it.
-    pub(super) fn get(&self, row: usize) -> Option<&Picks> {
-        self.of_row.get(row).map(|number| &self.known[*number as usize])
+    /// What was picked on a row; no terms where nothing was.
+    pub(super) fn get(&self, row: usize) -> DeviceTerms {
+        self.of_row.get(row).map(|number| self.known[*number as usize]).unwrap_or_default()
     }
 
-    /// Notes what was picked on a row, if scores depend on it.
-    pub(super) fn set(&mut self, row: usize, picks: Picks) {
-        let Some(number) = self.of_row.get_mut(row) else { return };
+    /// Notes what was picked on a row.
+    pub(super) fn set(&mut self, row: usize, picks: DeviceTerms) {
         let from = self.known.len().saturating_sub(NEAR).max(1);
         let same = (from..self.known.len()).rev().find(|known| self.known[*known] == picks);
         let place = same.unwrap_or_else(|| {
             self.known.push(picks);
             self.known.len() - 1
         });
-        *number = u32::try_from(place).expect("there are fewer picks than nodes and placements");
+        self.of_row[row] = crate::frame::index(place);
     }
 }

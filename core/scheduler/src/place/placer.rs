@@ -9,7 +9,7 @@ use model::{
 };
 use state::State;
 
-use super::change::{Change, ChangeKind};
+use super::change::{Change, ChangeKind, Log};
 use super::group_pass::{GroupPass, PassRules};
 use super::preempt::{Evicted, PreemptingSelection};
 use super::request::Request;
@@ -51,8 +51,12 @@ pub(crate) enum Rejection {
 #[derive(Debug)]
 pub(crate) struct Placer<'a> {
     cluster: Cluster<'a>,
-    log: Vec<Change>,
+    /// What the job had before the plan; read when the first pass is made.
+    existing: Option<Log>,
+    log: Log,
     passes: BTreeMap<(u64, usize), GroupPass>,
+    /// What passes that were closed knew of classes.
+    closed: Vec<Feasibility>,
     /// Version of the counts that the last placement of a group was handed out with.
     reported: BTreeMap<(u64, usize), u64>,
     algorithm: Algorithm,
@@ -101,7 +105,9 @@ impl<'a> Placer<'a> {
         let pool = snapshot.node_pool(&job.node_pool).map(AsRef::as_ref);
         Self {
             cluster,
-            log: Vec::new(),
+            existing: None,
+            log: Log::default(),
+            closed: Vec::new(),
             passes: BTreeMap::new(),
             reported: BTreeMap::new(),
             algorithm: Algorithm::of(&snapshot.config, pool),
@@ -173,12 +179,26 @@ impl<'a> Placer<'a> {
                 ruled_out: self.ruled_out.get(&job.task_groups[group].name),
                 expected: self.expected,
             };
-            let pass = GroupPass::new(&mut self.cluster, job, group, rules, index);
+            let existing = self.existing.get_or_insert_with(|| Log::existing(&self.cluster, job));
+            let pass = GroupPass::new(&mut self.cluster, job, group, rules, index, existing, &mut self.log);
             self.spread_weight = pass.counted().spreads.total_weight();
             pass
         });
-        pass.catch_up(&mut self.cluster, &self.log, index);
+        pass.catch_up(&mut self.cluster, self.log.all(), index);
         (pass, &mut self.cluster)
+    }
+
+    /// Frees the pass of a group that places nothing more: a job may have thousands.
+    pub(crate) fn close(&mut self, job: &Job, group: usize) {
+        let Some(pass) = self.passes.remove(&(job.version, group)) else { return };
+        let Feasibility { classes, escaped, .. } = pass.feasibility();
+        if self.closed.last().is_none_or(|last| !Arc::ptr_eq(&last.classes, classes)) {
+            self.closed.push(Feasibility {
+                reasons: Vec::new(),
+                classes: Arc::clone(classes),
+                escaped: *escaped,
+            });
+        }
     }
 
     /// Places one allocation of a group.
@@ -348,6 +368,6 @@ impl<'a> Placer<'a> {
 
     /// What filters say, over all groups that placed.
     pub(crate) fn feasibility(&self) -> impl Iterator<Item = &Feasibility> {
-        self.passes.values().map(GroupPass::feasibility)
+        self.passes.values().map(GroupPass::feasibility).chain(&self.closed)
     }
 }

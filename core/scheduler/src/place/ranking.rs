@@ -5,14 +5,22 @@ use std::sync::Arc;
 
 use super::by_set::BySet;
 use super::group_feasibility::Sets;
-use crate::frame::Frame;
-use crate::rank::{Bounds, Front, Key, Spreads};
+use super::group_pass::GroupPass;
+use super::roster::Single;
+use super::supply::{CohortScores, Supply};
+use crate::rank::{Front, Key};
 
 /// The rows that may be used.
 #[derive(Debug, Clone)]
-pub(crate) enum Ranking {
-    /// By score; places are slots.
-    Plain(Arc<Frame>, Front),
+pub(super) struct Ranking {
+    order: Order,
+    scores: CohortScores,
+}
+
+#[derive(Debug, Clone)]
+enum Order {
+    /// By score.
+    Plain(Front),
     /// By the values of spreads.
     Spread(BySet),
 }
@@ -26,17 +34,18 @@ pub(crate) struct RowScore {
 }
 
 impl RowScore {
+    /// The key of a row without spreads.
     #[inline]
-    fn key(self, row: u32) -> Key {
+    pub(super) fn mean_key(self, row: u32) -> Key {
         // Most have one term, and a division takes longer than all the rest.
         let score = if self.terms == 1 { self.sum } else { self.sum / f64::from(self.terms) };
         Key { score, tie: self.tie, row }
     }
-}
 
-/// Says what open rows are ranked by. No closure, since those cannot be made part of every loop that calls them.
-pub(super) trait Judge {
-    fn row_score(&mut self, at: At) -> RowScore;
+    /// The key of a row among those of its set that have as many terms.
+    pub(super) const fn sum_key(self, row: u32) -> Key {
+        Key { score: self.sum, tie: self.tie, row }
+    }
 }
 
 /// A row with its final score.
@@ -52,57 +61,41 @@ impl Ranked {
     }
 }
 
-/// A row, and the slot of its node in the columns.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct At {
-    pub(crate) row: usize,
-    pub(crate) slot: usize,
-}
-
 impl Ranking {
-    /// All rows. `bounds` are scores by slot, or the sums of terms with spreads; `terms` is how many terms rows have
-    /// at first, and `expected` how many selections there will be.
-    pub(crate) fn new(
-        frame: &Arc<Frame>,
-        sets: Option<&Arc<Sets>>,
-        bounds: Vec<f32>,
-        terms: u8,
-        expected: usize,
-    ) -> Self {
-        let Some(sets) = sets else {
-            return Self::Plain(Arc::clone(frame), Front::new(Bounds::new(bounds), expected));
+    /// The rows of so many cohorts. `terms` is how many terms those have, and `expected` how many selections there
+    /// will be.
+    pub(super) fn new(sets: Option<&Arc<Sets>>, cohorts: usize, terms: u8, expected: usize) -> Self {
+        let order = match sets {
+            Some(sets) => Order::Spread(BySet::new(sets, terms, expected)),
+            None => Order::Plain(Front::new(expected)),
         };
-        Self::Spread(BySet::new(sets, |row| bounds[frame.slots[row as usize] as usize], terms, expected))
+        Self { order, scores: CohortScores::new(cohorts) }
     }
 
-    /// Changes one row; none closes it.
-    pub(crate) fn set(&mut self, at: At, row_score: Option<RowScore>) {
-        let row = u32::try_from(at.row).expect("a region has fewer than 2^32 nodes");
-        match self {
-            Self::Plain(_, front) => front.set(at.slot, row, row_score.map(|row_score| row_score.key(row))),
-            Self::Spread(by_set) => by_set.set(at.row, row_score),
+    /// Follows a row that changed. `before` is none where it went with its cohort.
+    pub(super) fn set(&mut self, before: Option<Single>, now: Single) {
+        match &mut self.order {
+            Order::Plain(front) => {
+                if before.is_none_or(|before| before.score.is_some()) {
+                    front.remove(now.row);
+                }
+                if let Some(score) = now.score {
+                    front.insert(score.mean_key(now.row));
+                }
+            }
+            Order::Spread(by_set) => by_set.set(before, now),
         }
     }
 
     /// The best rows, best first, at most `count`.
-    pub(crate) fn top(
-        &mut self,
-        frame: &Frame,
-        spreads: &Spreads,
-        count: usize,
-        mut judge: impl Judge,
-    ) -> Vec<Ranked> {
-        match self {
-            Self::Plain(frame, front) => {
-                let exact = |slot: usize| {
-                    let row = frame.by_slot[slot].row;
-                    judge.row_score(At { row: row as usize, slot }).key(row)
-                };
-                front.best(count, exact).iter().rev().take(count).copied().map(Ranked::of).collect()
+    pub(super) fn top(&mut self, pass: &GroupPass, count: usize) -> Vec<Ranked> {
+        let mut supply = Supply { pass, scores: &mut self.scores };
+        match &mut self.order {
+            Order::Plain(front) => {
+                let best = front.best(count, |sieve| supply.all(sieve));
+                best.iter().rev().take(count).copied().map(Ranked::of).collect()
             }
-            Self::Spread(by_set) => {
-                by_set.top(spreads, count, |row| judge.row_score(At { row, slot: frame.slots[row] as usize }))
-            }
+            Order::Spread(by_set) => by_set.top(&pass.counted.spreads, count, &mut supply),
         }
     }
 }

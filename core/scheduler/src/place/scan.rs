@@ -1,76 +1,73 @@
 //! The first look at all rows.
 //!
-//! Where the columns of the snapshot say all that matters they are scanned in single precision, and only rows that
-//! differ from them are looked at one by one: those that the plan or claims changed, those with allocations of the
-//! job, those whose ports are contended. Groups whose scores depend on what is picked look at every row, and closely at
-//! those on which something of the kind is in use.
+//! Where cohorts say all that matters they are scanned in single precision, and only rows that differ from theirs are
+//! looked at one by one: those that the plan or claims changed, those with allocations of the group, those whose ports
+//! are contended or whose devices are in use. Other groups look at every row.
 
 use std::sync::Arc;
 
-use state::columns::CHUNK;
-
+use super::cohorts::{AllCohorts, Cohorts, Common};
 use super::group_pass::{Exclusive, GroupPass, HostVolumes};
-use super::picks::PicksByRow;
 use super::ranking::Ranking;
+use super::roster::Roster;
 use super::score::Last;
 use super::tally::Verdict;
 use crate::cluster::Cluster;
 use crate::feasible::Mounts;
 use crate::fits::{Misfit, amounts_fit};
-use crate::rank::Scan;
+use crate::frame::amounts;
+use crate::rank::{Bounds, Scan};
 
 impl GroupPass {
     /// Looks at every row anew.
     pub(super) fn scan(&mut self, cluster: &mut Cluster<'_>) {
         let version = self.tally.version + 1;
-        self.verdicts = Arc::clone(&self.feasible.verdicts);
         self.tally.clone_from(&self.feasible.tally);
         self.tally.version = version;
         self.mounts = Mounts::of(cluster.csi(), &self.job, self.task_group(), self.index);
         let terms = 1 + u8::from(self.feasible.affinity.is_some());
-        let (bounds, rows) = match self.plain_scan(terms) {
-            Some(scan) => (self.scan_columns(cluster, &scan), self.special_rows(cluster)),
-            None => {
-                let open = |row: &usize| self.verdicts[*row] == Verdict::Open;
-                (
-                    vec![f32::NEG_INFINITY; cluster.frame().by_slot.len()],
-                    (0..cluster.len()).filter(open).collect(),
-                )
-            }
+        let Some(scan) = self.plain_scan(terms) else {
+            self.roster = Roster::new(cluster.frame(), AllCohorts::default());
+            self.ranking = Some(Ranking::new(self.feasible.sets.as_ref(), 0, terms, self.expected));
+            return self.look_at_each(cluster);
         };
-        let sets = self.feasible.sets.as_ref();
-        self.ranking = Some(Ranking::new(cluster.frame(), sets, bounds, terms, self.expected));
+        cluster.stamp_changes();
+        let mut rows = self.special_rows(cluster);
+        let chunks = self.feasible.cohorts(cluster);
+        self.roster = Roster::new(cluster.frame(), Arc::clone(&chunks));
+        let mut bounds = self.scan_cohorts(&chunks, &scan);
         if self.exclusive == Exclusive::Scored {
-            self.look_where_used(cluster, &rows);
-        } else {
-            rows.into_iter().for_each(|row| self.refresh(cluster, row));
+            self.score_picks(&mut bounds, terms, &mut rows);
         }
+        self.ranking = Some(Ranking::new(self.feasible.sets.as_ref(), bounds.len(), terms, self.expected));
+        self.roster.bounds = Bounds::new(bounds);
+        rows.into_iter().for_each(|row| self.refresh(cluster, row));
     }
 
-    /// Looks at rows of which scores depend on what is picked: closely only where cores, ports or devices are in use.
-    fn look_where_used(&mut self, cluster: &mut Cluster<'_>, rows: &[usize]) {
-        // The picks may be those of another group, which asks for the same devices but for no cores.
-        self.picks = if self.feasible.picks.is_empty() || self.ask.cores > 0 {
-            PicksByRow::new(cluster.len())
-        } else {
-            self.feasible.picks.asking(self.ask.cpu_mhz)
-        };
-        let mut special = self.special_rows(cluster).into_iter().peekable();
+    /// Whether it is known what would be picked on a row on which nothing is in use. The picks may be those of another
+    /// group, which asks for the same devices but for no cores.
+    fn knows_picks(&self) -> bool {
+        !self.feasible.picks.is_empty() && self.ask.cores == 0
+    }
+
+    /// Looks at every row; picks devices only where cores, ports or devices are in use.
+    fn look_at_each(&mut self, cluster: &mut Cluster<'_>) {
+        let knows_picks = self.knows_picks();
+        let special = if knows_picks { self.special_rows(cluster) } else { Vec::new() };
         let mut last = Last::default();
-        for &row in rows {
-            while special.next_if(|one| *one < row).is_some() {}
-            if self.picks.number(row) == 0 || special.peek() == Some(&row) {
-                self.refresh(cluster, row);
-            } else {
+        for row in 0..cluster.len() {
+            if knows_picks && self.feasible.picks.number(row) != 0 && special.binary_search(&row).is_err() {
                 let looked = self.look_at_unused(cluster, row, &mut last);
                 self.settle(cluster, row, looked);
+            } else {
+                self.refresh(cluster, row);
             }
         }
     }
 
-    /// What to scan the columns for; none when they do not say all that matters.
+    /// What to scan the cohorts for; none when they do not say all that matters.
     fn plain_scan(&self, terms: u8) -> Option<Scan> {
-        let closely = self.exclusive == Exclusive::Scored
+        let closely = (self.exclusive == Exclusive::Scored && !self.knows_picks())
             || self.counted.limits_properties()
             || !self.mounts.is_empty()
             || self.volumes == HostVolumes::Own
@@ -82,60 +79,81 @@ impl GroupPass {
         Scan::new(self.algorithm, &self.ask, if is_mean { 1.0 / f32::from(terms) } else { 1.0 })
     }
 
-    /// Scores all slots, and notes which open rows are without room.
-    fn scan_columns(&mut self, cluster: &Cluster<'_>, scan: &Scan) -> Vec<f32> {
-        let none = [0.0; CHUNK];
-        let mut bounds = vec![f32::NEG_INFINITY; cluster.frame().by_slot.len()];
-        let columns = cluster.snapshot().columns().chunks();
-        for (number, (chunk, bounds)) in columns.iter().zip(bounds.as_chunks_mut::<CHUNK>().0).enumerate() {
-            let open = &self.feasible.open.as_chunks::<CHUNK>().0[number];
-            let affinity = self.feasible.affinity_by_slot.as_chunks::<CHUNK>().0.get(number).unwrap_or(&none);
-            let full = scan.chunk(chunk, open, affinity, bounds);
-            if full > 0 {
-                self.note_full(cluster, number * CHUNK);
+    /// Scores all cohorts, and notes which are without room.
+    fn scan_cohorts(&mut self, chunks: &AllCohorts, scan: &Scan) -> Vec<f32> {
+        let mut bounds = vec![0.0; chunks.iter().map(|chunk| chunk.1.len()).sum()];
+        let mut reasons = Vec::new();
+        let mut first = 0;
+        for (_, cohorts) in chunks.iter() {
+            let bounds = &mut bounds[first..first + cohorts.len()];
+            if scan.run(&cohorts.columns(), bounds) > 0 {
+                for cohort in (0..bounds.len()).filter(|cohort| bounds[*cohort] == f32::NEG_INFINITY) {
+                    self.note_full(cohorts, cohort, first + cohort, &mut reasons);
+                }
             }
+            first += cohorts.len();
         }
         bounds
     }
 
-    /// Counts the open rows of a chunk that are without room.
-    fn note_full(&mut self, cluster: &Cluster<'_>, first: usize) {
-        let asked = self.plain_amounts();
-        for slot in first..first + CHUNK {
-            if self.feasible.open[slot] == 0 {
-                continue;
-            }
-            let row = cluster.frame().by_slot[slot].row as usize;
-            let (used, allocs) = cluster.as_in_columns(row);
-            let max = cluster.frame().max_allocs[row];
-            let misfit = if max > 0 && allocs >= max {
-                Err(Misfit::MaxAllocs)
-            } else {
-                amounts_fit(cluster.has(row), used.plus(asked))
-            };
-            if let Err(misfit) = misfit {
-                let exhausted = Verdict::Exhausted(self.tally.misfit(&misfit));
-                Arc::make_mut(&mut self.verdicts)[row] = exhausted;
-                self.tally.count(exhausted, cluster.frame().class[row], 1);
+    /// Counts the rows of a cohort that is without room. `reasons` are the numbers of the dimensions met so far.
+    fn note_full(
+        &mut self,
+        cohorts: &Cohorts,
+        cohort: usize,
+        number: usize,
+        reasons: &mut Vec<(Misfit, u16)>,
+    ) {
+        let Common { has, used, capped } = cohorts.common(cohort);
+        let after = amounts(&used).plus(self.plain_amounts());
+        let fits = if capped { Err(Misfit::MaxAllocs) } else { amounts_fit(amounts(&has), after) };
+        let Err(misfit) = fits else { return };
+        let known = reasons.iter().find(|known| known.0 == misfit).map(|known| known.1);
+        let reason = known.unwrap_or_else(|| {
+            let reason = self.tally.misfit(&misfit);
+            reasons.push((misfit, reason));
+            reason
+        });
+        self.roster.exhaust(number, reason);
+        for member in cohorts.members(cohort) {
+            self.tally.count(Verdict::Exhausted(reason), member.class, 1);
+        }
+    }
+
+    /// Replaces the bounds, which know nothing of devices, by exact scores. Adds the rows of cohorts that cannot be
+    /// ranked as one: nothing can be picked there, or spreads would rank them with rows that have fewer terms.
+    fn score_picks(&self, bounds: &mut [f32], terms: u8, rows: &mut Vec<usize>) {
+        let is_mean = self.counted.spreads.is_empty();
+        let mut last = Last::default();
+        for (number, bound) in bounds.iter_mut().enumerate() {
+            let (cohorts, cohort) = self.roster.cohort(number);
+            let members = cohorts.members(cohort);
+            let score = self.score_cohort(cohorts, cohort, &mut last).with_tie(0);
+            if self.feasible.picks.number(members[0].row as usize) == 0 || !(is_mean || score.terms == terms)
+            {
+                rows.extend(members.iter().map(|member| member.row as usize));
+            } else if *bound > f32::NEG_INFINITY {
+                *bound = Bounds::rounded(if is_mean { score.mean_key(0).score } else { score.sum });
             }
         }
     }
 
-    /// The open rows of which the columns do not say all.
+    /// The rows of which their cohorts do not say all, in order.
     fn special_rows(&self, cluster: &Cluster<'_>) -> Vec<usize> {
-        let mut rows = cluster.changed_rows();
+        let mut rows = cluster.unstamped_rows();
         rows.extend(self.counted.rows());
+        let held = || cluster.snapshot().columns().all_held();
         if self.volumes == HostVolumes::Shared {
-            let held = cluster.snapshot().columns().all_held();
-            let own = held.filter(|(_, held)| !held.volumes.is_empty());
+            let own = held().filter(|(_, held)| !held.volumes.is_empty());
             rows.extend(own.filter_map(|(id, _)| cluster.row(id)));
+            rows.extend(cluster.changed().map(|(row, _)| row));
         }
         match self.exclusive {
             Exclusive::Nothing => {}
             Exclusive::Ports => self.add_contended(cluster, &mut rows),
             Exclusive::Scored => {
-                let held = cluster.snapshot().columns().all_held();
-                rows.extend(held.filter_map(|(id, _)| cluster.row(id)));
+                rows.extend(held().filter_map(|(id, _)| cluster.row(id)));
+                rows.extend(cluster.changed().map(|(row, _)| row));
             }
         }
         rows.sort_unstable();
@@ -151,20 +169,23 @@ impl GroupPass {
             .flat_map(|ask| &ask.reserved_ports)
             .filter_map(|port| u16::try_from(port.value).ok())
             .collect();
-        let open = |row: usize| self.feasible.verdicts[row] == Verdict::Open;
-        rows.extend((0..cluster.len()).filter(|row| open(*row) && self.feasible.ports[*row] == 0));
+        let is_short = |row: usize, held: usize| (self.feasible.ports[row] as usize) < held + wanted;
+        rows.extend(&self.feasible.unsure_of_ports);
+        for (row, used) in cluster.changed() {
+            let contended = used.is_none_or(|used| {
+                is_short(row, used.ports.len()) || fixed.iter().any(|port| used.holder_of(*port).is_some())
+            });
+            rows.extend(contended.then_some(row));
+        }
         // Both are in the order of ids.
         let mut row = 0;
+        let ids = &cluster.frame().ids;
         for (id, held) in cluster.snapshot().columns().all_held() {
-            while row < cluster.len() && cluster.id(row) < id {
+            while ids.get(row).is_some_and(|known| *known < id) {
                 row += 1;
             }
-            if row >= cluster.len() || cluster.id(row) != id || !open(row) {
-                continue;
-            }
-            let free = (self.feasible.ports[row] as usize).saturating_sub(held.ports.len());
             let taken = |port: &u16| held.ports.binary_search_by_key(port, |held| held.port).is_ok();
-            if free < wanted || fixed.iter().any(taken) {
+            if ids.get(row) == Some(&id) && (is_short(row, held.ports.len()) || fixed.iter().any(taken)) {
                 rows.push(row);
             }
         }

@@ -2,13 +2,15 @@
 
 use model::{AllocId, Node, ScorePart, folded, splitmix};
 
+use super::cohorts::{Cohorts, Common};
 use super::group_pass::{Exclusive, GroupPass};
-use super::picks::{DeviceTerms, Picks};
-use super::ranking::{At, RowScore};
+use super::picks::DeviceTerms;
+use super::ranking::RowScore;
 use super::tally::Verdict;
 use crate::assign::{Picked, pick};
-use crate::cluster::{Cluster, Numbers};
+use crate::cluster::Cluster;
 use crate::fits::{Misfit, amounts_fit};
+use crate::frame::amounts;
 use crate::rank::{Algorithm, Terms, anti_affinity, stranded};
 use crate::reason::Reason;
 use crate::usage::Amounts;
@@ -22,17 +24,7 @@ pub(crate) struct After {
 
 /// The score that was computed last: rows that are alike often follow each other.
 #[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Last(Option<(Plain, Scored)>);
-
-/// What the score of a row without allocations of its job depends on.
-#[derive(Debug, Clone, Copy, PartialEq)]
-struct Plain {
-    numbers: Numbers,
-    /// The number of what was picked.
-    picks: u64,
-    /// Bit pattern of the affinity score; `u64::MAX`, which is not a number, if there is none.
-    affinity: u64,
-}
+pub(super) struct Last(Option<(Alike, Scored)>);
 
 /// What the score of a row depends on.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -46,34 +38,50 @@ struct Alike {
 
 /// A score without its tie-break.
 #[derive(Debug, Clone, Copy, PartialEq)]
-struct Scored {
-    sum: f64,
+pub(super) struct Scored {
+    pub(super) sum: f64,
     terms: u8,
-    stranded: u8,
+    pub(super) stranded: u8,
+}
+
+impl Scored {
+    pub(super) const fn with_tie(self, tie: u64) -> RowScore {
+        RowScore { sum: self.sum, terms: self.terms, tie }
+    }
+}
+
+/// What breaks ties between equal scores: stranded room with `pack`, then a hash of node and evaluation.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Ties {
+    eval: u64,
+    packs: bool,
+}
+
+impl Ties {
+    /// The tie-break of a node, from the hash of its id.
+    #[inline(always)]
+    pub(super) fn of(self, mixed: u64, stranded: u8) -> u64 {
+        let hash = splitmix(mixed ^ self.eval);
+        if self.packs { (u64::from(255 - stranded) << 56) | (hash >> 8) } else { hash }
+    }
 }
 
 impl GroupPass {
-    /// Whether a row may be used, and what it is ranked by then.
+    /// Whether a feasible row may be used, and what it is ranked by then.
     pub(super) fn look(&mut self, cluster: &mut Cluster<'_>, row: usize) -> (Verdict, Option<RowScore>) {
-        if let filtered @ Verdict::Filtered(_) = self.feasible.verdicts[row] {
-            return (filtered, None);
-        }
         if let Some(reason) = self.kept_off(cluster, row) {
             return (Verdict::Filtered(self.tally.reason(&reason.to_string())), None);
         }
         match self.after(cluster, row, AllocId::NONE) {
             Ok(after) => {
-                if self.exclusive == Exclusive::Scored {
-                    let cpu_mhz = self.ask.cpu_with_cores(after.picked.assigned.exclusive.as_deref());
-                    self.picks.set(row, Picks { cpu_mhz, devices: DeviceTerms::of(&after.picked) });
-                }
-                (Verdict::Open, Some(self.row_score(cluster, cluster.at(row), &mut Last::default())))
+                let alike = self.alike(cluster, row, after.used, DeviceTerms::of(&after.picked));
+                (Verdict::Open, Some(self.row_score(cluster, row, self.score_alike(alike))))
             }
             Err(reason) => (Verdict::Exhausted(self.tally.reason(&reason.to_string())), None),
         }
     }
 
-    /// The same for an open row of which only plain numbers are in use, and of which is known what would be picked.
+    /// The same for a row of which only plain numbers are in use, and of which is known what would be picked.
     pub(super) fn look_at_unused(
         &mut self,
         cluster: &mut Cluster<'_>,
@@ -84,55 +92,42 @@ impl GroupPass {
             return (Verdict::Filtered(self.tally.reason(&reason.to_string())), None);
         }
         match self.after_plain(cluster, row) {
-            Ok(_) => (Verdict::Open, Some(self.row_score(cluster, cluster.at(row), last))),
+            Ok(after) => {
+                let alike = self.alike(cluster, row, after.used, self.feasible.picks.get(row));
+                (Verdict::Open, Some(self.row_score(cluster, row, self.score_unless_last(alike, last))))
+            }
             Err(reason) => (Verdict::Exhausted(self.tally.reason(&reason.to_string())), None),
         }
     }
 
-    /// What an open row is ranked by.
-    #[inline(always)]
-    pub(super) fn row_score(&self, cluster: &Cluster<'_>, at: At, last: &mut Last) -> RowScore {
-        let affinity = self.feasible.affinity.as_ref().map(|scores| scores[at.row]);
-        let alone = self.counted.is_alone(at.row);
-        let numbers = if alone { cluster.plain(at.slot) } else { None };
-        let plain = numbers.map(|numbers| Plain {
-            numbers,
-            picks: self.picks.number(at.row).into(),
-            affinity: affinity.map_or(u64::MAX, f64::to_bits),
-        });
-        let scored = match (last.0, plain) {
-            (Some((known, scored)), Some(plain)) if known == plain => scored,
-            _ => self.score_afresh(cluster, at.row, affinity, plain, last),
-        };
-        RowScore { sum: scored.sum, terms: scored.terms, tie: self.tie_of(cluster, at.slot, scored.stranded) }
-    }
-
-    /// Most rows are like the one before them; this is for those that are not.
-    #[cold]
-    fn score_afresh(
-        &self,
-        cluster: &Cluster<'_>,
-        row: usize,
-        affinity: Option<f64>,
-        plain: Option<Plain>,
-        last: &mut Last,
-    ) -> Scored {
-        let scored = self.score_row(cluster, row, affinity);
-        last.0 = plain.map(|plain| (plain, scored)).or(last.0);
-        scored
-    }
-
-    fn score_row(&self, cluster: &Cluster<'_>, row: usize, affinity: Option<f64>) -> Scored {
-        let picks = self.picks.get(row);
-        let cpu_mhz = picks.map_or(self.ask.cpu_mhz, |picks| picks.cpu_mhz);
+    /// The score of every node of a cohort.
+    pub(super) fn score_cohort(&self, cohorts: &Cohorts, cohort: usize, last: &mut Last) -> Scored {
+        let Common { has, used, .. } = cohorts.common(cohort);
+        let row = cohorts.members(cohort)[0].row as usize;
         let alike = Alike {
-            has: cluster.has(row),
-            used: cluster.used(row).plus(self.amounts(cpu_mhz)),
-            there: self.counted.of_group[row],
-            affinity,
-            devices: picks.map(|picks| picks.devices).unwrap_or_default(),
+            has: amounts(&has),
+            used: amounts(&used).plus(self.plain_amounts()),
+            there: 0,
+            affinity: self.feasible.affinity.as_ref().map(|scores| scores[row]),
+            devices: self.feasible.picks.get(row),
         };
-        self.score_alike(alike)
+        self.score_unless_last(alike, last)
+    }
+
+    fn row_score(&self, cluster: &Cluster<'_>, row: usize, scored: Scored) -> RowScore {
+        scored.with_tie(self.ties().of(cluster.frame().rows[row].mixed, scored.stranded))
+    }
+
+    fn alike(&self, cluster: &Cluster<'_>, row: usize, used: Amounts, devices: DeviceTerms) -> Alike {
+        let affinity = self.feasible.affinity.as_ref().map(|scores| scores[row]);
+        Alike { has: cluster.has(row), used, there: self.counted.of_group(row), affinity, devices }
+    }
+
+    fn score_unless_last(&self, alike: Alike, last: &mut Last) -> Scored {
+        match last.0 {
+            Some((known, scored)) if known == alike => scored,
+            Some(_) | None => last.0.insert((alike, self.score_alike(alike))).1,
+        }
     }
 
     fn score_alike(&self, alike: Alike) -> Scored {
@@ -150,17 +145,13 @@ impl GroupPass {
         if self.algorithm == Algorithm::Pack { stranded(has, used) } else { 0 }
     }
 
-    /// What breaks ties between equal scores: stranded room with `pack`, then a hash of node and evaluation.
+    /// The tie-break of a row that would be used so.
     pub(crate) fn tie(&self, cluster: &Cluster<'_>, row: usize, used: Amounts) -> u64 {
-        self.tie_of(cluster, cluster.at(row).slot, self.stranded(cluster.has(row), used))
+        self.ties().of(cluster.frame().rows[row].mixed, self.stranded(cluster.has(row), used))
     }
 
-    fn tie_of(&self, cluster: &Cluster<'_>, slot: usize, stranded: u8) -> u64 {
-        let hash = splitmix(cluster.slot(slot).mixed ^ folded(self.eval.0));
-        match self.algorithm {
-            Algorithm::Pack => (u64::from(255 - stranded) << 56) | (hash >> 8),
-            Algorithm::Binpack | Algorithm::Spread => hash,
-        }
+    pub(super) fn ties(&self) -> Ties {
+        Ties { eval: folded(self.eval.0), packs: self.algorithm == Algorithm::Pack }
     }
 
     /// What the group asks for where no cores are picked.
@@ -185,7 +176,7 @@ impl GroupPass {
         }
         self.reach_network(cluster.node(row))?;
         let used = cluster.used(row).plus(self.plain_amounts());
-        let max = cluster.frame().max_allocs[row];
+        let max = cluster.frame().rows[row].max_allocs;
         if max > 0 && cluster.allocs(row) >= max {
             return Err(Misfit::MaxAllocs.into());
         }
@@ -238,13 +229,7 @@ impl GroupPass {
 
     /// The terms of a row without spreads.
     pub(crate) fn terms(&self, cluster: &Cluster<'_>, row: usize, after: &After, penalty: bool) -> Terms {
-        let alike = Alike {
-            has: cluster.has(row),
-            used: after.used,
-            there: self.counted.of_group[row],
-            affinity: self.feasible.affinity.as_ref().map(|scores| scores[row]),
-            devices: DeviceTerms::of(&after.picked),
-        };
+        let alike = self.alike(cluster, row, after.used, DeviceTerms::of(&after.picked));
         let mut terms = Terms::default();
         self.each_term(alike, penalty, |part, value, counts| {
             if counts { terms.push(part, value) } else { terms.show(part, value) }

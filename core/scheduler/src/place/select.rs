@@ -3,9 +3,9 @@
 use model::{NodeId, NodeScore, ScorePart};
 
 use super::group_pass::GroupPass;
-use super::ranking::{At, Judge, Ranked, RowScore};
+use super::ranking::{Ranked, RowScore};
 use super::request::Request;
-use super::score::{After, Last};
+use super::score::After;
 use super::tally::Verdict;
 use crate::cluster::Cluster;
 use crate::explain::NodeVerdict;
@@ -33,28 +33,6 @@ pub(crate) enum Detail {
     Own,
 }
 
-/// A row that ranks lower for one request, because the allocation failed there before.
-type Penalized = (usize, RowScore);
-
-/// Scores rows as they are now.
-struct Looking<'p, 'c, 's> {
-    pass: &'p GroupPass,
-    cluster: &'c Cluster<'s>,
-    penalized: &'p [Penalized],
-    last: Last,
-}
-
-impl Judge for Looking<'_, '_, '_> {
-    #[inline(always)]
-    fn row_score(&mut self, at: At) -> RowScore {
-        let penalized = self.penalized.iter().find(|(row, _)| *row == at.row);
-        penalized.map_or_else(
-            || self.pass.row_score(self.cluster, at, &mut self.last),
-            |(_, row_score)| *row_score,
-        )
-    }
-}
-
 impl GroupPass {
     /// The best row for a request; none when no row may be used.
     pub(crate) fn select(
@@ -64,16 +42,18 @@ impl GroupPass {
         detail: Detail,
     ) -> Option<Selection> {
         let penalized = self.penalize(cluster, request);
-        let found = self.select_ranked(cluster, request, &penalized, detail);
-        for (row, _) in penalized {
-            let row_score = self.row_score(cluster, cluster.at(row), &mut Last::default());
-            self.rank(cluster.at(row), Some(row_score));
+        let found = self.select_ranked(cluster, request, detail);
+        for (row, score) in penalized {
+            match score {
+                Some(score) => self.settle(cluster, row, (Verdict::Open, Some(score))),
+                None => self.refresh(cluster, row),
+            }
         }
         found
     }
 
-    /// Ranks the penalty nodes lower for this request.
-    fn penalize(&mut self, cluster: &mut Cluster<'_>, request: &Request) -> Vec<Penalized> {
+    /// Ranks the penalty nodes lower for this request; returns their rows, with the scores that singles had.
+    fn penalize(&mut self, cluster: &mut Cluster<'_>, request: &Request) -> Vec<(usize, Option<RowScore>)> {
         let mut penalized = Vec::with_capacity(request.penalty.len());
         for node in &request.penalty {
             let Some(row) = cluster.row(*node).filter(|&row| self.verdict(row) == Verdict::Open) else {
@@ -83,8 +63,8 @@ impl GroupPass {
             let terms = self.terms(cluster, row, &after, true);
             let tie = self.tie(cluster, row, after.used);
             let row_score = RowScore { sum: terms.sum, terms: terms.count, tie };
-            self.rank(cluster.at(row), Some(row_score));
-            penalized.push((row, row_score));
+            penalized.push((row, self.roster.single(row).and_then(|single| single.score)));
+            self.settle(cluster, row, (Verdict::Open, Some(row_score)));
         }
         penalized
     }
@@ -93,7 +73,6 @@ impl GroupPass {
         &mut self,
         cluster: &mut Cluster<'_>,
         request: &Request,
-        penalized: &[Penalized],
         detail: Detail,
     ) -> Option<Selection> {
         let preferred = request.preferred.and_then(|node| cluster.row(node));
@@ -105,7 +84,7 @@ impl GroupPass {
             return Some(Selection { row, after, scores, runners_up: Vec::new() });
         }
         let wanted = if detail == Detail::Full { RUNNERS_UP + 1 } else { 1 };
-        let top = self.top(cluster, penalized, wanted);
+        let top = self.top(wanted);
         let best = top.first()?.row;
         let after = self.after(cluster, best, request.id).ok()?;
         let scores = self.scores(cluster, &top, request);
@@ -114,10 +93,9 @@ impl GroupPass {
     }
 
     /// The best rows, best first.
-    fn top(&mut self, cluster: &Cluster<'_>, penalized: &[Penalized], count: usize) -> Vec<Ranked> {
+    fn top(&mut self, count: usize) -> Vec<Ranked> {
         let Some(mut ranking) = self.ranking.take() else { return Vec::new() };
-        let judge = Looking { pass: self, cluster, penalized, last: Last::default() };
-        let top = ranking.top(cluster.frame(), &self.counted.spreads, count, judge);
+        let top = ranking.top(self, count);
         self.ranking = Some(ranking);
         top
     }

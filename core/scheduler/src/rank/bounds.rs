@@ -6,8 +6,6 @@ use multiversion::multiversion;
 
 /// Places whose largest bound is kept.
 const BLOCK: usize = 16;
-/// Places that are gone through at once.
-const WORD: usize = 8;
 
 /// Bounds by place.
 #[derive(Debug, Clone, Default)]
@@ -48,16 +46,6 @@ fn largest_of_blocks(of_place: &[f32]) -> Vec<f32> {
     of_block
 }
 
-/// 1 for every place that has at least this bound, else 0; then zeros up to a whole word.
-#[multiversion(targets("x86_64+avx512f+avx512bw+avx512dq+avx512vl", "x86_64+avx2+fma"))]
-fn reaching(of_place: &[f32], least: f32) -> Vec<u8> {
-    let mut reaching = vec![0; of_place.len().next_multiple_of(WORD)];
-    for (reaching, bound) in reaching.iter_mut().zip(of_place) {
-        *reaching = u8::from(*bound >= least);
-    }
-    reaching
-}
-
 impl Bounds {
     /// How far a bound may be from the exact score: half of the 2⁻¹⁶ within which scores are computed exactly.
     pub(crate) const MARGIN: f32 = 1.0 / 131_072.0;
@@ -67,43 +55,90 @@ impl Bounds {
         Self { of_place, of_block }
     }
 
-    /// Changes the score of a place; none closes it.
-    pub(crate) fn set(&mut self, place: usize, score: Option<f64>) {
-        #[expect(clippy::cast_possible_truncation, reason = "rounding is far below the margin")]
-        let bound = score.map_or(f32::NEG_INFINITY, |score| score as f32);
-        self.of_place[place] = bound;
-        let block = place / BLOCK;
-        let places = block * BLOCK..self.of_place.len().min((block + 1) * BLOCK);
-        self.of_block[block] = largest(&self.of_place[places]);
+    /// The bound of an exact score.
+    #[expect(clippy::cast_possible_truncation, reason = "rounding is far below the margin")]
+    pub(crate) const fn rounded(score: f64) -> f32 {
+        score as f32
     }
 
-    /// A bound that at least `count` open places reach; minus infinity when so many are not open. The blocks tell one
-    /// that is good enough, unless they are too few.
-    pub(crate) fn reached_by(&self, count: usize) -> f32 {
-        let bounds = if self.of_block.len() < count { &self.of_place } else { &self.of_block };
-        if count == 0 || bounds.len() < count {
-            return f32::NEG_INFINITY;
+    /// The bound of a place.
+    #[inline]
+    pub(crate) fn of(&self, place: usize) -> f32 {
+        self.of_place[place]
+    }
+
+    /// The bound that `count` rows reach; `rows` says how many a place stands for.
+    pub(crate) fn reach(&self, count: usize, rows: impl Fn(usize) -> usize) -> Reach {
+        let mut reach = Reach::new(count);
+        for (block, largest) in self.of_block.iter().enumerate() {
+            if *largest > reach.least {
+                self.places(block).for_each(|place| reach.offer(self.of_place[place], || rows(place)));
+            }
         }
-        let mut bounds = bounds.clone();
-        *bounds.select_nth_unstable_by(count - 1, |left, right| right.total_cmp(left)).1
+        reach
     }
 
-    /// The open places with at least this bound, in their order.
+    /// The places with at least this bound, in their order.
     pub(crate) fn from(&self, least: f32) -> impl Iterator<Item = usize> {
-        let reaching = reaching(&self.of_place, least.max(f32::MIN));
-        let words = reaching.len() / WORD;
-        let word = move |number: usize| {
-            let bytes = reaching[number * WORD..(number + 1) * WORD].try_into();
-            u64::from_le_bytes(bytes.expect("words are whole"))
-        };
-        (0..words).flat_map(move |number| {
-            let mut near = word(number);
-            std::iter::from_fn(move || {
-                let next = near.trailing_zeros() as usize / 8;
-                near &= near.wrapping_sub(1);
-                (next < WORD).then_some(number * WORD + next)
-            })
-        })
+        let blocks = self.of_block.iter().enumerate().filter(move |(_, largest)| **largest >= least);
+        blocks.flat_map(|(block, _)| self.places(block)).filter(move |place| self.of_place[*place] >= least)
+    }
+
+    fn places(&self, block: usize) -> std::ops::Range<usize> {
+        block * BLOCK..self.of_place.len().min((block + 1) * BLOCK)
+    }
+}
+
+/// The search for the highest bound that a number of rows reach.
+#[derive(Debug)]
+pub(crate) struct Reach {
+    count: usize,
+    /// The highest bounds so far, each with the rows that have it.
+    highest: Vec<(f32, usize)>,
+    /// The sum of those rows.
+    rows: usize,
+    /// A bound that enough rows reach; minus infinity until they were met.
+    least: f32,
+}
+
+impl Reach {
+    /// For `count` rows, one at least.
+    pub(crate) const fn new(count: usize) -> Self {
+        Self { count, highest: Vec::new(), rows: 0, least: f32::NEG_INFINITY }
+    }
+
+    /// Takes a bound; `rows` says how many have it, and is asked only where that matters.
+    #[inline]
+    pub(crate) fn offer(&mut self, bound: f32, rows: impl FnOnce() -> usize) {
+        if bound > self.least {
+            let rows = rows();
+            self.highest.push((bound, rows));
+            self.rows += rows;
+            if self.rows >= 2 * self.count {
+                self.cut();
+            }
+        }
+    }
+
+    /// The bound; minus infinity when there are not so many rows.
+    pub(crate) fn bound(mut self) -> f32 {
+        if self.rows >= self.count {
+            self.cut();
+        }
+        self.least
+    }
+
+    /// Drops the bounds that are not needed for enough rows.
+    fn cut(&mut self) {
+        self.highest.sort_unstable_by(|left, right| right.0.total_cmp(&left.0));
+        while let Some(&(bound, rows)) = self.highest.last() {
+            self.least = bound;
+            if self.rows - rows < self.count {
+                break;
+            }
+            self.rows -= rows;
+            self.highest.pop();
+        }
     }
 }
 
@@ -111,29 +146,32 @@ impl Bounds {
 mod tests {
     use super::*;
 
+    fn bounds(places: u16) -> Vec<f32> {
+        let bound = |place| if place % 7 == 0 { f32::NEG_INFINITY } else { f32::from(place * 31 % 17) - 8.0 };
+        (0..places).map(bound).collect()
+    }
+
     #[test]
     fn the_places_from_a_bound_on_are_those_that_reach_it() {
-        for places in [0_u16, 1, 15, 16, 17, 100] {
-            let bounds: Vec<f32> = (0..places)
-                .map(
-                    |place| if place % 7 == 0 { f32::NEG_INFINITY } else { f32::from(place * 31 % 17) - 8.0 },
-                )
-                .collect();
-            let plain = |least: f32| {
-                bounds
-                    .iter()
-                    .enumerate()
-                    .filter(|entry| *entry.1 >= least)
-                    .map(|entry| entry.0)
-                    .collect::<Vec<_>>()
-            };
+        for places in [0, 1, 15, 16, 17, 100] {
+            let bounds = bounds(places);
             let known = Bounds::new(bounds.clone());
             for least in [-9.0, -8.0, -0.5, 0.0, 3.0, 9.0] {
-                assert_eq!(known.from(least).collect::<Vec<_>>(), plain(least), "{least} of {places}");
+                let plain: Vec<usize> = (0..bounds.len()).filter(|place| bounds[*place] >= least).collect();
+                assert_eq!(known.from(least).collect::<Vec<_>>(), plain, "{least} of {places}");
             }
-            let largest =
-                bounds.chunks(BLOCK).map(|block| block.iter().copied().fold(f32::NEG_INFINITY, f32::max));
-            assert_eq!(known.of_block, largest.collect::<Vec<_>>());
+        }
+    }
+
+    #[test]
+    fn a_place_counts_for_as_many_rows_as_it_has() {
+        let (bounds, rows) = (bounds(100), |place: usize| place % 4);
+        let mut each: Vec<f32> = (0..100).flat_map(|place| vec![bounds[place]; rows(place)]).collect();
+        each.sort_by(|left, right| right.total_cmp(left));
+        for count in 1..200 {
+            let expected = each.get(count - 1).copied().unwrap_or(f32::NEG_INFINITY);
+            let reached = Bounds::new(bounds.clone()).reach(count, rows).bound();
+            assert_eq!(reached.to_bits(), expected.to_bits(), "{count}");
         }
     }
 }

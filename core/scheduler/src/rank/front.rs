@@ -5,17 +5,16 @@
 //! front that ran dry is made anew, four times as long each time. So a single selection scores few rows exactly, and
 //! many selections cost a small part of a scan each.
 
-use super::{Bounds, Key};
+use super::{Bounds, Key, Reach};
 
 /// Rows that the first front holds at least and at most, by how many selections are expected.
-const FIRST: [usize; 2] = [16, 1_024];
+const FIRST: [usize; 2] = [9, 1_024];
 /// Rows that a front holds at most.
 const MOST: usize = 4_096;
 
 /// The rows of a set, best first.
 #[derive(Debug, Clone)]
 pub(crate) struct Front {
-    bounds: Bounds,
     /// The best rows, worst first; none before the first selection.
     best: Vec<Key>,
     /// No row that is better than this is missing in `best`.
@@ -37,22 +36,21 @@ enum Floor {
 
 impl Front {
     /// A front of which so many selections are expected, about: only the time that they take depends on it.
-    pub(crate) fn new(bounds: Bounds, expected: usize) -> Self {
-        let wanted = (expected + FIRST[0]).min(FIRST[1]);
-        Self { bounds, best: Vec::new(), floor: Floor::Unknown, wanted }
+    pub(crate) fn new(expected: usize) -> Self {
+        let wanted = (expected + expected / 4 + FIRST[0]).min(FIRST[1]);
+        Self { best: Vec::new(), floor: Floor::Unknown, wanted }
     }
 
-    /// Changes the row at a place; none closes it.
-    pub(crate) fn set(&mut self, place: usize, row: u32, key: Option<Key>) {
-        self.bounds.set(place, key.map(|key| key.score));
-        if self.floor == Floor::Unknown {
-            return;
-        }
+    /// Takes a row out.
+    pub(crate) fn remove(&mut self, row: u32) {
         // Most often it is the best one that changes.
         if let Some(at) = self.best.iter().rposition(|known| known.row == row) {
             self.best.remove(at);
         }
-        let Some(key) = key else { return };
+    }
+
+    /// Takes note of an open row that is not in the front.
+    pub(crate) fn insert(&mut self, key: Key) {
         let above = match self.floor {
             Floor::Above(floor) => key.beats(&floor),
             Floor::All => true,
@@ -64,52 +62,77 @@ impl Front {
         }
     }
 
-    /// The best rows, worst first: at least `count`, unless fewer are open. `exact` is the key of an open place.
-    pub(crate) fn best(&mut self, count: usize, exact: impl FnMut(usize) -> Key) -> &[Key] {
+    /// The best rows, worst first: at least `count`, unless fewer are open. `supply` offers the open rows.
+    #[inline]
+    pub(crate) fn best(&mut self, count: usize, supply: impl FnOnce(&mut Sieve)) -> &[Key] {
         if self.best.len() < count && self.floor != Floor::All {
-            self.renew(count, exact);
+            self.renew(count, supply);
         }
         &self.best
     }
 
-    fn renew(&mut self, count: usize, mut exact: impl FnMut(usize) -> Key) {
+    #[inline(never)]
+    fn renew(&mut self, count: usize, supply: impl FnOnce(&mut Sieve)) {
         let wanted = self.wanted.max(count);
         self.wanted = (wanted * 4).min(MOST);
-        let reached = self.bounds.reached_by(wanted);
-        self.best.clear();
-        let mut least = f64::NEG_INFINITY;
-        self.floor = Floor::All;
-        if reached > f32::NEG_INFINITY {
-            least = f64::from(reached - Bounds::MARGIN);
-            self.floor = Floor::Above(Key { score: least, tie: 0, row: u32::MAX });
+        let mut sieve = Sieve { keys: Vec::new(), wanted, floor: None };
+        supply(&mut sieve);
+        if sieve.keys.len() > wanted {
+            sieve.keep_best();
         }
-        let mut last: Option<Key> = None;
-        for place in self.bounds.from(reached - 2.0 * Bounds::MARGIN) {
-            let key = exact(place);
-            if key.score < least || last.is_some_and(|last| !key.beats(&last)) {
-                continue;
-            }
-            self.best.push(key);
-            if self.best.len() >= 2 * wanted {
-                last = keep_best(&mut self.best, wanted);
-            }
-        }
-        if self.best.len() > wanted {
-            last = keep_best(&mut self.best, wanted);
-        }
-        if let Some(last) = last {
-            self.floor = Floor::Above(last);
-        }
+        self.floor = sieve.floor.map_or(Floor::All, Floor::Above);
+        self.best = sieve.keys;
         self.best.sort_unstable_by(Key::order);
     }
 }
 
-/// Drops all but the best; returns the worst of those.
-fn keep_best(keys: &mut Vec<Key>, count: usize) -> Option<Key> {
-    let (_, last, _) = keys.select_nth_unstable_by(count - 1, |left, right| right.order(left));
-    let last = *last;
-    keys.truncate(count);
-    Some(last)
+/// Keeps the best of the rows that it is offered.
+#[derive(Debug)]
+pub(crate) struct Sieve {
+    keys: Vec<Key>,
+    wanted: usize,
+    /// Enough rows are at least as good as this.
+    floor: Option<Key>,
+}
+
+impl Sieve {
+    /// How many rows it keeps.
+    pub(crate) const fn wanted(&self) -> usize {
+        self.wanted
+    }
+
+    /// Takes, before any row, the bound that enough rows reach. Returns the bound below which none has to be offered.
+    pub(crate) fn start_at(&mut self, reach: Reach) -> f32 {
+        let reached = reach.bound();
+        let least = f64::from(reached - Bounds::MARGIN);
+        self.floor = (reached > f32::NEG_INFINITY).then_some(Key { score: least, tie: 0, row: u32::MAX });
+        (reached - 2.0 * Bounds::MARGIN).max(f32::MIN)
+    }
+
+    /// The tie-break below which a row of this score is not kept.
+    pub(crate) fn least_tie(&self, score: f64) -> u64 {
+        match self.floor {
+            Some(floor) if score < floor.score => u64::MAX,
+            Some(floor) if score <= floor.score => floor.tie,
+            Some(_) | None => 0,
+        }
+    }
+
+    #[inline]
+    pub(crate) fn offer(&mut self, key: Key) {
+        if self.floor.is_none_or(|floor| key.beats(&floor)) {
+            self.keys.push(key);
+            if self.keys.len() >= 2 * self.wanted {
+                self.keep_best();
+            }
+        }
+    }
+
+    fn keep_best(&mut self) {
+        let (_, last, _) = self.keys.select_nth_unstable_by(self.wanted - 1, |left, right| right.order(left));
+        self.floor = Some(*last);
+        self.keys.truncate(self.wanted);
+    }
 }
 
 #[cfg(test)]
@@ -131,14 +154,12 @@ mod tests {
         all
     }
 
-    #[expect(clippy::cast_possible_truncation, reason = "that is what bounds are")]
-    fn front(scores: &[Option<f64>]) -> Front {
-        Front::new(
-            Bounds::new(
-                scores.iter().map(|score| score.map_or(f32::NEG_INFINITY, |score| score as f32)).collect(),
-            ),
-            0,
-        )
+    /// Offers the rows that their bounds do not leave out.
+    fn supply(scores: &[Option<f64>], sieve: &mut Sieve) {
+        let bounds = scores.iter().map(|score| score.map_or(f32::NEG_INFINITY, Bounds::rounded));
+        let bounds = Bounds::new(bounds.collect());
+        let near = sieve.start_at(bounds.reach(sieve.wanted(), |_| 1));
+        bounds.from(near).for_each(|row| sieve.offer(key(scores, row).unwrap()));
     }
 
     #[test]
@@ -147,17 +168,20 @@ mod tests {
         let mut scores: Vec<Option<f64>> = (0..1_000_u32)
             .map(|row| (row % 11 != 0).then(|| f64::from(row * 7_919 % 5) / 5.0 + f64::from(row % 3) * 1e-9))
             .collect();
-        let mut front = front(&scores);
+        let mut front = Front::new(0);
         for step in 0..3_000_u32 {
             let expected = sorted(&scores);
             let count = 1 + step as usize % 9;
-            let best = front.best(count, |row| key(&scores, row).unwrap());
+            let best = front.best(count, |sieve| supply(&scores, sieve));
             let best: Vec<Key> = best.iter().rev().take(count).copied().collect();
             assert_eq!(best, expected[..count.min(expected.len())], "step {step}");
             let Some(first) = best.first() else { continue };
             let row = if step % 7 == 0 { step as usize % 1_000 } else { first.row as usize };
             scores[row] = (step % 5 != 0).then(|| f64::from(step * 31 % 17) / 17.0);
-            front.set(row, u32::try_from(row).unwrap(), key(&scores, row));
+            front.remove(u32::try_from(row).unwrap());
+            if let Some(key) = key(&scores, row) {
+                front.insert(key);
+            }
         }
     }
 
@@ -165,13 +189,13 @@ mod tests {
     fn closing_every_best_row_in_turn_gives_them_all_in_order() {
         let mut scores: Vec<Option<f64>> =
             (0..500_u32).map(|row| Some(f64::from(row * 7_919 % 50))).collect();
-        let mut front = front(&scores);
+        let mut front = Front::new(0);
         for expected in sorted(&scores) {
-            let best = *front.best(1, |row| key(&scores, row).unwrap()).last().unwrap();
+            let best = *front.best(1, |sieve| supply(&scores, sieve)).last().unwrap();
             assert_eq!(best, expected);
             scores[best.row as usize] = None;
-            front.set(best.row as usize, best.row, None);
+            front.remove(best.row);
         }
-        assert!(front.best(1, |row| key(&scores, row).unwrap()).is_empty());
+        assert!(front.best(1, |sieve| supply(&scores, sieve)).is_empty());
     }
 }

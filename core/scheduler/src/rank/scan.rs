@@ -1,4 +1,4 @@
-//! The first look at all nodes: scores in single precision, straight from the columns, sixteen at a time.
+//! The first look at all nodes: scores of their cohorts in single precision, sixteen at a time.
 //!
 //! The compiler makes the loops into vector code for AVX-512, AVX2 and the baseline; which one runs is found out
 //! once per process. The results only leave nodes out: they are within [`Bounds::MARGIN`](super::Bounds::MARGIN)
@@ -7,10 +7,34 @@
 use model::GroupAsk;
 use multiversion::multiversion;
 use multiversion::target::target_cfg_f;
-use state::columns::{CHUNK, NodeChunk};
 
 use super::Algorithm;
 use super::pack::DISK_WEIGHT;
+
+/// What is scanned: columns of equal length. Dimensions are CPU, memory, disk and bandwidth.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Columns<'c> {
+    pub(crate) has: [&'c [i32]; 4],
+    pub(crate) used: [&'c [i32]; 4],
+    /// 1 where no further allocation is taken, else 0.
+    pub(crate) capped: &'c [i32],
+    /// What is added to the score.
+    pub(crate) affinity: &'c [f32],
+}
+
+impl Columns<'_> {
+    /// The same with a length that the compiler sees, so that loops check no index.
+    #[inline(always)]
+    fn cut(&self, len: usize) -> Self {
+        let (has, used) = (&self.has, &self.used);
+        Self {
+            has: [&has[0][..len], &has[1][..len], &has[2][..len], &has[3][..len]],
+            used: [&used[0][..len], &used[1][..len], &used[2][..len], &used[3][..len]],
+            capped: &self.capped[..len],
+            affinity: &self.affinity[..len],
+        }
+    }
+}
 
 /// What a scan asks of every node.
 #[derive(Debug, Clone, Copy)]
@@ -39,21 +63,14 @@ impl Scan {
         Some(Self { algorithm, ask, weights: weights.map(share), scale })
     }
 
-    /// Scores the rows of a chunk; minus infinity where a row is shut or without room. `open` is 1 where a row may be
-    /// used if there is room; `affinity` is added to the score. Returns how many open rows are without room.
-    pub(crate) fn chunk(
-        &self,
-        chunk: &NodeChunk,
-        open: &[u8; CHUNK],
-        affinity: &[f32; CHUNK],
-        bounds: &mut [f32; CHUNK],
-    ) -> u32 {
+    /// Scores every place; minus infinity where there is no room. Returns how many are without room.
+    pub(crate) fn run(&self, columns: &Columns<'_>, bounds: &mut [f32]) -> u32 {
         match self.algorithm {
-            Algorithm::Pack => pack(chunk, self.ask, self.weights, bounds),
-            Algorithm::Binpack => powers(chunk, self.ask, [20.0 / 18.0, -1.0 / 18.0], bounds),
-            Algorithm::Spread => powers(chunk, self.ask, [-2.0 / 18.0, 1.0 / 18.0], bounds),
+            Algorithm::Pack => pack(columns, self.ask, self.weights, bounds),
+            Algorithm::Binpack => powers(columns, self.ask, [20.0 / 18.0, -1.0 / 18.0], bounds),
+            Algorithm::Spread => powers(columns, self.ask, [-2.0 / 18.0, 1.0 / 18.0], bounds),
         }
-        settle(chunk, open, affinity, self.ask, self.scale, bounds)
+        settle(columns, self.ask, self.scale, bounds)
     }
 }
 
@@ -86,19 +103,19 @@ fn fill(has: i32, used: i32, ask: i32) -> f32 {
 }
 
 #[multiversion(targets("x86_64+avx512f+avx512bw+avx512dq+avx512vl", "x86_64+avx2+fma"))]
-fn pack(chunk: &NodeChunk, ask: [i32; 4], weights: [f32; 4], bounds: &mut [f32; CHUNK]) {
-    let (has, used) = (&chunk.capacity, &chunk.used);
+fn pack(columns: &Columns<'_>, ask: [i32; 4], weights: [f32; 4], bounds: &mut [f32]) {
+    let Columns { has, used, .. } = columns.cut(bounds.len());
     if weights[3] > 0.0 {
         for (at, bound) in bounds.iter_mut().enumerate() {
-            *bound = weights[3] * fill(has.mbits[at], used.mbits[at], ask[3]);
+            *bound = weights[3] * fill(has[3][at], used[3][at], ask[3]);
         }
     } else {
         bounds.fill(0.0);
     }
     for (at, bound) in bounds.iter_mut().enumerate() {
-        *bound += weights[0] * fill(has.cpu_mhz[at], used.cpu_mhz[at], ask[0])
-            + weights[1] * fill(has.memory_mb[at], used.memory_mb[at], ask[1])
-            + weights[2] * fill(has.disk_mb[at], used.disk_mb[at], ask[2]);
+        *bound += weights[0] * fill(has[0][at], used[0][at], ask[0])
+            + weights[1] * fill(has[1][at], used[1][at], ask[1])
+            + weights[2] * fill(has[2][at], used[2][at], ask[2]);
     }
 }
 
@@ -122,41 +139,33 @@ fn power_of_ten(exponent: f32, fused: bool) -> f32 {
 
 /// A line through the sum of the powers of the free fractions, held between 0 and 1. Nothing of nothing is 0.
 #[multiversion(targets("x86_64+avx512f+avx512bw+avx512dq+avx512vl", "x86_64+avx2+fma"))]
-fn powers(chunk: &NodeChunk, ask: [i32; 4], line: [f32; 2], bounds: &mut [f32; CHUNK]) {
+fn powers(columns: &Columns<'_>, ask: [i32; 4], line: [f32; 2], bounds: &mut [f32]) {
     let fused = target_cfg_f!(target_feature = "fma");
-    let (has, used) = (&chunk.capacity, &chunk.used);
+    let Columns { has, used, .. } = columns.cut(bounds.len());
     for (at, bound) in bounds.iter_mut().enumerate() {
-        let cpu = power_of_ten(1.0 - fill(has.cpu_mhz[at], used.cpu_mhz[at], ask[0]), fused);
-        let memory = power_of_ten(1.0 - fill(has.memory_mb[at], used.memory_mb[at], ask[1]), fused);
+        let cpu = power_of_ten(1.0 - fill(has[0][at], used[0][at], ask[0]), fused);
+        let memory = power_of_ten(1.0 - fill(has[1][at], used[1][at], ask[1]), fused);
         let score = (line[0] + line[1] * (cpu + memory)).clamp(0.0, 1.0);
-        let some = (has.cpu_mhz[at] > 0) & (has.memory_mb[at] > 0);
+        let some = (has[0][at] > 0) & (has[1][at] > 0);
         *bound = if some { score } else { 0.0 };
     }
 }
 
-/// Adds affinities, and shuts rows that are not open or without room; returns how many of the open ones are.
+/// Adds affinities, and shuts places that are without room; returns how many are.
 #[multiversion(targets("x86_64+avx512f+avx512bw+avx512dq+avx512vl", "x86_64+avx2+fma"))]
-fn settle(
-    chunk: &NodeChunk,
-    open: &[u8; CHUNK],
-    affinity: &[f32; CHUNK],
-    ask: [i32; 4],
-    scale: f32,
-    bounds: &mut [f32; CHUNK],
-) -> u32 {
-    let (has, used) = (&chunk.capacity, &chunk.used);
+fn settle(columns: &Columns<'_>, ask: [i32; 4], scale: f32, bounds: &mut [f32]) -> u32 {
+    let Columns { has, used, capped, affinity } = columns.cut(bounds.len());
     let mut full = 0;
     for (at, bound) in bounds.iter_mut().enumerate() {
         let free = |has: i32, used: i32| has.wrapping_sub(used.max(0));
-        let fits = (free(has.cpu_mhz[at], used.cpu_mhz[at]) >= ask[0])
-            & (free(has.memory_mb[at], used.memory_mb[at]) >= ask[1])
-            & (free(has.disk_mb[at], used.disk_mb[at]) >= ask[2])
-            & (free(has.mbits[at], used.mbits[at]) >= ask[3])
-            & ((chunk.max_allocs[at] == 0) | (chunk.allocs[at] < chunk.max_allocs[at]));
-        let open = open[at] != 0;
-        full += u32::from(open & !fits);
+        let fits = (free(has[0][at], used[0][at]) >= ask[0])
+            & (free(has[1][at], used[1][at]) >= ask[1])
+            & (free(has[2][at], used[2][at]) >= ask[2])
+            & (free(has[3][at], used[3][at]) >= ask[3])
+            & (capped[at] == 0);
+        full += u32::from(!fits);
         let score = (*bound + affinity[at]) * scale;
-        *bound = if open & fits { score } else { f32::NEG_INFINITY };
+        *bound = if fits { score } else { f32::NEG_INFINITY };
     }
     full
 }

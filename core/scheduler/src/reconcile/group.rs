@@ -37,16 +37,18 @@ struct Updates {
     in_place: Vec<Arc<Alloc>>,
 }
 
-/// Reconciles one group. `can_stay` says whether an allocation could be updated where it runs.
+/// Reconciles one group, which is none when only allocations have its name. `can_stay` says whether an allocation
+/// could be updated where it runs.
 pub(crate) fn reconcile_group(
     scope: &Scope<'_>,
     name: Name,
+    group: Option<&TaskGroup>,
     allocs: Vec<Arc<Alloc>>,
     followups: &mut Followups<'_>,
     can_stay: &mut dyn FnMut(&Alloc, &TaskGroup) -> bool,
 ) -> GroupOutcome {
     let mut outcome = GroupOutcome::new(name);
-    let group = scope.job.group(&outcome.group).filter(|group| group.count > 0 && !scope.job.stop);
+    let group = group.filter(|group| group.count > 0 && !scope.job.stop);
     let Some(group) = group else {
         stop_all(scope, &mut outcome, allocs);
         return outcome;

@@ -34,8 +34,8 @@ impl PlacementSources<'_> {
         let job = version(scope, group, None, self.canarying);
         let older = job.version < scope.job.version;
         // Beside canaries an older version gets back what it wanted itself; the rest comes with the promotion.
-        let of_older = job.group(group).and_then(|group| usize::try_from(group.count).ok()).unwrap_or(0);
-        let wanted = if older { self.count.min(of_older) } else { self.count };
+        let of_older = || job.group(group).and_then(|group| usize::try_from(group.count).ok()).unwrap_or(0);
+        let wanted = if older { self.count.min(of_older()) } else { self.count };
         let missing = wanted.saturating_sub(self.existing.len() + place.len());
         let taken = self.existing.iter().copied().chain(place.iter().map(|place| place.index));
         let indexes = if older {

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use model::{Core, Job, Name, Node, NodeId, Outcome};
+use model::{Core, Job, Name, Node, NodeId};
 use proptest::prelude::*;
 use serde_json::{Value, json};
-use state::apply::{PlanCommit, PlanGroup};
-use state::{Builder, Command, Entry, Snapshot};
+use state::{Builder, Snapshot};
 
 use crate::bench;
+pub(crate) use crate::bench::{committed, with_job};
 
 /// A cluster, and the jobs that come to it one after the other.
 #[derive(Debug, Clone)]
@@ -155,20 +155,4 @@ impl Generated {
         };
         Arc::new(Builder::new().index(1_000).config(config).nodes(self.nodes.iter().cloned()).build())
     }
-}
-
-/// A state with a job in it.
-pub(crate) fn with_job(snapshot: &Snapshot, job: &Job) -> Snapshot {
-    Arc::new(Builder::from_state((**snapshot).clone()).job(job.clone()).build())
-}
-
-/// A state on which a plan was committed.
-pub(crate) fn committed(before: &Snapshot, outcome: Outcome) -> Snapshot {
-    let commit = PlanCommit { plan: outcome.plan, evals: vec![outcome.eval] };
-    let command = Command::ApplyPlans(PlanGroup::on(before, vec![commit]));
-    let entry = Entry { now: model::Timestamp(5), command };
-    let mut state = (**before).clone();
-    let index = state.index + 1;
-    state.apply(index, &entry).reply.unwrap();
-    Arc::new(state)
 }

@@ -6,6 +6,7 @@
 mod bench;
 mod check;
 mod clients;
+mod cohorts;
 mod compare;
 mod config;
 mod constraints;

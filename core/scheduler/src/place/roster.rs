@@ -1,0 +1,128 @@
+//! The roster of a pass: what it says of each feasible row. Most rows go with their cohort. A row that was looked at
+//! alone leaves its cohort for good and is a *single*, with a verdict and a score of its own.
+
+use std::sync::Arc;
+
+use state::columns::CHUNK;
+
+use super::cohorts::{AllCohorts, Cohorts};
+use super::ranking::RowScore;
+use super::tally::Verdict;
+use crate::frame::{Frame, index};
+use crate::rank::Bounds;
+use crate::sparse::Sparse;
+
+/// Cohorts, numbered through all chunks, and singles.
+#[derive(Debug, Clone)]
+pub(super) struct Roster {
+    frame: Arc<Frame>,
+    /// Empty where every row is looked at alone.
+    chunks: AllCohorts,
+    /// The number of the first cohort of each chunk.
+    first: Vec<u32>,
+    /// Scores by cohort, or the sums of terms with spreads.
+    pub(super) bounds: Bounds,
+    /// Why the nodes of a cohort have no room.
+    exhausted: Sparse<Option<u16>>,
+    /// How many members have left each cohort.
+    gone: Sparse<u16>,
+    /// Where `singles` has a row: its place and 1; 0 where it goes with its cohort.
+    places: Sparse<u32>,
+    singles: Vec<Single>,
+}
+
+/// A row that was looked at alone.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Single {
+    pub(super) row: u32,
+    pub(super) verdict: Verdict,
+    /// None unless it is open.
+    pub(super) score: Option<RowScore>,
+}
+
+impl Roster {
+    /// Every row in its cohort, and all of them open.
+    pub(super) fn new(frame: &Arc<Frame>, chunks: AllCohorts) -> Self {
+        let mut count = 0;
+        let mut first = Vec::with_capacity(chunks.len());
+        for (_, cohorts) in chunks.iter() {
+            first.push(index(count));
+            count += cohorts.len();
+        }
+        Self {
+            frame: Arc::clone(frame),
+            chunks,
+            first,
+            bounds: Bounds::default(),
+            exhausted: Sparse::new(count),
+            gone: Sparse::new(count),
+            places: Sparse::new(frame.len()),
+            singles: Vec::new(),
+        }
+    }
+
+    /// Whether any row goes with a cohort.
+    pub(super) fn has_cohorts(&self) -> bool {
+        !self.chunks.is_empty()
+    }
+
+    /// The number of the cohort of the feasible node in a slot.
+    #[inline]
+    pub(super) fn cohort_of(&self, slot: usize) -> usize {
+        self.first[slot / CHUNK] as usize + self.chunks[slot / CHUNK].1.of_slot(slot)
+    }
+
+    /// The chunk of a cohort, and its place there.
+    pub(super) fn cohort(&self, number: usize) -> (&Cohorts, usize) {
+        let chunk = self.first.partition_point(|first| *first as usize <= number) - 1;
+        (&self.chunks[chunk].1, number - self.first[chunk] as usize)
+    }
+
+    /// How many rows still go with a cohort.
+    pub(super) fn left_in(&self, number: usize) -> usize {
+        let (cohorts, cohort) = self.cohort(number);
+        cohorts.members(cohort).len() - usize::from(self.gone.get(number))
+    }
+
+    /// Notes that the nodes of a cohort have no room, for the reason of this number.
+    pub(super) fn exhaust(&mut self, number: usize, reason: u16) {
+        *self.exhausted.get_mut(number) = Some(reason);
+    }
+
+    /// Whether and why a feasible row may not be used.
+    pub(super) fn verdict(&self, row: usize) -> Verdict {
+        match self.single(row) {
+            Some(single) => single.verdict,
+            None if self.has_cohorts() => {
+                let cohort = self.cohort_of(self.frame.rows[row].slot as usize);
+                self.exhausted.get(cohort).map_or(Verdict::Open, Verdict::Exhausted)
+            }
+            None => Verdict::Open,
+        }
+    }
+
+    /// A row, if it has left its cohort.
+    #[inline]
+    pub(super) fn single(&self, row: usize) -> Option<&Single> {
+        self.places.get(row).checked_sub(1).map(|place| &self.singles[place as usize])
+    }
+
+    pub(super) fn singles(&self) -> &[Single] {
+        &self.singles
+    }
+
+    /// Notes what holds for a feasible row alone; returns what did before, unless it went with its cohort.
+    pub(super) fn set(&mut self, single: Single) -> Option<Single> {
+        let place = self.places.get_mut(single.row as usize);
+        if let Some(known) = place.checked_sub(1) {
+            return Some(std::mem::replace(&mut self.singles[known as usize], single));
+        }
+        self.singles.push(single);
+        *place = index(self.singles.len());
+        if self.has_cohorts() {
+            let cohort = self.cohort_of(self.frame.rows[single.row as usize].slot as usize);
+            *self.gone.get_mut(cohort) += 1;
+        }
+        None
+    }
+}
