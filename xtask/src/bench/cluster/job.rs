@@ -29,6 +29,8 @@ pub(super) enum Shape {
     Affinity,
     /// To be spread over 75 racks, as a service.
     Spread,
+    /// Two dynamic ports, as a service.
+    Ports,
 }
 
 /// A job of one group.
@@ -57,7 +59,7 @@ impl Job {
         let kind = match self.shape {
             Shape::Batch => "batch",
             Shape::System => "system",
-            Shape::Affinity | Shape::Spread => "service",
+            Shape::Affinity | Shape::Spread | Shape::Ports => "service",
         };
         let mut group = json!({
             "Name": "g",
@@ -82,6 +84,10 @@ impl Job {
                 }]);
             }
             Shape::Spread => job["Spreads"] = json!([{ "Attribute": "${meta.rack}", "Weight": 50 }]),
+            Shape::Ports => {
+                let ports = json!([{ "Label": "http" }, { "Label": "admin" }]);
+                job["TaskGroups"][0]["Networks"] = json!([{ "Mode": "host", "DynamicPorts": ports }]);
+            }
         }
         json!({ "Job": job })
     }

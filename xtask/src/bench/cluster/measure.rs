@@ -1,4 +1,5 @@
-//! The scenarios on 5,000 nodes, in their order: 17,400 allocations by several jobs, then 76,000.
+//! The scenarios on 5,000 nodes, in their order: 17,400 allocations by several jobs, then 76,000. Then the services
+//! once more, on 10,000 nodes.
 //!
 //! Limits: a run begins with an empty server; its nodes are idle ones, which take nothing, or in a last run nodes that
 //! report what runs.
@@ -19,6 +20,8 @@ use super::job::{Cost, Job, Shape};
 
 /// Nodes.
 const NODES: u32 = 5_000;
+/// Nodes of the larger cluster.
+const MORE_NODES: u32 = 10_000;
 /// How long registering them may take.
 const LIMIT: Duration = Duration::from_secs(120);
 /// How long the server is left alone before its memory is read.
@@ -46,12 +49,40 @@ impl Pair {
     }
 }
 
+/// Services of 1,000 allocations, one of each shape.
+struct Services([(Shape, Pair); 3]);
+
+impl Services {
+    /// `nomad` is what Nomad needs with an affinity and with a spread.
+    fn new(nodes: &str, goal: f64, nomad: [Option<f64>; 2]) -> Self {
+        let pair = |with: &str, nomad| {
+            Pair::new(&format!("service with {with}, 1,000 placed on {nodes} nodes"), Some(goal), nomad)
+        };
+        Self([
+            (Shape::Affinity, pair("affinity", nomad[0])),
+            (Shape::Spread, pair("spread", nomad[1])),
+            (Shape::Ports, pair("dynamic ports", None)),
+        ])
+    }
+
+    /// Places one of each of these shapes, as jobs of a number that is new to the server.
+    fn place(&mut self, server: &Server, shapes: &[Shape], number: usize) -> Result<()> {
+        for (shape, pair) in self.0.iter_mut().filter(|(shape, _)| shapes.contains(shape)) {
+            pair.add(Job::new(&format!("{shape:?}-{number}"), *shape, 1_000).place(server)?);
+        }
+        Ok(())
+    }
+
+    fn pairs(self) -> [Pair; 3] {
+        self.0.map(|(_, pair)| pair)
+    }
+}
+
 /// What the idle nodes' runs measure.
 struct Placed {
     batch: Pair,
     system: Pair,
-    affinity: Pair,
-    spread: Pair,
+    services: Services,
     plan: Pair,
     large: Pair,
     connection: Row,
@@ -68,7 +99,8 @@ pub(super) fn measure(programs: &Programs, runs: usize, rows: &mut Vec<Row>) -> 
     }
     rows.extend(placed.rows());
     done?;
-    running(programs, rows)
+    running(programs, rows)?;
+    on_more_nodes(programs, runs, rows)
 }
 
 impl Placed {
@@ -77,8 +109,7 @@ impl Placed {
         Self {
             batch: pair("batch, 10,000 placed", 0.2, 9.4),
             system: pair("system job on 5,000 nodes", 0.1, 4.6),
-            affinity: pair("service with affinity, 1,000 placed", 0.05, 16.0),
-            spread: pair("service with spread, 1,000 placed", 0.05, 24.0),
+            services: Services::new("5,000", 0.03, [Some(16.0), Some(24.0)]),
             plan: pair("job plan, 1,000 of a service", 0.01, 0.4),
             large: pair("batch, 50,000 placed", 0.7, 75.7),
             connection: Row::new("server, each connection", Unit::Kilobytes),
@@ -94,39 +125,40 @@ impl Placed {
     /// One run on a server of its own.
     fn measure(&mut self, programs: &Programs) -> Result<()> {
         let mut server = Server::start(&programs.server)?;
-        drop(connected(programs, &server)?);
+        drop(connected(programs, &server, NODES)?);
         // The nodes are in its log now, and no connection is there.
         server.restart()?;
         server.await_leader()?;
         sleep(SETTLE);
         let bare = resident(&server)?;
-        let _fleet = connected(programs, &server)?;
+        let _fleet = connected(programs, &server, NODES)?;
         sleep(SETTLE);
-        ready(&server)?;
+        ready(&server, NODES)?;
         let connections = resident(&server)? - bare;
         self.connection.add(connections * 1_000.0 / f64::from(NODES));
 
         // First: later ones fill nodes to the last megahertz.
         self.system.add(Job::new("system", Shape::System, NODES).place(&server)?);
         self.batch.add(Job::new("batch", Shape::Batch, 10_000).place(&server)?);
-        self.affinity.add(Job::new("affinity", Shape::Affinity, 1_000).place(&server)?);
-        self.spread.add(Job::new("spread", Shape::Spread, 1_000).place(&server)?);
+        self.services.place(&server, &[Shape::Affinity, Shape::Spread], 0)?;
         Job::new("rest", Shape::Batch, 400).place(&server)?;
         sleep(SETTLE);
         self.some.add(resident(&server)? - connections);
+        self.services.place(&server, &[Shape::Ports], 0)?;
         for number in 0..PLANS {
             self.plan.add(Job::new(&format!("plan-{number}"), Shape::Affinity, 1_000).plan(&server)?);
         }
         self.large.add(Job::new("large", Shape::Batch, 50_000).place(&server)?);
-        Job::new("more", Shape::Batch, 8_600).place(&server)?;
+        Job::new("more", Shape::Batch, 7_600).place(&server)?;
         sleep(SETTLE);
         self.many.add(resident(&server)? - connections);
         Ok(())
     }
 
     fn rows(self) -> Vec<Row> {
-        let pairs = [self.batch, self.large, self.system, self.affinity, self.spread, self.plan];
-        let mut rows: Vec<Row> = pairs.into_iter().flat_map(|pair| [pair.wall, pair.cpu]).collect();
+        let pairs =
+            [self.batch, self.large, self.system].into_iter().chain(self.services.pairs()).chain([self.plan]);
+        let mut rows: Vec<Row> = pairs.flat_map(|pair| [pair.wall, pair.cpu]).collect();
         rows.extend([self.connection, self.some, self.many]);
         rows
     }
@@ -136,9 +168,9 @@ impl Placed {
 fn running(programs: &Programs, rows: &mut Vec<Row>) -> Result<()> {
     let server = Server::start(&programs.server)?;
     let mut fleet = Fleet::start(&programs.fleet, &server, 0, NODES)?;
-    registered(&mut fleet)?;
+    registered(&mut fleet, NODES)?;
     sleep(SETTLE);
-    ready(&server)?;
+    ready(&server, NODES)?;
     for (what, count) in [("batch, 10,000 running", 10_000), ("batch, 50,000 running", 50_000)] {
         let mut pair = Pair::new(what, None, None);
         let done = Job::new(&format!("batch-{count}"), Shape::Batch, count).run(&server);
@@ -151,30 +183,43 @@ fn running(programs: &Programs, rows: &mut Vec<Row>) -> Result<()> {
     Ok(())
 }
 
+/// The services on the larger cluster; all runs share one server.
+fn on_more_nodes(programs: &Programs, runs: usize, rows: &mut Vec<Row>) -> Result<()> {
+    let server = Server::start(&programs.server)?;
+    let _fleet = connected(programs, &server, MORE_NODES)?;
+    ready(&server, MORE_NODES)?;
+    sleep(SETTLE);
+    let mut services = Services::new("10,000", 0.05, [None, None]);
+    let shapes = [Shape::Affinity, Shape::Spread, Shape::Ports];
+    let done = (0..runs).try_for_each(|number| services.place(&server, &shapes, number));
+    rows.extend(services.pairs().into_iter().flat_map(|pair| [pair.wall, pair.cpu]));
+    done
+}
+
 /// Idle nodes that are all registered.
-fn connected(programs: &Programs, server: &Server) -> Result<Fleet> {
-    let mut fleet = Fleet::start_idle(&programs.fleet, server, NODES)?;
-    registered(&mut fleet)?;
+fn connected(programs: &Programs, server: &Server, count: u32) -> Result<Fleet> {
+    let mut fleet = Fleet::start_idle(&programs.fleet, server, count)?;
+    registered(&mut fleet, count)?;
     Ok(fleet)
 }
 
-fn registered(fleet: &mut Fleet) -> Result<()> {
-    let all = |counts: &Value| counts["registered"] == json!(NODES);
+fn registered(fleet: &mut Fleet, count: u32) -> Result<()> {
+    let all = |counts: &Value| counts["registered"] == json!(count);
     fleet.wait(Instant::now(), LIMIT, all).map(drop)
 }
 
 /// Waits until the server counts every node as ready.
-fn ready(server: &Server) -> Result<()> {
+fn ready(server: &Server, count: u32) -> Result<()> {
     let started = Instant::now();
     loop {
         let nodes = http::request(server.http, "GET", "/v1/nodes", "")?;
         let ready =
             nodes.as_array().map_or(0, |nodes| nodes.iter().filter(|node| node["Status"] == "ready").count());
-        if ready >= NODES as usize {
+        if ready >= count as usize {
             return Ok(());
         }
         if started.elapsed() > LIMIT {
-            bail!("{ready} of {NODES} nodes are ready after {} s", LIMIT.as_secs());
+            bail!("{ready} of {count} nodes are ready after {} s", LIMIT.as_secs());
         }
         sleep(SETTLE / 8);
     }

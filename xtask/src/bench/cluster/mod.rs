@@ -1,4 +1,4 @@
-//! Placing through HTTP on one durable server with 5,000 nodes: from the request to the evaluation's end.
+//! Placing through HTTP on one durable server with 5,000 or 10,000 nodes: from the request to the evaluation's end.
 //!
 //! ```text
 //!  job.rs      what is placed, and how long that takes
