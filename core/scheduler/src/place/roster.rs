@@ -78,6 +78,21 @@ impl Roster {
         (&self.chunks[chunk].1, number - self.first[chunk] as usize)
     }
 
+    /// The same for cohorts whose numbers rise, without a search for each; leaves out those that all rows have left.
+    pub(super) fn cohorts(
+        &self,
+        numbers: impl Iterator<Item = usize>,
+    ) -> impl Iterator<Item = (&Cohorts, usize)> {
+        let mut chunk = 0;
+        numbers.filter_map(move |number| {
+            while self.first.get(chunk + 1).is_some_and(|next| *next as usize <= number) {
+                chunk += 1;
+            }
+            let (cohorts, cohort) = (&*self.chunks[chunk].1, number - self.first[chunk] as usize);
+            (cohorts.members(cohort).len() > usize::from(self.gone.get(number))).then_some((cohorts, cohort))
+        })
+    }
+
     /// How many rows still go with a cohort.
     pub(super) fn left_in(&self, number: usize) -> usize {
         let (cohorts, cohort) = self.cohort(number);

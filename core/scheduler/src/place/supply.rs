@@ -10,7 +10,7 @@ use super::score::{Last, Scored};
 use crate::rank::{Key, Reach, Sieve};
 use crate::sparse::Sparse;
 
-/// Exact scores of cohorts, as far as they were needed.
+/// Exact scores of cohorts, as far as they were needed: with spreads, many sets ask for the same.
 #[derive(Debug, Clone)]
 pub(super) struct CohortScores {
     /// Where `scores` has a cohort: its place and 1; 0 where it was not scored.
@@ -55,9 +55,8 @@ impl Supply<'_> {
                 sieve.offer(score.mean_key(single.row));
             }
         }
-        for number in roster.bounds.from(near).filter(|number| roster.left_in(*number) > 0) {
-            let scored = self.scores.of(self.pass, number);
-            let (cohorts, cohort) = roster.cohort(number);
+        for (cohorts, cohort) in roster.cohorts(roster.bounds.from(near)) {
+            let scored = self.pass.score_cohort(cohorts, cohort, &mut self.scores.last);
             let score = scored.with_tie(0).mean_key(0).score;
             let mut least = sieve.least_tie(score);
             for member in cohorts.members(cohort) {
