@@ -6,6 +6,8 @@ use multiversion::multiversion;
 
 /// Places whose largest bound is kept.
 const BLOCK: usize = 16;
+/// Sweeps in which the blocks are gone through, each taking its share from end to end.
+const SWEEPS: usize = 32;
 
 /// Bounds by place.
 #[derive(Debug, Clone, Default)]
@@ -70,8 +72,9 @@ impl Bounds {
     /// The bound that `count` rows reach; `rows` says how many a place stands for.
     pub(crate) fn reach(&self, count: usize, rows: impl Fn(usize) -> usize) -> Reach {
         let mut reach = Reach::new(count);
-        for (block, largest) in self.of_block.iter().enumerate() {
-            if *largest > reach.least {
+        // In several sweeps: where bounds rise from place to place, a single one would have to keep each for a while.
+        for block in (0..SWEEPS).flat_map(|sweep| (sweep..self.of_block.len()).step_by(SWEEPS)) {
+            if self.of_block[block] > reach.least {
                 self.places(block).for_each(|place| reach.offer(self.of_place[place], || rows(place)));
             }
         }
