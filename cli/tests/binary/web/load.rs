@@ -102,8 +102,9 @@ const MAP_AND_TABLE: &str = "(() => { \
 pub(super) fn many_nodes() {
     let (nodes, jobs) = if is_full() { (10_000, 100) } else { (300, 1) };
     let site = Site::dev(&format!("-servers 1 -clients 0 -sim-nodes {nodes}"));
-    site.register_many("job", jobs, 1_000);
+    // One after the other: the simulated nodes share the processors with the server.
     for job in 0..jobs {
+        register_mock(site.address(), "", &format!("job-{job:06}"), 1_000);
         site.await_value(&format!("/v1/job/job-{job:06}/summary"), "/Summary/g/Running", 1_000);
     }
     let node = text(&site.get("/v1/nodes?per_page=1")[0]["ID"]);
