@@ -16,6 +16,9 @@
 //! After a restart thousands of clients come back one after another, and shake hands anew. As long as some of them do, a new
 //! leader waits for those that it has not heard yet, for [`LONGEST_RETURN`] at most.
 //!
+//! When hundreds are silent at once, overload or the network is the likely cause, and they can only come back one after
+//! another. Replacing all their work would add to the load and silence the rest, so the grace grows with their number.
+//!
 //! A tick that comes much too late says nothing about the nodes: this server was paused, or its clock was set forward,
 //! and the pings of that time are still to be read. Everybody gets another chance to be heard.
 //! Limits: one entry per node of the state.
@@ -33,6 +36,12 @@ const HELD_UP: Nanos = Nanos::from_secs(1);
 
 /// How long a new leader waits for nodes that it has never heard while others are coming back.
 const LONGEST_RETURN: Nanos = Nanos::from_mins(1);
+
+/// Nodes that can be silent at once before the grace grows.
+const FEW_SILENT: usize = 100;
+
+/// How much the grace grows with each further silent node: what its return takes on a busy server.
+const RETURN_OF_ONE: Nanos = Nanos::from_millis(10);
 
 /// How long a node may be silent.
 #[derive(Debug, Clone, Copy)]
@@ -88,6 +97,12 @@ struct Beat {
     deadline: Timestamp,
 }
 
+impl Beat {
+    fn fell_silent(&self) -> bool {
+        self.heard && self.phase == Phase::Silent
+    }
+}
+
 /// The machine.
 #[derive(Debug)]
 pub struct Heartbeats {
@@ -96,13 +111,21 @@ pub struct Heartbeats {
     deadlines: BTreeSet<(Timestamp, NodeId)>,
     /// When a node that had to be waited for was heard last.
     returned: Timestamp,
+    /// Nodes that fell silent under this leader and are not given up yet.
+    silent: usize,
 }
 
 impl Heartbeats {
     /// Knows no node.
     #[must_use]
     pub const fn new(options: HeartbeatOptions) -> Self {
-        Self { options, nodes: BTreeMap::new(), deadlines: BTreeSet::new(), returned: Timestamp::NEVER }
+        Self {
+            options,
+            nodes: BTreeMap::new(),
+            deadlines: BTreeSet::new(),
+            returned: Timestamp::NEVER,
+            silent: 0,
+        }
     }
 
     /// Tracks a node that the state of a new leader holds as `alive` or as silent.
@@ -171,6 +194,7 @@ impl Heartbeats {
     pub fn forget(&mut self, node: NodeId) {
         if let Some(beat) = self.nodes.remove(&node) {
             self.deadlines.remove(&(beat.deadline, node));
+            self.silent -= usize::from(beat.fell_silent());
         }
     }
 
@@ -186,7 +210,12 @@ impl Heartbeats {
                 break;
             }
             let mut beat = *self.nodes.get(&node).expect("every deadline belongs to a tracked node");
+            let longest = beat.last + self.options.grace + self.further_grace();
             match beat.phase {
+                Phase::Silent if beat.heard && self.silent > FEW_SILENT && now < longest => {
+                    // Fewer may be silent by then.
+                    beat.deadline = longest.min(now + self.options.notice_after);
+                }
                 _ if self.may_still_return(now, &beat) => beat.deadline = now + self.options.notice_after,
                 Phase::Alive => {
                     beat.phase = Phase::Silent;
@@ -227,6 +256,11 @@ impl Heartbeats {
         self.nodes.values().filter(|beat| beat.phase == Phase::Alive).count()
     }
 
+    fn further_grace(&self) -> Nanos {
+        let many = i64::try_from(self.silent.saturating_sub(FEW_SILENT)).unwrap_or(i64::MAX);
+        Nanos(RETURN_OF_ONE.0.saturating_mul(many))
+    }
+
     /// Whether a node was never heard, and others like it are still coming back.
     fn may_still_return(&self, now: Timestamp, beat: &Beat) -> bool {
         !beat.heard && now < self.returned + self.options.notice_after && now < beat.last + LONGEST_RETURN
@@ -244,8 +278,10 @@ impl Heartbeats {
     }
 
     fn set(&mut self, node: NodeId, beat: Beat) {
+        self.silent += usize::from(beat.fell_silent());
         if let Some(old) = self.nodes.insert(node, beat) {
             self.deadlines.remove(&(old.deadline, node));
+            self.silent -= usize::from(old.fell_silent());
         }
         if !beat.deadline.is_never() {
             self.deadlines.insert((beat.deadline, node));

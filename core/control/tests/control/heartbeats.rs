@@ -257,3 +257,30 @@ fn a_forgotten_node_has_no_deadline() {
         expect![[""]],
     );
 }
+
+/// Seconds until the first and the last are given up, of `nodes` that fall silent together; all but `gone` return at 15 s.
+fn given_up_after(nodes: u64, gone: u64) -> (i64, i64) {
+    let begin = Timestamp(1_000_000_000_000);
+    let mut machine = Heartbeats::new(HeartbeatOptions::default());
+    for node in 0..nodes {
+        machine.registered(begin, node_id(node));
+    }
+    let mut seconds = Vec::new();
+    for tenth in 1..1_200 {
+        let now = begin + Nanos::from_millis(100 * tenth);
+        if tenth >= 150 && tenth % 10 == 0 {
+            (gone..nodes).for_each(|node| _ = machine.ping(now, node_id(node)));
+        }
+        let over = machine.tick(now).into_iter().filter(|pulse| matches!(pulse, Pulse::GraceOver(_)));
+        seconds.extend(over.map(|_| tenth / 10));
+    }
+    assert_eq!(seconds.len() as u64, gone);
+    (seconds[0], seconds[seconds.len() - 1])
+}
+
+#[test]
+fn the_grace_grows_while_hundreds_are_silent() {
+    assert_eq!(given_up_after(100, 100), (10, 10));
+    assert_eq!(given_up_after(2_100, 2_100), (30, 30));
+    assert_eq!(given_up_after(2_100, 5), (15, 15));
+}
