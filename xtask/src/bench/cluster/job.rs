@@ -31,6 +31,10 @@ pub(super) enum Shape {
     Spread,
     /// Two dynamic ports, as a service.
     Ports,
+    /// A static port, as a batch job: each allocation fills its node for others that want this port.
+    BatchOnPort(u16),
+    /// A static port, on every node where it is free.
+    SystemOnPort(u16),
 }
 
 /// A job of one group.
@@ -57,8 +61,8 @@ impl Job {
 
     fn body(&self) -> Value {
         let kind = match self.shape {
-            Shape::Batch => "batch",
-            Shape::System => "system",
+            Shape::Batch | Shape::BatchOnPort(_) => "batch",
+            Shape::System | Shape::SystemOnPort(_) => "system",
             Shape::Affinity | Shape::Spread | Shape::Ports => "service",
         };
         let mut group = json!({
@@ -70,7 +74,7 @@ impl Job {
             }],
             "EphemeralDisk": { "SizeMB": 10 },
         });
-        if self.shape != Shape::System {
+        if kind != "system" {
             group["Count"] = json!(self.count);
         }
         let mut job = json!({
@@ -84,6 +88,10 @@ impl Job {
                 }]);
             }
             Shape::Spread => job["Spreads"] = json!([{ "Attribute": "${meta.rack}", "Weight": 50 }]),
+            Shape::BatchOnPort(port) | Shape::SystemOnPort(port) => {
+                let ports = json!([{ "Label": "http", "Value": port }]);
+                job["TaskGroups"][0]["Networks"] = json!([{ "Mode": "host", "ReservedPorts": ports }]);
+            }
             Shape::Ports => {
                 let ports = json!([{ "Label": "http" }, { "Label": "admin" }]);
                 job["TaskGroups"][0]["Networks"] = json!([{ "Mode": "host", "DynamicPorts": ports }]);
@@ -149,12 +157,13 @@ impl Job {
     }
 
     fn await_evaluation(&self, server: &Server, eval: &str, started: Instant) -> Result<()> {
+        let must_fit = !matches!(self.shape, Shape::SystemOnPort(_));
         let mut seen = 0;
         loop {
             let path = format!("/v1/evaluation/{eval}?index={seen}&wait=5s");
             let eval = http::request(server.http, "GET", &path, "")?;
             match eval["Status"].as_str() {
-                Some("complete") if eval["FailedTGAllocs"]["g"].is_object() => {
+                Some("complete") if must_fit && eval["FailedTGAllocs"]["g"].is_object() => {
                     bail!("the evaluation of {} found no room for all of it: {eval}", self.id)
                 }
                 Some("complete") => return Ok(()),

@@ -99,6 +99,7 @@ pub(super) fn measure(programs: &Programs, runs: usize, rows: &mut Vec<Row>) -> 
     }
     rows.extend(placed.rows());
     done?;
+    beside_full_nodes(programs, rows)?;
     running(programs, rows)?;
     on_more_nodes(programs, runs, rows)
 }
@@ -162,6 +163,23 @@ impl Placed {
         rows.extend([self.connection, self.some, self.many]);
         rows
     }
+}
+
+/// System jobs that find no room on two of five nodes.
+fn beside_full_nodes(programs: &Programs, rows: &mut Vec<Row>) -> Result<()> {
+    const FULL: u32 = 2_000;
+    let server = Server::start(&programs.server)?;
+    let _fleet = connected(programs, &server, NODES)?;
+    ready(&server, NODES)?;
+    let mut pair = Pair::new("system job on 5,000 nodes, 2,000 of them full", Some(0.2), None);
+    for port in 80..85 {
+        Job::new(&format!("filler-{port}"), Shape::BatchOnPort(port), FULL).place(&server)?;
+        pair.add(
+            Job::new(&format!("system-{port}"), Shape::SystemOnPort(port), NODES - FULL).place(&server)?,
+        );
+    }
+    rows.extend([pair.wall, pair.cpu]);
+    Ok(())
 }
 
 /// The batches once more, until every allocation runs on its node.
