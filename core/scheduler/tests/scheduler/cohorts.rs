@@ -1,4 +1,4 @@
-//! What evaluations share about nodes that are alike never outlives what it was derived from.
+//! Cohorts: the scores that evaluations share never outlive the state that they were derived from.
 
 use std::sync::Arc;
 
