@@ -91,14 +91,14 @@ pub(crate) use node_volumes::ask_node;
 pub(crate) use events::EVENT_STREAM;
 pub(crate) use job_writes::{field, job_draft, refused};
 
+use crate::RouteTable;
 use crate::cluster::Cluster;
-use crate::{Route, RouteTable};
 
 /// The table of all endpoints.
 #[must_use]
 pub fn all<C: Cluster>() -> RouteTable<C> {
-    let groups: [Vec<Route<C>>; 44] = [
-        acl::routes(),
+    let groups = [
+        acl::routes::<C>(),
         jobs::routes(),
         job::routes(),
         job_adoption::routes(),
