@@ -7,7 +7,7 @@ use model::{Alloc, AllocId};
 use serde_json::{Value, json};
 use state::Table;
 
-use super::job_writes::{not_applied, refused};
+use super::errors::{not_applied, refused};
 use super::reading::{self, Entry, Listing, found, in_namespace, object, uuid_prefix};
 use crate::Order;
 use crate::authorize::{Capability, On, Scope};

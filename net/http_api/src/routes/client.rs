@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use http::StatusCode;
 use serde_json::{Value, json};
 
-use super::job_writes::field;
+use super::body::field;
 use super::place::{Place, alloc_id, place_of_node};
 use crate::authorize::{Capability, Scope};
 use crate::cluster::{Cluster, NodeMetadata};

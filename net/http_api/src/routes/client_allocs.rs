@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::job_writes::field;
+use super::body::field;
 use super::place::{Place, alloc_id, namespace_of, place, unknown_alloc};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;

@@ -13,7 +13,7 @@ use state::{Command, State, Table};
 use super::csi_register::{create, register};
 use super::csi_remove::{delete, deregister, detach};
 use super::csi_storage::{create_snapshots, delete_snapshot, external_volumes, snapshots};
-use super::job_writes::not_applied;
+use super::errors::not_applied;
 use super::reading::{Entry, Listing, found, in_namespace, object};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;

@@ -14,8 +14,9 @@ use serde_json::{Value, json};
 use state::apply::{CsiCommand, CsiUpsert};
 use state::{ApplyError, State};
 
+use super::body::field;
 use super::csi::{commit, shared_storage};
-use super::job_writes::{field, not_applied};
+use super::errors::not_applied;
 use crate::authorize::On;
 use crate::cluster::Cluster;
 use crate::csi::Plugin;

@@ -9,7 +9,7 @@ use state::{ApplyError, Table};
 use tokio::sync::OwnedMutexGuard;
 
 use super::csi::{commit, header_secrets, shared_storage};
-use super::job_writes::not_applied;
+use super::errors::not_applied;
 use super::reading::found;
 use crate::cluster::Cluster;
 use crate::csi::{Attempt, Plugin, advance};

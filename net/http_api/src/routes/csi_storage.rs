@@ -8,8 +8,8 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
+use super::body::field;
 use super::csi::header_secrets;
-use super::job_writes::field;
 use crate::cluster::Cluster;
 use crate::csi::{PATIENCE, Plugin};
 use crate::{ApiError, Call, Reply, views};

@@ -7,7 +7,8 @@ use model::{AllocId, Deployment, DeploymentId, Name};
 use serde_json::{Value, json};
 use state::{Command, Table};
 
-use super::job_writes::{field, not_applied, refused};
+use super::body::field;
+use super::errors::{not_applied, refused};
 use super::reading::{self, Entry, Listing, found, in_namespace, newest, object, uuid_prefix};
 use crate::Order;
 use crate::authorize::{Capability, On, Scope};

@@ -8,8 +8,8 @@ use serde_json::{Value, json};
 use telemetry::metrics::Report;
 use telemetry::profile;
 
+use super::body::field;
 use super::elsewhere::answered_elsewhere;
-use super::job_writes::field;
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;

@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 use state::watch::WatchKey;
 use state::{ApplyError, Command, Snapshot, Table};
 
-use super::job_writes::{field, not_applied};
+use super::body::field;
+use super::errors::not_applied;
 use super::reading::{self, Entry, Listing, found, in_namespace, newest, object, uuid_prefix};
 use crate::Order;
 use crate::authorize::{Capability, On, Scope};

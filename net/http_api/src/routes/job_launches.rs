@@ -9,7 +9,8 @@ use model::{EvalId, JobKey};
 use serde_json::{Value, json};
 use state::{ApplyError, Command};
 
-use super::job_writes::{field, not_applied, refused};
+use super::body::field;
+use super::errors::{not_applied, refused};
 use super::reading::job_key;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;

@@ -7,7 +7,9 @@ use serde_json::{Map, Value, json};
 use state::tables::ScalingEvent;
 use state::{Snapshot, Table};
 
-use super::job_writes::{commit, field, refused};
+use super::body::field;
+use super::errors::refused;
+use super::job_writes::commit;
 use super::reading::{found, job_key, object};
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;

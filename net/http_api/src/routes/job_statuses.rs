@@ -8,7 +8,7 @@ use model::{Job, JobKey};
 use serde_json::{Value, json};
 use state::{Snapshot, Table};
 
-use super::job_writes::field;
+use super::body::field;
 use super::reading::{in_namespace, job_key};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;

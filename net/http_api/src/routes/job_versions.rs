@@ -5,7 +5,9 @@ use model::{JobKey, Name, VersionTag};
 use serde_json::{Value, json};
 use state::Command;
 
-use super::job_writes::{commit, field, not_applied, refused};
+use super::body::field;
+use super::errors::{not_applied, refused};
+use super::job_writes::commit;
 use super::reading::job_key;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;

@@ -1,11 +1,13 @@
 //! Changing one job: register, stop, plan, evaluate.
 
-use control::request::{self, DeregisterJob, EvaluateJob, RegisterJob, RequestError};
+use control::request::{self, DeregisterJob, EvaluateJob, RegisterJob};
 use http::StatusCode;
 use model::{EvalId, Job, JobDraft, JobKey, JobLimits, JobSubmission, JobSubmissionDraft, MAX_JOB_BYTES};
 use serde_json::{Value, json};
-use state::{ApplyError, Command, Entry, State, codec};
+use state::{Command, Entry, State, codec};
 
+use super::body::field;
+use super::errors::{not_applied, refused};
 use super::reading::job_key;
 use super::{explain, job_region, job_rights};
 use crate::authorize::On;
@@ -352,42 +354,4 @@ pub(super) fn boolean<C: Cluster>(call: &Call<C>, name: &str) -> Result<bool, Ap
     parse_bool(text).map_err(|error| {
         ApiError::internal(format!("Failed to parse value of {name:?} ({text}) as a bool: {error}"))
     })
-}
-
-/// A field of a body, whatever the case of its name.
-pub(crate) fn field<'a>(body: &'a Value, name: &str) -> Option<&'a Value> {
-    body.as_object()?.iter().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value)
-}
-
-/// Says why a request was refused before it reached the log.
-pub(crate) fn refused(error: RequestError) -> ApiError {
-    let text = error.to_string();
-    match error {
-        RequestError::JobNotFound(_)
-        | RequestError::NodeNotFound(_)
-        | RequestError::AllocNotFound(_)
-        | RequestError::DeploymentNotFound(_) => ApiError::not_found(text),
-        RequestError::EvalPriority | RequestError::NoJobId => ApiError::bad_request(text),
-        RequestError::RegistrationRejected | RequestError::NodeSecret(_) => {
-            ApiError::new(StatusCode::FORBIDDEN, text)
-        }
-        RequestError::DeploymentTerminal { .. }
-        | RequestError::OtherRegion { .. }
-        | RequestError::NoNamespace { .. }
-        | RequestError::NoNodePool { .. }
-        | RequestError::InvalidJob(_)
-        | RequestError::JobModifyIndex { .. }
-        | RequestError::ParentJob { .. }
-        | RequestError::PriorVersion { .. }
-        | RequestError::RevertToCurrent
-        | RequestError::VersionNotFound { .. }
-        | RequestError::Launch(_)
-        | RequestError::Scale(_)
-        | RequestError::TooManyUpdates { .. } => ApiError::internal(text),
-    }
-}
-
-/// Says why a committed command changed nothing.
-pub(super) fn not_applied(error: &ApplyError) -> ApiError {
-    ApiError::internal(error.to_string())
 }

@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 use state::Table;
 use tokio::sync::Semaphore;
 
-use super::job_writes::{self, any_job_draft, field, job_draft, join_warnings};
+use super::body::field;
+use super::job_writes::{self, any_job_draft, job_draft, join_warnings};
 use super::reading::{Entry, Listing, in_namespace};
 use crate::Order;
 use crate::authorize::{Capability, On, Scope};

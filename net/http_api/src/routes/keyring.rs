@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use state::apply::KeyringCommand;
 use state::{ApplyError, Command, Table};
 
-use super::job_writes::not_applied;
+use super::errors::not_applied;
 use super::reading::object;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;

@@ -5,7 +5,7 @@ use http::StatusCode;
 use model::errors_occurred;
 use serde_json::{Value, json};
 
-use super::job_writes::field;
+use super::body::field;
 use super::place::request;
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};

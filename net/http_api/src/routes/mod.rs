@@ -31,6 +31,7 @@ mod acl;
 mod agent;
 mod alloc_data;
 mod allocations;
+mod body;
 mod client;
 mod client_allocs;
 mod csi;
@@ -40,6 +41,7 @@ mod csi_storage;
 mod deployments;
 mod diagnostics;
 mod elsewhere;
+mod errors;
 mod evaluations;
 mod events;
 mod exec;
@@ -88,8 +90,10 @@ pub use alloc_data::{HEIR, heir_proof};
 pub use node_volumes::MadeVolume;
 pub(crate) use node_volumes::ask_node;
 
+pub(crate) use body::field;
+pub(crate) use errors::refused;
 pub(crate) use events::EVENT_STREAM;
-pub(crate) use job_writes::{field, job_draft, refused};
+pub(crate) use job_writes::job_draft;
 
 use crate::RouteTable;
 use crate::cluster::Cluster;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use model::{Name, Namespace, NamespaceDraft, errors_occurred};
 use state::{Command, State, Table};
 
-use super::job_writes::not_applied;
+use super::errors::not_applied;
 use super::reading::{Entry, Listing, found, object};
 use crate::Order;
 use crate::authorize::{Capability, On, Scope};

@@ -6,7 +6,7 @@ use model::{Name, NodePool, NodePoolDraft, errors_occurred};
 use serde_json::Value;
 use state::{Command, Table};
 
-use super::job_writes::not_applied;
+use super::errors::not_applied;
 use super::nodes;
 use super::reading::{Entry, Listing, found, in_namespace, object, read_durations};
 use crate::Order;

@@ -9,7 +9,8 @@ use model::{DrainNote, Name, Nanos, Node, NodeId};
 use serde_json::{Value, json};
 use state::{Command, Snapshot, Table};
 
-use super::job_writes::{field, not_applied, refused};
+use super::body::field;
+use super::errors::{not_applied, refused};
 use super::reading::{self, Entry, Listing, found, newest, object, uuid_prefix};
 use crate::Order;
 use crate::authorize::{Capability, On, Scope};

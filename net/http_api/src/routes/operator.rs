@@ -4,7 +4,7 @@ use model::{SchedulerConfig, SchedulerConfigDraft};
 use serde_json::json;
 use state::{Command, Reply as Applied, Table};
 
-use super::job_writes::not_applied;
+use super::errors::not_applied;
 use super::reading::object;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;

@@ -5,7 +5,7 @@ use model::{AutopilotConfig, Nanos};
 use serde_json::{Map, Value, json};
 use state::{Command, Reply as Applied};
 
-use super::job_writes::not_applied;
+use super::errors::not_applied;
 use crate::authorize::Capability;
 use crate::cluster::Cluster;
 use crate::route::{Method, Reach, handler};

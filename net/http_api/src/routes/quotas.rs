@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use state::apply::QuotaCommand;
 use state::{Command, State, Table};
 
-use super::job_writes::not_applied;
+use super::errors::not_applied;
 use super::reading::{Entry, Listing, found, object};
 use crate::Order;
 use crate::authorize::{Capability, On, Scope};

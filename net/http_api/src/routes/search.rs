@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::{Map, Value, json};
 use state::{Snapshot, Table};
 
-use super::job_writes::field;
+use super::body::field;
 use super::reading::{as_id, in_namespace};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;

@@ -9,7 +9,7 @@ use model::{Job, Task};
 use serde_json::{Map, Value, json};
 use state::Snapshot;
 
-use super::job_writes::field;
+use super::body::field;
 use super::reading::in_namespace;
 use super::search::{self, by_id, check_context, may_search};
 use crate::authorize::{Capability, On, Scope};

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use state::apply::ServiceChange;
 use state::{Command, Snapshot, Table};
 
-use super::job_writes::not_applied;
+use super::errors::not_applied;
 use super::reading::{self, Entry, Listing, found, in_namespace, job_key, object};
 use crate::Order;
 use crate::authorize::{Capability, On, Scope};

@@ -12,7 +12,7 @@ use wire::Role;
 use wire::ca::Presented;
 use wire::http::Door;
 
-use super::job_writes::field;
+use super::body::field;
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;

@@ -15,7 +15,8 @@ use state::apply::VariableCommand;
 use state::watch::WatchKey;
 use state::{Applied, ApplyError, Command, Reply as Outcome, Table};
 
-use super::job_writes::{field, not_applied};
+use super::body::field;
+use super::errors::not_applied;
 use super::reading::{in_namespace, object};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;

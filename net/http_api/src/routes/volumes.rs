@@ -11,8 +11,9 @@ use serde_json::{Value, json};
 use state::apply::VolumeCommand;
 use state::{ApplyError, Command, Snapshot, Table};
 
+use super::body::field;
 use super::csi;
-use super::job_writes::{field, not_applied};
+use super::errors::not_applied;
 use super::node_volumes::{Action, ask};
 use super::reading::{Entry, Listing, as_id, found, in_namespace, object};
 use crate::authorize::{Capability, On, Scope};
