@@ -11,7 +11,6 @@ use state::State;
 use state::columns::{CHUNK, Room};
 use state::tables::CsiTable;
 
-use crate::feasible::in_datacenters;
 use crate::fits::{Misfit, fits};
 use crate::frame::{Frame, amounts, index};
 use crate::sparse::Sparse;
@@ -86,13 +85,6 @@ pub(crate) fn asks_host_volume(group: &TaskGroup) -> bool {
 /// Whether a group wants a host volume for itself.
 pub(crate) fn asks_own_volume(group: &TaskGroup) -> bool {
     group.volumes.values().any(VolumeRequest::is_exclusive)
-}
-
-/// Whether a node belongs to the pool and datacenters of a job, ready or not.
-pub(crate) fn in_scope(job: &Job, node: &Node) -> bool {
-    let pool = job.node_pool.as_str();
-    (pool.is_empty() || pool == "all" || *node.pool == *pool)
-        && in_datacenters(&job.datacenters, &node.datacenter)
 }
 
 impl<'a> Cluster<'a> {

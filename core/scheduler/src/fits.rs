@@ -4,7 +4,6 @@ use std::fmt;
 
 use model::{AllocId, Node};
 
-use crate::reason::Reason;
 use crate::usage::{Amounts, NodeUse};
 
 /// What a node has too little of.
@@ -51,23 +50,6 @@ impl fmt::Display for Misfit {
             ),
             Self::Devices => f.write_str("device oversubscribed"),
             Self::Volumes => f.write_str("conflicting claims for host volume with single-writer"),
-        }
-    }
-}
-
-impl Misfit {
-    /// The reason that it is when the node is too full already, whatever the plan does.
-    pub(crate) fn before_the_plan(&self) -> Reason {
-        match self {
-            Self::Port { .. } => Reason::PortCollision,
-            Self::MaxAllocs
-            | Self::Cores
-            | Self::Cpu
-            | Self::Memory
-            | Self::Disk
-            | Self::Bandwidth
-            | Self::Devices
-            | Self::Volumes => Reason::Misfit(self.clone()),
         }
     }
 }

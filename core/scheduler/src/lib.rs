@@ -24,6 +24,7 @@ mod fits;
 mod frame;
 mod group_cursor;
 mod kind;
+mod options;
 mod parallel;
 mod place;
 mod plan_builder;
@@ -40,13 +41,14 @@ mod verify;
 pub use claims::Claims;
 pub use dispatch_limit::DispatchLimit;
 pub use explain::{
-    Change, Explanation, Fill, GroupExplained, NodeExplained, NodeVerdict, Question, Resource, explain,
-    explain_group,
+    Change, Explanation, Fill, GroupExplained, NodeExplained, Question, Resource, explain, explain_group,
 };
 pub use feasible::unmet;
 pub use fits::{Misfit, fits};
+pub use options::Options;
+pub use place::NodeVerdict;
 pub use rank::vector_level;
 pub use reason::Reason;
-pub use schedule::{Options, ScheduleError, schedule};
+pub use schedule::{ScheduleError, schedule};
 pub use usage::{Amounts, Claim, NodeUse};
 pub use verify::{Verified, verify};

@@ -110,6 +110,23 @@ impl fmt::Display for Reason {
     }
 }
 
+impl Misfit {
+    /// The reason that it is when the node is too full already, whatever the plan does.
+    pub(crate) fn before_the_plan(&self) -> Reason {
+        match self {
+            Self::Port { .. } => Reason::PortCollision,
+            Self::MaxAllocs
+            | Self::Cores
+            | Self::Cpu
+            | Self::Memory
+            | Self::Disk
+            | Self::Bandwidth
+            | Self::Devices
+            | Self::Volumes => Reason::Misfit(self.clone()),
+        }
+    }
+}
+
 impl From<Misfit> for Reason {
     fn from(misfit: Misfit) -> Self {
         Self::Misfit(misfit)

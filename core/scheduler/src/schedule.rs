@@ -1,24 +1,11 @@
 //! The pipeline: refuse what is not handled, reconcile, place, hand over.
 
-use model::{Eval, EvalStatus, EvalTrigger, JobKind, Name, Outcome, Plan, Timestamp};
+use model::{Eval, EvalStatus, EvalTrigger, JobKind, Name, Outcome, Plan};
 use state::Snapshot;
 
-use crate::claims::Claims;
 use crate::kind;
+use crate::options::Options;
 use crate::triggers::accepts;
-
-/// What a run depends on beside snapshot and evaluation.
-#[derive(Debug, Clone, Copy, Default)]
-pub struct Options<'a> {
-    /// The clock.
-    pub now: Timestamp,
-    /// Tells repeated tries on one snapshot apart.
-    pub seed: u64,
-    /// Whether the plan says what was wanted, by group.
-    pub annotate: bool,
-    /// Placements of other workers that are not committed yet.
-    pub claims: Option<&'a Claims>,
-}
 
 /// An evaluation that cannot be looked at.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

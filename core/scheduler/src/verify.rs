@@ -7,8 +7,8 @@ use state::State;
 use state::tables::CsiTable;
 
 use crate::assign::pick;
-use crate::cluster::{asks_exclusive, asks_own_volume, in_scope, use_of};
-use crate::feasible::{GroupFilter, Mounts};
+use crate::cluster::{asks_exclusive, asks_own_volume, use_of};
+use crate::feasible::{GroupFilter, Mounts, in_scope};
 use crate::fits::fits;
 use crate::group_cursor::GroupCursor;
 use crate::quota::QuotaLedger;

@@ -7,10 +7,9 @@ use state::Snapshot;
 
 use super::change::{Change, Resource};
 use super::needed::needed;
-use super::nodes::NodeVerdict;
 use super::trial::Trial;
 use crate::cluster::Cluster;
-use crate::place::{GroupPass, Request};
+use crate::place::{GroupPass, NodeVerdict, Request};
 use crate::reason::Reason;
 use crate::usage::Amounts;
 

@@ -15,4 +15,4 @@ mod trial;
 
 pub use change::{Change, Resource};
 pub use group::{Fill, GroupExplained, NodeExplained, Question, explain_group};
-pub use nodes::{Explanation, NodeVerdict, explain};
+pub use nodes::{Explanation, explain};

@@ -2,22 +2,11 @@
 
 use std::sync::Arc;
 
-use model::{Eval, Job, NodeId, NodeScore};
+use model::{Eval, Job, NodeId};
 use state::Snapshot;
 
 use crate::cluster::Cluster;
-use crate::place::{Placer, Request};
-
-/// What the scheduler says of one node.
-#[derive(Debug, Clone, PartialEq)]
-pub enum NodeVerdict {
-    /// Removed by a filter, for this reason.
-    Filtered(String),
-    /// Without room in this dimension.
-    Exhausted(String),
-    /// May be used, with this score.
-    Scored(NodeScore),
-}
+use crate::place::{NodeVerdict, Placer, Request};
 
 /// What the scheduler says of every candidate node for one group, in the order of node ids.
 #[derive(Debug, Clone, PartialEq)]

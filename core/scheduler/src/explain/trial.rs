@@ -103,8 +103,10 @@ impl Trial<'_> {
 
     /// The nodes among those that take nothing now which would take an allocation.
     pub(super) fn if_admitted(&self) -> Vec<NodeId> {
-        let shut =
-            self.snapshot.nodes().filter(|node| !node.is_ready() && crate::cluster::in_scope(self.job, node));
+        let shut = self
+            .snapshot
+            .nodes()
+            .filter(|node| !node.is_ready() && crate::feasible::in_scope(self.job, node));
         let shut: Vec<NodeId> = shut.map(|node| node.id).take(ADMITTED).collect();
         let commands = shut.iter().filter_map(|id| admit(self.snapshot, *id)).collect();
         let mut open = self.with_state(commands);

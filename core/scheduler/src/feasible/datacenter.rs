@@ -1,5 +1,14 @@
 //! Datacenters: a job's list, in which `*` stands for any text.
 
+use model::{Job, Node};
+
+/// Whether a node belongs to the pool and datacenters of a job, ready or not.
+pub(crate) fn in_scope(job: &Job, node: &Node) -> bool {
+    let pool = job.node_pool.as_str();
+    (pool.is_empty() || pool == "all" || *node.pool == *pool)
+        && in_datacenters(&job.datacenters, &node.datacenter)
+}
+
 /// Whether a datacenter is on the list.
 pub(crate) fn in_datacenters(list: &[String], datacenter: &str) -> bool {
     list.iter().any(|pattern| text::matches_wildcard(pattern, datacenter))

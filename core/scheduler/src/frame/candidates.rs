@@ -12,8 +12,7 @@ use state::columns::{NodeRow, Room};
 
 use super::Recent;
 use super::stamps::Stamps;
-use crate::cluster::in_scope;
-use crate::feasible::Rows;
+use crate::feasible::{Rows, in_scope};
 use crate::place::GroupFeasibility;
 use crate::usage::Amounts;
 

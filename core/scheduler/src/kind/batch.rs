@@ -4,7 +4,7 @@ use model::{Eval, Outcome};
 use state::Snapshot;
 
 use super::generic;
-use crate::schedule::Options;
+use crate::options::Options;
 
 /// Decides for a batch job.
 pub(crate) fn batch(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>) -> Outcome {

@@ -12,13 +12,13 @@ use state::Snapshot;
 use super::stay::Stay;
 use crate::cluster::Cluster;
 use crate::group_cursor::GroupCursor;
+use crate::options::Options;
 use crate::place::{Placer, Request, RuledOut};
 use crate::plan_builder::{Extras, PlanBuilder};
 use crate::reconcile::{
     Deployments, Followups, GroupOutcome, Place, Scope, Stop, Taint, next_tracker, reconcile_group, settle,
     taint,
 };
-use crate::schedule::Options;
 
 /// Tells the ids of follow-up evaluations from other derived ids.
 pub(super) const FOLLOWUP_SALT: u128 = 0x666f_6c6c_6f77_7570 << 64;

@@ -4,7 +4,7 @@ use model::{Eval, Outcome};
 use state::Snapshot;
 
 use super::generic;
-use crate::schedule::Options;
+use crate::options::Options;
 
 /// Decides for a service job.
 pub(crate) fn service(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>) -> Outcome {

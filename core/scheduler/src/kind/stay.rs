@@ -7,8 +7,8 @@ use std::sync::Arc;
 use model::{Alloc, GroupAsk, Job, Node, TaskGroup};
 use state::State;
 
-use crate::cluster::{asks_own_volume, in_scope, use_of};
-use crate::feasible::{DistinctHosts, DistinctProperty, GroupFilter};
+use crate::cluster::{asks_own_volume, use_of};
+use crate::feasible::{DistinctHosts, DistinctProperty, GroupFilter, in_scope};
 use crate::fits::fits;
 use crate::place::RuledOut;
 use crate::usage::Claim;

@@ -4,7 +4,7 @@ use model::{Eval, Outcome};
 use state::Snapshot;
 
 use super::system_plan;
-use crate::schedule::Options;
+use crate::options::Options;
 
 /// Decides for a sysbatch job.
 pub(crate) fn sysbatch(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>) -> Outcome {

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use model::{Alloc, ClientStatus, DesiredStatus, Job, Name, NodeId, TaskGroup, Timestamp};
 use state::State;
 
-use crate::cluster::in_scope;
-use crate::feasible::GroupFilter;
+use crate::feasible::{GroupFilter, in_scope};
 use crate::reconcile::{Taint, lost_after, taint, was_unknown};
 
 /// What is done with an allocation of a system job.

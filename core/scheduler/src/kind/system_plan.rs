@@ -14,10 +14,10 @@ use super::generic::{self, FOLLOWUP_SALT};
 use super::stay::Stay;
 use super::system_diff::{Slot, SystemClass, SystemScope};
 use crate::cluster::Cluster;
+use crate::options::Options;
 use crate::place::{Placer, Rejection, Request};
 use crate::plan_builder::{Extras, PlanBuilder, eligibility};
 use crate::reconcile::{Deployments, Followups, Stop, describe, lost_after, needs_replacement};
-use crate::schedule::Options;
 
 /// Nodes without room that have a blocked evaluation each, as in Nomad.
 const MOST_ALONE: usize = 64;

@@ -26,4 +26,5 @@ pub(crate) use group_pass::GroupPass;
 pub(crate) use placer::{Placed, Placer, Rejection, RuledOut};
 pub(crate) use request::Request;
 pub(crate) use select::Detail;
+pub use select::NodeVerdict;
 pub(crate) use tally::Verdict;

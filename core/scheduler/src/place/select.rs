@@ -8,7 +8,6 @@ use super::request::Request;
 use super::score::After;
 use super::tally::Verdict;
 use crate::cluster::Cluster;
-use crate::explain::NodeVerdict;
 
 /// Best nodes that a placement names with their terms.
 const NAMED: usize = 5;
@@ -22,6 +21,17 @@ pub(crate) struct Selection {
     pub(crate) after: After,
     pub(crate) scores: Vec<NodeScore>,
     pub(crate) runners_up: Vec<NodeId>,
+}
+
+/// What the scheduler says of one node.
+#[derive(Debug, Clone, PartialEq)]
+pub enum NodeVerdict {
+    /// Removed by a filter, for this reason.
+    Filtered(String),
+    /// Without room in this dimension.
+    Exhausted(String),
+    /// May be used, with this score.
+    Scored(NodeScore),
 }
 
 /// How much is said about a selection.

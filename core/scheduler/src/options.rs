@@ -1,0 +1,18 @@
+//! Options of one run of the scheduler.
+
+use model::Timestamp;
+
+use crate::claims::Claims;
+
+/// What a run depends on beside snapshot and evaluation.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Options<'a> {
+    /// The clock.
+    pub now: Timestamp,
+    /// Tells repeated tries on one snapshot apart.
+    pub seed: u64,
+    /// Whether the plan says what was wanted, by group.
+    pub annotate: bool,
+    /// Placements of other workers that are not committed yet.
+    pub claims: Option<&'a Claims>,
+}
