@@ -7,6 +7,14 @@
 //! Steps, each in its own folder: `reconcile` (what is wanted), `feasible` (which nodes may take it), `rank` (how
 //! good they are), `place` (choosing them one after the other), `kind` (what differs between job types).
 //!
+//! Modules import only from earlier lines of this list, and from their left:
+//!
+//! 1. `parallel`, `usage`, `fits`, `reason`, `group_cursor`, `claims`, `options`, `dispatch_limit`, `quota`, `triggers`
+//! 2. `reconcile`, `feasible`, `rank`, `assign_task`, `assign`
+//! 3. `frame`, `sparse`, `cluster`
+//! 4. `place`, `plan_builder`, `kind`
+//! 5. `schedule`, `explain`, `verify`
+//!
 //! Must never do: I/O, read a clock, draw random numbers, block; rayon runs loops over nodes, and nothing else.
 
 #![forbid(unsafe_code)]

@@ -8,12 +8,11 @@ use std::sync::Arc;
 
 use model::{Job, Name, Node, NodeId, folded, splitmix};
 use state::State;
-use state::columns::{NodeRow, Room};
+use state::columns::{Memo, NodeRow, Room};
 
 use super::Recent;
 use super::stamps::Stamps;
 use crate::feasible::{Rows, in_scope};
-use crate::place::GroupFeasibility;
 use crate::usage::Amounts;
 
 /// The row of a slot whose node is no candidate.
@@ -65,8 +64,8 @@ pub(crate) struct Frame {
     pub(crate) by_slot: Vec<Slot>,
     /// Candidates by datacenter.
     pub(crate) available: BTreeMap<Name, u32>,
-    /// What filters said lately.
-    pub(crate) feasible: Recent<GroupFeasibility, 64>,
+    /// Recent results of filters; `place` chooses their type.
+    pub(crate) feasible: Memo,
     /// Tells which chunks of the columns changed from one evaluation to the next.
     pub(crate) stamps: Stamps,
 }

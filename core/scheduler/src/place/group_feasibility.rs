@@ -16,7 +16,7 @@ use super::tally::{Tally, Verdict};
 use crate::assign::{pick, pick_ports};
 use crate::cluster::Cluster;
 use crate::feasible::{DistinctProperty, Feasibility, GroupFilter, Target};
-use crate::frame::{Frame, index};
+use crate::frame::{Frame, Recent, index};
 use crate::rank::{NodeAffinity, Property, Telling, spread_blocks};
 use crate::usage::NodeUse;
 
@@ -45,6 +45,9 @@ pub(crate) struct GroupFeasibility {
     pub(crate) sets: Option<Arc<Sets>>,
     pub(super) cohorts: CohortCache,
 }
+
+/// The results that a frame keeps.
+type RecentGroups = Recent<GroupFeasibility, 64>;
 
 /// Rows by the values of all spreads.
 #[derive(Debug)]
@@ -117,7 +120,8 @@ impl GroupFeasibility {
             (Arc::ptr_eq(&feasible.job, job) && feasible.group == group)
                 || asks_alike(theirs, (job, task_group))
         };
-        frame.feasible.get_or_make(is_same, || Self::new(frame, state, job, group, None, index))
+        let recent = frame.feasible.get_or_init(RecentGroups::default);
+        recent.get_or_make(is_same, || Self::new(frame, state, job, group, None, index))
     }
 
     fn new(
