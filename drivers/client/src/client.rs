@@ -17,8 +17,8 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 
 use crate::alloc_dir::{self, FileEntry};
-use crate::engine::{ControlError, Message};
 use crate::lock::Lock;
+use crate::message::{ControlError, Message};
 use crate::migrate;
 use crate::node::{self, metadata::Metadata};
 use crate::services::{CheckResult, consul};

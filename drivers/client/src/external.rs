@@ -8,10 +8,10 @@ use tokio::sync::mpsc;
 
 use crate::Config;
 use crate::driver_table::external_dir;
-use crate::engine::Message;
+use crate::message::Message;
+use crate::notes::Notes;
 use crate::shared::Shared;
 use crate::task::DENIED_ENVIRONMENT;
-use crate::templates::Notes;
 
 /// Launches the configured plugins. The client must hold the lock on its state directory.
 pub(crate) async fn start(config: &Config, node: &Node) -> Arc<Plugins> {

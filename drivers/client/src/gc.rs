@@ -6,7 +6,7 @@ use std::time::Duration;
 use lifecycle::gc::DiskUse;
 use tokio::sync::mpsc;
 
-use crate::engine::Message;
+use crate::message::Message;
 use crate::stats;
 
 /// Has the engine look every so often, for as long as there is one.

@@ -13,7 +13,7 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use crate::engine::Message;
+use crate::message::Message;
 use crate::outage::Outage;
 use crate::shared::Shared;
 use crate::{LinkError, Registered, Registration, ServerLink};

@@ -10,10 +10,11 @@ use model::{Identity, IdentityName, Name, Secret, Task};
 use super::Held;
 use crate::LinkError;
 use crate::clock;
+use crate::notes::Notes;
 use crate::setup::{Outside, SetupError, inside};
 use crate::shared::Shared;
 use crate::task::AllocContext;
-use crate::templates::{Notes, Rights, write_file};
+use crate::templates::{Rights, write_file};
 
 /// Name of the identity that every task has.
 pub(super) const DEFAULT: &str = "default";

@@ -11,10 +11,10 @@ use model::{CONSUL_IDENTITY, Secret, VAULT_IDENTITY};
 use super::access::VaultToken;
 use super::identities::{CredentialError, sign};
 use crate::clock;
+use crate::notes::Notes;
 use crate::remote::{Backoff, ConsulSettings, Lease, Pacer, RemoteError, RetryPolicy, chance};
 use crate::shared::Shared;
 use crate::task::AllocContext;
-use crate::templates::Notes;
 
 /// Retries of a login that is refused.
 const RETRIES: u32 = 4;

@@ -10,9 +10,10 @@ use model::{Identity, Name, Nanos, Task, TaskEventKind, Timestamp};
 use super::identities::{renew, wanted};
 use super::socket;
 use crate::clock;
+use crate::notes::Notes;
 use crate::shared::Shared;
 use crate::task::AllocContext;
-use crate::templates::{Notes, send_signal};
+use crate::templates::send_signal;
 
 /// Shortest time between two renewals, whatever a job asks for.
 const SHORTEST: Duration = Duration::from_secs(1);

@@ -9,11 +9,12 @@ use render::{VaultOperation, VaultQuery};
 use serde_json::Value;
 
 use super::plugins::{self, PluginError};
+use crate::notes::Notes;
 use crate::remote::{Backoff, RemoteError};
 use crate::setup::SetupError;
 use crate::shared::Shared;
 use crate::task::{AllocContext, NO_SECRETS, Scene, Scope};
-use crate::templates::{Notes, ask};
+use crate::templates::ask;
 use crate::watchers::read_secret;
 
 /// References that one event names.

@@ -16,11 +16,11 @@ use super::identities::{CredentialError, write_tokens};
 use super::login::Login;
 use crate::background::Background;
 use crate::clock;
+use crate::notes::Notes;
 use crate::remote::{Backoff, Lease, RemoteError, VaultServer, chance};
 use crate::setup::SetupError;
 use crate::shared::Shared;
 use crate::task::AllocContext;
-use crate::templates::Notes;
 
 /// How long a denied request says nothing about a new token: a standby may not have seen it yet.
 const GRACE: Duration = Duration::from_secs(5);

@@ -18,10 +18,10 @@ use tokio::time::{Instant, sleep};
 use super::layout;
 use super::node::NodeService;
 use super::records::{MountArguments, MountProgress, MountRecord};
+use crate::notes::Notes;
 use crate::setup::SetupError;
 use crate::shared::Shared;
 use crate::task::AllocContext;
-use crate::templates::Notes;
 
 const DEADLINE: Duration = Duration::from_secs(10 * 60);
 /// Time between two requests for a claim.

@@ -19,9 +19,9 @@ use super::endpoint::Endpoint;
 use super::plugins::{self, Plugin};
 use super::{layout, proto};
 use crate::clock;
+use crate::notes::Notes;
 use crate::shared::Shared;
 use crate::task::AllocContext;
-use crate::templates::Notes;
 
 /// Time between two probes of a healthy plugin.
 const INTERVAL: Duration = Duration::from_secs(15);

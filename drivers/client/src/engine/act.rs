@@ -8,7 +8,6 @@ use model::{AllocId, Name, RunState, Timestamp};
 use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
 
-use super::message::Message;
 use super::operate::{self, Previous};
 use super::redact::redact;
 use super::run::Engine;
@@ -17,7 +16,9 @@ use crate::AllocWait;
 use crate::clock;
 use crate::credentials;
 use crate::csi;
-use crate::templates::{self, Notes};
+use crate::message::Message;
+use crate::notes::Notes;
+use crate::templates;
 
 impl Engine {
     /// Tells an allocation's machine what happened, and does what it wants.

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use model::{AllocId, Name};
 
-use super::message::Message;
 use super::run::Engine;
+use crate::message::Message;
 use crate::services::Watch;
 
 impl Engine {

@@ -3,8 +3,8 @@
 use lifecycle::alloc::Event;
 use model::{AllocId, Name, RunState};
 
-use super::message::ControlError;
 use super::run::Engine;
+use crate::message::ControlError;
 
 impl Engine {
     /// Restarts one task, or all that run.

@@ -11,10 +11,10 @@ use lifecycle::ownership::was_of;
 use model::link::{AllocPush, Assignment};
 use model::{AllocId, DesiredStatus, Name};
 
-use super::message::ControlError;
 use super::run::Engine;
 use super::runner::Runner;
 use crate::foreign::Foreign;
+use crate::message::ControlError;
 use crate::task::AllocContext;
 
 impl Engine {

@@ -6,10 +6,10 @@ use lifecycle::gc::{DiskUse, Ended, collect};
 use model::AllocId;
 use tokio::sync::{mpsc, oneshot};
 
-use super::message::ControlError;
 use super::operate;
 use super::run::Engine;
 use super::runner::Runner;
+use crate::message::ControlError;
 use crate::{clock, gc};
 
 impl Engine {

@@ -8,7 +8,6 @@ mod checks;
 mod control;
 mod foreign;
 mod garbage;
-mod message;
 mod operate;
 mod push;
 mod redact;
@@ -16,7 +15,5 @@ mod restore;
 mod run;
 mod runner;
 
-pub use message::ControlError;
-pub(crate) use message::Message;
 pub(crate) use restore::recover;
 pub(crate) use run::{Engine, INBOX};

@@ -11,10 +11,10 @@ use model::{AllocId, Name, Nanos, TaskEventKind};
 use tokio::sync::oneshot;
 
 use crate::alloc_dir::{CreateError, create_alloc, remove_or_postpone, remove_secrets, take_data};
+use crate::notes::Notes;
 use crate::setup;
 use crate::shared::Shared;
 use crate::task::{AllocContext, resolve, unsupported_in_group};
-use crate::templates::Notes;
 use crate::{AllocWait, csi, devices, migrate, network, services};
 
 /// The allocation that another one replaces.

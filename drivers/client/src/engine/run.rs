@@ -9,9 +9,9 @@ use model::{AllocId, Name, Timestamp};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 
-use super::message::Message;
 use super::runner::Runner;
 use crate::clock;
+use crate::message::Message;
 use crate::shared::Shared;
 
 /// Messages that may wait; whoever sends more waits.

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use super::host::names;
-use crate::engine::ControlError;
+use crate::message::ControlError;
 use crate::shared::Shared;
 
 /// Bytes of dynamic keys and values together.

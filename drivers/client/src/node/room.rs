@@ -11,7 +11,7 @@ use std::time::Duration;
 use model::Name;
 use tokio::sync::mpsc;
 
-use crate::engine::Message;
+use crate::message::Message;
 use crate::shared::Shared;
 
 /// Time between two looks.

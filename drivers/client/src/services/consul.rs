@@ -21,11 +21,11 @@ use tokio::sync::{Notify, mpsc};
 
 use super::consul_tokens::ConsulTokens;
 use super::{CheckSpec, CheckStatus};
-use crate::engine::Message;
+use crate::message::Message;
+use crate::notes::Notes;
 use crate::remote::{ConsulSettings, RemoteError, consul_attributes};
 use crate::shared::Shared;
 use crate::state_db::StateDb;
-use crate::templates::Notes;
 
 /// Time between two looks at the results of checks.
 const TICK: Duration = Duration::from_secs(1);

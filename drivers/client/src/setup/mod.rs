@@ -17,9 +17,10 @@ use model::{Name, TaskEventKind};
 pub(crate) use inside::{Outside, inside};
 
 use crate::credentials::{fetch_identities, fetch_secrets, fetch_tokens};
+use crate::notes::Notes;
 use crate::shared::Shared;
 use crate::task::{AllocContext, note_of_long_metadata};
-use crate::templates::{self, Notes};
+use crate::templates;
 
 /// Why a step failed.
 #[derive(Debug)]

@@ -14,9 +14,8 @@ use model::{ChangeScript, Name, TaskEventKind, Template};
 use serde::{Deserialize, Serialize};
 use tokio::net::unix::pipe;
 
-use super::Notes;
-use super::notes::{hook_failure, template_event};
 use super::plan::Plan;
+use crate::notes::{Notes, hook_failure, template_event};
 use crate::shared::Shared;
 use crate::task::AllocContext;
 

@@ -10,9 +10,9 @@ use render::{Need, Rendered};
 
 use super::answers::TemplateData;
 use super::missing::{Missing, note_own_services};
-use super::notes::hook_failure;
 use super::plan::{Plan, Planned, TemplateError};
-use super::{MAX_ROUNDS, Notes, Rights, env_file, file};
+use super::{MAX_ROUNDS, Rights, env_file, file};
+use crate::notes::{Notes, hook_failure};
 use crate::setup::SetupError;
 use crate::shared::Shared;
 use crate::task::AllocContext;

@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use render::{Answer, ConsulEndpoint, Need, Rendered, VaultOperation};
 
-use super::Notes;
 use super::answers::TemplateData;
-use super::notes::template_event;
 use super::plan::TemplateError;
+use crate::notes::{Notes, template_event};
 use crate::redaction::redacted;
 use crate::remote::{RemoteError, strings};
 use crate::task::AllocContext;

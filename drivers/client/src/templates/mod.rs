@@ -14,7 +14,6 @@ mod env_file;
 mod file;
 mod first;
 mod missing;
-mod notes;
 mod plan;
 mod watch;
 
@@ -23,7 +22,6 @@ pub(crate) use change::{Change, send_signal};
 pub(crate) use env_file::env_of_templates;
 pub(crate) use file::{Rights, write as write_file};
 pub(crate) use first::render_first;
-pub(crate) use notes::Notes;
 pub(crate) use plan::TemplateError;
 pub(crate) use watch::watch;
 

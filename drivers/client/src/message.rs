@@ -1,4 +1,4 @@
-//! Everything that can happen to the engine.
+//! Messages to the engine: everything that can happen to it.
 
 use lifecycle::{alloc, task};
 use model::link::AllocPush;

@@ -1,11 +1,11 @@
-//! Telling the engine what happens to the templates of a task.
+//! Notes to the engine about one task, from its setup, templates, credentials and services.
 
 use lifecycle::alloc;
 use lifecycle::task::Event;
 use model::{AllocId, Name, TaskEventKind};
 use tokio::sync::mpsc;
 
-use crate::engine::Message;
+use crate::message::Message;
 
 /// The engine, as something that is done for one task sees it.
 #[derive(Clone)]
@@ -45,12 +45,12 @@ impl Notes {
 }
 
 /// An event as Nomad words those of templates.
-pub(super) fn template_event(message: String) -> TaskEventKind {
+pub(crate) fn template_event(message: String) -> TaskEventKind {
     hook_event("Template", message)
 }
 
 /// The event of a template's source that cannot be read, or of its script that failed.
-pub(super) fn hook_failure(message: String) -> TaskEventKind {
+pub(crate) fn hook_failure(message: String) -> TaskEventKind {
     let message = Name::from(message);
     let details = [(Name::from("message"), Name::clone(&message))].into();
     TaskEventKind::Hook { kind: Name::from("Task hook failed"), message, details }
