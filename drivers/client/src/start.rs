@@ -16,12 +16,13 @@ use crate::identity::{Identity, IdentityError};
 use crate::lock::{Lock, LockError};
 use crate::network::{self, Networks};
 use crate::node;
+use crate::postponed::remove_postponed;
 use crate::services::consul;
 use crate::shared::{Parts, Shared};
 use crate::state_db::{StateDb, StateError};
 use crate::sweep::{Roots, sweep_leftovers};
 use crate::volumes::Volumes;
-use crate::{Config, ServerLink, alloc_dir, credentials, csi, external, gc, remote, session};
+use crate::{Config, ServerLink, credentials, csi, external, gc, remote, session};
 
 /// Why a client cannot start.
 #[derive(Debug, thiserror::Error)]
@@ -117,7 +118,7 @@ pub(crate) async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<C
         tasks.spawn(node::refresh::run(Arc::clone(&shared)));
         tasks.spawn(node::room::run(Arc::clone(&shared), inbox.clone()));
         tasks.spawn(csi::run(Arc::clone(&shared)));
-        tasks.spawn(alloc_dir::remove_postponed(Arc::clone(&shared)));
+        tasks.spawn(remove_postponed(Arc::clone(&shared)));
         tasks.spawn(devices::run(Arc::clone(&shared)));
         tasks.spawn(external::record_events(Arc::clone(&shared), inbox.clone()));
         tasks.spawn(network::run(Arc::clone(&shared)));

@@ -7,9 +7,9 @@
 
 mod browse;
 mod create;
+mod inside;
 mod layout;
 mod pack;
-mod postponed;
 mod remove;
 mod sticky;
 mod unpack;
@@ -17,9 +17,9 @@ mod unpack;
 pub use browse::FileEntry;
 pub(crate) use browse::{list, open, stat};
 pub(crate) use create::{CreateError, create_alloc, create_task, open_inside, write_payload};
+pub(crate) use inside::{Outside, inside};
 pub(crate) use layout::AllocPaths;
 pub(crate) use pack::pack;
-pub(crate) use postponed::{remove_or_postpone, remove_postponed};
 pub(crate) use remove::{remove_alloc, remove_secrets};
 pub(crate) use sticky::take_data;
 pub(crate) use unpack::unpack;

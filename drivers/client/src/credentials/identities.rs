@@ -9,9 +9,10 @@ use model::{Identity, IdentityName, Name, Secret, Task};
 
 use super::Held;
 use crate::LinkError;
+use crate::alloc_dir::{Outside, inside};
 use crate::clock;
 use crate::notes::Notes;
-use crate::setup::{Outside, SetupError, inside};
+use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::AllocContext;
 use crate::templates::{Rights, write_file};

@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::plugins::{self, PluginError};
 use crate::notes::Notes;
 use crate::remote::{Backoff, RemoteError};
-use crate::setup::SetupError;
+use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::{AllocContext, NO_SECRETS, Scene, Scope};
 use crate::templates::ask;

@@ -18,7 +18,7 @@ use crate::background::Background;
 use crate::clock;
 use crate::notes::Notes;
 use crate::remote::{Backoff, Lease, RemoteError, VaultServer, chance};
-use crate::setup::SetupError;
+use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::AllocContext;
 

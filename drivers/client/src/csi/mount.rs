@@ -19,7 +19,7 @@ use super::layout;
 use super::node::NodeService;
 use super::records::{MountArguments, MountProgress, MountRecord};
 use crate::notes::Notes;
-use crate::setup::SetupError;
+use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::AllocContext;
 

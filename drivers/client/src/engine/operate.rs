@@ -10,8 +10,9 @@ use lifecycle::task::{self, Exit, Step};
 use model::{AllocId, Name, Nanos, TaskEventKind};
 use tokio::sync::oneshot;
 
-use crate::alloc_dir::{CreateError, create_alloc, remove_or_postpone, remove_secrets, take_data};
+use crate::alloc_dir::{CreateError, create_alloc, remove_secrets, take_data};
 use crate::notes::Notes;
+use crate::postponed::remove_or_postpone;
 use crate::setup;
 use crate::shared::Shared;
 use crate::task::{AllocContext, resolve, unsupported_in_group};

@@ -7,7 +7,8 @@ use artifact::{Artifact, Getter, Mode, Owner, Target};
 use executor::chain;
 use model::{Name, TaskEventKind};
 
-use super::{SetupError, inside};
+use crate::alloc_dir::inside;
+use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::{AllocContext, Scene, Scope};
 

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use driver::FsIsolation;
 use model::Task;
 
-use super::SetupError;
 use crate::alloc_dir::{CreateError, create_task, open_inside};
 use crate::credentials::open_socket;
+use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::{AllocContext, unsupported_in_task};
 

@@ -5,43 +5,19 @@
 
 mod artifacts;
 mod directory;
-mod inside;
 mod payload;
 
 use std::sync::Arc;
 
-use executor::chain;
 use lifecycle::task::{self, Step};
-use model::{Name, TaskEventKind};
-
-pub(crate) use inside::{Outside, inside};
+use model::TaskEventKind;
 
 use crate::credentials::{fetch_identities, fetch_secrets, fetch_tokens};
 use crate::notes::Notes;
+use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::{AllocContext, note_of_long_metadata};
 use crate::templates;
-
-/// Why a step failed.
-#[derive(Debug)]
-pub(crate) struct SetupError {
-    /// What is shown.
-    pub(crate) kind: TaskEventKind,
-    /// Whether trying again may help.
-    pub(crate) recoverable: bool,
-}
-
-impl SetupError {
-    /// A failure of the setup itself.
-    pub(crate) fn new(error: &dyn std::error::Error, recoverable: bool) -> Self {
-        Self { kind: TaskEventKind::SetupFailure { message: Name::from(chain(error)) }, recoverable }
-    }
-
-    fn shutting_down() -> Self {
-        let message = Name::from("the client is shutting down");
-        Self { kind: TaskEventKind::SetupFailure { message }, recoverable: true }
-    }
-}
 
 /// Does a step of a task's setup.
 pub(crate) async fn run(

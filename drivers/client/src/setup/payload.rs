@@ -5,8 +5,8 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
-use super::SetupError;
 use crate::alloc_dir::{CreateError, write_payload};
+use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::AllocContext;
 

@@ -10,8 +10,7 @@ use sandbox::beneath::{Links, Root};
 
 use super::file::read;
 use super::plan::TemplateError;
-use crate::alloc_dir::AllocPaths;
-use crate::setup::inside;
+use crate::alloc_dir::{AllocPaths, inside};
 
 /// Reads the variables of every `env` template; `destinations` are as the job has them, with references replaced.
 pub(crate) fn env_of_templates(

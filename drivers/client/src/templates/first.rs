@@ -13,7 +13,7 @@ use super::missing::{Missing, note_own_services};
 use super::plan::{Plan, Planned, TemplateError};
 use super::{MAX_ROUNDS, Rights, env_file, file};
 use crate::notes::{Notes, hook_failure};
-use crate::setup::SetupError;
+use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::AllocContext;
 use crate::watchers;

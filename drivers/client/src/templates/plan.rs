@@ -11,8 +11,7 @@ use sandbox::beneath::{Links, Root};
 
 use super::answers::TemplateData;
 use super::file::read;
-use crate::alloc_dir::AllocPaths;
-use crate::setup::{Outside, inside};
+use crate::alloc_dir::{AllocPaths, Outside, inside};
 use crate::shared::Shared;
 use crate::task::{AllocContext, ResolveError, Scene, Scope};
 

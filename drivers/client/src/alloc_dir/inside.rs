@@ -5,7 +5,7 @@
 
 use std::path::{Component, Path, PathBuf};
 
-use crate::alloc_dir::AllocPaths;
+use super::AllocPaths;
 
 /// A path that leaves the allocation.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

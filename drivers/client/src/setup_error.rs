@@ -1,0 +1,26 @@
+//! Errors of the steps that set a task up.
+
+use executor::chain;
+use model::{Name, TaskEventKind};
+
+/// Why a step failed.
+#[derive(Debug)]
+pub(crate) struct SetupError {
+    /// What is shown.
+    pub(crate) kind: TaskEventKind,
+    /// Whether trying again may help.
+    pub(crate) recoverable: bool,
+}
+
+impl SetupError {
+    /// A failure of the setup itself.
+    pub(crate) fn new(error: &dyn std::error::Error, recoverable: bool) -> Self {
+        Self { kind: TaskEventKind::SetupFailure { message: Name::from(chain(error)) }, recoverable }
+    }
+
+    /// The step was cut short by the end of the client.
+    pub(crate) fn shutting_down() -> Self {
+        let message = Name::from("the client is shutting down");
+        Self { kind: TaskEventKind::SetupFailure { message }, recoverable: true }
+    }
+}
