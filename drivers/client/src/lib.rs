@@ -25,6 +25,7 @@ mod engine;
 mod external;
 mod foreign;
 mod gc;
+mod http;
 mod identity;
 mod lock;
 mod message;
@@ -50,6 +51,7 @@ mod stats;
 mod sweep;
 mod task;
 mod templates;
+mod tls;
 mod volumes;
 mod watchers;
 

@@ -22,7 +22,7 @@ use crate::shared::{Parts, Shared};
 use crate::state_db::{StateDb, StateError};
 use crate::sweep::{Roots, sweep_leftovers};
 use crate::volumes::Volumes;
-use crate::{Config, ServerLink, credentials, csi, external, gc, remote, session};
+use crate::{Config, ServerLink, credentials, csi, external, gc, session};
 
 /// Why a client cannot start.
 #[derive(Debug, thiserror::Error)]
@@ -123,7 +123,7 @@ pub(crate) async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<C
         tasks.spawn(external::record_events(Arc::clone(&shared), inbox.clone()));
         tasks.spawn(network::run(Arc::clone(&shared)));
         tasks.spawn(consul::run(Arc::clone(&shared), inbox.clone()));
-        tasks.spawn(remote::fingerprint_vault(Arc::clone(&shared)));
+        tasks.spawn(node::vault::run(Arc::clone(&shared)));
         tasks.spawn(gc::run(inbox.clone(), shared.config.gc.interval.to_duration()));
     }
     Ok(Client::new(shared, inbox, Loops { tasks, _lock: opened.lock }))

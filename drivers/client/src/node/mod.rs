@@ -7,3 +7,4 @@ pub(crate) mod metadata;
 pub(crate) mod refresh;
 pub(crate) mod room;
 pub(crate) mod sim;
+pub(crate) mod vault;

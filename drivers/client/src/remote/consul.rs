@@ -13,8 +13,8 @@ use model::{Name, Secret};
 use serde_json::{Value, json};
 
 use super::exchange::{Peer, RemoteError, decode};
-use crate::services::http::Answer;
-use crate::services::tls::{Tls, Trust};
+use crate::http::Answer;
+use crate::tls::{Tls, Trust};
 
 const NAME: &str = "Consul";
 const TIMEOUT: Duration = Duration::from_secs(5);

@@ -11,9 +11,9 @@ use hyper::body::Bytes;
 use hyper::http::request::Builder;
 use serde_json::Value;
 
+use crate::http::{self, Answer};
 use crate::redaction::redacted;
-use crate::services::http::{self, Answer};
-use crate::services::tls::Tls;
+use crate::tls::Tls;
 
 const MAX_RESPONSE: usize = 16 << 20;
 const MAX_MESSAGE: usize = 300;

@@ -21,4 +21,4 @@ pub(crate) use pacer::Pacer;
 pub use retry::RetryPolicy;
 pub(crate) use retry::{Backoff, chance};
 pub use vault::VaultSettings;
-pub(crate) use vault::{Vault, VaultServer, fingerprint as fingerprint_vault};
+pub(crate) use vault::{Vault, VaultServer, attributes as vault_attributes};

@@ -12,16 +12,13 @@ use serde_json::{Value, json};
 use url::{Position, Url};
 
 use super::exchange::{Peer, RemoteError, decode, encode_path};
-use crate::services::http::Answer;
-use crate::services::tls::{Tls, Trust};
-use crate::shared::Shared;
+use crate::http::Answer;
+use crate::tls::{Tls, Trust};
 
 const NAME: &str = "Vault";
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// How long Vault may take to say whether it is sealed.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(3);
-/// Time between two requests for Vault's version.
-const FINGERPRINT_EVERY: Duration = Duration::from_secs(30);
 
 /// How a client reaches Vault and logs in.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -102,7 +99,7 @@ impl VaultServer {
         }
     }
 
-    async fn status(&self) -> Result<Value, RemoteError> {
+    pub(crate) async fn status(&self) -> Result<Value, RemoteError> {
         let vault = Vault { timeout: STATUS_TIMEOUT, ..self.session("", Secret::default()) };
         vault.request("GET", "sys/seal-status", &Value::Null).await
     }
@@ -189,22 +186,8 @@ impl Vault<'_> {
     }
 }
 
-/// Keeps the node's `vault.*` attributes up to date. They stay during an outage.
-pub(crate) async fn fingerprint(shared: Arc<Shared>) {
-    let Some(vault) = &shared.vault else { return };
-    if !shared.config.fingerprints.allows("vault") {
-        return;
-    }
-    loop {
-        if let Ok(status) = vault.status().await {
-            shared.set_attributes(attributes(&status));
-        }
-        tokio::time::sleep(FINGERPRINT_EVERY).await;
-    }
-}
-
 /// The node attributes that follow from a response of `sys/seal-status`.
-pub(super) fn attributes(status: &Value) -> Vec<(Name, Name)> {
+pub(crate) fn attributes(status: &Value) -> Vec<(Name, Name)> {
     let attribute = |key: &str| Some((Name::from(format!("vault.{key}")), Name::from(status[key].as_str()?)));
     let told = ["version", "cluster_id", "cluster_name"].into_iter().filter_map(attribute);
     told.chain([(Name::from("vault.accessible"), Name::from("true"))]).collect()

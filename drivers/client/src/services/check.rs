@@ -10,11 +10,11 @@ use model::{AllocId, Name};
 use tokio::net::TcpStream;
 
 use super::grpc;
-use super::http::{self, AskError};
 use super::redirect::Step;
 use super::script::{self, Script};
-use super::tls::Tls;
+use crate::http::{self, AskError};
 use crate::shared::Shared;
+use crate::tls::Tls;
 
 /// Bytes of an answer that are kept.
 pub(super) const MAX_OUTPUT: usize = 3 << 10;

@@ -7,12 +7,10 @@ mod check;
 pub(crate) mod consul;
 mod consul_tokens;
 mod grpc;
-pub(crate) mod http;
 mod offer;
 mod redirect;
 mod results;
 mod script;
-pub(crate) mod tls;
 mod watch;
 
 pub(crate) use check::CheckSpec;

@@ -15,8 +15,8 @@ use sha2::{Digest, Sha256};
 use super::check::{CheckKind, CheckSpec};
 use super::consul::OfConsul;
 use super::script::Script;
-use super::tls::{Tls, Trust};
 use crate::task::{AllocContext, NO_SECRETS, Scope, known_ports, service_environment};
+use crate::tls::{Tls, Trust};
 
 /// What the services of an allocation are worked out from.
 pub(crate) struct Place<'a> {

@@ -5,8 +5,8 @@ use hyper::body::Bytes;
 use hyper::{Request, StatusCode};
 use url::Url;
 
-use super::http::{Answer, AskError};
-use super::tls::Tls;
+use crate::http::{Answer, AskError};
+use crate::tls::Tls;
 
 /// One request.
 #[derive(Clone, Debug, PartialEq, Eq)]

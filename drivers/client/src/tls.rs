@@ -44,7 +44,7 @@ impl Trust {
 }
 
 /// Connects to `host:port` for a protocol such as `h2`.
-pub(super) async fn connect(address: &str, tls: &Tls, protocol: &str) -> io::Result<TlsStream<TcpStream>> {
+pub(crate) async fn connect(address: &str, tls: &Tls, protocol: &str) -> io::Result<TlsStream<TcpStream>> {
     let name = ServerName::try_from(tls.name.clone()).map_err(io::Error::other)?;
     let (tls, protocol) = (tls.clone(), protocol.as_bytes().to_vec());
     // Reading a bundle of authorities takes milliseconds.

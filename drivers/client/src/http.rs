@@ -11,7 +11,7 @@ use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, UnixStream};
 
-use super::tls::{self, Tls};
+use crate::tls::{self, Tls};
 
 /// Bytes of an answer's headers that are read.
 const MAX_HEADERS: usize = 64 << 10;
