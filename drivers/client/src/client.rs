@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use driver::signal::Signal;
-use driver::{BoxFuture, ExecRequest, ExecSession, TaskError, TaskId};
+use driver::{ExecRequest, ExecSession, TaskError, TaskId};
 use lifecycle::alloc::Event;
 use lifecycle::task::STOP_MARGIN;
 use model::{
@@ -23,11 +23,10 @@ use crate::migrate;
 use crate::node::{self, metadata::Metadata};
 use crate::services::{CheckResult, consul};
 use crate::shared::{Seen, Shared};
-use crate::start::{self, StartError};
 use crate::stats::{self, AllocStats, HostStats};
-use crate::sweep::{remove_empty_cgroup, sweep_leftovers};
+use crate::sweep::{Roots, remove_empty_cgroup, sweep_leftovers};
 use crate::volumes::{self, NodeVolume, VolumeError};
-use crate::{AllocWait, Config, LinkError, Registration, ServerLink, TaskCounts, VaultSettings};
+use crate::{AllocWait, LinkError, Registration, TaskCounts, VaultSettings};
 
 /// How long the servers may take for the last words of a client.
 const LAST_WORDS: Duration = Duration::from_secs(1);
@@ -83,14 +82,6 @@ pub(crate) struct Loops {
 }
 
 impl Client {
-    /// Starts a client: takes over what an earlier agent ran, and registers as soon as a server answers.
-    ///
-    /// # Errors
-    /// A directory that cannot be used or is in use, a host that cannot be fingerprinted.
-    pub fn start(config: Config, link: Arc<dyn ServerLink>) -> BoxFuture<'static, Result<Self, StartError>> {
-        Box::pin(start::start(config, link))
-    }
-
     pub(crate) fn new(shared: Arc<Shared>, inbox: mpsc::Sender<Message>, loops: Loops) -> Self {
         Self { shared, inbox, loops: Mutex::new(Some(loops)) }
     }
@@ -422,7 +413,7 @@ impl Client {
 
     /// Removes what nobody needs after the end: everything of an ephemeral client, of others an empty cgroup.
     async fn clean_up(&self) {
-        let roots = start::roots(&self.shared.config);
+        let roots = Roots::of(&self.shared.config);
         let ephemeral = self.shared.config.ephemeral;
         let swept = tokio::task::spawn_blocking(move || {
             if ephemeral {

@@ -4,6 +4,7 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use driver::BoxFuture;
 use model::{Name, Node};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -63,8 +64,17 @@ struct Opened {
     rebooted: bool,
 }
 
-/// Starts a client.
-pub(crate) async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, StartError> {
+impl Client {
+    /// Starts a client: takes over what an earlier agent ran, and registers as soon as a server answers.
+    ///
+    /// # Errors
+    /// A directory that cannot be used or is in use, a host that cannot be fingerprinted.
+    pub fn start(config: Config, link: Arc<dyn ServerLink>) -> BoxFuture<'static, Result<Self, StartError>> {
+        Box::pin(start(config, link))
+    }
+}
+
+async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, StartError> {
     let mut drivers = Drivers::new(&config);
     let (opened, mut node) = match config.sim {
         Some(sim) => {
@@ -149,7 +159,7 @@ fn open(config: &Config) -> Result<Opened, StartError> {
     make_dir(&config.alloc_dir, 0o711)?;
     let lock = Lock::take(&config.state_dir)?;
     if config.sweep_on_start {
-        for left in sweep_leftovers(&roots(config)) {
+        for left in sweep_leftovers(&Roots::of(config)) {
             tracing::warn!(left, "cannot remove what an earlier agent left");
         }
     }
@@ -158,16 +168,6 @@ fn open(config: &Config) -> Result<Opened, StartError> {
     let boot = sandbox::pidfd::boot_id().unwrap_or_default();
     let rebooted = db.swap_boot(&boot).is_some_and(|before| before != boot);
     Ok(Opened { lock: Some(lock), identity, db, rebooted })
-}
-
-/// Where a client keeps everything.
-pub(crate) fn roots(config: &Config) -> Roots {
-    Roots {
-        state_dir: config.state_dir.clone(),
-        alloc_dir: config.alloc_dir.clone(),
-        cgroup_parent: config.cgroup_parent.clone(),
-        bridge: Some(config.network.bridge.clone()),
-    }
 }
 
 fn make_dir(path: &Path, mode: u32) -> Result<(), StartError> {

@@ -10,6 +10,7 @@ use std::time::Duration;
 use sandbox::cgroup::{GroupName, Hierarchies};
 use sandbox::mount_table::remove_tree;
 
+use crate::Config;
 use crate::alloc_dir::{AllocPaths, remove_alloc};
 use crate::driver_table::{docker_dir, executors_dir, external_dir, podman_dir};
 use crate::network::remove_leftovers;
@@ -28,6 +29,18 @@ pub struct Roots {
     pub cgroup_parent: Option<String>,
     /// Bridge of its networks; removed with its rules.
     pub bridge: Option<String>,
+}
+
+impl Roots {
+    /// Where a client with this configuration keeps everything.
+    pub(crate) fn of(config: &Config) -> Self {
+        Self {
+            state_dir: config.state_dir.clone(),
+            alloc_dir: config.alloc_dir.clone(),
+            cgroup_parent: config.cgroup_parent.clone(),
+            bridge: Some(config.network.bridge.clone()),
+        }
+    }
 }
 
 /// Ends and removes everything below `roots`. Returns what could not be removed, as text for people.
