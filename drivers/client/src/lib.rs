@@ -60,7 +60,8 @@ pub use artifact::Limits as ArtifactLimits;
 pub use builtin::{ExecSettings, QemuSettings, RawExecSettings};
 pub use client::{Client, LocalAlloc, ShutdownMode};
 pub use config::{
-    AddressFamily, ArtifactSettings, Config, DriverSettings, NameFilter, TemplateSettings, Withheld,
+    AddressFamily, ArtifactSettings, Config, DriverSettings, NameFilter, NetworkSettings, SimNode,
+    TemplateSettings, Withheld,
 };
 pub use docker::DockerSettings;
 pub use docker::podman::PodmanSettings;
@@ -71,12 +72,10 @@ pub use fingerprint::gpu::{GpuSettings, GpuUsage, Reading};
 pub use identity::IdentityError;
 pub use lock::LockError;
 pub use message::ControlError;
-pub use network::NetworkSettings;
 pub use node::fingerprints::FINGERPRINTS;
 pub use node::host::COMPATIBLE_WITH;
 pub use node::host_networks::parse as parse_network;
 pub use node::metadata::Metadata;
-pub use node::sim::SimNode;
 pub use plugin::{DeviceStats, PluginConfig, find_program as find_plugin};
 pub use progress::{AllocWait, TaskCounts};
 pub use remote::{ConsulSettings, RemoteError, RetryPolicy, VaultSettings};

@@ -15,8 +15,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use tokio::io::AsyncWriteExt;
 
-use super::NetworkSettings;
 use super::make::MakeError;
+use crate::NetworkSettings;
 
 const PATIENCE: Duration = Duration::from_secs(30);
 const MAX_FILES: usize = 256;

@@ -12,7 +12,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
-use super::{NetworkSettings, tools};
+use super::tools;
+use crate::NetworkSettings;
 
 const FORWARD: &str = "FORWARD";
 /// Where dockerd wants exceptions: its own rules come right after, before all others of the host.

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
-use super::NetworkSettings;
+use crate::NetworkSettings;
 
 /// Returns the first free address after the highest one in use, then the lowest free one; nothing when all are taken.
 pub(super) fn free(settings: &NetworkSettings, used: &BTreeSet<Ipv4Addr>) -> Option<Ipv4Addr> {

@@ -15,7 +15,8 @@ use serde_json::json;
 
 use super::rules::PortMap;
 use super::wanted::{Mode, NetworkRequest};
-use super::{NetworkSettings, cni, files, forward, ipam, rules};
+use super::{cni, files, forward, ipam, rules};
+use crate::NetworkSettings;
 use crate::shared::Shared;
 use crate::state_db::StateDb;
 use crate::task::AllocContext;

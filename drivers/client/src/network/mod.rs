@@ -15,11 +15,9 @@ mod forward;
 mod ipam;
 mod make;
 mod rules;
-mod settings;
 mod tools;
 mod upkeep;
 mod wanted;
 
 pub(crate) use make::{Network, Networks, prepare, release, remove_leftovers};
-pub use settings::NetworkSettings;
 pub(crate) use upkeep::run;

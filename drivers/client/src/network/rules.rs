@@ -7,7 +7,8 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use super::{NetworkSettings, files, tools};
+use super::{files, tools};
+use crate::NetworkSettings;
 
 /// A port of the host that leads into a network.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

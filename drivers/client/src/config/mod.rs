@@ -1,5 +1,8 @@
 //! Configuration of a client.
 
+mod network;
+mod sim;
+
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -13,7 +16,10 @@ use lifecycle::gc::GcOptions;
 use model::{HostNetwork, HostVolume, PortRange, Reserved};
 use plugin::PluginConfig;
 
-use crate::{ConsulSettings, NetworkSettings, RetryPolicy, SimNode, VaultSettings};
+pub use network::NetworkSettings;
+pub use sim::SimNode;
+
+use crate::{ConsulSettings, RetryPolicy, VaultSettings};
 
 /// The configuration of a client.
 #[derive(Clone, Debug)]

@@ -41,20 +41,20 @@ impl Default for NetworkSettings {
 
 impl NetworkSettings {
     /// The address of the bridge: the first one that a host can have.
-    pub(super) fn gateway(&self) -> Ipv4Addr {
+    pub(crate) fn gateway(&self) -> Ipv4Addr {
         Ipv4Addr::from(u32::from(self.subnet) + 1)
     }
 
     /// The address of IPv6 that goes with one of the bridge's network: as far from the first, so that it is free when
     /// the other is.
-    pub(super) fn v6_of(&self, address: Ipv4Addr) -> Option<Ipv6Addr> {
+    pub(crate) fn v6_of(&self, address: Ipv4Addr) -> Option<Ipv6Addr> {
         let (first, _) = self.subnet_v6?;
         let place = u32::from(address).checked_sub(u32::from(self.subnet))?;
         Some(Ipv6Addr::from(u128::from(first) + u128::from(place)))
     }
 
     /// Addresses for allocations, both ends included.
-    pub(super) fn addresses(&self) -> (u32, u32) {
+    pub(crate) fn addresses(&self) -> (u32, u32) {
         let first = u32::from(self.subnet);
         let size = 1_u32 << (32 - u32::from(self.prefix.clamp(8, 30)));
         (first + 2, first + size - 2)
