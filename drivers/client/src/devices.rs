@@ -12,7 +12,7 @@ use fingerprint::gpu::{Gpu, GpuSettings, GpuUsage, Gpus, groups};
 use model::{Assigned, AssignedDevice, Name, Node, NodeDevice};
 use plugin::{DeviceStats, Plugins};
 
-use crate::Config;
+use crate::DeviceSettings;
 use crate::shared::Shared;
 
 /// A device that a task was given and cannot use.
@@ -37,16 +37,14 @@ pub(crate) struct Devices {
 
 impl Devices {
     /// Looks for nothing yet.
-    pub(crate) fn new(config: &Config) -> Self {
+    pub(crate) fn new(settings: &DeviceSettings, simulated: bool) -> Self {
         let off = || GpuSettings { enabled: false, ..GpuSettings::default() };
-        let [nvidia, amd] = match config.sim {
-            Some(_) => [off(), off()],
-            None => [config.nvidia.clone(), config.amd.clone()],
-        };
+        let [nvidia, amd] =
+            if simulated { [off(), off()] } else { [settings.nvidia.clone(), settings.amd.clone()] };
         Self {
             gpus: Arc::new(Gpus::new(nvidia, amd, Sources::default())),
             known: Mutex::default(),
-            simulated: config.sim.is_some(),
+            simulated,
         }
     }
 
@@ -135,7 +133,7 @@ impl Devices {
 
 /// Looks again and again, and tells the servers what has changed.
 pub(crate) async fn run(shared: Arc<Shared>) {
-    let settings = [&shared.config.nvidia, &shared.config.amd];
+    let settings = [&shared.config.devices.nvidia, &shared.config.devices.amd];
     let every = settings.iter().filter(|one| one.enabled).map(|one| one.every).min();
     let mut plugins = shared.drivers.plugin_changes();
     loop {
@@ -272,7 +270,7 @@ mod tests {
 
     #[test]
     fn files_lead_to_gpus_that_work() {
-        let devices = Devices::new(&Config::new("/none".into(), "/none".into()));
+        let devices = Devices::new(&DeviceSettings::default(), false);
         let node = Node::new(model::NodeId(1), model::SecretId(1), "n");
         let both = vec![gpu("GPU-1", &["/dev/nvidiactl", "/dev/nvidia0"]), gpu("MIG-2", &[])];
         assert_eq!(devices.learn(both, None, &node).expect("changed")[0].instances.len(), 2);

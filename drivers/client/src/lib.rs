@@ -60,8 +60,8 @@ pub use artifact::Limits as ArtifactLimits;
 pub use builtin::{ExecSettings, QemuSettings, RawExecSettings};
 pub use client::{Client, LocalAlloc, ShutdownMode};
 pub use config::{
-    AddressFamily, ArtifactSettings, Config, DriverSettings, NameFilter, NetworkSettings, SimNode,
-    TemplateSettings, Withheld,
+    AddressFamily, ArtifactSettings, Config, DeviceSettings, DriverSettings, NameFilter, NetworkSettings,
+    NodeSettings, ResourceSettings, SimNode, TemplateSettings, VolumeSettings, Withheld,
 };
 pub use docker::DockerSettings;
 pub use docker::podman::PodmanSettings;

@@ -91,7 +91,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
     node.meta = node::host::names(&node::metadata::merged(&fixed, &dynamic));
     let volumes = Volumes::read(&opened.db);
     let networks = Networks::read(&config.state_dir, &opened.db);
-    let devices = Devices::new(&config);
+    let devices = Devices::new(&config.devices, config.sim.is_some());
     if config.sim.is_none() {
         drivers.add_plugins(external::start(&config, &node).await);
         node.drivers.extend(drivers.fingerprint_plugins().await);

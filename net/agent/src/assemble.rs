@@ -149,7 +149,7 @@ impl Agent {
             advertisement: None,
         };
         if let Some(mut config) = parts.client {
-            config.http_addr = http_address;
+            config.node.http_addr = http_address;
             let link = Arc::new(QuicLink::new(endpoint, region, servers));
             link.serve(agent.api.clone());
             link.introduce(&parts.config.client.introduction);

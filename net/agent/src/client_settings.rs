@@ -5,7 +5,8 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::Path;
 
 use client::{
-    AddressFamily, Config, DRIVERS, DriverSettings, GpuSettings, NetworkSettings, PluginConfig, Withheld,
+    AddressFamily, Config, DRIVERS, DriverSettings, GpuSettings, NetworkSettings, PluginConfig,
+    ResourceSettings, Withheld,
 };
 use model::{HostNetwork, HostVolume, PortRange, Reserved};
 use serde_json::Value;
@@ -33,60 +34,60 @@ pub(crate) fn client_config(config: &AgentConfig, data_dir: &Path) -> Result<Con
     let state_dir = section.state_dir.clone().unwrap_or_else(|| data_dir.join("client"));
     let alloc_dir = section.alloc_dir.clone().unwrap_or_else(|| data_dir.join("alloc"));
     let mut client = Config::new(state_dir, alloc_dir);
-    client.host_volumes_dir =
-        section.host_volumes_dir.clone().unwrap_or_else(|| data_dir.join("host_volumes"));
-    client.host_volume_plugin_dir =
+    client.volumes.dir = section.host_volumes_dir.clone().unwrap_or_else(|| data_dir.join("host_volumes"));
+    client.volumes.plugin_dir =
         section.host_volume_plugin_dir.clone().unwrap_or_else(|| data_dir.join("host_volume_plugins"));
-    client.name.clone_from(&config.name);
+    client.node.name.clone_from(&config.name);
     client.region.clone_from(&config.region);
-    client.datacenter.clone_from(&config.datacenter);
-    client.class.clone_from(&section.node_class);
+    client.node.datacenter.clone_from(&config.datacenter);
+    client.node.class.clone_from(&section.node_class);
     if !section.node_pool.is_empty() {
-        client.pool.clone_from(&section.node_pool);
+        client.node.pool.clone_from(&section.node_pool);
     }
-    client.meta = CONNECT_META.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
-    client.meta.extend(section.meta.clone());
-    client.tls_enabled = config.tls.http;
+    client.node.meta =
+        CONNECT_META.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
+    client.node.meta.extend(section.meta.clone());
+    client.node.tls_enabled = config.tls.http;
     client.consul = config.consul.as_ref().map(ConsulSection::settings);
     client.vault = config.vault.for_client();
     client.secret_plugin_dir =
         section.common_plugin_dir.clone().unwrap_or_else(|| data_dir.join("common_plugins")).join("secrets");
-    client.dynamic_ports = dynamic_ports(config)?;
-    client.reserved = Reserved {
+    client.resources.dynamic_ports = dynamic_ports(config)?;
+    client.resources.reserved = Reserved {
         cpu_mhz: section.reserved.cpu,
         memory_mb: section.reserved.memory,
         disk_mb: section.reserved.disk,
         cores: listed("client.reserved.cores", &section.reserved.cores)?,
         ports: listed("client.reserved.reserved_ports", &section.reserved.reserved_ports)?,
     };
-    set_hardware(&mut client, section);
-    client.gc_volumes = section.gc_volumes_on_node_gc;
+    set_hardware(&mut client.resources, section);
+    client.volumes.forget_with_node = section.gc_volumes_on_node_gc;
     client.withheld = Withheld {
         exec: section.disable_remote_exec,
         service_discovery: section.no_service_discovery,
         allocations: section.default_ineligible,
     };
-    client.max_allocs = section.node_max_allocs;
+    client.resources.max_allocs = section.node_max_allocs;
     client.gc = section.gc;
     if let Some(longest) = section.max_kill_timeout {
         client.max_kill_timeout = longest.to_duration();
     }
     if !section.reservable_cores.is_empty() {
-        client.cores = Some(listed("client.reservable_cores", &section.reservable_cores)?);
+        client.resources.cores = Some(listed("client.reservable_cores", &section.reservable_cores)?);
     }
     if !section.network_interface.is_empty() {
-        client.network_interface = Some(expand(&section.network_interface)?);
+        client.resources.network_interface = Some(expand(&section.network_interface)?);
     }
     if !section.cgroup_parent.is_empty() {
         client.cgroup_parent = Some(section.cgroup_parent.clone());
     }
     client.network = network(&section.network)?;
-    client.host_networks = section
+    client.resources.host_networks = section
         .host_networks
         .iter()
         .map(|(name, network)| host_network(name, network))
         .collect::<Result<_, _>>()?;
-    client.host_volumes = host_volumes(section)?;
+    client.volumes.configured = host_volumes(section)?;
     client.artifacts = section.artifact.clone();
     client.templates = section.template.clone();
     client.expand_address = |template| expand(template).map_err(|error| error.to_string());
@@ -98,7 +99,7 @@ pub(crate) fn client_config(config: &AgentConfig, data_dir: &Path) -> Result<Con
 
 /// Leaves out the devices of a vendor whose settings are wrong.
 fn set_gpus(client: &mut Config, config: &AgentConfig) {
-    for (vendor, settings) in [("nvidia", &mut client.nvidia), ("amd", &mut client.amd)] {
+    for (vendor, settings) in [("nvidia", &mut client.devices.nvidia), ("amd", &mut client.devices.amd)] {
         match gpus(config, vendor) {
             Ok(given) => *settings = given,
             Err(why) => {
@@ -110,13 +111,13 @@ fn set_gpus(client: &mut Config, config: &AgentConfig) {
 }
 
 /// What the operator says of the hardware instead of what is found.
-fn set_hardware(client: &mut Config, section: &ClientSection) {
-    client.cpu_total_mhz = (section.cpu_total_compute > 0).then(|| u64::from(section.cpu_total_compute));
-    client.memory_total_mb = (section.memory_total_mb > 0).then_some(section.memory_total_mb);
-    client.disk_total_mb = (section.disk_total_mb > 0).then_some(section.disk_total_mb);
-    client.disk_free_mb = (section.disk_free_mb > 0).then_some(section.disk_free_mb);
-    client.network_mbits = (section.network_speed > 0).then_some(section.network_speed);
-    client.address_family = match section.preferred_address_family.as_str() {
+fn set_hardware(resources: &mut ResourceSettings, section: &ClientSection) {
+    resources.cpu_total_mhz = (section.cpu_total_compute > 0).then(|| u64::from(section.cpu_total_compute));
+    resources.memory_total_mb = (section.memory_total_mb > 0).then_some(section.memory_total_mb);
+    resources.disk_total_mb = (section.disk_total_mb > 0).then_some(section.disk_total_mb);
+    resources.disk_free_mb = (section.disk_free_mb > 0).then_some(section.disk_free_mb);
+    resources.network_mbits = (section.network_speed > 0).then_some(section.network_speed);
+    resources.address_family = match section.preferred_address_family.as_str() {
         "ipv4" => Some(AddressFamily::Ipv4),
         "ipv6" => Some(AddressFamily::Ipv6),
         _ => None,

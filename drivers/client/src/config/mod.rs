@@ -1,7 +1,10 @@
 //! Configuration of a client.
 
 mod network;
+mod node;
+mod resources;
 mod sim;
+mod volumes;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -11,71 +14,36 @@ use builtin::{ExecSettings, MockOptions, QemuSettings, RawExecSettings};
 use docker::DockerSettings;
 use docker::podman::PodmanSettings;
 use executor::link::Program;
-use fingerprint::gpu::GpuSettings;
 use lifecycle::gc::GcOptions;
-use model::{HostNetwork, HostVolume, PortRange, Reserved};
 use plugin::PluginConfig;
 
 pub use network::NetworkSettings;
+pub use node::NodeSettings;
+pub use resources::{AddressFamily, DeviceSettings, ResourceSettings};
 pub use sim::SimNode;
+pub use volumes::VolumeSettings;
 
 use crate::{ConsulSettings, RetryPolicy, VaultSettings};
 
 /// The configuration of a client.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// Name of the node; the host's name when empty.
-    pub name: String,
+    /// Name, place and address of the node.
+    pub node: NodeSettings,
     /// Region of the servers.
     pub region: String,
-    /// Datacenter.
-    pub datacenter: String,
-    /// Class that operators give; may be empty.
-    pub class: String,
-    /// Pool.
-    pub pool: String,
-    /// What operators say of the node.
-    pub meta: BTreeMap<String, String>,
-    /// Address of the agent's HTTP API, `host:port`.
-    pub http_addr: String,
-    /// Whether that API speaks TLS.
-    pub tls_enabled: bool,
     /// Where the client keeps its state and the executors theirs; only root may read it.
     pub state_dir: PathBuf,
     /// Where the directories of allocations are.
     pub alloc_dir: PathBuf,
     /// Cgroup below which tasks get theirs, such as `nomad.slice`; `None` runs them without.
     pub cgroup_parent: Option<String>,
-    /// Dynamic ports are taken from this range.
-    pub dynamic_ports: PortRange,
-    /// What is kept for the host.
-    pub reserved: Reserved,
-    /// CPU of the node in MHz, instead of the cores'.
-    pub cpu_total_mhz: Option<u64>,
-    /// Memory of the node in MiB, instead of the host's.
-    pub memory_total_mb: Option<u64>,
-    /// Disk of the node in MiB, instead of the file system's.
-    pub disk_total_mb: Option<u64>,
-    /// Disk that is free for allocations in MiB, instead of all of it.
-    pub disk_free_mb: Option<u64>,
-    /// The cores of the node, instead of all.
-    pub cores: Option<Vec<u16>>,
-    /// Most allocations at a time; 0 means no limit.
-    pub max_allocs: u32,
-    /// Directories that groups may mount.
-    pub host_volumes: BTreeMap<String, HostVolume>,
-    /// Where dynamic volumes are made.
-    pub host_volumes_dir: PathBuf,
-    /// Programs that make dynamic volumes.
-    pub host_volume_plugin_dir: PathBuf,
-    /// Device that tasks are reached by; `None` is the default route's.
-    pub network_interface: Option<String>,
-    /// Networks of the host that groups can ask for by name.
-    pub host_networks: Vec<HostNetwork>,
-    /// Speed of that device in Mbit/s, instead of what it says.
-    pub network_mbits: Option<u32>,
-    /// Which of its addresses comes first.
-    pub address_family: Option<AddressFamily>,
+    /// CPU, memory, disk and addresses that the node offers.
+    pub resources: ResourceSettings,
+    /// GPUs.
+    pub devices: DeviceSettings,
+    /// Host volumes.
+    pub volumes: VolumeSettings,
     /// Networks of allocations.
     pub network: NetworkSettings,
     /// The Consul agent that is told of services; none without one.
@@ -88,10 +56,6 @@ pub struct Config {
     pub drivers: DriverSettings,
     /// Which of the [`FINGERPRINTS`](crate::FINGERPRINTS) are taken.
     pub fingerprints: NameFilter,
-    /// GPUs of NVIDIA.
-    pub nvidia: GpuSettings,
-    /// GPUs of AMD.
-    pub amd: GpuSettings,
     /// Longest kill timeout that a job may ask for.
     pub max_kill_timeout: Duration,
     /// The program that is an executor.
@@ -104,8 +68,6 @@ pub struct Config {
     pub expand_address: fn(&str) -> Result<String, String>,
     /// Which directories of ended allocations are kept.
     pub gc: GcOptions,
-    /// Has the servers forget the node's dynamic volumes once they forget the node.
-    pub gc_volumes: bool,
     /// What the node is not there for.
     pub withheld: Withheld,
     /// Kills and removes at the start whatever an earlier agent left.
@@ -120,51 +82,29 @@ impl Config {
     /// A configuration with the documented defaults: `exec` and `java` where the host can, `raw_exec` off.
     #[must_use]
     pub fn new(state_dir: PathBuf, alloc_dir: PathBuf) -> Self {
-        let host_volumes_dir = state_dir.join("host_volumes");
-        let host_volume_plugin_dir = state_dir.join("host_volume_plugins");
+        let volumes = VolumeSettings::below(&state_dir);
         let secret_plugin_dir = state_dir.join("common_plugins/secrets");
         Self {
-            name: String::new(),
+            node: NodeSettings::default(),
             region: "global".to_owned(),
-            datacenter: "dc1".to_owned(),
-            class: String::new(),
-            pool: "default".to_owned(),
-            meta: BTreeMap::new(),
-            http_addr: String::new(),
-            tls_enabled: false,
             state_dir,
             alloc_dir,
             cgroup_parent: Some("nomad.slice".to_owned()),
-            dynamic_ports: PortRange::default(),
-            reserved: Reserved::default(),
-            cpu_total_mhz: None,
-            memory_total_mb: None,
-            disk_total_mb: None,
-            disk_free_mb: None,
-            cores: None,
-            max_allocs: 0,
-            host_volumes: BTreeMap::new(),
-            host_volumes_dir,
-            host_volume_plugin_dir,
-            network_interface: None,
-            host_networks: Vec::new(),
-            network_mbits: None,
-            address_family: None,
+            resources: ResourceSettings::default(),
+            devices: DeviceSettings::default(),
+            volumes,
             network: NetworkSettings::default(),
             consul: None,
             vault: None,
             secret_plugin_dir,
             drivers: DriverSettings::default(),
             fingerprints: NameFilter::default(),
-            nvidia: GpuSettings::default(),
-            amd: GpuSettings::default(),
             max_kill_timeout: Duration::from_secs(30),
             executor: Program::current(),
             artifacts: ArtifactSettings::default(),
             templates: TemplateSettings::default(),
             expand_address: |_| Err("this client looks up no addresses".to_owned()),
             gc: GcOptions::default(),
-            gc_volumes: false,
             withheld: Withheld::default(),
             sweep_on_start: false,
             ephemeral: false,
@@ -188,15 +128,6 @@ pub struct Withheld {
     pub service_discovery: bool,
     /// While it is new: allocations, until an operator makes it eligible.
     pub allocations: bool,
-}
-
-/// A kind of addresses.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum AddressFamily {
-    /// Such as 10.0.0.1.
-    Ipv4,
-    /// Such as fd00::1.
-    Ipv6,
 }
 
 /// How artifacts are fetched.

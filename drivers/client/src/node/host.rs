@@ -8,7 +8,7 @@ use model::{Core, DriverInfo, Name, Node, NodeNetwork, NodeResources};
 
 use super::host_networks;
 use crate::identity::Identity;
-use crate::{AddressFamily, Config};
+use crate::{AddressFamily, Config, ResourceSettings};
 
 /// Version of Nomad whose job language and API this is: what clients that ask for a least version are told.
 pub const COMPATIBLE_WITH: &str = "2.0.5";
@@ -16,12 +16,12 @@ pub const COMPATIBLE_WITH: &str = "2.0.5";
 /// Returns what is to be fingerprinted.
 pub(crate) fn options(config: &Config) -> Options {
     let mut options = Options::new(config.alloc_dir.clone(), COMPATIBLE_WITH);
-    options.interface.clone_from(&config.network_interface);
-    options.agent_address = config.http_addr.parse().ok().map(|address: SocketAddr| address.ip());
-    options.cpu_total_mhz = config.cpu_total_mhz;
-    options.memory_total_mb = config.memory_total_mb;
-    options.disk_total_mb = config.disk_total_mb;
-    options.network_mbits = config.network_mbits;
+    options.interface.clone_from(&config.resources.network_interface);
+    options.agent_address = config.node.http_addr.parse().ok().map(|address: SocketAddr| address.ip());
+    options.cpu_total_mhz = config.resources.cpu_total_mhz;
+    options.memory_total_mb = config.resources.memory_total_mb;
+    options.disk_total_mb = config.resources.disk_total_mb;
+    options.network_mbits = config.resources.network_mbits;
     options
 }
 
@@ -33,34 +33,35 @@ pub(crate) fn node(
     drivers: BTreeMap<Name, DriverInfo>,
 ) -> Node {
     let hostname = found.attributes.get("unique.hostname").map_or("localhost", String::as_str);
-    let name = if config.name.is_empty() { hostname } else { &config.name };
+    let name = if config.node.name.is_empty() { hostname } else { &config.node.name };
     let mut node = described(config, Node::new(identity.id, identity.secret, name));
     let mut attributes = found.attributes.clone();
     attributes.extend(of_drivers(&drivers).map(|(key, value)| (key.to_string(), value.to_string())));
-    if !config.http_addr.is_empty() {
-        attributes.insert("unique.advertise.address".to_owned(), config.http_addr.clone());
+    if !config.node.http_addr.is_empty() {
+        attributes.insert("unique.advertise.address".to_owned(), config.node.http_addr.clone());
     }
     node.drivers = drivers;
-    node.resources = resources(config, found);
-    host_networks::add(&config.host_networks, &found.interfaces, &mut node.resources);
+    node.resources = resources(&config.resources, found);
+    host_networks::add(&config.resources.host_networks, &found.interfaces, &mut node.resources);
     attributes.insert("cpu.totalcompute".to_owned(), node.resources.cpu_mhz.to_string());
-    let usable = node.resources.cpu_mhz.saturating_sub(config.reserved.cpu_mhz);
+    let usable = node.resources.cpu_mhz.saturating_sub(config.resources.reserved.cpu_mhz);
     attributes.insert("cpu.usablecompute".to_owned(), usable.to_string());
     attributes.insert("cpu.numcores".to_owned(), node.resources.cores.len().max(1).to_string());
     attributes.insert("cpu.reservablecores".to_owned(), node.resources.cores.len().to_string());
     if let Some(first) = node.resources.networks.first() {
         attributes.insert("unique.network.ip-address".to_owned(), first.ip.to_string());
     }
-    if let Some(free) = config.disk_free_mb {
+    if let Some(free) = config.resources.disk_free_mb {
         attributes.insert("unique.storage.bytesfree".to_owned(), (free << 20).to_string());
     }
     if config.withheld.service_discovery {
         attributes.remove("nomad.service_discovery");
     }
     node.attributes = names(&attributes);
-    node.reserved = config.reserved.clone();
+    node.reserved = config.resources.reserved.clone();
     node.host_volumes = config
-        .host_volumes
+        .volumes
+        .configured
         .iter()
         .map(|(name, volume)| (Name::from(name.as_str()), volume.clone()))
         .collect();
@@ -79,13 +80,13 @@ pub(crate) fn of_drivers(drivers: &BTreeMap<Name, DriverInfo>) -> impl Iterator<
 
 /// Sets what operators say of a node.
 pub(super) fn described(config: &Config, mut node: Node) -> Node {
-    node.datacenter = Name::from(config.datacenter.as_str());
-    node.class = Name::from(config.class.as_str());
-    node.pool = Name::from(config.pool.as_str());
-    node.http_addr = Name::from(config.http_addr.as_str());
-    node.tls_enabled = config.tls_enabled;
-    node.meta = names(&config.meta);
-    node.gc_volumes = config.gc_volumes;
+    node.datacenter = Name::from(config.node.datacenter.as_str());
+    node.class = Name::from(config.node.class.as_str());
+    node.pool = Name::from(config.node.pool.as_str());
+    node.http_addr = Name::from(config.node.http_addr.as_str());
+    node.tls_enabled = config.node.tls_enabled;
+    node.meta = names(&config.node.meta);
+    node.gc_volumes = config.volumes.forget_with_node;
     node.eligible = !config.withheld.allocations;
     node
 }
@@ -95,7 +96,7 @@ pub(crate) fn names(map: &BTreeMap<String, String>) -> BTreeMap<Name, Name> {
     map.iter().map(|(key, value)| (Name::from(key.as_str()), Name::from(value.as_str()))).collect()
 }
 
-fn resources(config: &Config, found: &Fingerprint) -> NodeResources {
+fn resources(settings: &ResourceSettings, found: &Fingerprint) -> NodeResources {
     let narrow = |number: u64| u32::try_from(number).unwrap_or(u32::MAX);
     let cores: Vec<Core> = found
         .cpu
@@ -103,19 +104,19 @@ fn resources(config: &Config, found: &Fingerprint) -> NodeResources {
         .iter()
         .filter_map(|core| {
             let id = u16::try_from(core.id).ok()?;
-            let wanted = config.cores.as_ref().is_none_or(|cores| cores.contains(&id));
+            let wanted = settings.cores.as_ref().is_none_or(|cores| cores.contains(&id));
             wanted.then(|| Core {
                 id,
                 numa: u8::try_from(core.numa).unwrap_or(0),
                 socket: u8::try_from(core.socket).unwrap_or(0),
                 mhz: core.mhz(),
-                disabled: config.reserved.cores.contains(&id),
+                disabled: settings.reserved.cores.contains(&id),
             })
         })
         .collect();
     // A share of the host without a figure of its own has what its cores have.
     let of_cores: u64 = cores.iter().map(|core| u64::from(core.mhz)).sum();
-    let cpu = match (config.cpu_total_mhz, &config.cores) {
+    let cpu = match (settings.cpu_total_mhz, &settings.cores) {
         (None, Some(_)) if of_cores > 0 => of_cores,
         _ => found.cpu_total_mhz,
     };
@@ -123,12 +124,12 @@ fn resources(config: &Config, found: &Fingerprint) -> NodeResources {
         cpu_mhz: narrow(cpu),
         cores,
         memory_mb: found.memory_mb,
-        disk_mb: config.disk_free_mb.unwrap_or(found.disk_mb),
-        networks: networks(&found.interfaces, config.address_family),
+        disk_mb: settings.disk_free_mb.unwrap_or(found.disk_mb),
+        networks: networks(&found.interfaces, settings.address_family),
         host_networks: Vec::new(),
-        dynamic_ports: config.dynamic_ports,
+        dynamic_ports: settings.dynamic_ports,
         devices: Vec::new(),
-        max_allocs: config.max_allocs,
+        max_allocs: settings.max_allocs,
     }
 }
 

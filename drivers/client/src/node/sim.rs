@@ -25,9 +25,9 @@ pub(crate) fn node(
     let mut node = Node::new(identity.id, identity.secret, sim.name());
     node.datacenter = Name::from(sim.datacenter());
     node.class = Name::from(format!("class-{}", sim.index % 3));
-    node.pool = Name::from(config.pool.as_str());
-    node.http_addr = Name::from(config.http_addr.as_str());
-    node.meta = names(&config.meta);
+    node.pool = Name::from(config.node.pool.as_str());
+    node.http_addr = Name::from(config.node.http_addr.as_str());
+    node.meta = names(&config.node.meta);
     node.meta.insert(Name::from("rack"), Name::from(format!("r{}", sim.index % 75)));
     node.attributes = attributes(sim);
     for driver in drivers.iter().filter(|(_, info)| info.detected).map(|(driver, _)| driver) {

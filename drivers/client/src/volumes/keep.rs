@@ -66,7 +66,7 @@ impl Volumes {
     /// Adds the volumes to a node, and the versions of the plugins that make them.
     pub(crate) async fn describe(&self, config: &Config, node: &mut Node) {
         if config.fingerprints.allows("host_volume_plugins") {
-            for (name, version) in plugin::versions(config).await {
+            for (name, version) in plugin::versions(&config.volumes).await {
                 let key = format!("plugins.host_volume.{name}.version");
                 node.attributes.insert(Name::from(key), Name::from(version));
             }
@@ -96,11 +96,11 @@ impl Volumes {
 pub(crate) async fn create(shared: &Shared, wanted: &DynamicVolume) -> Result<NodeVolume, VolumeError> {
     let _one_at_a_time = shared.volumes.changing.lock().await;
     check_name(shared, wanted)?;
-    let plugin = Plugin::find(&shared.config, &wanted.plugin_id)?;
-    let made = plugin.create(&shared.config, wanted).await?;
+    let plugin = Plugin::find(&shared.config.volumes, &wanted.plugin_id)?;
+    let made = plugin.create(&shared.config.volumes, wanted).await?;
     let volume = NodeVolume { name: wanted.name.clone(), path: made.path, bytes: made.bytes };
     if let Err(error) = keep(shared, wanted, &volume).await {
-        if let Err(left) = plugin.delete(&shared.config, wanted, &volume.path).await {
+        if let Err(left) = plugin.delete(&shared.config.volumes, wanted, &volume.path).await {
             tracing::warn!(volume = wanted.id, path = volume.path, error = %left, "left behind");
         }
         return Err(error);
@@ -132,7 +132,9 @@ pub(crate) async fn delete(shared: &Shared, volume: &DynamicVolume) -> Result<()
     let path = known.as_ref().map_or(volume.host_path.as_str(), |known| known.path.as_str());
     // One without a plugin was here before, and stays.
     if !volume.plugin_id.is_empty() && !path.is_empty() {
-        Plugin::find(&shared.config, &volume.plugin_id)?.delete(&shared.config, volume, path).await?;
+        Plugin::find(&shared.config.volumes, &volume.plugin_id)?
+            .delete(&shared.config.volumes, volume, path)
+            .await?;
     }
     shared.volumes.lock().remove(&volume.id);
     shared.db.put_volume(&volume.id, None);
@@ -143,7 +145,7 @@ pub(crate) async fn delete(shared: &Shared, volume: &DynamicVolume) -> Result<()
 fn check_name(shared: &Shared, wanted: &DynamicVolume) -> Result<(), VolumeError> {
     let known = shared.volumes.lock();
     let other = known.iter().any(|(id, volume)| *id != wanted.id && volume.name == wanted.name);
-    if other || shared.config.host_volumes.contains_key(&wanted.name) {
+    if other || shared.config.volumes.configured.contains_key(&wanted.name) {
         return Err(VolumeError::NameTaken(wanted.name.clone()));
     }
     if known.len() >= MAX_VOLUMES { Err(VolumeError::TooMany) } else { Ok(()) }

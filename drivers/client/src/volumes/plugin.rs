@@ -16,7 +16,7 @@ use model::DynamicVolume;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use crate::Config;
+use crate::VolumeSettings;
 
 /// Name of the plugin that is built in.
 const MKDIR: &str = "mkdir";
@@ -80,11 +80,11 @@ struct Version {
 }
 
 /// Returns the plugins that answer, with their versions.
-pub(super) async fn versions(config: &Config) -> BTreeMap<String, String> {
+pub(super) async fn versions(settings: &VolumeSettings) -> BTreeMap<String, String> {
     let mut versions = BTreeMap::from([(MKDIR.to_owned(), MKDIR_VERSION.to_owned())]);
-    for path in programs(&config.host_volume_plugin_dir) {
+    for path in programs(&settings.plugin_dir) {
         let Some(name) = path.file_name().and_then(|name| name.to_str()).map(str::to_owned) else { continue };
-        match run::<Version>(config, &name, &path, "fingerprint", Vec::new()).await {
+        match run::<Version>(settings, &name, &path, "fingerprint", Vec::new()).await {
             Ok(Version { version }) => drop(versions.insert(name, version)),
             Err(error) => tracing::warn!(%error, "a plugin is left out"),
         }
@@ -103,11 +103,11 @@ fn is_program(path: &Path) -> bool {
 
 impl Plugin {
     /// Finds a plugin by its name.
-    pub(super) fn find(config: &Config, name: &str) -> Result<Self, PluginError> {
+    pub(super) fn find(settings: &VolumeSettings, name: &str) -> Result<Self, PluginError> {
         if name == MKDIR {
             return Ok(Self::Mkdir);
         }
-        let path = config.host_volume_plugin_dir.join(name);
+        let path = settings.plugin_dir.join(name);
         let plain = !name.is_empty() && !name.contains('/') && !name.starts_with('.');
         if plain && is_program(&path) {
             return Ok(Self::Program { name: name.to_owned(), path });
@@ -116,23 +116,29 @@ impl Plugin {
     }
 
     /// Makes a volume; one that is there already may be changed.
-    pub(super) async fn create(&self, config: &Config, volume: &DynamicVolume) -> Result<Made, PluginError> {
+    pub(super) async fn create(
+        &self,
+        settings: &VolumeSettings,
+        volume: &DynamicVolume,
+    ) -> Result<Made, PluginError> {
         match self {
-            Self::Mkdir => make_dir(&own_dir(config, volume)?, volume),
-            Self::Program { name, path } => run(config, name, path, "create", variables(volume, None)).await,
+            Self::Mkdir => make_dir(&own_dir(settings, volume)?, volume),
+            Self::Program { name, path } => {
+                run(settings, name, path, "create", variables(volume, None)).await
+            }
         }
     }
 
     /// Deletes a volume; one that is gone is fine.
     pub(super) async fn delete(
         &self,
-        config: &Config,
+        settings: &VolumeSettings,
         volume: &DynamicVolume,
         created: &str,
     ) -> Result<(), PluginError> {
         match self {
             Self::Mkdir => {
-                let path = own_dir(config, volume)?;
+                let path = own_dir(settings, volume)?;
                 match sandbox::mount_table::remove_tree(&path) {
                     Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
                     other => other.map_err(|source| PluginError::Directory { path, source }),
@@ -140,19 +146,19 @@ impl Plugin {
             }
             Self::Program { name, path } => {
                 let variables = variables(volume, Some(created));
-                execute(config, name, path, "delete", variables).await.map(drop)
+                execute(settings, name, path, "delete", variables).await.map(drop)
             }
         }
     }
 }
 
 /// The directory that `mkdir` makes for a volume.
-fn own_dir(config: &Config, volume: &DynamicVolume) -> Result<PathBuf, PluginError> {
+fn own_dir(settings: &VolumeSettings, volume: &DynamicVolume) -> Result<PathBuf, PluginError> {
     let plain = |c: char| c.is_ascii_alphanumeric() || c == '-';
     if volume.id.is_empty() || !volume.id.chars().all(plain) {
         return Err(PluginError::Id(volume.id.clone()));
     }
-    Ok(config.host_volumes_dir.join(&volume.id))
+    Ok(settings.dir.join(&volume.id))
 }
 
 fn make_dir(path: &Path, volume: &DynamicVolume) -> Result<Made, PluginError> {
@@ -205,13 +211,13 @@ fn variables(volume: &DynamicVolume, created: Option<&str>) -> Vec<(&'static str
 
 /// Runs a program and reads its answer.
 async fn run<T: DeserializeOwned>(
-    config: &Config,
+    settings: &VolumeSettings,
     name: &str,
     path: &Path,
     operation: &str,
     variables: Vec<(&'static str, String)>,
 ) -> Result<T, PluginError> {
-    let answer = execute(config, name, path, operation, variables).await?;
+    let answer = execute(settings, name, path, operation, variables).await?;
     serde_json::from_slice(&answer).map_err(|error| PluginError::Program {
         plugin: name.to_owned(),
         reason: format!("{operation}: the answer cannot be read: {error}"),
@@ -219,7 +225,7 @@ async fn run<T: DeserializeOwned>(
 }
 
 async fn execute(
-    config: &Config,
+    settings: &VolumeSettings,
     name: &str,
     path: &Path,
     operation: &str,
@@ -231,8 +237,8 @@ async fn execute(
     };
     let mut command = tokio::process::Command::new(path);
     command.arg(operation).env("DHV_OPERATION", operation).envs(variables);
-    command.env("DHV_VOLUMES_DIR", &config.host_volumes_dir);
-    command.env("DHV_PLUGIN_DIR", &config.host_volume_plugin_dir);
+    command.env("DHV_VOLUMES_DIR", &settings.dir);
+    command.env("DHV_PLUGIN_DIR", &settings.plugin_dir);
     let output = command.stdin(Stdio::null()).kill_on_drop(true).output();
     let output = tokio::time::timeout(PATIENCE, output).await;
     let output = output.map_err(|_| failed(format!("no answer within {PATIENCE:?}")))?;
@@ -254,13 +260,6 @@ mod tests {
 
     use super::*;
 
-    fn config(dir: &Path) -> Config {
-        let mut config = Config::new(dir.join("state"), dir.join("allocs"));
-        config.host_volumes_dir = dir.join("volumes");
-        config.host_volume_plugin_dir = dir.join("plugins");
-        config
-    }
-
     fn volume(id: &str, parameters: &[(&str, &str)]) -> DynamicVolume {
         let pair = |(key, value): &(&str, &str)| ((*key).to_owned(), (*value).to_owned());
         DynamicVolume {
@@ -275,43 +274,44 @@ mod tests {
     #[tokio::test]
     async fn mkdir_makes_a_directory_of_its_own_and_removes_it() {
         let dir = tempfile::tempdir().expect("directory");
-        let config = config(dir.path());
-        let plugin = Plugin::find(&config, "mkdir").expect("plugin");
+        let settings = VolumeSettings::below(dir.path());
+        let plugin = Plugin::find(&settings, "mkdir").expect("plugin");
         let wanted = volume("a-1", &[("mode", "0750"), ("uid", "65534")]);
         for _ in 0..2 {
-            let made = plugin.create(&config, &wanted).await.expect("made");
+            let made = plugin.create(&settings, &wanted).await.expect("made");
             let found = fs::metadata(&made.path).expect("directory");
             assert_eq!((found.mode() & 0o7777, found.uid()), (0o750, 65_534));
         }
         for _ in 0..2 {
-            plugin.delete(&config, &wanted, "/etc").await.expect("deleted");
+            plugin.delete(&settings, &wanted, "/etc").await.expect("deleted");
         }
-        assert!(fs::read_dir(&config.host_volumes_dir).expect("list").next().is_none());
+        assert!(fs::read_dir(&settings.dir).expect("list").next().is_none());
         for bad in [volume("../up", &[]), volume("", &[]), volume("a", &[("size", "1")])] {
-            assert!(plugin.create(&config, &bad).await.is_err(), "{bad:?}");
+            assert!(plugin.create(&settings, &bad).await.is_err(), "{bad:?}");
         }
     }
 
     #[tokio::test]
     async fn programs_are_asked_by_their_protocol() {
         let dir = tempfile::tempdir().expect("directory");
-        let config = config(dir.path());
-        fs::create_dir(&config.host_volume_plugin_dir).expect("plugins");
-        let program = config.host_volume_plugin_dir.join("own");
+        let settings = VolumeSettings::below(dir.path());
+        fs::create_dir(&settings.plugin_dir).expect("plugins");
+        let program = settings.plugin_dir.join("own");
         let script = "#!/bin/sh\ncase $1 in\nfingerprint) echo '{\"version\":\"1.2.3\"}';;\n\
             create) mkdir -p $DHV_VOLUMES_DIR/$DHV_VOLUME_ID\n\
             echo \"{\\\"path\\\":\\\"$DHV_VOLUMES_DIR/$DHV_VOLUME_ID\\\",\\\"bytes\\\":$DHV_CAPACITY_MIN_BYTES}\";;\n\
             delete) echo $DHV_CREATED_PATH is busy >&2; exit 3;;\nesac\n";
         fs::write(&program, script).expect("program");
-        assert!(Plugin::find(&config, "own").is_err(), "it is not executable yet");
+        assert!(Plugin::find(&settings, "own").is_err(), "it is not executable yet");
         fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).expect("mode");
-        let versions = versions(&config).await;
+        let versions = versions(&settings).await;
         assert_eq!(versions.get("own").map(String::as_str), Some("1.2.3"));
-        let plugin = Plugin::find(&config, "own").expect("plugin");
-        let made = plugin.create(&config, &volume("b", &[])).await.expect("made");
+        let plugin = Plugin::find(&settings, "own").expect("plugin");
+        let made = plugin.create(&settings, &volume("b", &[])).await.expect("made");
         assert_eq!((Path::new(&made.path).is_dir(), made.bytes), (true, 7));
-        let refused = plugin.delete(&config, &volume("b", &[]), "/x").await.expect_err("refused").to_string();
+        let refused =
+            plugin.delete(&settings, &volume("b", &[]), "/x").await.expect_err("refused").to_string();
         assert!(refused.contains("delete: exit status: 3: /x is busy"), "{refused}");
-        assert!(Plugin::find(&config, "../own").is_err());
+        assert!(Plugin::find(&settings, "../own").is_err());
     }
 }

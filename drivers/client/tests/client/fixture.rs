@@ -103,12 +103,12 @@ pub(crate) fn config(dir: &Path) -> Config {
     // Whatever daemon the machine has is not the tests'.
     config.drivers.docker = None;
     config.drivers.podman = None;
-    config.network_interface = Some("lo".to_owned());
+    config.resources.network_interface = Some("lo".to_owned());
     // Whatever else fills the disk of the machine that tests run on.
     config.gc.disk_percent = 101;
     config.gc.inode_percent = 101;
     config.cgroup_parent = Some(cgroup(dir));
-    config.http_addr = "127.0.0.1:4646".to_owned();
+    config.node.http_addr = "127.0.0.1:4646".to_owned();
     config
 }
 

@@ -20,7 +20,7 @@ fn environment() {
     block_on(async {
         let host = Host::new();
         let mut config = host.config();
-        config.meta.insert("rack".to_owned(), "r7".to_owned());
+        config.node.meta.insert("rack".to_owned(), "r7".to_owned());
         let client = host.client_with(config).await;
         let alloc = id();
         let mut job = shell("batch", 0, "");
@@ -172,8 +172,8 @@ fn node() {
     block_on(async {
         let host = Host::new();
         let mut config = host.config();
-        config.class = "big".to_owned();
-        config.cpu_total_mhz = Some(4_000);
+        config.node.class = "big".to_owned();
+        config.resources.cpu_total_mhz = Some(4_000);
         config.fingerprints.denied = vec!["memory".to_owned(), "host_volume_plugins".to_owned()];
         let client = host.client_with(config).await;
         crate::fixture::eventually(|| !host.servers.nodes().is_empty(), || "no node".to_owned()).await;

@@ -92,7 +92,7 @@ fn mounted() {
         std::fs::write(shared.join("hello"), "from the host\n").expect("file");
         let path = shared.to_string_lossy().as_ref().into();
         let volume = HostVolume { path, read_only: true, ..HostVolume::default() };
-        config.host_volumes.insert("config".to_owned(), volume);
+        config.volumes.configured.insert("config".to_owned(), volume);
         let client = host.client_with(config).await;
         let made = client.create_volume(&wanted("v-1", "data")).await.expect("made");
         let alloc = id();

@@ -213,12 +213,12 @@ impl Stage {
         let dir = self.dir.join(&actor.name);
         make_passable_dir(&dir)?;
         let mut client = client_config(&config, &dir)?;
-        client.cores = Some(share.cores);
-        client.memory_total_mb = Some(share.memory_mb);
-        client.dynamic_ports = share.ports;
+        client.resources.cores = Some(share.cores);
+        client.resources.memory_total_mb = Some(share.memory_mb);
+        client.resources.dynamic_ports = share.ports;
         client.cgroup_parent = Some(cgroup(self.pid, actor.number));
         client.network = network(self.pid, actor.number);
-        client.network_interface = Some("lo".to_owned());
+        client.resources.network_interface = Some("lo".to_owned());
         client.drivers.raw_exec = Some(RawExecSettings::default());
         client.drivers.mock = Some(builtin::MockOptions::default());
         // A laptop's images are its owner's, and so are the files that tasks mount.
