@@ -89,13 +89,13 @@ impl Client {
     /// Returns the id of the node.
     #[must_use]
     pub fn node_id(&self) -> NodeId {
-        self.shared.node().id
+        self.shared.node.current().id
     }
 
     /// Returns the node as it was last registered.
     #[must_use]
     pub fn node(&self) -> Arc<Node> {
-        self.shared.node()
+        self.shared.node.current()
     }
 
     /// Watches where the client stands with its servers.
@@ -282,7 +282,7 @@ impl Client {
     /// Returns what is said of the node.
     #[must_use]
     pub fn metadata(&self) -> Metadata {
-        node::metadata::read(&self.shared)
+        node::metadata::read(&self.shared.node)
     }
 
     /// Changes what is said of the node, for as long as it keeps its state; none takes a key away.
@@ -293,7 +293,7 @@ impl Client {
         &self,
         changes: BTreeMap<String, Option<String>>,
     ) -> Result<Metadata, ControlError> {
-        node::metadata::change(&self.shared, changes).await
+        node::metadata::change(&self.shared.node, &self.shared.db, changes).await
     }
 
     /// Runs a command in a running task.

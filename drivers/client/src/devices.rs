@@ -143,8 +143,8 @@ pub(crate) async fn run(shared: Arc<Shared>) {
             else => return,
         }
         let found = shared.devices.find().await.unwrap_or_default();
-        if let Some(devices) = shared.devices.learn(found, shared.drivers.plugins(), &shared.node()) {
-            shared.change_node(|node| node.resources.devices = devices);
+        if let Some(devices) = shared.devices.learn(found, shared.drivers.plugins(), &shared.node.current()) {
+            shared.node.change(|node| node.resources.devices = devices);
         }
     }
 }

@@ -3,9 +3,7 @@
 //! It goes on, and the servers are told of it with the node: its room counts as kept for the host, its devices as out of
 //! order, and attributes name it. Limits: [`MAX_NAMED`] are named, all are counted.
 
-use model::{AllocId, GroupAsk, Name, Node, Reserved};
-
-use crate::task::AllocContext;
+use model::{AllocId, Assigned, GroupAsk, Job, Name, Node, Reserved};
 
 /// Allocations that the node's attributes name.
 const MAX_NAMED: usize = 256;
@@ -25,15 +23,14 @@ pub(crate) struct Foreign {
 
 impl Foreign {
     /// What is to be said of an allocation that has not ended.
-    pub(crate) fn new(context: &AllocContext) -> Self {
-        let (job, assigned) = (&context.job, &context.assigned);
+    pub(crate) fn new(id: AllocId, job: &Job, group: &Name, assigned: &Assigned) -> Self {
         let exclusive = assigned.exclusive.as_deref();
-        let ask = context.task_group().map(GroupAsk::of).unwrap_or_default();
+        let ask = job.group(group).map(GroupAsk::of).unwrap_or_default();
         let tasks = || exclusive.into_iter().flat_map(|exclusive| &exclusive.tasks);
         let devices = tasks().flat_map(|task| &task.devices).flat_map(|device| &device.ids);
         Self {
-            id: context.id,
-            name: Name::from(format!("{}/{}/{}", job.namespace, job.id, context.group)),
+            id,
+            name: Name::from(format!("{}/{}/{group}", job.namespace, job.id)),
             holds: Reserved {
                 cpu_mhz: u32::try_from(ask.cpu_with_cores(exclusive)).unwrap_or(u32::MAX),
                 cores: tasks().flat_map(|task| task.cores.iter().copied()).collect(),

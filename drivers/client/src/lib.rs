@@ -32,6 +32,7 @@ mod message;
 mod migrate;
 mod network;
 mod node;
+mod node_record;
 mod notes;
 mod outage;
 mod postponed;

@@ -131,7 +131,7 @@ async fn once(
         std::fs::create_dir(&moved.root)?;
         unpack(File::from(from), &moved.root, room)
     });
-    let request = DataRequest { previous, heir, secret: shared.node().secret };
+    let request = DataRequest { previous, heir, secret: shared.node.current().secret };
     // The other end of the pipe is closed with the answer, so that the thread ends in any case.
     let answer = shared.link.data(request, to).await;
     let unpacked = unpacked.await.unwrap_or_else(|error| Err(io::Error::other(error)));

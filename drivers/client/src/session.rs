@@ -30,7 +30,7 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
     let mut outage = Outage::default();
     loop {
         let began = Instant::now();
-        let wait = match shared.link.register(shared.announced()).await {
+        let wait = match shared.link.register(shared.node.announced()).await {
             Ok(registered) => {
                 if outage.end() {
                     tracing::info!("this client is registered with a server again");
@@ -65,7 +65,7 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
         tokio::select! {
             () = tokio::time::sleep(wait) => {}
             // Another node may be welcome.
-            () = shared.node_changed.notified() => {}
+            () = shared.node.changed.notified() => {}
         }
     }
 }
@@ -120,8 +120,8 @@ async fn receive(link: &dyn ServerLink, engine: &mpsc::Sender<Message>) -> LinkE
 /// Registers the node again whenever it changes.
 async fn renew(shared: &Shared) -> LinkError {
     loop {
-        shared.node_changed.notified().await;
-        if let Err(error) = shared.link.register(shared.announced()).await {
+        shared.node.changed.notified().await;
+        if let Err(error) = shared.link.register(shared.node.announced()).await {
             return error;
         }
     }
@@ -141,7 +141,7 @@ fn busy_backoff(shared: &Shared, failures: u32) -> Duration {
 /// Returns half of a time or more: different for every node, so that they do not come all at once.
 fn spread(shared: &Shared, failures: u32, longest: Duration) -> Duration {
     #[expect(clippy::cast_possible_truncation, reason = "half of the id is as random as all of it")]
-    let random = model::splitmix(shared.node().id.0 as u64 ^ u64::from(failures));
+    let random = model::splitmix(shared.node.current().id.0 as u64 ^ u64::from(failures));
     let half = longest / 2;
     let span = u64::try_from(half.as_millis()).unwrap_or(u64::MAX).max(1);
     half + Duration::from_millis(random % span)

@@ -1,21 +1,20 @@
 //! Shared state of a client's loops.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use driver::DriverNetwork;
-use model::{AllocId, Name, Node, RunState, TaskStates};
-use tokio::sync::{Notify, Semaphore, watch};
+use model::{AllocId, Name, RunState, TaskStates};
+use tokio::sync::{Semaphore, watch};
 
 use crate::alloc_dir::AllocPaths;
 use crate::credentials::TaskCredentials;
 use crate::csi;
 use crate::devices::Devices;
 use crate::drivers::Drivers;
-use crate::foreign::{self, Foreign};
 use crate::network::Networks;
-use crate::node::metadata::Dynamic;
+use crate::node_record::NodeRecord;
 use crate::remote::{Pacer, VaultServer};
 use crate::reports::Reports;
 use crate::services::Results;
@@ -38,6 +37,7 @@ const VAULT_READS: usize = 16;
 /// What the loops of a client share.
 pub(crate) struct Shared {
     pub(crate) config: Config,
+    pub(crate) node: NodeRecord,
     pub(crate) drivers: Drivers,
     pub(crate) devices: Devices,
     pub(crate) db: StateDb,
@@ -46,9 +46,6 @@ pub(crate) struct Shared {
     pub(crate) registration: watch::Sender<Registration>,
     /// When a server heard last of this client.
     heard: Mutex<Option<Instant>>,
-    pub(crate) node_changed: Notify,
-    /// Why the node has no room to work; none while it has.
-    pub(crate) shortage: watch::Sender<Option<Name>>,
     pub(crate) samples: Samples,
     pub(crate) checks: Results,
     pub(crate) consul: Consul,
@@ -67,12 +64,6 @@ pub(crate) struct Shared {
     pub(crate) may_sweep: bool,
     /// Whether the host was started anew since the last agent.
     pub(crate) rebooted: bool,
-    /// What is said of the node by its configuration.
-    pub(crate) fixed: BTreeMap<String, String>,
-    node: RwLock<Arc<Node>>,
-    dynamic: Mutex<Dynamic>,
-    /// What runs here for another cluster and has not ended.
-    foreign: Mutex<Vec<Foreign>>,
     seen: Mutex<BTreeMap<AllocId, Seen>>,
     blocking: Semaphore,
     /// Allocations whose data is being packed.
@@ -105,9 +96,7 @@ pub(crate) struct Parts {
     pub(crate) devices: Devices,
     pub(crate) db: StateDb,
     pub(crate) link: Arc<dyn ServerLink>,
-    pub(crate) node: Node,
-    pub(crate) fixed: BTreeMap<String, String>,
-    pub(crate) dynamic: Dynamic,
+    pub(crate) node: NodeRecord,
     pub(crate) volumes: Volumes,
     pub(crate) networks: Networks,
     pub(crate) may_sweep: bool,
@@ -121,6 +110,7 @@ impl Shared {
         Self {
             vault: parts.config.vault.clone().map(VaultServer::new),
             config: parts.config,
+            node: parts.node,
             drivers: parts.drivers,
             devices: parts.devices,
             csi_plugins: csi::Plugins::default(),
@@ -131,8 +121,6 @@ impl Shared {
             link: parts.link,
             registration: watch::Sender::new(Registration::Pending),
             heard: Mutex::new(None),
-            node_changed: Notify::new(),
-            shortage: watch::Sender::new(None),
             samples: Samples::default(),
             checks: Results::default(),
             consul,
@@ -143,11 +131,7 @@ impl Shared {
             networks: parts.networks,
             may_sweep: parts.may_sweep,
             rebooted: parts.rebooted,
-            node: RwLock::new(Arc::new(parts.node)),
-            fixed: parts.fixed,
-            dynamic: Mutex::new(parts.dynamic),
             seen: Mutex::default(),
-            foreign: Mutex::default(),
             blocking: Semaphore::new(BLOCKING),
             packing: Arc::new(Semaphore::new(PACKING)),
         }
@@ -161,46 +145,6 @@ impl Shared {
     /// How long ago one did.
     pub(crate) fn last_heard(&self) -> Option<Duration> {
         self.heard.lock().unwrap_or_else(PoisonError::into_inner).map(|heard| heard.elapsed())
-    }
-
-    /// Returns the node as it is now.
-    pub(crate) fn node(&self) -> Arc<Node> {
-        Arc::clone(&self.node.read().unwrap_or_else(PoisonError::into_inner))
-    }
-
-    /// Returns the node as the servers are to see it: with what it runs for another cluster.
-    pub(crate) fn announced(&self) -> Node {
-        let mut node = Node::clone(&self.node());
-        foreign::describe(&mut node, &self.foreign.lock().unwrap_or_else(PoisonError::into_inner));
-        node
-    }
-
-    /// Shows what runs here for another cluster; has the node registered again if that is something else than before.
-    pub(crate) fn show_foreign(&self, foreign: Vec<Foreign>) {
-        let mut known = self.foreign.lock().unwrap_or_else(PoisonError::into_inner);
-        if *known != foreign {
-            *known = foreign;
-            self.node_changed.notify_one();
-        }
-    }
-
-    /// Returns what was said of the node while it ran.
-    pub(crate) fn dynamic(&self) -> std::sync::MutexGuard<'_, Dynamic> {
-        self.dynamic.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Changes the node and has it registered again.
-    pub(crate) fn change_node(&self, change: impl FnOnce(&mut Node)) {
-        change(Arc::make_mut(&mut self.node.write().unwrap_or_else(PoisonError::into_inner)));
-        self.node_changed.notify_one();
-    }
-
-    /// Sets attributes of the node; has it registered again only if one of them is new.
-    pub(crate) fn set_attributes(&self, attributes: Vec<(Name, Name)>) {
-        let node = self.node();
-        if attributes.iter().any(|(key, value)| node.attributes.get(key) != Some(value)) {
-            self.change_node(|node| node.attributes.extend(attributes));
-        }
     }
 
     /// Whether this node is simulated.

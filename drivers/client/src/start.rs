@@ -17,6 +17,7 @@ use crate::identity::{Identity, IdentityError};
 use crate::lock::{Lock, LockError};
 use crate::network::{self, Networks};
 use crate::node;
+use crate::node_record::NodeRecord;
 use crate::postponed::remove_postponed;
 use crate::services::consul;
 use crate::shared::{Parts, Shared};
@@ -108,9 +109,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
         devices,
         db: opened.db,
         link,
-        node,
-        fixed,
-        dynamic,
+        node: NodeRecord::new(node, fixed, dynamic),
         volumes,
         networks,
         may_sweep: !opened.identity.fresh,

@@ -64,8 +64,8 @@ pub(super) fn change(shared: &Shared, change: impl FnOnce(&mut Vec<Plugin>)) {
         serving.map(|plugin| (Name::from(plugin.config.id.as_str()), plugin.info.clone())).collect()
     };
     let (nodes, controllers) = (announced(CsiPlugin::is_node), announced(CsiPlugin::is_controller));
-    let before = shared.node();
+    let before = shared.node.current();
     if before.csi_plugins != nodes || before.csi_controllers != controllers {
-        shared.change_node(|node| (node.csi_plugins, node.csi_controllers) = (nodes, controllers));
+        shared.node.change(|node| (node.csi_plugins, node.csi_controllers) = (nodes, controllers));
     }
 }

@@ -105,7 +105,11 @@ impl Engine {
     /// Has the servers told of the room that another cluster's allocations take.
     pub(super) fn show_foreign(&self) {
         let live = self.foreign().filter(|runner| !runner.machine.is_over());
-        self.shared.show_foreign(live.map(|runner| Foreign::new(&runner.context)).collect());
+        let foreign = live.map(|runner| {
+            let context = &runner.context;
+            Foreign::new(context.id, &context.job, &context.group, &context.assigned)
+        });
+        self.shared.node.show_foreign(foreign.collect());
     }
 
     /// Stops and forgets an allocation of another cluster, or all of them. Returns how many.

@@ -108,7 +108,7 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, task: &N
         return failed(format!("driver {wanted:?} is not available on this node"), false);
     };
     let network = shared.networks.of(context.id);
-    let config = match resolve(shared, &shared.node(), context, task, &*driver, network.as_ref()) {
+    let config = match resolve(shared, &shared.node.current(), context, task, &*driver, network.as_ref()) {
         Ok(config) => config,
         Err(error) => return failed(error.to_string(), false),
     };

@@ -203,8 +203,12 @@ impl Engine {
     /// Says of services that are registered here although the job means Consul, or that cannot be registered at all.
     fn note_services(&mut self, id: AllocId) {
         let Some(runner) = self.runners.get(&id) else { return };
-        let notes =
-            services::notes(&place(&self.shared, &runner.context, &self.shared.node(), runner.canary));
+        let notes = services::notes(&place(
+            &self.shared,
+            &runner.context,
+            &self.shared.node.current(),
+            runner.canary,
+        ));
         for (task, note) in notes {
             let event = lifecycle::task::Event::Note(TaskEventKind::Setup { message: Name::from(note) });
             self.tell(id, Event::Task { task, event });
@@ -262,7 +266,7 @@ fn is_canary(assignment: &Assignment) -> bool {
 }
 
 fn offers(shared: &Shared, context: &AllocContext, canary: bool) -> Offered {
-    services::offers(&place(shared, context, &shared.node(), canary))
+    services::offers(&place(shared, context, &shared.node.current(), canary))
 }
 
 fn place<'a>(shared: &'a Shared, alloc: &'a AllocContext, node: &'a Node, canary: bool) -> Place<'a> {

@@ -266,7 +266,8 @@ pub(crate) async fn prepare(
 ) -> Result<Option<NetworkStatus>, MakeError> {
     let (settings, alloc) = (&shared.config.network, context.id);
     let Some(group) = context.task_group() else { return Ok(None) };
-    let Some(wanted) = NetworkRequest::of(settings, context, group, &shared.node(), &shared.config.region)?
+    let Some(wanted) =
+        NetworkRequest::of(settings, context, group, &shared.node.current(), &shared.config.region)?
     else {
         return Ok(None);
     };

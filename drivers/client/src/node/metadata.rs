@@ -6,13 +6,11 @@ use std::collections::BTreeMap;
 
 use super::host::names;
 use crate::message::ControlError;
-use crate::shared::Shared;
+use crate::node_record::{Dynamic, NodeRecord};
+use crate::state_db::StateDb;
 
 /// Bytes of dynamic keys and values together.
 const MAX_BYTES: usize = 64 << 10;
-
-/// Keys and values that were said of a node; none takes a key of the configuration away.
-pub(crate) type Dynamic = BTreeMap<String, Option<String>>;
 
 /// What is said of a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -38,16 +36,20 @@ pub(crate) fn merged(fixed: &BTreeMap<String, String>, dynamic: &Dynamic) -> BTr
 }
 
 /// Returns what is said of the node now.
-pub(crate) fn read(shared: &Shared) -> Metadata {
-    let (fixed, dynamic) = (shared.fixed.clone(), shared.dynamic().clone());
+pub(crate) fn read(record: &NodeRecord) -> Metadata {
+    let (fixed, dynamic) = (record.fixed.clone(), record.dynamic().clone());
     Metadata { all: merged(&fixed, &dynamic), dynamic, fixed }
 }
 
 /// Changes what is said of the node, records it and tells the servers.
-pub(crate) async fn change(shared: &Shared, changes: Dynamic) -> Result<Metadata, ControlError> {
-    let fixed = &shared.fixed;
+pub(crate) async fn change(
+    record: &NodeRecord,
+    db: &StateDb,
+    changes: Dynamic,
+) -> Result<Metadata, ControlError> {
+    let fixed = &record.fixed;
     {
-        let mut dynamic = shared.dynamic();
+        let mut dynamic = record.dynamic();
         let mut changed = dynamic.clone();
         changed.extend(changes);
         // To take away what only was said here leaves nothing to remember.
@@ -57,12 +59,12 @@ pub(crate) async fn change(shared: &Shared, changes: Dynamic) -> Result<Metadata
         if changed.iter().map(bytes).sum::<usize>() > MAX_BYTES {
             return Err(ControlError::TooMuchMetadata(MAX_BYTES));
         }
-        shared.db.put_metadata(&changed);
-        shared.change_node(|node| node.meta = names(&merged(fixed, &changed)));
+        db.put_metadata(&changed);
+        record.change(|node| node.meta = names(&merged(fixed, &changed)));
         *dynamic = changed;
     }
-    shared.db.synced().await.map_err(|error| ControlError::Driver(error.to_string()))?;
-    Ok(read(shared))
+    db.synced().await.map_err(|error| ControlError::Driver(error.to_string()))?;
+    Ok(read(record))
 }
 
 #[cfg(test)]

@@ -19,7 +19,7 @@ const MAX_EVENTS: usize = 16;
 
 /// Asks the drivers every half a minute, when a plugin changes, and when the node has run out of room or has some again, for ever.
 pub(crate) async fn run(shared: Arc<Shared>) {
-    let mut shortage = shared.shortage.subscribe();
+    let mut shortage = shared.node.shortage.subscribe();
     let mut plugins = shared.drivers.plugin_changes();
     let mut told = None;
     let mut untold: Vec<NodeEvent> = Vec::new();
@@ -35,14 +35,14 @@ pub(crate) async fn run(shared: Arc<Shared>) {
             Some(why) => without_room(found, why),
             None => found,
         };
-        let before = shared.node();
+        let before = shared.node.current();
         if let Some(drivers) = changed(&before.drivers, found) {
             if why == told {
                 untold.extend(events(&before.drivers, &drivers));
             } else {
                 untold.push(event_of_room(why.as_ref()));
             }
-            shared.change_node(|node| {
+            shared.node.change(|node| {
                 node.attributes.retain(|key, _| !is_of_a_driver(key, &drivers) && **key != *FULL);
                 node.attributes.extend(of_drivers(&drivers));
                 node.attributes.extend(why.iter().map(|_| (Name::from(FULL), Name::from("true"))));

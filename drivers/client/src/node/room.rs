@@ -36,7 +36,7 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
     let mut unwritable = shared.db.problem();
     loop {
         let problem = unwritable.borrow_and_update().clone();
-        let before = shared.shortage.borrow().clone();
+        let before = shared.node.shortage.borrow().clone();
         let now = shortage(&shared, before.clone(), problem).await;
         if now != before {
             match &now {
@@ -49,7 +49,7 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
                 }
                 None => tracing::info!("the disk has room again: this node takes allocations"),
             }
-            shared.shortage.send_replace(now);
+            shared.node.shortage.send_replace(now);
         }
         tokio::select! {
             () = tokio::time::sleep(EVERY) => {}

@@ -17,7 +17,7 @@ pub(crate) async fn run(shared: Arc<Shared>) {
     }
     loop {
         if let Ok(status) = vault.status().await {
-            shared.set_attributes(vault_attributes(&status));
+            shared.node.set_attributes(vault_attributes(&status));
         }
         tokio::time::sleep(FINGERPRINT_EVERY).await;
     }

@@ -262,7 +262,7 @@ async fn register(
         settings,
         id,
         "/v1/agent/service/register",
-        &registration(service, &shared.node().id.to_string()),
+        &registration(service, &shared.node.current().id.to_string()),
     )
     .await
 }
@@ -332,7 +332,7 @@ async fn look(
     settings: &ConsulSettings,
     told: &mut RegisteredState,
 ) -> Result<(), RemoteError> {
-    let node = shared.node();
+    let node = shared.node.current();
     let services = settings.get("/v1/agent/services").await?;
     let ours = |entry: &Value| entry["Meta"][NODE].as_str() == Some(&*node.id.to_string());
     let found = services.as_object().into_iter().flatten().filter(|(_, entry)| ours(entry));
@@ -359,7 +359,7 @@ async fn look(
         Err(RemoteError::Refused { .. }) => return Ok(()),
         other => other?,
     };
-    shared.set_attributes(consul_attributes(&own));
+    shared.node.set_attributes(consul_attributes(&own));
     Ok(())
 }
 

@@ -8,7 +8,7 @@ use super::read::{StoredAlloc, StoredRestarts};
 use crate::credentials::Held;
 use crate::csi::MountRecord;
 use crate::network::Network;
-use crate::node::metadata::Dynamic;
+use crate::node_record::Dynamic;
 use crate::volumes::NodeVolume;
 
 #[test]

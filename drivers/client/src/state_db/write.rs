@@ -11,7 +11,7 @@ use model::{AllocId, Job, Name, TaskStates};
 use serde::Serialize;
 use tokio::sync::{Notify, oneshot, watch};
 
-use crate::node::metadata::Dynamic;
+use crate::node_record::Dynamic;
 
 use super::file::{Entries, StateFile, Writes};
 use super::open::StateError;

@@ -99,7 +99,7 @@ impl Samples {
 /// Asks the drivers.
 pub(crate) async fn alloc(shared: &Shared, alloc: AllocId, task: Option<&str>) -> Option<AllocStats> {
     let seen = shared.seen(alloc)?;
-    let node = shared.node();
+    let node = shared.node.current();
     let mhz = node.resources.cores.first().map_or(0, |core| core.mhz);
     let mut stats = AllocStats { at: clock::now(), ..AllocStats::default() };
     let wanted = |name: &Name| task.is_none_or(|task| task == &**name);

@@ -94,7 +94,7 @@ pub(crate) fn host(shared: &Shared) -> HostStats {
     if disks.is_empty() {
         disks.push(alloc_dir.clone());
     }
-    let mhz = shared.node().resources.cores.first().map_or(0, |core| core.mhz);
+    let mhz = shared.node.current().resources.cores.first().map_or(0, |core| core.mhz);
     HostStats {
         cpus: cpus(&shared.samples.replace_times(times(&read("/proc/stat"))), f64::from(mhz)),
         memory: memory(&read("/proc/meminfo")),

@@ -138,7 +138,7 @@ pub(crate) async fn delete(shared: &Shared, volume: &DynamicVolume) -> Result<()
     }
     shared.volumes.lock().remove(&volume.id);
     shared.db.put_volume(&volume.id, None);
-    shared.change_node(|node| shared.volumes.offer(node));
+    shared.node.change(|node| shared.volumes.offer(node));
     shared.db.synced().await.map_err(|_| VolumeError::NotRecorded)
 }
 
@@ -158,6 +158,6 @@ async fn keep(shared: &Shared, wanted: &DynamicVolume, volume: &NodeVolume) -> R
         return Err(VolumeError::NotRecorded);
     }
     shared.volumes.lock().insert(wanted.id.clone(), volume.clone());
-    shared.change_node(|node| shared.volumes.offer(node));
+    shared.node.change(|node| shared.volumes.offer(node));
     Ok(())
 }

@@ -78,7 +78,7 @@ async fn path(
     let mut name = query.name.clone();
     if query.endpoint == ConsulEndpoint::Node && name.is_empty() {
         // Tasks are rarely allowed to ask the agent for its name.
-        name = match shared.node().attributes.get("unique.consul.name") {
+        name = match shared.node.current().attributes.get("unique.consul.name") {
             Some(name) => name.to_string(),
             None => consul.get("/v1/agent/self").await?["Config"]["NodeName"]
                 .as_str()

@@ -1,0 +1,80 @@
+//! The node's record, which many parts of the client change and the session sends to the servers.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
+
+use model::{Name, Node};
+use tokio::sync::{Notify, watch};
+
+use crate::foreign::{self, Foreign};
+
+/// Keys and values that were said of a node; none takes a key of the configuration away.
+pub(crate) type Dynamic = BTreeMap<String, Option<String>>;
+
+/// The node, and what its description is made from.
+pub(crate) struct NodeRecord {
+    current: RwLock<Arc<Node>>,
+    /// Notified when the node has to be registered again.
+    pub(crate) changed: Notify,
+    /// Why the node has no room to work; none while it has.
+    pub(crate) shortage: watch::Sender<Option<Name>>,
+    /// The metadata of its configuration.
+    pub(crate) fixed: BTreeMap<String, String>,
+    dynamic: Mutex<Dynamic>,
+    /// What runs here for another cluster and has not ended.
+    foreign: Mutex<Vec<Foreign>>,
+}
+
+impl NodeRecord {
+    /// The record of a node whose metadata was merged from `fixed` and `dynamic`.
+    pub(crate) fn new(node: Node, fixed: BTreeMap<String, String>, dynamic: Dynamic) -> Self {
+        Self {
+            current: RwLock::new(Arc::new(node)),
+            changed: Notify::new(),
+            shortage: watch::Sender::new(None),
+            fixed,
+            dynamic: Mutex::new(dynamic),
+            foreign: Mutex::default(),
+        }
+    }
+
+    /// Returns the node as it is now.
+    pub(crate) fn current(&self) -> Arc<Node> {
+        Arc::clone(&self.current.read().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// Returns the node as the servers are to see it: with what it runs for another cluster.
+    pub(crate) fn announced(&self) -> Node {
+        let mut node = Node::clone(&self.current());
+        foreign::describe(&mut node, &self.foreign.lock().unwrap_or_else(PoisonError::into_inner));
+        node
+    }
+
+    /// Shows what runs here for another cluster; has the node registered again if that is something else than before.
+    pub(crate) fn show_foreign(&self, foreign: Vec<Foreign>) {
+        let mut known = self.foreign.lock().unwrap_or_else(PoisonError::into_inner);
+        if *known != foreign {
+            *known = foreign;
+            self.changed.notify_one();
+        }
+    }
+
+    /// Returns what was said of the node while it ran.
+    pub(crate) fn dynamic(&self) -> MutexGuard<'_, Dynamic> {
+        self.dynamic.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Changes the node and has it registered again.
+    pub(crate) fn change(&self, change: impl FnOnce(&mut Node)) {
+        change(Arc::make_mut(&mut self.current.write().unwrap_or_else(PoisonError::into_inner)));
+        self.changed.notify_one();
+    }
+
+    /// Sets attributes of the node; has it registered again only if one of them is new.
+    pub(crate) fn set_attributes(&self, attributes: Vec<(Name, Name)>) {
+        let node = self.current();
+        if attributes.iter().any(|(key, value)| node.attributes.get(key) != Some(value)) {
+            self.change(|node| node.attributes.extend(attributes));
+        }
+    }
+}
