@@ -13,7 +13,7 @@ use model::{Assigned, AssignedDevice, Name, Node, NodeDevice};
 use plugin::{DeviceStats, Plugins};
 
 use crate::DeviceSettings;
-use crate::shared::Shared;
+use crate::drivers::Drivers;
 
 /// A device that a task was given and cannot use.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -49,7 +49,12 @@ impl Devices {
     }
 
     /// Keeps what was found. Returns what the node is to announce, if it announces something else.
-    fn learn(&self, found: Vec<Gpu>, plugins: Option<&Plugins>, node: &Node) -> Option<Vec<NodeDevice>> {
+    pub(crate) fn learn(
+        &self,
+        found: Vec<Gpu>,
+        plugins: Option<&Plugins>,
+        node: &Node,
+    ) -> Option<Vec<NodeDevice>> {
         let mut known = self.lock();
         *known = merged(std::mem::take(&mut *known), found);
         let mut devices = groups(&known);
@@ -64,7 +69,7 @@ impl Devices {
     }
 
     /// Looks at what is there. Takes milliseconds, and some seconds where a driver sleeps.
-    async fn find(&self) -> Option<Vec<Gpu>> {
+    pub(crate) async fn find(&self) -> Option<Vec<Gpu>> {
         let gpus = Arc::clone(&self.gpus);
         tokio::task::spawn_blocking(move || gpus.find()).await.ok()
     }
@@ -131,37 +136,20 @@ impl Devices {
     }
 }
 
-/// Looks again and again, and tells the servers what has changed.
-pub(crate) async fn run(shared: Arc<Shared>) {
-    let settings = [&shared.config.devices.nvidia, &shared.config.devices.amd];
-    let every = settings.iter().filter(|one| one.enabled).map(|one| one.every).min();
-    let mut plugins = shared.drivers.plugin_changes();
-    loop {
-        tokio::select! {
-            () = tokio::time::sleep(every.unwrap_or_default()), if every.is_some() => {}
-            Ok(()) = plugins.changed() => {}
-            else => return,
-        }
-        let found = shared.devices.find().await.unwrap_or_default();
-        if let Some(devices) = shared.devices.learn(found, shared.drivers.plugins(), &shared.node.current()) {
-            shared.node.change(|node| node.resources.devices = devices);
-        }
-    }
-}
-
 /// Adds to a task what it needs to use its devices. Those of plugins are reserved first.
 pub(crate) async fn attach(
-    shared: &Shared,
+    devices: &Devices,
+    drivers: &Drivers,
     assigned: &Assigned,
     mut task: TaskConfig,
     isolation: FsIsolation,
 ) -> Result<TaskConfig, StartError> {
-    let files = shared.devices.files(assigned, &task.id.task, isolation);
+    let files = devices.files(assigned, &task.id.task, isolation);
     let files = files.map_err(|error| StartError::Fatal(error.to_string()))?;
     task.devices.extend(files.iter().map(|file| Device::at(file)));
-    let Some(plugins) = shared.drivers.plugins() else { return Ok(task) };
+    let Some(plugins) = drivers.plugins() else { return Ok(task) };
     let wanted: Vec<_> =
-        of_task(assigned, &task.id.task).filter(|device| !is_gpu(&shared.devices.lock(), device)).collect();
+        of_task(assigned, &task.id.task).filter(|device| !is_gpu(&devices.lock(), device)).collect();
     for device in wanted {
         let reserved = plugins.reserve(device).await?;
         task.env.extend(reserved.env);
@@ -174,8 +162,8 @@ pub(crate) async fn attach(
 }
 
 /// Returns the statistics of a task's devices that come from plugins.
-pub(crate) fn plugin_stats(shared: &Shared, assigned: &Assigned, task: &str) -> Vec<DeviceStats> {
-    let mut all = shared.drivers.plugins().map(Plugins::device_stats).unwrap_or_default();
+pub(crate) fn plugin_stats(drivers: &Drivers, assigned: &Assigned, task: &str) -> Vec<DeviceStats> {
+    let mut all = drivers.plugins().map(Plugins::device_stats).unwrap_or_default();
     all.retain(|stats| {
         let mut own = of_task(assigned, task)
             .filter(|own| stats.group == [&*own.vendor, &*own.device_type, &*own.name]);

@@ -10,7 +10,7 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 use crate::client::{Client, Loops};
-use crate::devices::{self, Devices};
+use crate::devices::Devices;
 use crate::drivers::Drivers;
 use crate::engine::{Engine, INBOX, recover};
 use crate::identity::{Identity, IdentityError};
@@ -128,7 +128,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
         tasks.spawn(node::room::run(Arc::clone(&shared), inbox.clone()));
         tasks.spawn(csi::run(Arc::clone(&shared)));
         tasks.spawn(remove_postponed(Arc::clone(&shared)));
-        tasks.spawn(devices::run(Arc::clone(&shared)));
+        tasks.spawn(node::devices::run(Arc::clone(&shared)));
         tasks.spawn(external::record_events(Arc::clone(&shared), inbox.clone()));
         tasks.spawn(network::run(Arc::clone(&shared)));
         tasks.spawn(consul::run(Arc::clone(&shared), inbox.clone()));

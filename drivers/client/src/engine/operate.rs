@@ -113,7 +113,9 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, task: &N
         Err(error) => return failed(error.to_string(), false),
     };
     let isolation = driver.capabilities().fs_isolation;
-    let mut config = match devices::attach(shared, &context.assigned, config, isolation).await {
+    let attached =
+        devices::attach(&shared.devices, &shared.drivers, &context.assigned, config, isolation).await;
+    let mut config = match attached {
         Ok(config) => config,
         Err(error) => return failed(error.to_string(), error.is_recoverable()),
     };

@@ -1,5 +1,6 @@
 //! The node record that the client registers: from the host, or simulated.
 
+pub(crate) mod devices;
 pub(crate) mod fingerprints;
 pub(crate) mod host;
 pub(crate) mod host_networks;

@@ -119,7 +119,7 @@ pub(crate) async fn alloc(shared: &Shared, alloc: AllocId, task: Option<&str>) -
         let of_plugins = seen
             .context
             .as_ref()
-            .map(|context| crate::devices::plugin_stats(shared, &context.assigned, &name));
+            .map(|context| crate::devices::plugin_stats(&shared.drivers, &context.assigned, &name));
         let processes = by_process(&now, before.as_ref(), f64::from(mhz));
         stats.tasks.insert(
             name,

@@ -1,0 +1,23 @@
+//! Devices of the node that come and go.
+
+use std::sync::Arc;
+
+use crate::shared::Shared;
+
+/// Looks again and again, and tells the servers what has changed.
+pub(crate) async fn run(shared: Arc<Shared>) {
+    let settings = [&shared.config.devices.nvidia, &shared.config.devices.amd];
+    let every = settings.iter().filter(|one| one.enabled).map(|one| one.every).min();
+    let mut plugins = shared.drivers.plugin_changes();
+    loop {
+        tokio::select! {
+            () = tokio::time::sleep(every.unwrap_or_default()), if every.is_some() => {}
+            Ok(()) = plugins.changed() => {}
+            else => return,
+        }
+        let found = shared.devices.find().await.unwrap_or_default();
+        if let Some(devices) = shared.devices.learn(found, shared.drivers.plugins(), &shared.node.current()) {
+            shared.node.change(|node| node.resources.devices = devices);
+        }
+    }
+}
