@@ -23,9 +23,10 @@ use crate::migrate;
 use crate::node::{self, metadata::Metadata};
 use crate::services::{CheckResult, consul};
 use crate::shared::{Seen, Shared};
-use crate::stats::{self, AllocStats, HostStats};
+use crate::state_db::NodeVolume;
+use crate::stats::{self, AllocStats, HostStats, Samples};
 use crate::sweep::{Roots, remove_empty_cgroup, sweep_leftovers};
-use crate::volumes::{self, NodeVolume, VolumeError};
+use crate::volumes::{self, VolumeError, Volumes};
 use crate::{AllocWait, LinkError, Registration, TaskCounts, VaultSettings};
 
 /// How long the servers may take for the last words of a client.
@@ -71,6 +72,8 @@ pub struct LocalAlloc {
 /// A running client. Dropping it is like a crash: tasks go on and nobody is told.
 pub struct Client {
     shared: Arc<Shared>,
+    volumes: Volumes,
+    samples: Samples,
     inbox: mpsc::Sender<Message>,
     loops: Mutex<Option<Loops>>,
 }
@@ -82,8 +85,13 @@ pub(crate) struct Loops {
 }
 
 impl Client {
-    pub(crate) fn new(shared: Arc<Shared>, inbox: mpsc::Sender<Message>, loops: Loops) -> Self {
-        Self { shared, inbox, loops: Mutex::new(Some(loops)) }
+    pub(crate) fn new(
+        shared: Arc<Shared>,
+        volumes: Volumes,
+        inbox: mpsc::Sender<Message>,
+        loops: Loops,
+    ) -> Self {
+        Self { shared, volumes, samples: Samples::default(), inbox, loops: Mutex::new(Some(loops)) }
     }
 
     /// Returns the id of the node.
@@ -188,12 +196,12 @@ impl Client {
     /// Returns the host's figures. Blocks shortly.
     #[must_use]
     pub fn host_stats(&self) -> HostStats {
-        stats::host(&self.shared)
+        stats::host(&self.shared, &self.samples)
     }
 
     /// Returns the figures of an allocation, or of one of its tasks; `None` when it is not here.
     pub async fn alloc_stats(&self, alloc: AllocId, task: Option<&str>) -> Option<AllocStats> {
-        stats::alloc(&self.shared, alloc, task).await
+        stats::alloc(&self.shared, &self.samples, alloc, task).await
     }
 
     /// Returns the last results of an allocation's checks, by id.
@@ -207,7 +215,7 @@ impl Client {
     /// # Errors
     /// The name is taken, or what the plugin says.
     pub async fn create_volume(&self, volume: &DynamicVolume) -> Result<NodeVolume, VolumeError> {
-        volumes::create(&self.shared, volume).await
+        volumes::create(&self.volumes, &self.shared.node, volume).await
     }
 
     /// Offers a directory of the host as a dynamic volume.
@@ -215,7 +223,7 @@ impl Client {
     /// # Errors
     /// The name is taken, or there is no such directory.
     pub async fn register_volume(&self, volume: &DynamicVolume) -> Result<NodeVolume, VolumeError> {
-        volumes::register(&self.shared, volume).await
+        volumes::register(&self.volumes, &self.shared.node, volume).await
     }
 
     /// Deletes a dynamic volume; a registered one is only forgotten.
@@ -223,7 +231,7 @@ impl Client {
     /// # Errors
     /// What its plugin says.
     pub async fn delete_volume(&self, volume: &DynamicVolume) -> Result<(), VolumeError> {
-        volumes::delete(&self.shared, volume).await
+        volumes::delete(&self.volumes, &self.shared.node, volume).await
     }
 
     /// Passes a request of the servers to a CSI plugin of this node.

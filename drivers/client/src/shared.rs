@@ -20,9 +20,7 @@ use crate::reports::Reports;
 use crate::services::Results;
 use crate::services::consul::Consul;
 use crate::state_db::StateDb;
-use crate::stats::Samples;
 use crate::task::AllocContext;
-use crate::volumes::Volumes;
 use crate::{AllocWait, Config, Registration, ServerLink, TaskCounts};
 
 /// Directories and lookups that block a thread at the same time.
@@ -46,7 +44,6 @@ pub(crate) struct Shared {
     pub(crate) registration: watch::Sender<Registration>,
     /// When a server heard last of this client.
     heard: Mutex<Option<Instant>>,
-    pub(crate) samples: Samples,
     pub(crate) checks: Results,
     pub(crate) consul: Consul,
     pub(crate) consul_logins: Pacer,
@@ -54,7 +51,6 @@ pub(crate) struct Shared {
     pub(crate) vault: Option<VaultServer>,
     pub(crate) vault_logins: Pacer,
     pub(crate) vault_reads: Semaphore,
-    pub(crate) volumes: Volumes,
     pub(crate) csi_plugins: csi::Plugins,
     pub(crate) csi_mounts: csi::Mounts,
     /// Allocations whose directories are to be removed once nothing is mounted in them.
@@ -97,7 +93,6 @@ pub(crate) struct Parts {
     pub(crate) db: StateDb,
     pub(crate) link: Arc<dyn ServerLink>,
     pub(crate) node: NodeRecord,
-    pub(crate) volumes: Volumes,
     pub(crate) networks: Networks,
     pub(crate) may_sweep: bool,
     pub(crate) rebooted: bool,
@@ -121,13 +116,11 @@ impl Shared {
             link: parts.link,
             registration: watch::Sender::new(Registration::Pending),
             heard: Mutex::new(None),
-            samples: Samples::default(),
             checks: Results::default(),
             consul,
             consul_logins: Pacer::default(),
             vault_logins: Pacer::default(),
             vault_reads: Semaphore::new(VAULT_READS),
-            volumes: parts.volumes,
             networks: parts.networks,
             may_sweep: parts.may_sweep,
             rebooted: parts.rebooted,

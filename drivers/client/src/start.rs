@@ -90,7 +90,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
     let text = |(key, value): (&Name, &Name)| (key.to_string(), value.to_string());
     let fixed = node.meta.iter().map(text).collect();
     node.meta = node::host::names(&node::metadata::merged(&fixed, &dynamic));
-    let volumes = Volumes::read(&opened.db);
+    let volumes = Volumes::read(&config.volumes, &opened.db);
     let networks = Networks::read(&config.state_dir, &opened.db);
     let devices = Devices::new(&config.devices, config.sim.is_some());
     if config.sim.is_none() {
@@ -98,7 +98,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
         node.drivers.extend(drivers.fingerprint_plugins().await);
         node.attributes.extend(node::host::of_drivers(&node.drivers));
         devices.describe(drivers.plugins(), &mut node).await;
-        volumes.describe(&config, &mut node).await;
+        volumes.describe(&config.fingerprints, &mut node).await;
         credentials::describe_providers(&config, &mut node).await;
         Networks::describe(&config.network, &config.fingerprints, &mut node).await;
         node::fingerprints::remove_denied(&config.fingerprints, &mut node);
@@ -110,7 +110,6 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
         db: opened.db,
         link,
         node: NodeRecord::new(node, fixed, dynamic),
-        volumes,
         networks,
         may_sweep: !opened.identity.fresh,
         rebooted: opened.rebooted,
@@ -135,7 +134,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
         tasks.spawn(node::vault::run(Arc::clone(&shared)));
         tasks.spawn(gc::run(inbox.clone(), shared.config.gc.interval.to_duration()));
     }
-    Ok(Client::new(shared, inbox, Loops { tasks, _lock: opened.lock }))
+    Ok(Client::new(shared, volumes, inbox, Loops { tasks, _lock: opened.lock }))
 }
 
 async fn open_and_describe(config: &Config, drivers: &Drivers) -> Result<(Opened, Node), StartError> {

@@ -12,9 +12,11 @@ mod open;
 mod read;
 mod run;
 mod show;
+mod volume;
 mod write;
 
 pub use open::StateError;
 pub(crate) use read::Recorded;
 pub use show::kept_state;
+pub use volume::NodeVolume;
 pub(crate) use write::StateDb;

@@ -4,12 +4,12 @@ use driver::TaskHandle;
 use model::{Job, TaskStates};
 use testkit::Names;
 
+use super::NodeVolume;
 use super::read::{StoredAlloc, StoredRestarts};
 use crate::credentials::Held;
 use crate::csi::MountRecord;
 use crate::network::Network;
 use crate::node_record::Dynamic;
-use crate::volumes::NodeVolume;
 
 #[test]
 fn the_state_of_every_released_client_can_be_read() {

@@ -10,10 +10,10 @@ use model::{AllocId, Job, Name, TaskStates, Timestamp};
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition};
 use serde::{Deserialize, Serialize};
 
+use super::NodeVolume;
 use crate::credentials::Held;
 use crate::csi::MountRecord;
 use crate::network::Network;
-use crate::volumes::NodeVolume;
 
 pub(super) const TABLE: TableDefinition<'static, &str, &[u8]> = TableDefinition::new("state");
 

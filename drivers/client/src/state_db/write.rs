@@ -11,6 +11,7 @@ use model::{AllocId, Job, Name, TaskStates};
 use serde::Serialize;
 use tokio::sync::{Notify, oneshot, watch};
 
+use super::NodeVolume;
 use crate::node_record::Dynamic;
 
 use super::file::{Entries, StateFile, Writes};
@@ -22,7 +23,6 @@ use crate::credentials::Held;
 use crate::csi::MountRecord;
 use crate::network::Network;
 use crate::templates::Change;
-use crate::volumes::NodeVolume;
 
 pub(super) type Waiting = oneshot::Sender<Result<(), NotRecorded>>;
 

@@ -97,7 +97,12 @@ impl Samples {
 }
 
 /// Asks the drivers.
-pub(crate) async fn alloc(shared: &Shared, alloc: AllocId, task: Option<&str>) -> Option<AllocStats> {
+pub(crate) async fn alloc(
+    shared: &Shared,
+    samples: &Samples,
+    alloc: AllocId,
+    task: Option<&str>,
+) -> Option<AllocStats> {
     let seen = shared.seen(alloc)?;
     let node = shared.node.current();
     let mhz = node.resources.cores.first().map_or(0, |core| core.mhz);
@@ -108,7 +113,7 @@ pub(crate) async fn alloc(shared: &Shared, alloc: AllocId, task: Option<&str>) -
         let id = TaskId { alloc: alloc.to_string(), task: name.to_string() };
         // One that has just ended uses nothing.
         let Some(now) = shared.drivers.stats(&id).await else { continue };
-        let before = shared.samples.replace(&id, now.clone());
+        let before = samples.replace(&id, now.clone());
         let usage = usage(&now, before.as_ref(), f64::from(mhz));
         add(&mut stats.total, &usage);
         let at = Timestamp(i64::try_from(now.at_ns).unwrap_or(i64::MAX));

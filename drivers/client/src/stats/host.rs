@@ -7,6 +7,7 @@ use std::path::Path;
 use fingerprint::gpu::GpuUsage;
 use model::Timestamp;
 
+use super::Samples;
 use crate::clock;
 use crate::shared::Shared;
 
@@ -82,7 +83,7 @@ pub struct DiskStats {
 }
 
 /// Reads the host.
-pub(crate) fn host(shared: &Shared) -> HostStats {
+pub(crate) fn host(shared: &Shared, samples: &Samples) -> HostStats {
     let at = clock::now();
     if shared.is_simulated() {
         return HostStats { at, ..HostStats::default() };
@@ -96,7 +97,7 @@ pub(crate) fn host(shared: &Shared) -> HostStats {
     }
     let mhz = shared.node.current().resources.cores.first().map_or(0, |core| core.mhz);
     HostStats {
-        cpus: cpus(&shared.samples.replace_times(times(&read("/proc/stat"))), f64::from(mhz)),
+        cpus: cpus(&samples.replace_times(times(&read("/proc/stat"))), f64::from(mhz)),
         memory: memory(&read("/proc/meminfo")),
         alloc_dir,
         disks,

@@ -5,26 +5,14 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 use model::{DynamicVolume, HostVolume, Name, Node};
-use serde::{Deserialize, Serialize};
 
 use super::plugin::{self, Plugin, PluginError};
-use crate::Config;
-use crate::shared::Shared;
-use crate::state_db::StateDb;
+use crate::node_record::NodeRecord;
+use crate::state_db::{NodeVolume, StateDb};
+use crate::{NameFilter, VolumeSettings};
 
 /// Dynamic volumes of a node at most.
 const MAX_VOLUMES: usize = 10_000;
-
-/// A volume as it is on the node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NodeVolume {
-    /// Name by which jobs ask for it.
-    pub name: String,
-    /// Where it is.
-    pub path: String,
-    /// Its size; 0 where the plugin does not say.
-    pub bytes: i64,
-}
 
 /// Why something cannot be done with a volume.
 #[derive(Debug, thiserror::Error)]
@@ -52,6 +40,8 @@ pub enum VolumeError {
 /// The dynamic volumes of a node, by id.
 #[derive(Debug)]
 pub(crate) struct Volumes {
+    settings: VolumeSettings,
+    db: StateDb,
     known: Mutex<BTreeMap<String, NodeVolume>>,
     /// One change at a time, so that a name is never given twice.
     changing: tokio::sync::Mutex<()>,
@@ -59,14 +49,19 @@ pub(crate) struct Volumes {
 
 impl Volumes {
     /// Those that an earlier agent recorded. Blocks.
-    pub(crate) fn read(db: &StateDb) -> Self {
-        Self { known: Mutex::new(db.read_volumes()), changing: tokio::sync::Mutex::default() }
+    pub(crate) fn read(settings: &VolumeSettings, db: &StateDb) -> Self {
+        Self {
+            settings: settings.clone(),
+            db: db.clone(),
+            known: Mutex::new(db.read_volumes()),
+            changing: tokio::sync::Mutex::default(),
+        }
     }
 
     /// Adds the volumes to a node, and the versions of the plugins that make them.
-    pub(crate) async fn describe(&self, config: &Config, node: &mut Node) {
-        if config.fingerprints.allows("host_volume_plugins") {
-            for (name, version) in plugin::versions(&config.volumes).await {
+    pub(crate) async fn describe(&self, fingerprints: &NameFilter, node: &mut Node) {
+        if fingerprints.allows("host_volume_plugins") {
+            for (name, version) in plugin::versions(&self.settings).await {
                 let key = format!("plugins.host_volume.{name}.version");
                 node.attributes.insert(Name::from(key), Name::from(version));
             }
@@ -93,14 +88,18 @@ impl Volumes {
 }
 
 /// Has a plugin make a volume, records it and offers it.
-pub(crate) async fn create(shared: &Shared, wanted: &DynamicVolume) -> Result<NodeVolume, VolumeError> {
-    let _one_at_a_time = shared.volumes.changing.lock().await;
-    check_name(shared, wanted)?;
-    let plugin = Plugin::find(&shared.config.volumes, &wanted.plugin_id)?;
-    let made = plugin.create(&shared.config.volumes, wanted).await?;
+pub(crate) async fn create(
+    volumes: &Volumes,
+    record: &NodeRecord,
+    wanted: &DynamicVolume,
+) -> Result<NodeVolume, VolumeError> {
+    let _one_at_a_time = volumes.changing.lock().await;
+    check_name(volumes, wanted)?;
+    let plugin = Plugin::find(&volumes.settings, &wanted.plugin_id)?;
+    let made = plugin.create(&volumes.settings, wanted).await?;
     let volume = NodeVolume { name: wanted.name.clone(), path: made.path, bytes: made.bytes };
-    if let Err(error) = keep(shared, wanted, &volume).await {
-        if let Err(left) = plugin.delete(&shared.config.volumes, wanted, &volume.path).await {
+    if let Err(error) = keep(volumes, record, wanted, &volume).await {
+        if let Err(left) = plugin.delete(&volumes.settings, wanted, &volume.path).await {
             tracing::warn!(volume = wanted.id, path = volume.path, error = %left, "left behind");
         }
         return Err(error);
@@ -109,9 +108,13 @@ pub(crate) async fn create(shared: &Shared, wanted: &DynamicVolume) -> Result<No
 }
 
 /// Offers a directory that is there.
-pub(crate) async fn register(shared: &Shared, wanted: &DynamicVolume) -> Result<NodeVolume, VolumeError> {
-    let _one_at_a_time = shared.volumes.changing.lock().await;
-    check_name(shared, wanted)?;
+pub(crate) async fn register(
+    volumes: &Volumes,
+    record: &NodeRecord,
+    wanted: &DynamicVolume,
+) -> Result<NodeVolume, VolumeError> {
+    let _one_at_a_time = volumes.changing.lock().await;
+    check_name(volumes, wanted)?;
     let path = Path::new(&wanted.host_path);
     if !path.is_absolute() || !path.is_dir() {
         return Err(VolumeError::NoDirectory { path: path.to_owned() });
@@ -121,43 +124,50 @@ pub(crate) async fn register(shared: &Shared, wanted: &DynamicVolume) -> Result<
         path: wanted.host_path.clone(),
         bytes: wanted.capacity_bytes,
     };
-    keep(shared, wanted, &volume).await?;
+    keep(volumes, record, wanted, &volume).await?;
     Ok(volume)
 }
 
 /// Has its plugin delete a volume, and forgets it; one that is not here is fine.
-pub(crate) async fn delete(shared: &Shared, volume: &DynamicVolume) -> Result<(), VolumeError> {
-    let _one_at_a_time = shared.volumes.changing.lock().await;
-    let known = shared.volumes.lock().get(&volume.id).cloned();
+pub(crate) async fn delete(
+    volumes: &Volumes,
+    record: &NodeRecord,
+    volume: &DynamicVolume,
+) -> Result<(), VolumeError> {
+    let _one_at_a_time = volumes.changing.lock().await;
+    let known = volumes.lock().get(&volume.id).cloned();
     let path = known.as_ref().map_or(volume.host_path.as_str(), |known| known.path.as_str());
     // One without a plugin was here before, and stays.
     if !volume.plugin_id.is_empty() && !path.is_empty() {
-        Plugin::find(&shared.config.volumes, &volume.plugin_id)?
-            .delete(&shared.config.volumes, volume, path)
-            .await?;
+        Plugin::find(&volumes.settings, &volume.plugin_id)?.delete(&volumes.settings, volume, path).await?;
     }
-    shared.volumes.lock().remove(&volume.id);
-    shared.db.put_volume(&volume.id, None);
-    shared.node.change(|node| shared.volumes.offer(node));
-    shared.db.synced().await.map_err(|_| VolumeError::NotRecorded)
+    volumes.lock().remove(&volume.id);
+    volumes.db.put_volume(&volume.id, None);
+    record.change(|node| volumes.offer(node));
+    volumes.db.synced().await.map_err(|_| VolumeError::NotRecorded)
 }
 
-fn check_name(shared: &Shared, wanted: &DynamicVolume) -> Result<(), VolumeError> {
-    let known = shared.volumes.lock();
+fn check_name(volumes: &Volumes, wanted: &DynamicVolume) -> Result<(), VolumeError> {
+    let known = volumes.lock();
     let other = known.iter().any(|(id, volume)| *id != wanted.id && volume.name == wanted.name);
-    if other || shared.config.volumes.configured.contains_key(&wanted.name) {
+    if other || volumes.settings.configured.contains_key(&wanted.name) {
         return Err(VolumeError::NameTaken(wanted.name.clone()));
     }
     if known.len() >= MAX_VOLUMES { Err(VolumeError::TooMany) } else { Ok(()) }
 }
 
-async fn keep(shared: &Shared, wanted: &DynamicVolume, volume: &NodeVolume) -> Result<(), VolumeError> {
-    shared.db.put_volume(&wanted.id, Some(volume));
-    if shared.db.synced().await.is_err() {
-        shared.db.put_volume(&wanted.id, None);
+async fn keep(
+    volumes: &Volumes,
+    record: &NodeRecord,
+    wanted: &DynamicVolume,
+    volume: &NodeVolume,
+) -> Result<(), VolumeError> {
+    volumes.db.put_volume(&wanted.id, Some(volume));
+    if volumes.db.synced().await.is_err() {
+        volumes.db.put_volume(&wanted.id, None);
         return Err(VolumeError::NotRecorded);
     }
-    shared.volumes.lock().insert(wanted.id.clone(), volume.clone());
-    shared.node.change(|node| shared.volumes.offer(node));
+    volumes.lock().insert(wanted.id.clone(), volume.clone());
+    record.change(|node| volumes.offer(node));
     Ok(())
 }

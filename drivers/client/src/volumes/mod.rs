@@ -5,6 +5,6 @@
 mod keep;
 mod plugin;
 
-pub use keep::{NodeVolume, VolumeError};
+pub use keep::VolumeError;
 pub(crate) use keep::{Volumes, create, delete, register};
 pub use plugin::PluginError;
