@@ -109,25 +109,25 @@ impl Client {
     /// Watches where the client stands with its servers.
     #[must_use]
     pub fn registration(&self) -> watch::Receiver<Registration> {
-        self.shared.registration.subscribe()
+        self.shared.contact.registration.subscribe()
     }
 
     /// Returns how long ago a server heard last of this client; none if none has yet.
     #[must_use]
     pub fn last_heartbeat(&self) -> Option<Duration> {
-        self.shared.last_heard()
+        self.shared.contact.last_heard()
     }
 
     /// Tells whether an allocation's directory is here.
     #[must_use]
     pub fn knows(&self, alloc: AllocId) -> bool {
-        self.shared.seen(alloc).is_some_and(|seen| seen.has_dir)
+        self.shared.allocs.seen(alloc).is_some_and(|seen| seen.has_dir)
     }
 
     /// Tells whether a task has not ended; `None` when there is no such task.
     #[must_use]
     pub fn is_running(&self, alloc: AllocId, task: &str) -> Option<bool> {
-        let seen = self.shared.seen(alloc)?;
+        let seen = self.shared.allocs.seen(alloc)?;
         let (_, state) = seen.tasks.iter().find(|(name, _)| **name == *task)?;
         Some(*state != RunState::Dead)
     }
@@ -183,7 +183,7 @@ impl Client {
                 wait: seen.wait,
             })
         };
-        self.shared.all_seen().into_iter().filter_map(local).collect()
+        self.shared.allocs.all_seen().into_iter().filter_map(local).collect()
     }
 
     /// Uses other settings for Vault from the next request on. A client that started without Vault stays without.
@@ -336,7 +336,8 @@ impl Client {
     /// # Errors
     /// No such task, or none that runs; what the driver says.
     pub async fn signal(&self, alloc: AllocId, task: Option<&str>, signal: &str) -> Result<(), ControlError> {
-        let seen = self.shared.seen(alloc).ok_or_else(|| ControlError::UnknownAlloc(alloc.to_string()))?;
+        let seen =
+            self.shared.allocs.seen(alloc).ok_or_else(|| ControlError::UnknownAlloc(alloc.to_string()))?;
         if let Some(task) = task
             && !seen.tasks.iter().any(|(name, _)| **name == *task)
         {
@@ -413,7 +414,7 @@ impl Client {
         if let Some(plugins) = self.shared.drivers.plugins() {
             plugins.shutdown().await;
         }
-        self.shared.close_sockets();
+        self.shared.allocs.close_sockets();
         if mode == ShutdownMode::Leave && !self.shared.is_simulated() {
             self.clean_up().await;
         }

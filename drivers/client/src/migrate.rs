@@ -78,8 +78,8 @@ pub(crate) async fn fetch(
 /// Packs the data of an allocation while the result is read; `None` while it runs, and while others are packed.
 pub(crate) fn send(shared: &Shared, alloc: AllocId, paths: AllocPaths) -> io::Result<Option<File>> {
     let runs = |seen: &Seen| seen.tasks.iter().any(|(_, state)| *state != RunState::Dead);
-    let Some(seen) = shared.seen(alloc).filter(|seen| !runs(seen)) else { return Ok(None) };
-    let Ok(permit) = Arc::clone(&shared.packing).try_acquire_owned() else { return Ok(None) };
+    let Some(seen) = shared.allocs.seen(alloc).filter(|seen| !runs(seen)) else { return Ok(None) };
+    let Ok(permit) = Arc::clone(&shared.throttles.packing).try_acquire_owned() else { return Ok(None) };
     let tasks: Vec<Name> = seen.tasks.into_iter().map(|(name, _)| name).collect();
     let (from, to) = pipe_with(PipeFlags::CLOEXEC)?;
     tokio::task::spawn_blocking(move || {

@@ -35,19 +35,19 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
                 if outage.end() {
                     tracing::info!("this client is registered with a server again");
                 }
-                shared.was_heard();
-                shared.registration.send_replace(Registration::Registered(registered));
+                shared.contact.was_heard();
+                shared.contact.registration.send_replace(Registration::Registered(registered));
                 if engine.send(Message::Connected(true)).await.is_err() {
                     return;
                 }
                 let error = serve(&shared, &engine, registered).await;
                 tracing::debug!(%error, "the connection to the servers ended");
-                shared.registration.send_replace(Registration::Pending);
+                shared.contact.registration.send_replace(Registration::Pending);
                 backoff(&shared, 0)
             }
             Err(LinkError::Refused(reason)) => {
                 tracing::error!(reason, "the servers refuse this node");
-                shared.registration.send_replace(Registration::Refused(reason));
+                shared.contact.registration.send_replace(Registration::Refused(reason));
                 REFUSED_WAIT
             }
             Err(LinkError::Unavailable(reason)) => {
@@ -103,7 +103,7 @@ async fn ping(shared: &Shared, every: Duration) -> LinkError {
         if let Err(error) = shared.link.ping().await {
             return error;
         }
-        shared.was_heard();
+        shared.contact.was_heard();
     }
 }
 

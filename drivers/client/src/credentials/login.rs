@@ -53,7 +53,8 @@ impl Login<'_> {
                 lease: Lease::granted(now, &auth, chance()),
             })
         };
-        self.run("Vault", VAULT_IDENTITY, &self.shared.vault_logins, || server.outage(), exchange).await
+        let pacer = &self.shared.throttles.vault_logins;
+        self.run("Vault", VAULT_IDENTITY, pacer, || server.outage(), exchange).await
     }
 
     pub(super) async fn consul(&self, settings: &ConsulSettings) -> Result<Secret, CredentialError> {
@@ -61,7 +62,8 @@ impl Login<'_> {
         let exchange = |identity: Secret| async move {
             settings.login(&settings.task_auth_method, &identity, holder).await
         };
-        self.run("Consul", CONSUL_IDENTITY, &self.shared.consul_logins, || settings.outage(), exchange).await
+        let pacer = &self.shared.throttles.consul_logins;
+        self.run("Consul", CONSUL_IDENTITY, pacer, || settings.outage(), exchange).await
     }
 
     async fn run<T, P, E>(

@@ -58,7 +58,7 @@ impl Engine {
                 Action::Task { task, action } => self.act_on_task(id, &task, action),
                 Action::RunChecks(wanted) => self.run_checks(id, &wanted),
                 Action::Report(update) => {
-                    self.shared.show_tasks(id, &update.tasks);
+                    self.shared.allocs.show_tasks(id, &update.tasks);
                     if let Some(runner) = self.runners.get(&id) {
                         self.shared.db.put_restarts(id, &runner.machine.restart_windows());
                         self.report(runner, *update);
@@ -187,7 +187,7 @@ impl Engine {
         match before.or_else(|| heir.waits.then_some(heir.previous)) {
             Some(before) => {
                 self.waiting.insert(id, before);
-                self.shared.show_wait(id, Some(AllocWait::Blocked));
+                self.shared.allocs.show_wait(id, Some(AllocWait::Blocked));
             }
             None => self.prepare(id),
         }
@@ -211,7 +211,7 @@ impl Engine {
     }
 
     fn prepare(&mut self, id: AllocId) {
-        self.shared.show_wait(id, None);
+        self.shared.allocs.show_wait(id, None);
         let shared = Arc::clone(&self.shared);
         // One that ran before the host was started anew has data of its own.
         let is_new = |runner: &&Runner| {
@@ -272,7 +272,7 @@ impl Engine {
         // Nothing comes after it.
         drop(self.chain(before, async move {
             operate::remove(&shared, context).await;
-            shared.hide(id);
+            shared.allocs.hide(id);
         }));
     }
 

@@ -62,13 +62,13 @@ pub(super) async fn prepare_alloc(
     });
     match made.await {
         Some(Ok(())) => {
-            shared.show_dir(context.id, true);
+            shared.allocs.show_dir(context.id, true);
             if let Previous::Elsewhere(previous, interrupted) = previous
                 && migrate
             {
-                shared.show_wait(context.id, Some(AllocWait::Migrating));
+                shared.allocs.show_wait(context.id, Some(AllocWait::Migrating));
                 migrate::fetch(shared, context.id, previous, &names, interrupted).await;
-                shared.show_wait(context.id, None);
+                shared.allocs.show_wait(context.id, None);
             }
             match network::prepare(shared, &context).await {
                 Ok(network) => Event::Prepared { network },
@@ -146,7 +146,7 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, task: &N
 pub(super) async fn learn_address(shared: &Shared, context: &AllocContext, task: &Name, driver: &dyn Driver) {
     let wanted = context.task_group().is_some_and(services::want_addresses_of_drivers);
     if wanted && let Some(network) = driver.network(&context.task_id(task)).await {
-        shared.show_address(context.id, task, network);
+        shared.allocs.show_address(context.id, task, network);
     }
 }
 
@@ -223,7 +223,7 @@ pub(super) async fn cleanup(shared: &Arc<Shared>, context: Arc<AllocContext>) {
 pub(super) async fn remove(shared: &Arc<Shared>, context: Arc<AllocContext>) {
     network::release(shared, context.id).await;
     let Some(paths) = context.paths.clone() else { return };
-    shared.show_dir(context.id, false);
+    shared.allocs.show_dir(context.id, false);
     if let Err(error) = remove_or_postpone(shared, paths).await {
         tracing::warn!(alloc = %context.id, %error, "cannot remove the directory of an allocation");
     }

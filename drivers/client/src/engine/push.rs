@@ -162,7 +162,7 @@ impl Engine {
             let recorded = Recorded { rebooted: self.shared.rebooted, ..Recorded::default() };
             let (machine, actions) = AllocMachine::restore(now, rules, recorded, found);
             self.insert(assignment, prepared, machine);
-            self.shared.show_dir(id, true);
+            self.shared.allocs.show_dir(id, true);
             for task in recovered {
                 self.watch(id, &task, false);
             }
@@ -174,7 +174,7 @@ impl Engine {
     /// Takes an allocation on.
     pub(super) fn insert(&mut self, assignment: &Assignment, prepared: Prepared, machine: AllocMachine) {
         let context = Arc::new(prepared.context);
-        self.shared.show_context(&context);
+        self.shared.allocs.show_context(&context);
         let runner = Runner {
             machine,
             offers: prepared.rules.offers,
@@ -203,12 +203,8 @@ impl Engine {
     /// Says of services that are registered here although the job means Consul, or that cannot be registered at all.
     fn note_services(&mut self, id: AllocId) {
         let Some(runner) = self.runners.get(&id) else { return };
-        let notes = services::notes(&place(
-            &self.shared,
-            &runner.context,
-            &self.shared.node.current(),
-            runner.canary,
-        ));
+        let node = self.shared.node.current();
+        let notes = services::notes(&place(&self.shared, &runner.context, &node, runner.canary));
         for (task, note) in notes {
             let event = lifecycle::task::Event::Note(TaskEventKind::Setup { message: Name::from(note) });
             self.tell(id, Event::Task { task, event });
@@ -222,7 +218,7 @@ impl Engine {
         self.operations.spawn(async move {
             // What is assigned while this goes on is shown before its first task is started.
             let later = Arc::clone(&shared);
-            let keep = move |alloc: AllocId| known.contains(&alloc) || later.seen(alloc).is_some();
+            let keep = move |alloc: AllocId| known.contains(&alloc) || later.allocs.seen(alloc).is_some();
             let orphans = shared.networks.allocs().into_iter().filter(|alloc| !keep(*alloc));
             let orphans: Vec<AllocId> = orphans.collect();
             shared.drivers.sweep(keep).await;
@@ -275,7 +271,7 @@ fn place<'a>(shared: &'a Shared, alloc: &'a AllocContext, node: &'a Node, canary
         node,
         region: &shared.config.region,
         network: shared.networks.of(alloc.id).and_then(|network| network.status),
-        addresses: shared.seen(alloc.id).map(|seen| seen.addresses).unwrap_or_default(),
+        addresses: shared.allocs.seen(alloc.id).map(|seen| seen.addresses).unwrap_or_default(),
         canary,
         consul: shared.config.consul.is_some(),
     }
@@ -290,7 +286,7 @@ pub(super) fn context(shared: &Shared, assignment: &Assignment, job: &Arc<Job>) 
         index: assignment.index,
         assigned: assignment.assigned.clone(),
         paths: shared.paths(assignment.id),
-        given: shared.given(assignment.id),
+        given: shared.allocs.given(assignment.id),
     }
 }
 

@@ -86,7 +86,7 @@ impl Engine {
                 self.watch(id, &task, false);
             }
             self.act(id, actions);
-            self.shared.show_dir(id, has_dir);
+            self.shared.allocs.show_dir(id, has_dir);
             let stop = self.runners.get(&id).and_then(|runner| runner.stop_told);
             if let Some(no_shutdown_delay) = stop {
                 self.tell(id, Event::Stop { no_shutdown_delay });

@@ -93,7 +93,7 @@ impl Engine {
             }
             Message::Task { id, task, event } => {
                 if event == lifecycle::task::Event::Started {
-                    if self.shared.seen(id).is_some_and(|seen| !seen.addresses.is_empty()) {
+                    if self.shared.allocs.seen(id).is_some_and(|seen| !seen.addresses.is_empty()) {
                         self.renew_offers(id);
                     }
                     self.log(id, &task, "started");
@@ -105,7 +105,7 @@ impl Engine {
                 let slot = self.runners.get(&id).and_then(|runner| runner.tasks.get(&task));
                 if slot.is_some_and(|slot| slot.run == run) {
                     if exit.oom_killed {
-                        self.shared.count_oom_kill(id, &task);
+                        self.shared.allocs.count_oom_kill(id, &task);
                     }
                     self.log(id, &task, &how(&exit));
                     self.tell(id, Event::Task { task, event: lifecycle::task::Event::Exited(exit) });

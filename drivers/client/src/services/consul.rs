@@ -366,7 +366,7 @@ async fn look(
 /// Whether the allocation of a service has a task that runs.
 fn runs(shared: &Shared, service: &str) -> bool {
     let alloc = service.strip_prefix(SERVICE_ID_PREFIX).and_then(|rest| rest.get(..36)?.parse().ok());
-    let seen = alloc.and_then(|alloc| shared.seen(alloc));
+    let seen = alloc.and_then(|alloc| shared.allocs.seen(alloc));
     seen.is_some_and(|seen| seen.tasks.iter().any(|(_, state)| *state == RunState::Running))
 }
 

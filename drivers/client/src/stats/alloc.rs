@@ -103,7 +103,7 @@ pub(crate) async fn alloc(
     alloc: AllocId,
     task: Option<&str>,
 ) -> Option<AllocStats> {
-    let seen = shared.seen(alloc)?;
+    let seen = shared.allocs.seen(alloc)?;
     let node = shared.node.current();
     let mhz = node.resources.cores.first().map_or(0, |core| core.mhz);
     let mut stats = AllocStats { at: clock::now(), ..AllocStats::default() };

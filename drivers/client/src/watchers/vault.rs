@@ -58,7 +58,7 @@ async fn issue(watcher: &Watcher, query: &VaultQuery) -> Result<Issued, RemoteEr
 
 /// Makes the request of a query once.
 pub(crate) async fn read(shared: &Shared, access: &Access, query: &VaultQuery) -> Result<Value, RemoteError> {
-    let _permit = shared.vault_reads.acquire().await;
+    let _permit = shared.throttles.vault_reads.acquire().await;
     let vault = session(shared, access)?;
     let (path, data) = (&query.path, json!(query.data));
     let response = match query.operation {

@@ -1,0 +1,105 @@
+//! Views of the allocations for the other parts of the client, while the engine owns them.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use driver::DriverNetwork;
+use model::{AllocId, Name, RunState, TaskStates};
+
+use crate::credentials::TaskCredentials;
+use crate::task::AllocContext;
+use crate::{AllocWait, TaskCounts};
+
+/// What others may see of an allocation, while the engine owns it.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Seen {
+    /// States of its tasks.
+    pub(crate) tasks: Vec<(Name, RunState)>,
+    /// What has happened to its tasks.
+    pub(crate) counts: BTreeMap<Name, TaskCounts>,
+    /// What it waits for.
+    pub(crate) wait: Option<AllocWait>,
+    /// Whether its directory is there.
+    pub(crate) has_dir: bool,
+    /// What it runs.
+    pub(crate) context: Option<Arc<AllocContext>>,
+    /// Addresses that drivers have given to its tasks.
+    pub(crate) addresses: BTreeMap<Name, DriverNetwork>,
+    /// Identities and secrets of its tasks.
+    given: TaskCredentials,
+}
+
+/// The views of all allocations.
+#[derive(Default)]
+pub(crate) struct AllocViews(Mutex<BTreeMap<AllocId, Seen>>);
+
+impl AllocViews {
+    /// Returns what may be seen of an allocation.
+    pub(crate) fn seen(&self, alloc: AllocId) -> Option<Seen> {
+        self.lock().get(&alloc).cloned()
+    }
+
+    /// Shows the states of an allocation's tasks.
+    pub(crate) fn show_tasks(&self, alloc: AllocId, tasks: &TaskStates) {
+        let mut all = self.lock();
+        let seen = all.entry(alloc).or_default();
+        seen.tasks = tasks.iter().map(|(name, state)| (Name::clone(name), state.state)).collect();
+        for (name, state) in tasks.iter() {
+            let counts = seen.counts.entry(Name::clone(name)).or_default();
+            (counts.restarts, counts.failed) = (state.restarts, state.failed);
+        }
+    }
+
+    /// Shows what an allocation waits for.
+    pub(crate) fn show_wait(&self, alloc: AllocId, wait: Option<AllocWait>) {
+        if let Some(seen) = self.lock().get_mut(&alloc) {
+            seen.wait = wait;
+        }
+    }
+
+    /// Counts that a task was killed for lack of memory.
+    pub(crate) fn count_oom_kill(&self, alloc: AllocId, task: &Name) {
+        if let Some(seen) = self.lock().get_mut(&alloc) {
+            seen.counts.entry(Name::clone(task)).or_default().oom_kills += 1;
+        }
+    }
+
+    /// Returns the place of what the tasks of an allocation are given: always the same one.
+    pub(crate) fn given(&self, alloc: AllocId) -> TaskCredentials {
+        self.lock().entry(alloc).or_default().given.clone()
+    }
+
+    /// Ends what serves the API to tasks, and what renews their tokens and secrets.
+    pub(crate) fn close_sockets(&self) {
+        self.lock().values().for_each(|seen| seen.given.close_all());
+    }
+
+    /// Shows what an allocation runs.
+    pub(crate) fn show_context(&self, context: &Arc<AllocContext>) {
+        self.lock().entry(context.id).or_default().context = Some(Arc::clone(context));
+    }
+
+    /// Returns everything that may be seen.
+    pub(crate) fn all_seen(&self) -> Vec<Seen> {
+        self.lock().values().cloned().collect()
+    }
+
+    /// Shows the address that a driver has given to a task.
+    pub(crate) fn show_address(&self, alloc: AllocId, task: &Name, network: DriverNetwork) {
+        self.lock().entry(alloc).or_default().addresses.insert(Name::clone(task), network);
+    }
+
+    /// Shows whether an allocation's directory is there.
+    pub(crate) fn show_dir(&self, alloc: AllocId, has_dir: bool) {
+        self.lock().entry(alloc).or_default().has_dir = has_dir;
+    }
+
+    /// Shows nothing of an allocation any more.
+    pub(crate) fn hide(&self, alloc: AllocId) {
+        self.lock().remove(&alloc);
+    }
+
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<AllocId, Seen>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

@@ -1,0 +1,33 @@
+//! Contact with the servers, as the session last found it.
+
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use tokio::sync::watch;
+
+use crate::Registration;
+
+/// Where the client stands with its servers.
+pub(crate) struct Contact {
+    pub(crate) registration: watch::Sender<Registration>,
+    /// When a server last heard from this client.
+    heard: Mutex<Option<Instant>>,
+}
+
+impl Default for Contact {
+    fn default() -> Self {
+        Self { registration: watch::Sender::new(Registration::Pending), heard: Mutex::new(None) }
+    }
+}
+
+impl Contact {
+    /// A server has answered a registration or a ping.
+    pub(crate) fn was_heard(&self) {
+        *self.heard.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+    }
+
+    /// How long ago one did.
+    pub(crate) fn last_heard(&self) -> Option<Duration> {
+        self.heard.lock().unwrap_or_else(PoisonError::into_inner).map(|heard| heard.elapsed())
+    }
+}

@@ -1,0 +1,118 @@
+//! Shared state of a client's loops.
+
+mod allocs;
+mod contact;
+mod throttles;
+
+use std::sync::Arc;
+
+use model::AllocId;
+use tokio::sync::watch;
+
+pub(crate) use allocs::Seen;
+
+use self::allocs::AllocViews;
+use self::contact::Contact;
+use self::throttles::Throttles;
+use crate::alloc_dir::AllocPaths;
+use crate::csi;
+use crate::devices::Devices;
+use crate::drivers::Drivers;
+use crate::network::Networks;
+use crate::node_record::NodeRecord;
+use crate::remote::VaultServer;
+use crate::reports::Reports;
+use crate::services::Results;
+use crate::services::consul::Consul;
+use crate::state_db::StateDb;
+use crate::{Config, ServerLink};
+
+/// What the loops of a client share.
+pub(crate) struct Shared {
+    pub(crate) config: Config,
+    pub(crate) node: NodeRecord,
+    pub(crate) drivers: Drivers,
+    pub(crate) devices: Devices,
+    pub(crate) db: StateDb,
+    pub(crate) reports: Reports,
+    pub(crate) link: Arc<dyn ServerLink>,
+    pub(crate) contact: Contact,
+    pub(crate) allocs: AllocViews,
+    pub(crate) throttles: Throttles,
+    pub(crate) checks: Results,
+    pub(crate) consul: Consul,
+    /// Vault, with settings that may be newer than those in `config`.
+    pub(crate) vault: Option<VaultServer>,
+    pub(crate) csi_plugins: csi::Plugins,
+    pub(crate) csi_mounts: csi::Mounts,
+    /// Allocations whose directories are to be removed once nothing is mounted in them.
+    pub(crate) postponed: watch::Sender<Vec<AllocPaths>>,
+    pub(crate) networks: Networks,
+    /// Whether executors of tasks that the servers have forgotten are ours to end: not after the identity was lost.
+    pub(crate) may_sweep: bool,
+    /// Whether the host was started anew since the last agent.
+    pub(crate) rebooted: bool,
+}
+
+/// What a client is made of.
+pub(crate) struct Parts {
+    pub(crate) config: Config,
+    pub(crate) drivers: Drivers,
+    pub(crate) devices: Devices,
+    pub(crate) db: StateDb,
+    pub(crate) link: Arc<dyn ServerLink>,
+    pub(crate) node: NodeRecord,
+    pub(crate) networks: Networks,
+    pub(crate) may_sweep: bool,
+    pub(crate) rebooted: bool,
+}
+
+impl Shared {
+    /// Puts a client's parts together.
+    pub(crate) fn new(parts: Parts) -> Self {
+        let consul = Consul::new(&parts.db);
+        Self {
+            vault: parts.config.vault.clone().map(VaultServer::new),
+            config: parts.config,
+            node: parts.node,
+            drivers: parts.drivers,
+            devices: parts.devices,
+            csi_plugins: csi::Plugins::default(),
+            csi_mounts: csi::Mounts::read(&parts.db),
+            postponed: watch::Sender::default(),
+            db: parts.db,
+            reports: Reports::default(),
+            link: parts.link,
+            contact: Contact::default(),
+            allocs: AllocViews::default(),
+            throttles: Throttles::default(),
+            checks: Results::default(),
+            consul,
+            networks: parts.networks,
+            may_sweep: parts.may_sweep,
+            rebooted: parts.rebooted,
+        }
+    }
+
+    /// Whether this node is simulated.
+    pub(crate) fn is_simulated(&self) -> bool {
+        self.config.sim.is_some()
+    }
+
+    /// Where the files of an allocation are; nowhere on a simulated node.
+    pub(crate) fn paths(&self, alloc: AllocId) -> Option<AllocPaths> {
+        (!self.is_simulated()).then(|| AllocPaths::new(&self.config.alloc_dir, alloc))
+    }
+
+    /// Runs something that blocks on a thread for such; at once where there is nothing to block on.
+    pub(crate) async fn block<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Option<T> {
+        if self.is_simulated() {
+            return Some(work());
+        }
+        let _permit = self.throttles.blocking.acquire().await.ok()?;
+        tokio::task::spawn_blocking(work).await.ok()
+    }
+}

@@ -1,0 +1,38 @@
+//! Throttles of work that all allocations of a node compete for.
+
+use std::sync::Arc;
+
+use tokio::sync::Semaphore;
+
+use crate::remote::Pacer;
+
+/// Directories and lookups that block a thread at the same time.
+const BLOCKING: usize = 8;
+
+/// Allocations whose data is packed for other nodes at the same time.
+const PACKING: usize = 4;
+
+/// Secrets that are read from Vault at the same time.
+const VAULT_READS: usize = 16;
+
+/// Queues and permits.
+pub(crate) struct Throttles {
+    pub(crate) consul_logins: Pacer,
+    pub(crate) vault_logins: Pacer,
+    pub(crate) vault_reads: Semaphore,
+    /// Allocations whose data is being packed.
+    pub(crate) packing: Arc<Semaphore>,
+    pub(super) blocking: Semaphore,
+}
+
+impl Default for Throttles {
+    fn default() -> Self {
+        Self {
+            consul_logins: Pacer::default(),
+            vault_logins: Pacer::default(),
+            vault_reads: Semaphore::new(VAULT_READS),
+            packing: Arc::new(Semaphore::new(PACKING)),
+            blocking: Semaphore::new(BLOCKING),
+        }
+    }
+}
