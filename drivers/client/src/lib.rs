@@ -5,6 +5,17 @@
 //! servers, the *engine* owns every allocation, the *reporter* sends what changed. Simulated nodes ([`SimNode`])
 //! are the same client with the mock driver and without files.
 //!
+//! Modules import only from earlier lines of this list, and from their left:
+//!
+//! 1. `background`, `clock`, `identity`, `lock`, `outage`, `progress`, `redaction`, `setup_error`, `alloc_dir`
+//! 2. `message`, `notes`, `server_link`, `reports`, `foreign`, `node_record`, `tls`, `http`, `remote`
+//! 3. `config`, `driver_table`, `drivers`, `devices`
+//! 4. `shared`, `state_db`, `task`, `credentials`, `templates`, `watchers`, `services`, `network`, `csi`
+//! 5. `setup`, `postponed`, `stats`, `gc`, `migrate`, `volumes`, `node`, `external`, `sweep`
+//! 6. `session`, `engine`, `client`, `start`
+//!
+//! The exception is line 4, whose modules import each other: `Shared` holds their state, and `state_db` their records.
+//!
 //! Must never do: decide what a task does next (the machines do), speak a network protocol (`net/agent` does), touch
 //! a file, group or process outside the directories and the cgroup of its configuration.
 
