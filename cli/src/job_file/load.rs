@@ -7,7 +7,7 @@ use std::io::Read as _;
 use std::path::Path;
 
 use api::{Client, Submission};
-use jobspec::{Diagnostics, Format, Given, Inputs, Limits, RenderStyle, Source};
+use jobspec::{Diagnostics, Format, Inputs, Limits, RenderStyle, Source, SuppliedVariables};
 use serde_json::Value;
 
 use super::JobFileArgs;
@@ -77,7 +77,12 @@ impl JobFile {
 }
 
 /// Makes what is sent along with the job: its text, and what its variables were given.
-fn submission(source: String, json: bool, mut variables: Vec<String>, given: &Given) -> Submission {
+fn submission(
+    source: String,
+    json: bool,
+    mut variables: Vec<String>,
+    given: &SuppliedVariables,
+) -> Submission {
     variables.extend(given.complex.iter().map(|(name, value)| format!("{name} = {value}")));
     Submission {
         source,

@@ -21,9 +21,9 @@ pub const MOST: usize = 1_200;
 pub const MOST_OF_ONE: u32 = 120;
 const MINUTE: Nanos = Nanos::from_mins(1);
 
-/// What a host wants to be.
+/// The role that a joining host asks for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Wanted {
+pub enum RequestedRole {
     /// Run tasks.
     Client,
     /// Vote, and hold the state and the root keys.
@@ -45,7 +45,7 @@ pub enum GossipKey {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Applicant {
     /// What it wants to be.
-    pub wanted: Wanted,
+    pub wanted: RequestedRole,
     /// Where it calls from, as the socket says.
     pub address: IpAddr,
     /// What it has shown.
@@ -117,11 +117,11 @@ impl AdmissionRules {
             return Err(Refusal::Address(applicant.address.to_canonical()));
         }
         match (applicant.wanted, applicant.key) {
-            (Wanted::Client, _) => Ok(Grounds::Network),
-            (Wanted::Server, GossipKey::Proven) => Ok(Grounds::GossipKey),
-            (Wanted::Server, GossipKey::Other) => Err(Refusal::GossipKey),
-            (Wanted::Server, GossipKey::None) if acls => Err(Refusal::AclsOn),
-            (Wanted::Server, GossipKey::None) => Ok(Grounds::AclsOff),
+            (RequestedRole::Client, _) => Ok(Grounds::Network),
+            (RequestedRole::Server, GossipKey::Proven) => Ok(Grounds::GossipKey),
+            (RequestedRole::Server, GossipKey::Other) => Err(Refusal::GossipKey),
+            (RequestedRole::Server, GossipKey::None) if acls => Err(Refusal::AclsOn),
+            (RequestedRole::Server, GossipKey::None) => Ok(Grounds::AclsOff),
         }
     }
 }
@@ -198,8 +198,8 @@ pub fn follows_call(told: &[IpAddr], caller: IpAddr) -> bool {
 /// Whether the authority that an agent has seen first binds it still. In another region it is a new agent, and so is a client
 /// that has become a server: it may found a cluster of its own.
 #[must_use]
-pub const fn is_bound(was: Wanted, is: Wanted, same_region: bool) -> bool {
-    same_region && !matches!((was, is), (Wanted::Client, Wanted::Server))
+pub const fn is_bound(was: RequestedRole, is: RequestedRole, same_region: bool) -> bool {
+    same_region && !matches!((was, is), (RequestedRole::Client, RequestedRole::Server))
 }
 
 #[cfg(test)]
@@ -236,9 +236,9 @@ mod tests {
                 Err(Refusal::Address(_)) => "-".to_owned(),
                 Err(refusal) => format!("no: {refusal:?}"),
             };
-            let mut cells = vec![said(Wanted::Client, GossipKey::None, true)];
+            let mut cells = vec![said(RequestedRole::Client, GossipKey::None, true)];
             for key in [GossipKey::Proven, GossipKey::Other, GossipKey::None] {
-                cells.extend([false, true].map(|acls| said(Wanted::Server, key, acls)));
+                cells.extend([false, true].map(|acls| said(RequestedRole::Server, key, acls)));
             }
             cells.dedup();
             table += &format!("{address}: {}\n", cells.join(", "));
@@ -274,7 +274,7 @@ mod tests {
 
     #[test]
     fn a_former_client_may_found_a_cluster() {
-        use Wanted::{Client, Server};
+        use RequestedRole::{Client, Server};
         assert!(!is_bound(Client, Server, true));
         assert!(
             is_bound(Client, Client, true)

@@ -16,9 +16,9 @@ pub const DEFAULT_AUDIENCE: &str = "nomadproject.io";
 /// Name of the identity that every task has.
 pub const DEFAULT_IDENTITY: &str = "default";
 
-/// Whose identity is wanted: that of a task, or of a service of the group or a task.
+/// A request for the identity of a task, or of a service of the group or of a task.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Wanted<'a> {
+pub struct IdentityRequest<'a> {
     /// The task; none for a service of the group.
     pub task: &'a str,
     /// The service; none for the task itself.
@@ -69,7 +69,11 @@ pub struct Signer<'a> {
 ///
 /// # Errors
 /// The job has no such task, service or identity.
-pub fn claims(alloc: &Alloc, wanted: &Wanted<'_>, signer: Signer<'_>) -> Result<Claims, IdentityError> {
+pub fn claims(
+    alloc: &Alloc,
+    wanted: &IdentityRequest<'_>,
+    signer: Signer<'_>,
+) -> Result<Claims, IdentityError> {
     let job = &alloc.job;
     let holder = if wanted.service.is_empty() { wanted.task } else { wanted.service };
     let unknown =
@@ -120,7 +124,7 @@ pub(crate) fn name_of(job: &Job) -> &str {
 }
 
 /// The identity as the job describes it; every task has a default one.
-fn identity_of(alloc: &Alloc, wanted: &Wanted<'_>) -> Option<Identity> {
+fn identity_of(alloc: &Alloc, wanted: &IdentityRequest<'_>) -> Option<Identity> {
     let group = alloc.job.group(&alloc.group)?;
     let task = if wanted.task.is_empty() { None } else { Some(group.task(wanted.task)?) };
     if !wanted.service.is_empty() {

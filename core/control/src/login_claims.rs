@@ -3,7 +3,7 @@
 use model::{Alloc, CONSUL_IDENTITY, Integrations, Node, VAULT_IDENTITY};
 use serde_json::Value;
 
-use crate::identity::{Wanted, name_of};
+use crate::identity::{IdentityRequest, name_of};
 
 /// A workload that an identity is signed for.
 #[derive(Clone, Copy)]
@@ -13,7 +13,7 @@ pub struct Subject<'a> {
     /// The node that runs it.
     pub node: &'a Node,
     /// Its task or service, and the identity.
-    pub wanted: &'a Wanted<'a>,
+    pub wanted: &'a IdentityRequest<'a>,
 }
 
 impl Subject<'_> {

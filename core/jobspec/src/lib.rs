@@ -36,5 +36,5 @@ pub use limits::Limits;
 pub use parse::{Parsed, parse};
 pub use source::{Format, Position, Source, SourceMap};
 pub use span::{FileId, Span};
-pub use variables::{Given, Inputs};
+pub use variables::{Inputs, SuppliedVariables};
 pub use write::{WriteError, shorten, write_job};

@@ -16,7 +16,8 @@ use crate::source::{Format, Source, SourceMap, without_mark};
 use crate::span::FileId;
 use crate::syntax::{Body, read_body};
 use crate::variables::{
-    Given, InputTexts, Inputs, assign_variables, declare_variables, resolve_locals, validate_variables,
+    InputTexts, Inputs, SuppliedVariables, assign_variables, declare_variables, resolve_locals,
+    validate_variables,
 };
 
 /// An accepted job file.
@@ -27,7 +28,7 @@ pub struct Parsed {
     /// Findings that do not refuse the job.
     pub warnings: Vec<Diagnostic>,
     /// What flags and the environment gave to its variables.
-    pub given: Given,
+    pub given: SuppliedVariables,
     /// The texts that the warnings point into.
     pub sources: SourceMap,
 }
@@ -179,7 +180,7 @@ fn parse_api_json(source: Source, limits: Limits) -> Result<Parsed, Diagnostics>
         object.iter().find(|(name, value)| name.eq_ignore_ascii_case("job") && value.is_object())
     });
     match JobDraft::from_json(wrapped.map_or(&json, |(_, job)| job)) {
-        Ok(job) => Ok(Parsed { job, warnings: Vec::new(), given: Given::default(), sources }),
+        Ok(job) => Ok(Parsed { job, warnings: Vec::new(), given: SuppliedVariables::default(), sources }),
         Err(error) => Err(refuse(Diagnostic::global("Invalid job", sentence(&error.to_string())), sources)),
     }
 }

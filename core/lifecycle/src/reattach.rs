@@ -19,9 +19,9 @@ use model::{Name, RunState, TaskEventKind, TaskState, TaskStates, Timestamp};
 use crate::restart::RestartWindow;
 use crate::task::{Action, TaskMachine, TaskRules};
 
-/// What was found of a task that an earlier agent recorded.
+/// The result of trying to recover a task that an earlier agent recorded.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Found {
+pub enum TaskRecovery {
     /// The driver took it over; if it has ended meanwhile, [`crate::task::Event::Exited`] follows.
     Recovered,
     /// There is a handle, but nothing of the task runs any more and nobody knows how it ended.
@@ -61,7 +61,7 @@ pub fn reattach(
     now: Timestamp,
     rules: TaskRules,
     recorded: RecordedTask,
-    found: Found,
+    found: TaskRecovery,
 ) -> (TaskMachine, Vec<Action>) {
     let RecordedTask { state: recorded, restarts } = recorded;
     if recorded.state == RunState::Dead {
@@ -74,7 +74,7 @@ pub fn reattach(
         TaskMachine::restored(rules.clone(), recorded, restarts)
     };
     match found {
-        Found::Recovered => {
+        TaskRecovery::Recovered => {
             let mut recorded = recorded;
             recorded.state = RunState::Running;
             if recorded.started_at.is_never() {
@@ -87,11 +87,11 @@ pub fn reattach(
             }
             (machine, Vec::new())
         }
-        Found::Lost { message, .. } => lost(now, with(RunState::Pending), message),
-        Found::NoHandle if was_running => {
+        TaskRecovery::Lost { message, .. } => lost(now, with(RunState::Pending), message),
+        TaskRecovery::NoHandle if was_running => {
             lost(now, with(RunState::Pending), Name::from("no handle of the task was recorded"))
         }
-        Found::NoHandle => (with(RunState::Pending), Vec::new()),
+        TaskRecovery::NoHandle => (with(RunState::Pending), Vec::new()),
     }
 }
 

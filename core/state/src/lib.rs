@@ -18,7 +18,7 @@ pub mod columns;
 mod decoder;
 mod excerpt;
 mod over_committed;
-mod own_scores;
+mod shared_metrics;
 mod snapshot;
 pub mod snapshot_format;
 mod store;

@@ -6,7 +6,7 @@
 use model::{Alloc, Node, NodeId};
 
 use crate::State;
-use crate::columns::{Held, HeldPort, Room};
+use crate::columns::{ExclusiveResources, HeldPort, Room};
 
 impl State {
     /// Ready nodes whose allocations use more than there is, in any dimension. Plans that were verified never
@@ -30,7 +30,7 @@ impl State {
     /// Counts anew, without what is to stop.
     fn is_over(&self, node: &Node) -> bool {
         let staying = || self.allocs_on_node(node.id).filter(|alloc| !alloc.is_terminal());
-        let mut held = Held::default();
+        let mut held = ExclusiveResources::default();
         let (mut used, mut count) = (Room::default(), 0);
         for alloc in staying() {
             held.count(alloc, true);
@@ -43,7 +43,7 @@ impl State {
     }
 }
 
-fn is_shared(held: &Held, may_share: impl Fn(&HeldPort) -> bool) -> bool {
+fn is_shared(held: &ExclusiveResources, may_share: impl Fn(&HeldPort) -> bool) -> bool {
     held.ports.iter().any(|port| port.count > 1 && !may_share(port))
         || held.cores.iter().any(|core| core.1 > 1)
         || held.devices.iter().any(|device| device.count > 1)

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use control::identity::{self, IdentityError, Signer, Wanted, Workload};
+use control::identity::{self, IdentityError, IdentityRequest, Signer, Workload};
 use control::login_claims::Subject;
 use keyring::{KeyringError, TokenError, key_of_token, verify_token};
 use model::link::MAX_IDENTITIES;
@@ -65,7 +65,8 @@ impl Local {
                 now: now(),
                 id: random(),
             };
-            let wanted = Wanted { task: &name.task, service: &name.service, identity: &name.identity };
+            let wanted =
+                IdentityRequest { task: &name.task, service: &name.service, identity: &name.identity };
             let mut claims = identity::claims(alloc, &wanted, signer)?;
             if let Some(node) = state.node(node) {
                 Subject { alloc, node, wanted: &wanted }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use control::identity::{Claims, Signer, Wanted, claims, workload_of};
+use control::identity::{Claims, IdentityRequest, Signer, claims, workload_of};
 use model::{AllocId, ClientStatus, Identity, Nanos, Timestamp};
 use serde_json::{Value, json};
 use state::{Builder, State};
@@ -34,7 +34,7 @@ fn signed_at(state: &State, alloc: AllocId, identity: &str, seconds: i64) -> Opt
     let now = Timestamp(Nanos::from_secs(seconds).0);
     let id = seconds.unsigned_abs().into();
     let signer = Signer { region: "global", issuer: None, now, id };
-    claims(state.alloc(alloc)?, &Wanted { task: "web", service: "", identity }, signer).ok()
+    claims(state.alloc(alloc)?, &IdentityRequest { task: "web", service: "", identity }, signer).ok()
 }
 
 #[test]

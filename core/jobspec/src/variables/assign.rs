@@ -14,7 +14,7 @@ use crate::values::{Kind, Value, convert};
 use text::nearest_name;
 
 use super::declare::{Declaration, forbid_references};
-use super::inputs::{Given, Inputs};
+use super::inputs::{Inputs, SuppliedVariables};
 
 /// The value of a variable and where it was given.
 pub(crate) struct Assignment {
@@ -49,7 +49,7 @@ pub(crate) struct Assignments {
     /// Variables that were given a value which does not fit; they are not unset.
     pub(crate) refused: BTreeSet<Rc<str>>,
     /// What flags and the environment gave.
-    pub(crate) given: Given,
+    pub(crate) given: SuppliedVariables,
 }
 
 /// Returns the value of every variable that has one.
@@ -58,7 +58,11 @@ pub(crate) fn assign_variables(
     texts: &InputTexts<'_>,
     evaluator: &Evaluator<'_>,
 ) -> Assignments {
-    let found = Assignments { values: BTreeMap::new(), refused: BTreeSet::new(), given: Given::default() };
+    let found = Assignments {
+        values: BTreeMap::new(),
+        refused: BTreeSet::new(),
+        given: SuppliedVariables::default(),
+    };
     let mut assigner = Assigner { declared, texts, evaluator, found };
     assigner.defaults();
     let (environment, flags) = (&texts.inputs.env_vars, &texts.inputs.vars);

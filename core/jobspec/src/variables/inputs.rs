@@ -21,9 +21,9 @@ pub struct Inputs {
     pub seed: [u8; 32],
 }
 
-/// What flags and the environment gave to variables that the job declares; a flag stands for both.
+/// Values that flags and the environment supply for declared variables; a flag overrides the environment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Given {
+pub struct SuppliedVariables {
     /// Texts of variables that are strings, numbers or booleans, by name.
     pub simple: BTreeMap<String, String>,
     /// Expressions of all other variables, by name.

@@ -14,7 +14,7 @@ use crate::Phase;
 use crate::health::{HealthInput, HealthMachine, Unhealthy};
 use crate::hook_order::may_start;
 use crate::offer::{CheckTrack, Offer};
-use crate::reattach::{Found, Recorded, RecordedTask, reattach};
+use crate::reattach::{Recorded, RecordedTask, TaskRecovery, reattach};
 use crate::restart::RestartWindow;
 use crate::task::{self, EXPIRED, StopCause, TaskMachine};
 
@@ -67,7 +67,7 @@ impl AllocMachine {
         now: Timestamp,
         rules: AllocRules,
         mut recorded: Recorded,
-        mut found: BTreeMap<Name, Found>,
+        mut found: BTreeMap<Name, TaskRecovery>,
     ) -> (Self, Vec<Action>) {
         let mut actions = Vec::new();
         let mut started = false;
@@ -75,8 +75,8 @@ impl AllocMachine {
         for task in rules.tasks() {
             let name = task.name.clone();
             let state = recorded.tasks.remove(&name).unwrap_or_else(TaskState::pending);
-            let found = found.remove(&name).unwrap_or(Found::NoHandle);
-            started |= state.state != RunState::Pending || found != Found::NoHandle;
+            let found = found.remove(&name).unwrap_or(TaskRecovery::NoHandle);
+            started |= state.state != RunState::Pending || found != TaskRecovery::NoHandle;
             let recorded = RecordedTask { state, restarts: recorded.restarts.remove(&name) };
             let (machine, first) = reattach(now, task, recorded, found);
             actions.extend(first.into_iter().map(|action| Action::Task { task: name.clone(), action }));

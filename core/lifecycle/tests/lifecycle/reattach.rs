@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use expect_test::expect;
-use lifecycle::reattach::Found;
+use lifecycle::reattach::TaskRecovery;
 use model::{Name, RunState, TaskState, TaskStates};
 
 use crate::script::{check_restored, task, with_tasks};
@@ -14,7 +14,7 @@ fn recorded(state: RunState) -> TaskStates {
     TaskStates::from([(Name::from("web"), task)])
 }
 
-fn found(found: Found) -> BTreeMap<Name, Found> {
+fn found(found: TaskRecovery) -> BTreeMap<Name, TaskRecovery> {
     BTreeMap::from([(Name::from("web"), found)])
 }
 
@@ -24,7 +24,7 @@ fn a_task_that_is_found_goes_on() {
     check_restored(
         &job,
         recorded(RunState::Running),
-        found(Found::Recovered),
+        found(TaskRecovery::Recovered),
         "5s stop
          6s web exit 0",
         expect![[r#"
@@ -46,7 +46,7 @@ fn a_task_that_died_with_its_agent_is_started_again_whatever_its_policy_says() {
     check_restored(
         &job,
         recorded(RunState::Running),
-        found(Found::Lost { message: Name::from("its process is gone"), rebooted: false }),
+        found(TaskRecovery::Lost { message: Name::from("its process is gone"), rebooted: false }),
         "30s web prepared
          30s web started",
         expect![[r#"
@@ -68,7 +68,7 @@ fn a_reboot_of_the_host_is_no_fault_of_the_task() {
     check_restored(
         &job,
         recorded(RunState::Running),
-        found(Found::Lost { message: Name::from("the host was rebooted"), rebooted: true }),
+        found(TaskRecovery::Lost { message: Name::from("the host was rebooted"), rebooted: true }),
         "1s prepared
          1s web prepared
          1s web started",

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use expect_test::Expect;
 use lifecycle::alloc::{Action, AllocMachine, AllocRules, Event};
 use lifecycle::offer::Offer;
-use lifecycle::reattach::{Found, Recorded};
+use lifecycle::reattach::{Recorded, TaskRecovery};
 use lifecycle::task::{self, Exit};
 use model::{AllocUpdate, Job, Lifecycle, Name, Nanos, Task, TaskEventKind, TaskStates, Timestamp};
 
@@ -96,11 +96,11 @@ pub(crate) fn check_offers(job: &Arc<Job>, offers: Vec<Offer>, script: &str, exp
 pub(crate) fn check_restored(
     job: &Arc<Job>,
     recorded: TaskStates,
-    found: BTreeMap<Name, Found>,
+    found: BTreeMap<Name, TaskRecovery>,
     script: &str,
     expected: Expect,
 ) {
-    let rebooted = found.values().any(|found| matches!(found, Found::Lost { rebooted: true, .. }));
+    let rebooted = found.values().any(|found| matches!(found, TaskRecovery::Lost { rebooted: true, .. }));
     let recorded = Recorded { tasks: recorded, restarts: BTreeMap::new(), rebooted };
     let (machine, actions) = AllocMachine::restore(BEGIN, rules(job), recorded, found);
     expected.assert_eq(&Run::new(machine, &actions).play(script));
@@ -114,7 +114,7 @@ pub(crate) fn check_taken_over(job: &Arc<Job>, script: &str, later: &str, expect
     let state =
         |task: &Task| Some((Name::from(task.name.as_str()), run.machine.task(&task.name)?.state().clone()));
     let tasks: TaskStates = job.task_groups[0].tasks.iter().filter_map(state).collect();
-    let found = tasks.iter().map(|(name, _)| (name.clone(), Found::Recovered)).collect();
+    let found = tasks.iter().map(|(name, _)| (name.clone(), TaskRecovery::Recovered)).collect();
     let recorded = Recorded { tasks, restarts: run.machine.restart_windows(), rebooted: false };
     let (machine, actions) = AllocMachine::restore(run.now, rules(job), recorded, found);
     let mut second = Run::new(machine, &actions);

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use model::{Alloc, GroupAsk, Job, Node, NodeId, Spread};
 use state::State;
 
-/// What one node holds.
+/// Resources in use on one node.
 #[derive(Debug, Clone, Default)]
-struct Held {
+struct NodeUsage {
     cpu_mhz: u64,
     memory_mb: u64,
     disk_mb: u64,
@@ -28,7 +28,7 @@ pub(crate) struct Reference<'a> {
     job: &'a Job,
     ask: GroupAsk,
     algorithm: &'a str,
-    held: BTreeMap<NodeId, Held>,
+    held: BTreeMap<NodeId, NodeUsage>,
     /// Allocations of the job by what a rule may look at, and its value.
     counts: BTreeMap<(&'static str, String), u32>,
 }
@@ -98,7 +98,7 @@ impl<'a> Reference<'a> {
         self.hold(node, job, true);
     }
 
-    fn held(&self, node: &Node) -> Held {
+    fn held(&self, node: &Node) -> NodeUsage {
         self.held.get(&node.id).cloned().unwrap_or_default()
     }
 

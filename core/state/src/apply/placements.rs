@@ -12,7 +12,7 @@ use model::{
 
 use super::Change;
 use crate::State;
-use crate::own_scores::OwnScores;
+use crate::shared_metrics::SharedMetrics;
 use crate::txn::Txn;
 
 impl Txn<'_> {
@@ -36,7 +36,7 @@ impl Txn<'_> {
     fn place_run(&mut self, plan: &Plan, run: &PlacementRun) {
         let Some(job) = self.state.job_version(&plan.job, run.job_version).cloned() else { return };
         let shared = Shared::new(self, plan, run, job);
-        let mut own_scores = OwnScores::default();
+        let mut own_scores = SharedMetrics::default();
         let mut canaries = Vec::new();
         let mut seen = BTreeSet::new();
         let mut allocs = Vec::with_capacity(run.placements.len());

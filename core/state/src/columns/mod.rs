@@ -13,14 +13,14 @@
 //! Quantities are whole MHz, MB and Mbit/s as `i32`; capacities beyond 2³¹−1 count as that.
 
 mod chunk;
-mod held;
-mod keep;
+mod exclusive;
 mod memo;
 mod node_columns;
 mod room;
+mod update;
 
 pub use chunk::{CHUNK, NodeChunk, RoomColumns};
-pub use held::{Held, HeldDevice, HeldPort};
+pub use exclusive::{ExclusiveResources, HeldDevice, HeldPort};
 pub use memo::Memo;
 pub use node_columns::{NodeColumns, NodeRow};
 pub use room::Room;

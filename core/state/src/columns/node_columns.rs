@@ -5,7 +5,7 @@ use std::sync::Arc;
 use imbl::{OrdMap, OrdSet};
 use model::{Alloc, Node, NodeId};
 
-use super::{CHUNK, Held, Memo, NodeChunk, Room};
+use super::{CHUNK, ExclusiveResources, Memo, NodeChunk, Room};
 
 /// The columns of all nodes of a region. Cheap to clone: chunks are shared until they change.
 #[derive(Debug, Clone, Default)]
@@ -13,7 +13,7 @@ pub struct NodeColumns {
     chunks: Vec<Arc<NodeChunk>>,
     slots: OrdMap<NodeId, u32>,
     free: OrdSet<u32>,
-    held: OrdMap<NodeId, Arc<Held>>,
+    held: OrdMap<NodeId, Arc<ExclusiveResources>>,
     /// Nodes on which something is held twice.
     contested: OrdSet<NodeId>,
     memo: Memo,
@@ -109,12 +109,12 @@ impl NodeColumns {
 
     /// Ports, cores, devices and volumes in use on a node; none if nothing of the kind is.
     #[must_use]
-    pub fn held(&self, id: NodeId) -> Option<&Held> {
+    pub fn held(&self, id: NodeId) -> Option<&ExclusiveResources> {
         self.held.get(&id).map(AsRef::as_ref)
     }
 
     /// Every node of which something is held, in the order of their ids.
-    pub fn all_held(&self) -> impl Iterator<Item = (NodeId, &Held)> {
+    pub fn all_held(&self) -> impl Iterator<Item = (NodeId, &ExclusiveResources)> {
         self.held.iter().map(|(id, held)| (*id, &**held))
     }
 
@@ -187,7 +187,7 @@ impl NodeColumns {
         let chunk = Arc::make_mut(&mut self.chunks[chunk]);
         chunk.used.add(row, room);
         chunk.allocs[row] += 1;
-        if Held::concerns(alloc) {
+        if ExclusiveResources::concerns(alloc) {
             let held = Arc::make_mut(self.held.entry(alloc.node).or_default());
             held.count(alloc, true);
             if held.is_contested() {
@@ -203,7 +203,7 @@ impl NodeColumns {
         let chunk = Arc::make_mut(&mut self.chunks[chunk]);
         chunk.used.subtract(row, room);
         chunk.allocs[row] = chunk.allocs[row].saturating_sub(1);
-        if Held::concerns(alloc)
+        if ExclusiveResources::concerns(alloc)
             && let Some(held) = self.held.get_mut(&alloc.node)
         {
             let held = Arc::make_mut(held);

@@ -15,7 +15,6 @@
 //! Checksums and files are the caller's. A state that needs a feature level beyond this version's is refused by number.
 
 mod acl_row;
-mod ahead;
 mod alloc_row;
 mod census;
 mod frame;
@@ -23,6 +22,7 @@ mod hash;
 #[cfg(test)]
 mod names;
 mod read;
+mod read_ahead;
 mod write;
 
 pub use census::{Census, census};

@@ -8,14 +8,14 @@ use model::{
     NodePool, PassMetrics, RootKey, Variable, VolumeClaim,
 };
 
-use super::ahead::each_frame;
 use super::alloc_row::{
     AllocRow, EndRow, JobPlace, JobRecordRow, JobRow, PieceRow, RootRow, ServicesRow, SubmissionRow,
     SummaryRow,
 };
 use super::frame::{Frame, Kind, read_start};
+use super::read_ahead::each_frame;
 use crate::apply::Restoring;
-use crate::own_scores::OwnScores;
+use crate::shared_metrics::SharedMetrics;
 use crate::store::Indexes;
 use crate::tables::{AllocLoader, parent_of};
 use crate::{FEATURE_LEVEL, State};
@@ -110,7 +110,7 @@ struct Reader {
     jobs: Vec<(JobKey, Arc<Job>)>,
     /// Passes, each with the metrics that allocations without scores share.
     passes: Vec<Arc<AllocMetric>>,
-    own_scores: OwnScores,
+    own_scores: SharedMetrics,
     allocs: AllocLoader,
     complete: bool,
 }

@@ -7,7 +7,7 @@ use driver::{RecoverError, TaskHandle};
 use executor::chain;
 use lifecycle::AllocMachine;
 use lifecycle::alloc::{Action, Event};
-use lifecycle::reattach::{self, Found};
+use lifecycle::reattach::{self, TaskRecovery};
 use model::{AllocId, Name};
 
 use super::operate::learn_address;
@@ -20,7 +20,7 @@ use crate::state_db::Recorded;
 /// An allocation that was recorded, and what the drivers found of its tasks.
 pub(crate) struct Restored {
     recorded: Recorded,
-    found: BTreeMap<Name, Found>,
+    found: BTreeMap<Name, TaskRecovery>,
 }
 
 /// An allocation that the engine knows again, and what is to be done for it.
@@ -44,7 +44,9 @@ pub(crate) async fn recover(shared: &Shared, recorded: Vec<Recorded>) -> Vec<Res
             let unrecorded = || shared.drivers.find(&task.driver, &context.task_id(&task.name));
             if let Some(handle) = recorded.handles.get(&name).cloned().or_else(unrecorded) {
                 let recovered = recover_task(shared, &handle).await;
-                if let (Found::Recovered, Some(driver)) = (&recovered, shared.drivers.get(&handle.driver)) {
+                if let (TaskRecovery::Recovered, Some(driver)) =
+                    (&recovered, shared.drivers.get(&handle.driver))
+                {
                     learn_address(shared, &context, &name, &*driver).await;
                 }
                 found.insert(name, recovered);
@@ -56,21 +58,26 @@ pub(crate) async fn recover(shared: &Shared, recorded: Vec<Recorded>) -> Vec<Res
 }
 
 /// Asks a driver for one task.
-pub(super) async fn recover_task(shared: &Shared, handle: &TaskHandle) -> Found {
-    let lost = |message: String| Found::Lost { message: Name::from(message), rebooted: shared.rebooted };
+pub(super) async fn recover_task(shared: &Shared, handle: &TaskHandle) -> TaskRecovery {
+    let lost =
+        |message: String| TaskRecovery::Lost { message: Name::from(message), rebooted: shared.rebooted };
     let Some(driver) = shared.drivers.get(&handle.driver) else {
         return lost(format!("driver {:?} is not available on this node any more", handle.driver));
     };
     match driver.recover(handle).await {
-        Ok(()) => Found::Recovered,
+        Ok(()) => TaskRecovery::Recovered,
         Err(RecoverError::Lost { reason, .. }) => lost(reason),
         Err(error @ RecoverError::Handle(_)) => lost(chain(&error)),
     }
 }
 
 /// The tasks that a driver holds again.
-pub(super) fn recovered(found: &BTreeMap<Name, Found>) -> Vec<Name> {
-    found.iter().filter(|(_, found)| **found == Found::Recovered).map(|(task, _)| Name::clone(task)).collect()
+pub(super) fn recovered(found: &BTreeMap<Name, TaskRecovery>) -> Vec<Name> {
+    found
+        .iter()
+        .filter(|(_, found)| **found == TaskRecovery::Recovered)
+        .map(|(task, _)| Name::clone(task))
+        .collect()
 }
 
 impl Engine {

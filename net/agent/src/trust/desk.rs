@@ -6,7 +6,7 @@ use std::net::IpAddr;
 use std::sync::PoisonError;
 use std::time::SystemTime;
 
-use control::admission::{Applicant, GossipKey, Grounds, Wanted, follows_call};
+use control::admission::{Applicant, GossipKey, Grounds, RequestedRole, follows_call};
 use futures::future::join_all;
 use wire::endpoint::Newcomer;
 use wire::{Role, with_causes};
@@ -85,8 +85,8 @@ impl Trust {
             ));
         }
         let wanted = match role {
-            Role::Server => Wanted::Server,
-            Role::Client => Wanted::Client,
+            Role::Server => RequestedRole::Server,
+            Role::Client => RequestedRole::Client,
             Role::Cli => {
                 return Err("certificates of command lines are made by 'nomadctl tls cert create'".to_owned());
             }
@@ -102,7 +102,8 @@ impl Trust {
             false => GossipKey::Other,
         };
         let applicant = Applicant { wanted, address, key };
-        let acls = wanted == Wanted::Server && key == GossipKey::None && self.asks_for_tokens().await?;
+        let acls =
+            wanted == RequestedRole::Server && key == GossipKey::None && self.asks_for_tokens().await?;
         let grounds = self.rules.decide(&applicant, acls).map_err(|refusal| refusal.to_string())?;
         let mut pace = self.pace.lock().unwrap_or_else(PoisonError::into_inner);
         pace.admit(address, SystemTime::now().into()).map_err(|refusal| refusal.to_string())?;
@@ -112,7 +113,7 @@ impl Trust {
         request.unproven = grounds == Grounds::AclsOff;
         request.additional_addresses.extend((!address.is_loopback()).then_some(address));
         let certificate = ca.sign(&application.request, &request, SystemTime::now());
-        let door = application.door.as_ref().filter(|_| wanted == Wanted::Server);
+        let door = application.door.as_ref().filter(|_| wanted == RequestedRole::Server);
         let sealed = door.map(|door| keyring.hand_over_authority(door)).transpose();
         let mut certified = Certified {
             certificate: certificate.map_err(|error| failed(&error))?,

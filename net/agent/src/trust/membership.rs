@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use control::admission::{Wanted, is_bound};
+use control::admission::{RequestedRole, is_bound};
 use serde::{Deserialize, Serialize};
 use wire::ca::CertInfo;
 use wire::{Credentials, Region, Role};
@@ -51,10 +51,10 @@ pub(crate) fn certificates(text: &str) -> Option<(String, String)> {
     Some((kept.certificate, kept.authority))
 }
 
-const fn wanted(role: Role) -> Wanted {
+const fn wanted(role: Role) -> RequestedRole {
     match role {
-        Role::Server => Wanted::Server,
-        Role::Client | Role::Cli => Wanted::Client,
+        Role::Server => RequestedRole::Server,
+        Role::Client | Role::Cli => RequestedRole::Client,
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use control::admission::{AdmissionRules, Applicant, GossipKey, Inviter, Wanted, may_invite};
+use control::admission::{AdmissionRules, Applicant, GossipKey, Inviter, RequestedRole, may_invite};
 use control::rollover::{Authorities, Holding, Stage};
 use http::{HeaderMap, HeaderValue, Method, header};
 use http_api::Guard;
@@ -16,7 +16,7 @@ const PRIVATE: &str = "10.0.0.7";
 const ELSEWHERE: &str = "203.0.113.9";
 
 /// What becomes of a host, while ACLs are off or have nobody's token, and afterwards.
-fn joins(wanted: Wanted, address: &str, key: GossipKey) -> [&'static str; 2] {
+fn joins(wanted: RequestedRole, address: &str, key: GossipKey) -> [&'static str; 2] {
     let rules = AdmissionRules { networks: vec!["198.51.100.0/24".parse().unwrap()] };
     let applicant = Applicant { wanted, address: address.parse().unwrap(), key };
     [false, true].map(|acls| if rules.decide(&applicant, acls).is_ok() { "joins" } else { "refused" })
@@ -64,7 +64,7 @@ fn shows(is_member: bool, age: Duration, is_old: bool) -> [&'static str; 2] {
 #[test]
 fn the_manual_says_who_gets_in() {
     use GossipKey::{None as Nothing, Other, Proven};
-    use Wanted::{Client, Server};
+    use RequestedRole::{Client, Server};
     const DAY: Duration = Duration::from_secs(24 * 3_600);
     let rows = [
         ("client", "a private network", "nothing", joins(Client, PRIVATE, Nothing)),

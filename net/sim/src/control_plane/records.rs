@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lifecycle::reattach::{Found, Recorded};
+use lifecycle::reattach::{Recorded, TaskRecovery};
 use lifecycle::restart::RestartWindow;
 use model::link::Assignment;
 use model::{AllocId, Job, Name, TaskStates};
@@ -35,11 +35,13 @@ impl Record {
     }
 
     /// What the next agent begins with; `runs` says whether the process, or what is left of it, is there.
-    pub(super) fn recorded(&self, runs: bool, rebooted: bool) -> (Recorded, BTreeMap<Name, Found>) {
+    pub(super) fn recorded(&self, runs: bool, rebooted: bool) -> (Recorded, BTreeMap<Name, TaskRecovery>) {
         let (tasks, restarts) = (self.tasks.clone(), self.restarts.clone());
         let found = match (runs, self.started) {
-            (true, _) => Some(Found::Recovered),
-            (false, true) => Some(Found::Lost { message: Name::from("its process is gone"), rebooted }),
+            (true, _) => Some(TaskRecovery::Recovered),
+            (false, true) => {
+                Some(TaskRecovery::Lost { message: Name::from("its process is gone"), rebooted })
+            }
             (false, false) => None,
         };
         let task = self.job.task_groups.first().and_then(|group| group.tasks.first());

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Problems, Report, admission, bounds, constraint, doubts, group, periodic};
+use super::{Problems, Report, admission, bounds, constraint, group, periodic, warnings};
 use crate::{Job, JobKind};
 
 /// Longest description for web interfaces, in characters.
@@ -79,7 +79,7 @@ impl Job {
         problems.add_if(!(1..=limits.max_priority).contains(&self.priority), || {
             format!("job priority must be between [1, {}]", limits.max_priority)
         });
-        report.warnings = doubts::of(self, limits);
+        report.warnings = warnings::of(self, limits);
         report
     }
 }

@@ -6,7 +6,6 @@
 mod admission;
 mod bounds;
 mod constraint;
-mod doubts;
 mod files;
 mod group;
 mod identity;
@@ -19,6 +18,7 @@ mod service;
 mod sources;
 mod task;
 mod volume;
+mod warnings;
 
 pub use bounds::MAX_JOB_BYTES;
 pub use job::JobLimits;

@@ -1,4 +1,4 @@
-//! Keeping the columns current while tables change.
+//! Updates of the columns when tables change.
 
 use std::sync::Arc;
 

@@ -5,7 +5,7 @@ use model::{Alloc, Name, VolumeRequest};
 
 /// Ports, cores, devices and volumes in use on one node. Lists are sorted by their key.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
-pub struct Held {
+pub struct ExclusiveResources {
     /// Ports.
     pub ports: Vec<HeldPort>,
     /// Cores with how many allocations hold them: one, unless the node was over-committed by hand.
@@ -44,7 +44,7 @@ pub struct HeldDevice {
     pub count: u32,
 }
 
-impl Held {
+impl ExclusiveResources {
     /// Whether nothing is held.
     #[must_use]
     pub const fn is_empty(&self) -> bool {

@@ -1,4 +1,4 @@
-//! Frames in their order, decoded by other threads while the caller puts into place what came before.
+//! Read-ahead of frames: other threads decode the next ones while the caller applies earlier ones, in order.
 //!
 //! Limits: [`AHEAD`] frames are on their way; only rows that there can be very many of are decoded ahead.
 

@@ -1,4 +1,4 @@
-//! Metrics of allocations: one record for all that say the same.
+//! Shared allocation metrics: one record for all allocations with equal metrics.
 //!
 //! Most allocations have one score, that of their own node. It is kept without the node's id, so that the thousands
 //! that are placed alike share it.
@@ -11,9 +11,9 @@ use model::{AllocMetric, NodeId, NodeScore};
 
 /// Metrics that allocations share, by the number of their pass and by their score.
 #[derive(Debug, Default)]
-pub(crate) struct OwnScores(BTreeMap<(u32, u64), Arc<AllocMetric>>);
+pub(crate) struct SharedMetrics(BTreeMap<(u32, u64), Arc<AllocMetric>>);
 
-impl OwnScores {
+impl SharedMetrics {
     /// The metrics of an allocation on `node`. `pass` are those without scores, which are number `number`.
     pub(crate) fn metrics(
         &mut self,
@@ -46,7 +46,7 @@ mod tests {
 
     #[test]
     fn allocations_that_are_placed_alike_share_their_metrics() {
-        let (mut known, pass) = (OwnScores::default(), Arc::default());
+        let (mut known, pass) = (SharedMetrics::default(), Arc::default());
         let score =
             |node, fill| NodeScore { node: NodeId(node), parts: vec![(ScorePart::Pack, fill)], score: 0.5 };
         let mut metrics = |node, scores: &[NodeScore]| known.metrics((0, &pass), NodeId(node), scores);
