@@ -6,16 +6,16 @@
 #![forbid(unsafe_code)]
 
 pub mod exec;
-mod executed;
 pub mod java;
 pub mod mock;
+mod process;
 mod program;
 pub mod qemu;
 pub mod raw_exec;
 
 pub use exec::{Exec, ExecOptions, ExecSettings};
-pub use executed::{limits as task_limits, sweep_executors};
 pub use java::java;
 pub use mock::{Mock, MockOptions};
+pub use process::{limits as task_limits, sweep_executors};
 pub use qemu::{Qemu, QemuOptions, QemuSettings};
 pub use raw_exec::{RawExec, RawExecOptions, RawExecSettings};

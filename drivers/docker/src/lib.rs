@@ -23,11 +23,11 @@ mod fingerprint;
 #[cfg(feature = "fixture")]
 pub mod fixture;
 mod image;
-mod keeper;
 mod launch;
 mod leftovers;
 mod limits;
 mod logs;
+mod monitor;
 mod mounts;
 #[cfg(test)]
 mod names;

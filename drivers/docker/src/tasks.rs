@@ -27,12 +27,12 @@ use crate::daemon::{Connection, Daemon, is_missing, reason, status};
 use crate::exec::{self, Place};
 use crate::exit::now_ns;
 use crate::image::Images;
-use crate::keeper::Kept;
 use crate::launch::{Blueprint, Launch};
 use crate::logs::Copier;
+use crate::monitor::Kept;
 use crate::record::{LogFiles, Record, Records};
 use crate::settings::DockerSettings;
-use crate::{keeper, network, stats};
+use crate::{monitor, network, stats};
 
 /// How long a request to stop is waited for; the daemon has it then, and keeps its timeout by itself.
 const ASKED: Duration = Duration::from_millis(250);
@@ -50,13 +50,13 @@ pub(crate) struct Tasks {
     pub(crate) records: Records,
     /// The program that collects logs.
     pub(crate) executor: Program,
-    held: Mutex<BTreeMap<TaskId, Arc<Held>>>,
+    held: Mutex<BTreeMap<TaskId, Arc<TrackedContainer>>>,
     /// Requests to stop that the daemon has not answered yet.
     stops: Mutex<JoinSet<()>>,
 }
 
-/// A container that somebody stays with.
-struct Held {
+/// A container that the driver monitors.
+struct TrackedContainer {
     record: Record,
     /// Whether it was sent a signal.
     signalled: Arc<AtomicBool>,
@@ -65,7 +65,7 @@ struct Held {
     _keeper: JoinSet<()>,
 }
 
-impl Held {
+impl TrackedContainer {
     fn has_ended(&self) -> bool {
         self.end.borrow().is_some()
     }
@@ -259,7 +259,7 @@ impl Tasks {
         } else {
             match kill(&connection, &record.container, Signal::KILL).await {
                 Err(error) if !is_over(&error) => return Err(failed(id, reason(&error))),
-                _ => keeper::finish_logs(record.collector.clone()).await,
+                _ => monitor::finish_logs(record.collector.clone()).await,
             }
         }
         self.images.release(&record.image, id);
@@ -285,16 +285,16 @@ impl Tasks {
             collector: record.collector.clone(),
         };
         let mut keeper = JoinSet::new();
-        keeper.spawn(keeper::keep(Arc::clone(&self.daemon), kept, output, told));
+        keeper.spawn(monitor::keep(Arc::clone(&self.daemon), kept, output, told));
         let id = record.task.clone();
-        self.lock().insert(id, Arc::new(Held { record, signalled, end, _keeper: keeper }));
+        self.lock().insert(id, Arc::new(TrackedContainer { record, signalled, end, _keeper: keeper }));
     }
 
-    fn get(&self, id: &TaskId) -> Result<Arc<Held>, TaskError> {
+    fn get(&self, id: &TaskId) -> Result<Arc<TrackedContainer>, TaskError> {
         self.lock().get(id).cloned().ok_or_else(|| TaskError::NotFound(id.clone()))
     }
 
-    fn running(&self, id: &TaskId) -> Result<Arc<Held>, TaskError> {
+    fn running(&self, id: &TaskId) -> Result<Arc<TrackedContainer>, TaskError> {
         let held = self.get(id)?;
         if held.has_ended() { Err(TaskError::NotRunning(id.clone())) } else { Ok(held) }
     }
@@ -308,7 +308,7 @@ impl Tasks {
         if is_over(error) { TaskError::NotRunning(id.clone()) } else { failed(id, reason(error)) }
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<TaskId, Arc<Held>>> {
+    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<TaskId, Arc<TrackedContainer>>> {
         self.held.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -325,7 +325,7 @@ fn is_over(error: &Error) -> bool {
 /// Kills and removes a container with its nameless volumes; one that is gone is fine.
 pub(crate) async fn remove(connection: &Connection, record: &Record) -> Result<(), String> {
     remove_container(connection, &record.container).await?;
-    keeper::finish_logs(record.collector.clone()).await;
+    monitor::finish_logs(record.collector.clone()).await;
     Ok(())
 }
 

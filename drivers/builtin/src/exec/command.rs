@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use driver::TaskConfig;
 
-use crate::executed::make_runnable;
+use crate::process::make_runnable;
 
 /// Searched when the task's environment has no `PATH`.
 const DEFAULT_PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";

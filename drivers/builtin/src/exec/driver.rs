@@ -13,7 +13,7 @@ use super::ExecOptions;
 use super::config::Config;
 use super::fingerprint::fingerprint;
 use super::{command, rights, spec};
-use crate::executed::Tasks;
+use crate::process::Tasks;
 
 /// A kind of program that runs in the world of `exec`.
 #[derive(Debug)]

@@ -7,7 +7,7 @@ use sandbox::spawn::Identity;
 
 use super::ExecOptions;
 use super::config::Config;
-use crate::executed::{DeniedIds, check_user};
+use crate::process::{DeniedIds, check_user};
 
 /// Who runs a task whose job names nobody.
 pub(super) const DEFAULT_USER: &str = "nobody";

@@ -5,7 +5,7 @@ use driver::config::{ConfigError, ConfigErrors, Field, Kind, decode};
 use sandbox::isolate::{CapabilitySet, Share};
 
 use super::config::share;
-use crate::executed::DeniedIds;
+use crate::process::DeniedIds;
 
 pub(crate) const FIELDS: &[Field] = &[
     Field::optional("no_pivot_root", Kind::Bool),

@@ -9,7 +9,7 @@ use sandbox::isolate::{Bind, Plan, Spread};
 
 use super::config::Config;
 use super::{ExecOptions, command, environment, rights};
-use crate::executed::{limits, logs, network, own_group, text};
+use crate::process::{limits, logs, network, own_group, text};
 
 /// Returns what the executor is to start. Blocks for lookups of the user and of the command.
 ///

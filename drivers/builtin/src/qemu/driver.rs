@@ -12,7 +12,7 @@ use driver::{
 use super::config::Config;
 use super::fingerprint::fingerprint;
 use super::{QemuOptions, monitor, spec};
-use crate::executed::Tasks;
+use crate::process::Tasks;
 
 const NAME: &str = "qemu";
 /// Changes nothing: the timeout of a request to stop runs, and the machine decides what it does.

@@ -10,7 +10,7 @@ use sandbox::cgroup::Limits;
 use super::QemuSettings;
 use super::config::Config;
 use super::monitor::SOCKET;
-use crate::executed::{DeniedIds, check_user, limits, logs, network, own_group, text};
+use crate::process::{DeniedIds, check_user, limits, logs, network, own_group, text};
 use crate::program;
 
 /// Memory that a machine may have, in MiB.

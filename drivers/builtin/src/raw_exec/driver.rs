@@ -11,7 +11,7 @@ use super::RawExecOptions;
 use super::config::Config;
 use super::fingerprint::fingerprint;
 use super::{command, spec};
-use crate::executed::Tasks;
+use crate::process::Tasks;
 
 const NAME: &str = "raw_exec";
 

@@ -3,7 +3,7 @@
 use driver::ConfigMap;
 use driver::config::{ConfigError, ConfigErrors, Field, Kind, decode};
 
-use crate::executed::DeniedIds;
+use crate::process::DeniedIds;
 
 pub(crate) const FIELDS: &[Field] = &[
     Field::optional("enabled", Kind::Bool),

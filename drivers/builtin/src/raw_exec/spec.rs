@@ -8,7 +8,7 @@ use text::matches_wildcard;
 
 use super::config::{CgroupOverride, Config};
 use super::{RawExecOptions, command};
-use crate::executed::{DeniedIds, check_user, limits, logs, network, own_group, text};
+use crate::process::{DeniedIds, check_user, limits, logs, network, own_group, text};
 
 /// Returns what the executor is to start. Blocks for lookups of the user and of the command.
 ///

@@ -7,7 +7,7 @@ use std::time::Duration;
 use driver::FsIsolation;
 use model::{Identity, IdentityName, Name, Secret, Task};
 
-use super::Held;
+use super::IssuedIdentity;
 use crate::LinkError;
 use crate::clock;
 use crate::setup::{Outside, SetupError, inside};
@@ -87,14 +87,14 @@ pub(super) async fn sign(
     context: &AllocContext,
     task: &str,
     names: &[&str],
-) -> Result<Vec<Held>, CredentialError> {
+) -> Result<Vec<IssuedIdentity>, CredentialError> {
     let name =
         |name: &&str| IdentityName { task: task.into(), service: Name::from(""), identity: (*name).into() };
     loop {
         match shared.link.identities(context.id, names.iter().map(name).collect()).await {
             Ok(signed) => {
                 let since = clock::now();
-                return Ok(signed.into_iter().map(|signed| Held { signed, since }).collect());
+                return Ok(signed.into_iter().map(|signed| IssuedIdentity { signed, since }).collect());
             }
             Err(LinkError::Refused(reason)) => return Err(CredentialError::Refused(reason)),
             Err(LinkError::Unavailable(reason) | LinkError::Busy(reason)) => {

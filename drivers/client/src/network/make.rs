@@ -13,8 +13,8 @@ use sandbox::network::{self as host, Attachment, Attachment6, INNER};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use super::request::{Mode, NetworkRequest};
 use super::rules::PortMap;
-use super::wanted::{Mode, NetworkRequest};
 use super::{NetworkSettings, cni, files, forward, ipam, rules};
 use crate::shared::Shared;
 use crate::state_db::StateDb;

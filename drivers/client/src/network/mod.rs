@@ -14,11 +14,11 @@ mod files;
 mod forward;
 mod ipam;
 mod make;
+mod request;
 mod rules;
 mod settings;
 mod tools;
 mod upkeep;
-mod wanted;
 
 pub(crate) use make::{Network, Networks, prepare, release, remove_leftovers};
 pub use settings::NetworkSettings;

@@ -5,7 +5,7 @@ use model::{Job, TaskStates};
 use testkit::Names;
 
 use super::read::{StoredAlloc, StoredRestarts};
-use crate::credentials::Held;
+use crate::credentials::IssuedIdentity;
 use crate::csi::MountRecord;
 use crate::network::Network;
 use crate::node::metadata::Dynamic;
@@ -19,7 +19,7 @@ fn the_state_of_every_released_client_can_be_read() {
         .of::<TaskStates>()
         .of::<Vec<StoredRestarts>>()
         .of::<TaskHandle>()
-        .of::<Vec<Held>>()
+        .of::<Vec<IssuedIdentity>>()
         .of::<NodeVolume>()
         .of::<Network>()
         .of::<MountRecord>()

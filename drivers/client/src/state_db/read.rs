@@ -10,7 +10,7 @@ use model::{AllocId, Job, Name, TaskStates, Timestamp};
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition};
 use serde::{Deserialize, Serialize};
 
-use crate::credentials::Held;
+use crate::credentials::IssuedIdentity;
 use crate::csi::MountRecord;
 use crate::network::Network;
 use crate::volumes::NodeVolume;
@@ -43,7 +43,7 @@ pub(crate) struct Recorded {
     /// Handles of its tasks.
     pub(crate) handles: BTreeMap<Name, TaskHandle>,
     /// Identities of its tasks.
-    pub(crate) identities: BTreeMap<Name, Vec<Held>>,
+    pub(crate) identities: BTreeMap<Name, Vec<IssuedIdentity>>,
     /// Id of the cluster that it was made for; empty when the first release recorded it.
     pub(crate) cluster: Name,
 }

@@ -18,7 +18,7 @@ use super::open::StateError;
 use super::read::{
     Recorded, StoredAlloc, StoredRestarts, cluster, cluster_key, csi_mounts, networks, recorded, volumes,
 };
-use crate::credentials::Held;
+use crate::credentials::IssuedIdentity;
 use crate::csi::MountRecord;
 use crate::network::Network;
 use crate::templates::Change;
@@ -183,7 +183,7 @@ impl StateDb {
     }
 
     /// Records the identities of a task, so that the next agent renews them in time.
-    pub(crate) fn put_identities(&self, alloc: AllocId, task: &str, held: &[Held]) {
+    pub(crate) fn put_identities(&self, alloc: AllocId, task: &str, held: &[IssuedIdentity]) {
         if self.0.is_some() {
             self.put(format!("identities/{alloc}/{task}"), encode(&held));
         }

@@ -2,9 +2,9 @@
 //!
 //! Limits: a volume is a directory; what a plugin does beside it is its own business.
 
-mod keep;
 mod plugin;
+mod store;
 
-pub use keep::{NodeVolume, VolumeError};
-pub(crate) use keep::{Volumes, create, delete, register};
 pub use plugin::PluginError;
+pub use store::{NodeVolume, VolumeError};
+pub(crate) use store::{Volumes, create, delete, register};

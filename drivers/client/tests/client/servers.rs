@@ -33,7 +33,7 @@ struct State {
     /// Id of their cluster; empty as from those of the first release.
     cluster: Name,
     down: bool,
-    found: watch::Sender<Found>,
+    found: watch::Sender<ServiceCatalog>,
     signed: u32,
     /// The client of another node, and how often it was asked for data.
     other: Option<Arc<Client>>,
@@ -42,15 +42,15 @@ struct State {
     mute: bool,
 }
 
-/// What templates find.
+/// The services that templates can look up.
 #[derive(Clone, Default)]
-struct Found {
+struct ServiceCatalog {
     index: u64,
     /// Ports of the one service that there is.
     ports: Vec<u16>,
 }
 
-impl Found {
+impl ServiceCatalog {
     fn answer(&self, question: &Question) -> Finding {
         let service = |port: &u16| FoundService {
             id: port.to_string().into(),

@@ -19,9 +19,9 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{timeout, timeout_at};
 
-use super::keeper::{State, keep};
 use super::record::{Record, Stop};
 use super::start::{RESTART, collect_logs, start};
+use super::wait::{State, keep};
 use super::{destroy, exec, network, stats};
 use crate::proto::driver::{self as proto, IdAndValue};
 use crate::session::Session;
@@ -38,10 +38,11 @@ pub(crate) struct ExternalDriver {
     plugin: Arc<Plugin>,
     /// Used while the plugin is down.
     capabilities: proto::Capabilities,
-    held: Mutex<BTreeMap<TaskId, Held>>,
+    held: Mutex<BTreeMap<TaskId, TrackedTask>>,
 }
 
-struct Held {
+/// A task of the plugin that the driver monitors.
+struct TrackedTask {
     state: watch::Sender<State>,
     last_stats: TaskStats,
     keeper: JoinSet<()>,
@@ -92,11 +93,11 @@ impl ExternalDriver {
         let (state, receiver) = watch::channel(State { record, session, usage: None });
         let keeper = running.then(|| keep(Arc::clone(&self.plugin), state.clone())).into_iter().collect();
         let last_stats = TaskStats { at_ns: now_ns(), ..TaskStats::default() };
-        lock(&self.held).insert(id, Held { state, last_stats, keeper });
+        lock(&self.held).insert(id, TrackedTask { state, last_stats, keeper });
         receiver
     }
 
-    fn with_held<T>(&self, id: &TaskId, work: impl FnOnce(&mut Held) -> T) -> Result<T, TaskError> {
+    fn with_held<T>(&self, id: &TaskId, work: impl FnOnce(&mut TrackedTask) -> T) -> Result<T, TaskError> {
         lock(&self.held).get_mut(id).map(work).ok_or_else(|| TaskError::NotFound(id.clone()))
     }
 

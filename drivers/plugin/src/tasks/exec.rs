@@ -17,7 +17,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::driver::failed;
-use super::keeper::State;
+use super::wait::State;
 use crate::proto::driver::{
     self as proto, ExecInput, ExecOutput, ExecResponse, ExecSetup, Exit, Io, TerminalSize,
 };

@@ -4,12 +4,12 @@ mod describe;
 mod destroy;
 mod driver;
 mod exec;
-mod keeper;
 mod monitor;
 mod network;
 mod record;
 mod start;
 mod stats;
+mod wait;
 
 pub(crate) use self::driver::ExternalDriver;
 pub(crate) use destroy::abort_starts;

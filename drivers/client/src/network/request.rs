@@ -1,4 +1,4 @@
-//! Network of a group, with every reference replaced.
+//! The network that a group requests, with every reference resolved.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};

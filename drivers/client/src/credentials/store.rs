@@ -1,4 +1,4 @@
-//! Credentials that the tasks of an allocation were given, as this agent remembers them.
+//! The agent's store of the credentials that were issued to the tasks of an allocation.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -14,9 +14,10 @@ use crate::background::Background;
 use crate::redaction::replace_secrets;
 use crate::state_db::StateDb;
 
-/// An identity that a task was given.
+/// A workload identity that was issued to a task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Held {
+#[serde(rename = "Held")]
+pub(crate) struct IssuedIdentity {
     /// The identity.
     pub(crate) signed: SignedIdentity,
     /// When it came, by the clock of this host: servers may have another one.
@@ -29,7 +30,7 @@ pub(crate) struct TaskCredentials(Arc<Mutex<BTreeMap<Name, OfTask>>>);
 
 #[derive(Debug, Default)]
 struct OfTask {
-    identities: Vec<Held>,
+    identities: Vec<IssuedIdentity>,
     secrets: Arc<BTreeMap<String, String>>,
     /// Serves the API to the task.
     serving: Option<Background>,
@@ -42,7 +43,7 @@ impl TaskCredentials {
     }
 
     /// Remembers identities of a task instead of older ones of the same names; returns all that it has now.
-    pub(crate) fn put_identities(&self, task: &str, new: Vec<Held>) -> Vec<Held> {
+    pub(crate) fn put_identities(&self, task: &str, new: Vec<IssuedIdentity>) -> Vec<IssuedIdentity> {
         let mut all = self.lock();
         let held = &mut all.entry(Name::from(task)).or_default().identities;
         held.retain(|old| new.iter().all(|new| new.signed.name != old.signed.name));
@@ -51,7 +52,7 @@ impl TaskCredentials {
     }
 
     /// The identity of a task with that name.
-    pub(super) fn identity(&self, task: &str, name: &str) -> Option<Held> {
+    pub(super) fn identity(&self, task: &str, name: &str) -> Option<IssuedIdentity> {
         self.lock().get(task)?.identities.iter().find(|held| *held.signed.name.identity == *name).cloned()
     }
 

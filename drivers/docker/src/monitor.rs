@@ -1,4 +1,4 @@
-//! Staying with a container: its output while it runs, and how it ends.
+//! Monitoring of a container: its output while it runs, and its exit.
 //!
 //! One keeper per task that is held, on a task of the runtime. It never changes the container. While the daemon is away it
 //! asks again every second, for as long as the task is held.

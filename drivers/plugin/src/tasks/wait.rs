@@ -1,4 +1,4 @@
-//! Following a task to its end, across restarts of its plugin.
+//! The wait for a task's exit, across restarts of its plugin.
 //!
 //! A broken connection never ends a task. Only an exit does, or a plugin that says that it cannot find the task.
 
