@@ -5,7 +5,7 @@
 use model::Blob;
 use zeroize::Zeroizing;
 
-use crate::door::seal_for;
+use crate::sealing_key::seal_for;
 use crate::{Keyring, KeyringError};
 
 /// Name of its file, and what is bound to its sealed bytes.
@@ -30,10 +30,10 @@ impl Keyring {
         self.files.write(AUTHORITY, &sealed).map_err(|source| self.unusable(AUTHORITY, source))
     }
 
-    /// Seals the authority for the server with that door; none if it is not here.
+    /// Seals the authority for the server with that public sealing key; none if it is not here.
     ///
     /// # Errors
-    /// It cannot be read, or the door is none.
+    /// It cannot be read, or the sealing key is invalid.
     pub fn hand_over_authority(&self, door: &Blob) -> Result<Option<Blob>, KeyringError> {
         let Some(authority) = self.authority()? else { return Ok(None) };
         Ok(Some(seal_for(&door.0, AUTHORITY.as_bytes(), &authority)?.into()))

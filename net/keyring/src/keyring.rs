@@ -10,9 +10,9 @@ use std::sync::{Arc, PoisonError, RwLock};
 use model::{Blob, PublicKey, RootKeyId, Sealed};
 use serde_json::Value;
 
-use crate::door::{Door, seal_for};
 use crate::files::Files;
 use crate::root::Root;
+use crate::sealing_key::{SealingKey, seal_for};
 use crate::token;
 
 /// Name of the file of the server's own key pair.
@@ -40,7 +40,7 @@ pub enum KeyringError {
 /// The root keys of a server.
 pub struct Keyring {
     pub(crate) files: Files,
-    pub(crate) door: Door,
+    pub(crate) door: SealingKey,
     roots: RwLock<BTreeMap<RootKeyId, Arc<Root>>>,
 }
 
@@ -61,10 +61,10 @@ impl Keyring {
         let path = files.path(DOOR);
         let door = match files.read(DOOR).map_err(at(path.clone()))? {
             Some(bytes) => {
-                Door::from_bytes(&bytes).ok_or_else(|| at(path)(io::ErrorKind::InvalidData.into()))?
+                SealingKey::from_bytes(&bytes).ok_or_else(|| at(path)(io::ErrorKind::InvalidData.into()))?
             }
             None => {
-                let door = Door::new()?;
+                let door = SealingKey::new()?;
                 files.write(DOOR, &door.to_bytes()).map_err(at(path))?;
                 door
             }
@@ -104,10 +104,10 @@ impl Keyring {
         Blob::from(self.door.public().to_vec())
     }
 
-    /// Seals a root key for the server with that door.
+    /// Seals a root key for the server with that public sealing key.
     ///
     /// # Errors
-    /// The key is not here, or the door is none.
+    /// The key is not here, or the sealing key is invalid.
     pub fn hand_over(&self, id: RootKeyId, door: &Blob) -> Result<Blob, KeyringError> {
         Ok(seal_for(&door.0, &about_root(id), self.root(id)?.bytes())?.into())
     }
@@ -189,7 +189,7 @@ impl Keyring {
     }
 }
 
-fn unseal(door: &Door, id: RootKeyId, sealed: &[u8]) -> Result<Root, KeyringError> {
+fn unseal(door: &SealingKey, id: RootKeyId, sealed: &[u8]) -> Result<Root, KeyringError> {
     Root::from_bytes(door.open(&about_root(id), sealed)?)
 }
 

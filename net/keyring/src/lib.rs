@@ -18,11 +18,11 @@
 #![warn(missing_docs)]
 
 mod authority;
-mod door;
 mod files;
 mod keyring;
 mod root;
 mod saved;
+mod sealing_key;
 mod snapshot_key;
 mod token;
 

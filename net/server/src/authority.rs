@@ -15,7 +15,7 @@ use wire::Connection;
 use zeroize::Zeroizing;
 
 use crate::leader_call::Calls;
-use crate::protocol::{PeerRequest, PeerResponse, Standing};
+use crate::protocol::{PeerRequest, PeerResponse, RotationProgress};
 use crate::server_handle::Server;
 
 /// Time between two looks.
@@ -28,7 +28,7 @@ const LEVEL: u8 = 1;
 /// What the agent says of its authority, and what it hears of it.
 #[derive(Clone)]
 pub(crate) struct AuthorityDesk {
-    standing: Arc<Mutex<Standing>>,
+    standing: Arc<Mutex<RotationProgress>>,
     /// One out of a saved state, until the agent has taken it.
     restored: Arc<Mutex<Option<Zeroizing<Vec<u8>>>>>,
     news: watch::Sender<()>,
@@ -42,7 +42,7 @@ impl Default for AuthorityDesk {
 
 impl AuthorityDesk {
     /// How far this server has followed.
-    pub(crate) fn standing(&self) -> Standing {
+    pub(crate) fn standing(&self) -> RotationProgress {
         self.standing.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
@@ -117,7 +117,7 @@ async fn give(calls: &Calls, address: &str) -> bool {
     matches!(kept, Ok(PeerResponse::Done))
 }
 
-async fn standing_of(calls: &Calls, address: &str) -> Option<Standing> {
+async fn standing_of(calls: &Calls, address: &str) -> Option<RotationProgress> {
     let asked = async {
         if !knows(calls, address).await {
             return None;
@@ -149,19 +149,19 @@ impl Server {
     }
 
     /// Changes what other servers hear of how far this one has followed.
-    pub fn change_standing(&self, change: impl FnOnce(&mut Standing)) {
+    pub fn change_standing(&self, change: impl FnOnce(&mut RotationProgress)) {
         let desk = &self.inner.calls.local.authority;
         change(&mut desk.standing.lock().unwrap_or_else(PoisonError::into_inner));
     }
 
     /// How far this server has followed.
     #[must_use]
-    pub fn standing(&self) -> Standing {
+    pub fn standing(&self) -> RotationProgress {
         self.inner.calls.local.authority.standing()
     }
 
     /// Asks the other servers of the group how far they have followed; none of one that does not answer or know.
-    pub async fn standings(&self) -> Vec<(Member, Option<Standing>)> {
+    pub async fn standings(&self) -> Vec<(Member, Option<RotationProgress>)> {
         let (own, calls) = (self.inner.consensus.id(), &self.inner.calls);
         let members = self.inner.consensus.status().members.into_iter();
         let others = members.map(|one| one.member).filter(|member| member.id != own);

@@ -24,11 +24,11 @@ use crate::authority::{self, AuthorityDesk};
 use crate::clients::Clients;
 use crate::identities::SignsAs;
 use crate::levels::Levels;
+use crate::log_throttle::LogThrottle;
 use crate::membership::ANSWERS_WITHIN;
 use crate::protocol::{Introduction, PEER_FRAME, PeerRequest, PeerResponse, RemoteDelivery};
 use crate::quorum::trouble;
 use crate::seed::{now, random};
-use crate::seldom::Seldom;
 use crate::shell::{Input, Inputs, Waiting};
 use crate::store::Store;
 
@@ -56,7 +56,7 @@ pub(crate) struct Local {
     pub(crate) book: Arc<AddressBook>,
     pub(crate) gossip_keys: SharedKeys,
     /// When it was last said that a server is not taken in.
-    pub(crate) refused: Arc<Seldom>,
+    pub(crate) refused: Arc<LogThrottle>,
     pub(crate) leading: watch::Receiver<bool>,
     /// How a new cluster's servers look after their group.
     pub(crate) seed: Arc<AutopilotConfig>,

@@ -174,7 +174,7 @@ pub(crate) enum PeerResponse {
     /// The sealed authority of the region; none if it is not here.
     Authority(Option<Blob>),
     /// How far the server has followed.
-    Standing(Standing),
+    Standing(RotationProgress),
     /// The answering server does not lead.
     NotLeader,
     /// Trying again later may help.
@@ -183,9 +183,9 @@ pub(crate) enum PeerResponse {
     Refused(String),
 }
 
-/// How far a server and the clients that are connected to it have followed the authority of their region.
+/// The progress of a server and its connected clients in adopting their region's certificate authority.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Standing {
+pub struct RotationProgress {
     /// The revision of the authority that the server has; each change has a higher one.
     pub revision: u64,
     /// Whether the server itself has what that revision asks for.

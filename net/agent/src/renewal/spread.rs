@@ -18,7 +18,7 @@ use http::StatusCode;
 use http_api::cluster::Cluster as _;
 use http_api::{ApiError, Membership, Rollover, forward};
 use model::NodeId;
-use server::{ConnectedClient, Server, Standing};
+use server::{ConnectedClient, RotationProgress, Server};
 use wire::ca::CertInfo;
 use wire::{Role, with_causes};
 
@@ -92,8 +92,11 @@ async fn tell_servers(backend: &AgentBackend, server: &Server, answers: &mut Ans
 
 async fn tell_clients(server: &Server, answers: &mut Answers) {
     let order = &Membership { authorities: answers.authorities.clone(), certificate: None };
-    let mut standing =
-        Standing { revision: revision(&order.authorities), follows: true, ..Standing::default() };
+    let mut standing = RotationProgress {
+        revision: revision(&order.authorities),
+        follows: true,
+        ..RotationProgress::default()
+    };
     let (mut before, mut waiting) = (std::mem::take(&mut answers.clients), Vec::new());
     for client in server.connected_clients() {
         let known = before.remove(&client.node).filter(|(number, answer)| {

@@ -71,7 +71,7 @@ async fn members(server: &Server, revision: u64) -> (usize, Vec<String>) {
     let others = server.standings().await;
     let mut servers = 1;
     let (mut followed, mut reasons): (BTreeSet<NodeId>, Vec<(NodeId, String)>) = Default::default();
-    let follows = |standing: &server::Standing| standing.follows && standing.revision == revision;
+    let follows = |standing: &server::RotationProgress| standing.follows && standing.revision == revision;
     if !follows(&own) {
         behind.push("this server".to_owned());
     }

@@ -17,7 +17,7 @@ use control::rollover::{Authorities, Holding, Lack};
 use futures::StreamExt as _;
 use http_api::{Membership as Order, forward};
 use model::{NodeId, Timestamp};
-use server::{ConnectedClient, Server, Standing};
+use server::{ConnectedClient, RotationProgress, Server};
 use wire::Role;
 use wire::ca::CertInfo;
 
@@ -109,7 +109,8 @@ impl Trust {
         let clients = server.connected_clients();
         let numbers: BTreeMap<NodeId, u64> = clients.iter().map(|one| (one.node, one.number)).collect();
         given.retain(|node, one| numbers.get(node) == Some(&one.number));
-        let mut standing = Standing { revision: authority.revision, follows, ..Standing::default() };
+        let mut standing =
+            RotationProgress { revision: authority.revision, follows, ..RotationProgress::default() };
         // Before the first change of authority there is nothing else that clients could trust.
         let trusts = if authority.revision == 0 { authority.bundle() } else { String::new() };
         let (state, now) = (server.snapshot(), SystemTime::now().into());

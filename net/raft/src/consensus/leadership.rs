@@ -12,7 +12,7 @@ use openraft::async_runtime::WatchReceiver;
 use openraft::metrics::RaftServerMetrics;
 use openraft::type_config::alias::WatchReceiverOf;
 
-use super::lives::{Lives, Present, Stage, Standing};
+use super::lives::{Lives, Present, RunStatus, Stage};
 use super::node::{Node, why_stopped};
 use crate::engine::{Halted, Raft, Types};
 use crate::{FatalError, Member, ServerId};
@@ -124,7 +124,7 @@ impl<Rt: AsyncRuntime> Feed for LivesFeed<Rt> {
         async move {
             loop {
                 let Present { node, standing, over } = self.stage.present();
-                if let Standing::Ended(reason) = standing {
+                if let RunStatus::Ended(reason) = standing {
                     return Err(reason);
                 }
                 if !Arc::ptr_eq(&node, &self.node) {

@@ -34,9 +34,9 @@ pub(super) struct Lives<Rt: AsyncRuntime> {
     turning: futures::lock::Mutex<()>,
 }
 
-/// How a server is.
+/// The status of a server's consensus: running, waiting for disk space, or stopped.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Standing {
+pub(super) enum RunStatus {
     /// It takes part in the group.
     Running,
     /// Its disk is full.
@@ -48,7 +48,7 @@ pub(super) enum Standing {
 /// The present life, or the last one.
 pub(super) struct Present<Rt: AsyncRuntime> {
     pub(super) node: Arc<Node<Rt>>,
-    pub(super) standing: Standing,
+    pub(super) standing: RunStatus,
     /// Completes once this is not the present any more.
     pub(super) over: Shared<oneshot::Receiver<()>>,
 }
@@ -64,11 +64,11 @@ pub(super) struct Stage<Rt: AsyncRuntime>(Mutex<(Present<Rt>, oneshot::Sender<()
 
 impl<Rt: AsyncRuntime> Stage<Rt> {
     fn new(node: Arc<Node<Rt>>) -> Self {
-        Self(Mutex::new(Self::scene(node, Standing::Running)))
+        Self(Mutex::new(Self::scene(node, RunStatus::Running)))
     }
 
     /// Dropping the other part tells everybody that the first is over.
-    fn scene(node: Arc<Node<Rt>>, standing: Standing) -> (Present<Rt>, oneshot::Sender<()>) {
+    fn scene(node: Arc<Node<Rt>>, standing: RunStatus) -> (Present<Rt>, oneshot::Sender<()>) {
         let (sender, over) = oneshot::channel();
         (Present { node, standing, over: over.shared() }, sender)
     }
@@ -78,9 +78,9 @@ impl<Rt: AsyncRuntime> Stage<Rt> {
     }
 
     /// Shows how the server is from now on, unless it has ended.
-    fn show(&self, node: Arc<Node<Rt>>, standing: Standing) {
+    fn show(&self, node: Arc<Node<Rt>>, standing: RunStatus) {
         let mut now = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if !matches!(now.0.standing, Standing::Ended(_)) {
+        if !matches!(now.0.standing, RunStatus::Ended(_)) {
             *now = Self::scene(node, standing);
         }
     }
@@ -106,7 +106,7 @@ impl<Rt: AsyncRuntime> Lives<Rt> {
     /// The present life; none while the disk is full.
     pub(super) fn running(&self) -> Option<Arc<Node<Rt>>> {
         let present = self.stage.present();
-        (present.standing != Standing::Waiting).then_some(present.node)
+        (present.standing != RunStatus::Waiting).then_some(present.node)
     }
 
     /// Whether another life may follow an end for this reason.
@@ -126,7 +126,7 @@ impl<Rt: AsyncRuntime> Lives<Rt> {
         }
         loop {
             let Present { standing, over, .. } = self.stage.present();
-            if let Standing::Ended(reason) = standing {
+            if let RunStatus::Ended(reason) = standing {
                 return reason;
             }
             // It is over either way.
@@ -138,8 +138,8 @@ impl<Rt: AsyncRuntime> Lives<Rt> {
     pub(super) async fn stop(&self) {
         let _turning = self.turning.lock().await;
         let Present { node, standing, .. } = self.stage.present();
-        self.stage.show(Arc::clone(&node), Standing::Ended(FatalError::Shutdown));
-        if standing != Standing::Waiting {
+        self.stage.show(Arc::clone(&node), RunStatus::Ended(FatalError::Shutdown));
+        if standing != RunStatus::Waiting {
             node.halt().await;
         }
         self.parts.disk.release();
@@ -153,9 +153,9 @@ impl<Rt: AsyncRuntime> Lives<Rt> {
         let _turning = self.turning.lock().await;
         let Present { node, standing, .. } = self.stage.present();
         match standing {
-            Standing::Running => self.end(node).await,
-            Standing::Waiting => self.begin_anew(node).await,
-            Standing::Ended(_) => {}
+            RunStatus::Running => self.end(node).await,
+            RunStatus::Waiting => self.begin_anew(node).await,
+            RunStatus::Ended(_) => {}
         }
     }
 
@@ -163,12 +163,12 @@ impl<Rt: AsyncRuntime> Lives<Rt> {
     async fn end(&self, node: Arc<Node<Rt>>) {
         let reason = node.reason();
         if !self.outlives(&reason) || self.parts.disk.has_filled() != Some(true) {
-            return self.stage.show(node, Standing::Ended(reason));
+            return self.stage.show(node, RunStatus::Ended(reason));
         }
         tracing::error!(
             "the disk of this server is full: it takes no part in its cluster, and goes on by itself once there is room"
         );
-        self.stage.show(Arc::clone(&node), Standing::Waiting);
+        self.stage.show(Arc::clone(&node), RunStatus::Waiting);
         node.halt().await;
         node.incoming.lock().await.abandon();
     }
@@ -182,18 +182,18 @@ impl<Rt: AsyncRuntime> Lives<Rt> {
         }
         if !self.parts.machine.begin_anew() {
             let reason = last.reason();
-            return self.stage.show(last, Standing::Ended(reason));
+            return self.stage.show(last, RunStatus::Ended(reason));
         }
         match start::<Rt>(self.parts.clone(), Some(Arc::clone(&last.snapshots))).await {
             Ok(node) => {
                 tracing::info!("the disk of this server has room again: it takes part in its cluster");
-                self.stage.show(Arc::new(node), Standing::Running);
+                self.stage.show(Arc::new(node), RunStatus::Running);
             }
             Err(error) if self.parts.disk.has_filled() == Some(true) => {
                 tracing::debug!(%error, "the disk is full again");
             }
             Err(error) => {
-                self.stage.show(last, Standing::Ended(FatalError::Storage(text::with_causes(&error))));
+                self.stage.show(last, RunStatus::Ended(FatalError::Storage(text::with_causes(&error))));
             }
         }
     }
@@ -206,9 +206,9 @@ async fn follow<Rt: AsyncRuntime>(lives: Weak<Lives<Rt>>) {
         let ended = node.ended();
         drop(node);
         match standing {
-            Standing::Running => ended.await,
-            Standing::Waiting => Rt::sleep(LOOK).await,
-            Standing::Ended(_) => return,
+            RunStatus::Running => ended.await,
+            RunStatus::Waiting => Rt::sleep(LOOK).await,
+            RunStatus::Ended(_) => return,
         }
         let Some(lives) = lives.upgrade() else { return };
         lives.go_on().await;

@@ -15,9 +15,9 @@ use crate::protocol::{Introduction, PEER_FRAME, PeerRequest, PeerResponse};
 /// How long a server may take to answer.
 const LIMIT: Duration = Duration::from_secs(4);
 
-/// What answers at the address of a server.
+/// The result of probing the address of a server.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Found {
+pub enum ProbeResult {
     /// Nothing.
     Nothing,
     /// The server itself, whose log ends with this entry; 0 where it does not say so.
@@ -36,7 +36,7 @@ pub struct AskedPeer {
     /// The server.
     pub member: Member,
     /// What answers.
-    pub found: Found,
+    pub found: ProbeResult,
 }
 
 impl Recovery {
@@ -46,7 +46,7 @@ impl Recovery {
         let others = others.filter(|member| member.id != self.this.id);
         let asked = others.map(|member| async move {
             let found = tokio::time::timeout(LIMIT, self.ask(endpoint, region, member)).await;
-            AskedPeer { member: member.clone(), found: found.unwrap_or(Found::Nothing) }
+            AskedPeer { member: member.clone(), found: found.unwrap_or(ProbeResult::Nothing) }
         });
         join_all(asked).await
     }
@@ -58,23 +58,27 @@ impl Recovery {
         let at = |member: &Member| format!("{} ({})", member.info.name, member.info.address);
         for AskedPeer { member, found } in peers {
             match found {
-                Found::Successor(name) => {
+                ProbeResult::Successor(name) => {
                     return Some(format!(
                         "the cluster lives: {name} answers at {}, and joined it after this server was stopped. Start the \
                          agent of this server",
                         member.info.address
                     ));
                 }
-                Found::Unknown(reason) if is_dropped(member) => {
+                ProbeResult::Unknown(reason) if is_dropped(member) => {
                     return Some(format!(
                         "something answers where {} was, and does not say who it is: {reason}",
                         at(member)
                     ));
                 }
-                Found::Nothing | Found::Itself(_) | Found::NewServer | Found::Unknown(_) => {}
+                ProbeResult::Nothing
+                | ProbeResult::Itself(_)
+                | ProbeResult::NewServer
+                | ProbeResult::Unknown(_) => {}
             }
         }
-        let is_alive = |one: &&AskedPeer| matches!(one.found, Found::Itself(_)) && self.voted(&one.member);
+        let is_alive =
+            |one: &&AskedPeer| matches!(one.found, ProbeResult::Itself(_)) && self.voted(&one.member);
         let alive: Vec<&Member> = peers.iter().filter(is_alive).map(|one| &one.member).collect();
         let names = |all: &[&Member]| all.iter().map(|member| at(member)).collect::<Vec<_>>().join(", ");
         if alive.len() + usize::from(self.voted(&self.this)) > self.voting.len() / 2 {
@@ -92,30 +96,32 @@ impl Recovery {
         ))
     }
 
-    async fn ask(&self, endpoint: &Endpoint, region: &Region, member: &Member) -> Found {
-        let Ok(addr) = wire::resolve(&member.info.address).await else { return Found::Nothing };
+    async fn ask(&self, endpoint: &Endpoint, region: &Region, member: &Member) -> ProbeResult {
+        let Ok(addr) = wire::resolve(&member.info.address).await else { return ProbeResult::Nothing };
         let dialled = endpoint.dial(addr, &Expect::server(region.clone())).await;
         let connection: Connection<wire::Peer> = match dialled {
             Ok(connection) => connection,
-            Err(DialError::NoAnswer { .. } | DialError::Address { .. }) => return Found::Nothing,
-            Err(error) => return Found::Unknown(with_causes(&error)),
+            Err(DialError::NoAnswer { .. } | DialError::Address { .. }) => return ProbeResult::Nothing,
+            Err(error) => return ProbeResult::Unknown(with_causes(&error)),
         };
         let hello = PeerRequest::Hello(Introduction::of_member(&self.this));
         let answer = wire::frame::call(&connection, &hello, PEER_FRAME).await;
         connection.close("that was all");
         match answer {
-            Ok(PeerResponse::Hello { this, .. }) if this.id == member.id.0 => Found::Itself(this.last_log),
-            Ok(PeerResponse::Hello { this, .. }) if !this.founded => Found::NewServer,
+            Ok(PeerResponse::Hello { this, .. }) if this.id == member.id.0 => {
+                ProbeResult::Itself(this.last_log)
+            }
+            Ok(PeerResponse::Hello { this, .. }) if !this.founded => ProbeResult::NewServer,
             Ok(PeerResponse::Hello { this, known }) => {
                 let is_ours = |id| self.kept.iter().chain(&self.dropped).any(|one| one.member.id.0 == id);
                 if known.iter().any(|one| is_ours(one.id)) {
-                    Found::Successor(this.name)
+                    ProbeResult::Successor(this.name)
                 } else {
-                    Found::Unknown(format!("{} belongs to another cluster", this.name))
+                    ProbeResult::Unknown(format!("{} belongs to another cluster", this.name))
                 }
             }
-            Ok(_) => Found::Unknown("it gave an unexpected answer".to_owned()),
-            Err(error) => Found::Unknown(with_causes(&error)),
+            Ok(_) => ProbeResult::Unknown("it gave an unexpected answer".to_owned()),
+            Err(error) => ProbeResult::Unknown(with_causes(&error)),
         }
     }
 }

@@ -5,7 +5,7 @@ mod ask;
 mod peers_file;
 mod plan;
 
-pub use ask::{AskedPeer, Found};
+pub use ask::{AskedPeer, ProbeResult};
 pub use peers_file::PeersFileError;
 pub(crate) use peers_file::apply_peers_file;
 pub use plan::{Recovery, RecoveryError};

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use ::agent::config::{AgentConfig, load};
 use ::agent::recovery::{log_dir, look_around};
-use server::{AskedPeer, Found, Recovery};
+use server::{AskedPeer, ProbeResult, Recovery};
 
 use crate::context::Context;
 use crate::format::NONE;
@@ -127,13 +127,13 @@ fn describe(recovery: &Recovery, peers: &[AskedPeer], context: &Context<'_>) -> 
     text
 }
 
-fn state(found: &Found) -> String {
+fn state(found: &ProbeResult) -> String {
     match found {
-        Found::Nothing => "does not answer".to_owned(),
-        Found::Itself(0) => "answers".to_owned(),
-        Found::Itself(last) => format!("answers; its last entry is {last}"),
-        Found::NewServer => "does not answer; a new server waits at its address".to_owned(),
-        Found::Successor(name) => format!("was replaced by {name}"),
-        Found::Unknown(_) => "something answers there".to_owned(),
+        ProbeResult::Nothing => "does not answer".to_owned(),
+        ProbeResult::Itself(0) => "answers".to_owned(),
+        ProbeResult::Itself(last) => format!("answers; its last entry is {last}"),
+        ProbeResult::NewServer => "does not answer; a new server waits at its address".to_owned(),
+        ProbeResult::Successor(name) => format!("was replaced by {name}"),
+        ProbeResult::Unknown(_) => "something answers there".to_owned(),
     }
 }

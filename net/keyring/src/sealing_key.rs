@@ -1,4 +1,6 @@
-//! A server's own key pair, to which others seal what only it may read.
+//! The sealing key: a server's own key pair, to which others seal what only it may read.
+//!
+//! Its file and the messages that carry its public half call it `door`, a name that is stored and sent.
 
 use rustls::crypto::aws_lc_rs::hpke::DH_KEM_X25519_HKDF_SHA256_AES_256 as SUITE;
 use rustls::crypto::hpke::{EncapsulatedSecret, Hpke as _, HpkePrivateKey, HpkePublicKey};
@@ -11,13 +13,13 @@ const PURPOSE: &[u8] = b"nomadctl root key 1";
 /// Size of a key of either kind, and of what stands before sealed bytes.
 const KEY_BYTES: usize = 32;
 
-/// The key pair.
-pub(crate) struct Door {
+/// A server's key pair for sealed messages.
+pub(crate) struct SealingKey {
     public: Vec<u8>,
     private: HpkePrivateKey,
 }
 
-impl Door {
+impl SealingKey {
     pub(crate) fn new() -> Result<Self, KeyringError> {
         let (public, private) = SUITE.generate_key_pair().map_err(|_| KeyringError::Crypto("make a key"))?;
         Ok(Self { public: public.0, private })
@@ -38,7 +40,7 @@ impl Door {
             .then(|| Self { public: public.to_vec(), private: HpkePrivateKey::from(private.to_vec()) })
     }
 
-    /// Reads what was sealed for this door; `about` must be what it was sealed with.
+    /// Reads what was sealed for this key; `about` must be what it was sealed with.
     pub(crate) fn open(&self, about: &[u8], sealed: &[u8]) -> Result<Zeroizing<Vec<u8>>, KeyringError> {
         let failed = || KeyringError::Crypto("open a root key that was sealed for this server");
         let (secret, bytes) = sealed.split_at_checked(KEY_BYTES).ok_or_else(failed)?;
@@ -48,10 +50,10 @@ impl Door {
     }
 }
 
-/// Seals bytes for the door with that public key.
+/// Seals bytes for the owner of that public key.
 pub(crate) fn seal_for(public: &[u8], about: &[u8], plain: &[u8]) -> Result<Vec<u8>, KeyringError> {
-    let door = HpkePublicKey(public.to_vec());
-    let sealed = SUITE.seal(PURPOSE, about, plain, &door);
+    let recipient = HpkePublicKey(public.to_vec());
+    let sealed = SUITE.seal(PURPOSE, about, plain, &recipient);
     let (secret, bytes) = sealed.map_err(|_| KeyringError::Crypto("seal a root key for another server"))?;
     Ok([secret.0, bytes].concat())
 }

@@ -1,4 +1,4 @@
-//! Saying something again only after a while.
+//! Throttling of repeated log messages.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -8,11 +8,11 @@ use tokio::time::Instant;
 /// Time between two times that the same is said.
 const PAUSE: Duration = Duration::from_secs(60);
 
-/// Knows when something was last said.
+/// A limit on how often one message is logged.
 #[derive(Debug, Default)]
-pub(crate) struct Seldom(Mutex<Option<Instant>>);
+pub(crate) struct LogThrottle(Mutex<Option<Instant>>);
 
-impl Seldom {
+impl LogThrottle {
     /// Whether it is time to say it, which then counts as done.
     pub(crate) fn is_due(&self) -> bool {
         let mut said = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -30,8 +30,8 @@ mod tests {
 
     #[test]
     fn the_same_is_not_said_twice_at_once() {
-        let seldom = Seldom::default();
-        assert!(seldom.is_due());
-        assert!(!seldom.is_due());
+        let throttle = LogThrottle::default();
+        assert!(throttle.is_due());
+        assert!(!throttle.is_due());
     }
 }
