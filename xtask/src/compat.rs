@@ -13,7 +13,7 @@ use anyhow::{Context, Result, bail};
 use crate::run::root;
 
 /// Snapshot of the route table, which a test of `http_api` keeps true.
-const ROUTES: &str = "net/http_api/tests/doors/routes/routes.txt";
+const ROUTES: &str = "net/http_api/tests/http_api/routes/routes.txt";
 
 /// What became of a name.
 enum Found {

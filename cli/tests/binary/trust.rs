@@ -1,4 +1,4 @@
-//! Certificates of running agents: made by token, renewed by a signal, asked for by the HTTPS door.
+//! Certificates of running agents: made by token, renewed by a signal, asked for by the HTTPS listener.
 
 use std::process::Command;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! One agent: server, client, or both, with its doors.
+//! One agent: server, client, or both, with its listeners.
 //!
 //! Everything that an agent starts is in its task set and ends with it.
 

@@ -24,7 +24,7 @@ use server::{NodePath, Server, WriteError};
 use state::watch::WatchKey;
 use state::{Applied, Command, Snapshot, State};
 use tokio::time::Instant;
-use wire::http::Door;
+use wire::http::ListenerKind;
 use wire::{Endpoint, Http, Pool, Region};
 
 use crate::config::AgentConfig;
@@ -251,7 +251,7 @@ impl Backend for AgentBackend {
             }
             let own_server = |peer: &wire::PeerIdentity| peer.region == self.region;
             // Other regions have their own idea of tokens.
-            if caller.forwarded.is_some() && caller.door.quic_peer().is_some_and(own_server) {
+            if caller.forwarded.is_some() && caller.via.quic_peer().is_some_and(own_server) {
                 return Ok(Arc::new(CHECKED) as Arc<dyn Permit>);
             }
             Ok(Arc::new(self.tokens.ask(self, caller).await?) as Arc<dyn Permit>)
@@ -261,7 +261,7 @@ impl Backend for AgentBackend {
 
     fn knows<'a>(&'a self, token: &'a Token) -> BoxFuture<'a, Result<bool, ApiError>> {
         async move {
-            let caller = Caller { token: Some(token.clone()), door: Door::Unix, forwarded: None };
+            let caller = Caller { token: Some(token.clone()), via: ListenerKind::Unix, forwarded: None };
             let answer = match &self.server {
                 _ if self.tokens.settings.enabled => self.authenticate(&caller).await.map(|_| true),
                 Some(_) => Ok(self.identify(token.secret()).is_some()),

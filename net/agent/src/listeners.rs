@@ -67,7 +67,7 @@ pub(crate) async fn tcp(listener: TcpListener, config: TcpConfig, api: Api<Agent
 }
 
 /// Serves the API over a unix socket that only the agent's user can open. A path that cannot be used is logged: the
-/// other doors are enough to work with.
+/// other listeners are enough to work with.
 pub(crate) async fn unix(path: PathBuf, api: Api<AgentBackend>) {
     // A socket of an agent that was killed; the lock on the data directory says that none lives.
     let _ = std::fs::remove_file(&path);

@@ -1,6 +1,6 @@
 //! From a request to its answer.
 //!
-//! Purpose: the one service behind all doors: guard, path, route, query, forwarding, check, handler, answer.
+//! Purpose: the one service behind all listeners: guard, path, route, query, forwarding, check, handler, answer.
 //! Limits: keeps nothing between requests. Requests that a handler cannot answer here are passed on as they are,
 //! before their body is read.
 
@@ -18,14 +18,14 @@ use http::request::Parts;
 use http::{HeaderName, HeaderValue, Method, StatusCode, header};
 use telemetry::metrics;
 use tower::Service;
-use wire::http::Door;
+use wire::http::ListenerKind;
 
 use crate::answer::{ResponseFormat, SharedAnswers, render, render_error};
 use crate::audit::{Audit, Recording};
 use crate::authorize::{Caller, Nothing, Permit, Scope, Token, authorize};
 use crate::query::Consistency;
 use crate::requests::Measured;
-use crate::route::{Cleaned, Filter, Found, Params, Reach, Route, clean};
+use crate::route::{Cleaned, Filter, Params, Reach, Route, RouteMatch, clean};
 use crate::routes::EVENT_STREAM;
 use crate::streams::Streams;
 use crate::{
@@ -39,7 +39,7 @@ const WHO_ASKS: Duration = Duration::from_secs(2);
 /// Settings of the API.
 #[derive(Clone, Debug, Default)]
 pub struct ApiConfig {
-    /// What the TCP door refuses.
+    /// What the TCP listener refuses.
     pub guard: Guard,
     /// Headers put on every answer below `/v1` (`http_api_response_headers`).
     pub response_headers: Vec<(HeaderName, HeaderValue)>,
@@ -100,7 +100,7 @@ impl<B: Backend + ?Sized> Api<B> {
 
     /// Answers a request of this agent itself, as if it had come by its unix socket.
     pub async fn ask(&self, mut request: Request) -> Response {
-        request.extensions_mut().insert(Door::Unix);
+        request.extensions_mut().insert(ListenerKind::Unix);
         self.answer(request).await
     }
 
@@ -176,11 +176,11 @@ impl<B: Backend + ?Sized> Api<B> {
         request: &Request,
     ) -> impl Future<Output = Result<Option<Recording>, ApiError>> + Send + use<'_, B> {
         let audit = self.0.config.audit.as_ref();
-        let noted = audit.zip(request.extensions().get::<Door>()).and_then(|(audit, door)| {
+        let noted = audit.zip(request.extensions().get::<ListenerKind>()).and_then(|(audit, via)| {
             let token = Token::from_headers(request.headers());
-            let caller = Caller { token, door: door.clone(), forwarded: None };
-            let is_first = !forward::is_passed_on(request.headers(), door);
-            is_first.then(|| (audit.note(request, door), caller))
+            let caller = Caller { token, via: via.clone(), forwarded: None };
+            let is_first = !forward::is_passed_on(request.headers(), via);
+            is_first.then(|| (audit.note(request, via), caller))
         });
         async move {
             let Some((recording, caller)) = noted else { return Ok(None) };
@@ -190,13 +190,13 @@ impl<B: Backend + ?Sized> Api<B> {
     }
 
     async fn reply(&self, mut request: Request, wishes: &mut ResponseFormat) -> Result<Reply, ApiError> {
-        let door = request.extensions().get::<Door>().cloned();
-        let door = door.ok_or_else(|| ApiError::internal("the request came through no known door"))?;
+        let via = request.extensions().get::<ListenerKind>().cloned();
+        let via = via.ok_or_else(|| ApiError::internal("the request came through no known door"))?;
         let guard = &self.0.config.guard;
-        if let Err(refusal) = guard.check(&door, request.method(), request.uri(), request.headers()) {
+        if let Err(refusal) = guard.check(&via, request.method(), request.uri(), request.headers()) {
             self.excuse(Token::from_headers(request.headers()), &refusal).await?;
         }
-        let forwarded = forward::receive(request.headers_mut(), &door);
+        let forwarded = forward::receive(request.headers_mut(), &via);
 
         let path = match clean(request.uri().path()) {
             Cleaned::Path(path) => path,
@@ -212,7 +212,7 @@ impl<B: Backend + ?Sized> Api<B> {
         if path == "/" {
             return redirect(StatusCode::TEMPORARY_REDIRECT, "/ui/", &request);
         }
-        let Found { route, params } = self.0.routes.find(request.method(), &path)?;
+        let RouteMatch { route, params } = self.0.routes.find(request.method(), &path)?;
         let _measured = Measured::new(request.method(), route.path);
         let query = Query::parse(request.uri().query().unwrap_or_default())?;
         wishes.pretty = query.pretty;
@@ -234,7 +234,7 @@ impl<B: Backend + ?Sized> Api<B> {
             backend.prepare_read(query.consistency).await?;
         }
         let token = Token::from_headers(request.headers());
-        let caller = Caller { token, door, forwarded };
+        let caller = Caller { token, via, forwarded };
         let (parts, body) = request.into_parts();
         let asked = MatchedRequest { route, caller, params, query, parts };
         self.carry_out(&asked, body).await

@@ -8,7 +8,7 @@
 use axum::extract::Request;
 use axum::response::Response;
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
-use wire::http::{CarriesHttp, Door};
+use wire::http::{CarriesHttp, ListenerKind};
 use wire::{Connection, Role};
 
 use crate::ApiError;
@@ -27,13 +27,13 @@ pub const MAX_HOPS: u8 = 4;
 pub struct Forwarded {
     /// How often the request was passed on.
     pub hops: u8,
-    /// The door by which it entered the cluster, for audit.
+    /// The listener by which it entered the cluster, for audit.
     pub origin: String,
 }
 
 /// Removes internal headers unless a server sent them, and returns what the envelope says.
-pub(crate) fn receive(headers: &mut HeaderMap, door: &Door) -> Option<Forwarded> {
-    let envelope = if is_server(door) { read(headers) } else { None };
+pub(crate) fn receive(headers: &mut HeaderMap, via: &ListenerKind) -> Option<Forwarded> {
+    let envelope = if is_server(via) { read(headers) } else { None };
     let internal: Vec<HeaderName> =
         headers.keys().filter(|name| name.as_str().starts_with(INTERNAL)).cloned().collect();
     for name in internal {
@@ -43,15 +43,15 @@ pub(crate) fn receive(headers: &mut HeaderMap, door: &Door) -> Option<Forwarded>
 }
 
 /// Whether a server passed a request on.
-pub(crate) fn is_passed_on(headers: &HeaderMap, door: &Door) -> bool {
-    is_server(door) && headers.contains_key(HOPS)
+pub(crate) fn is_passed_on(headers: &HeaderMap, via: &ListenerKind) -> bool {
+    is_server(via) && headers.contains_key(HOPS)
 }
 
-fn is_server(door: &Door) -> bool {
-    door.quic_peer().is_some_and(|peer| peer.role == Role::Server)
+fn is_server(via: &ListenerKind) -> bool {
+    via.quic_peer().is_some_and(|peer| peer.role == Role::Server)
 }
 
-/// Passes a request on over a connection. Its [`Door`] and [`Forwarded`] extensions become the envelope.
+/// Passes a request on over a connection. Its [`ListenerKind`] and [`Forwarded`] extensions become the envelope.
 pub async fn pass_on<P: CarriesHttp>(
     connection: &Connection<P>,
     mut request: Request,
@@ -80,7 +80,7 @@ pub fn name_region(request: &mut Request, region: &str) {
 fn seal(request: &mut Request) -> Result<(), ApiError> {
     let before = request.extensions().get::<Forwarded>().cloned();
     let origin = before.as_ref().map(|before| before.origin.clone());
-    let origin = origin.unwrap_or_else(|| describe(request.extensions().get::<Door>()));
+    let origin = origin.unwrap_or_else(|| describe(request.extensions().get::<ListenerKind>()));
     let hops = before.map_or(0, |before| before.hops) + 1;
     if hops > MAX_HOPS {
         return Err(ApiError::new(
@@ -103,11 +103,11 @@ fn read(headers: &HeaderMap) -> Option<Forwarded> {
     Some(Forwarded { hops, origin: text(ORIGIN).unwrap_or_default().to_owned() })
 }
 
-fn describe(door: Option<&Door>) -> String {
-    match door {
-        Some(Door::Tcp { peer, .. }) => format!("tcp {peer}"),
-        Some(Door::Unix) => "unix".to_owned(),
-        Some(Door::Quic(peer)) => format!("quic {}", peer.dns_name()),
+fn describe(via: Option<&ListenerKind>) -> String {
+    match via {
+        Some(ListenerKind::Tcp { peer, .. }) => format!("tcp {peer}"),
+        Some(ListenerKind::Unix) => "unix".to_owned(),
+        Some(ListenerKind::Quic(peer)) => format!("quic {}", peer.dns_name()),
         None => AGENT.to_owned(),
     }
 }
@@ -121,21 +121,21 @@ mod tests {
 
     use super::*;
 
-    fn quic(role: Role) -> Door {
-        Door::Quic(Arc::new(PeerIdentity {
+    fn quic(role: Role) -> ListenerKind {
+        ListenerKind::Quic(Arc::new(PeerIdentity {
             role,
             region: Region::new("eu").unwrap(),
             key_fingerprint: [0; 32],
         }))
     }
 
-    fn tcp() -> Door {
-        Door::Tcp { peer: "10.0.0.1:999".parse().unwrap() }
+    fn tcp() -> ListenerKind {
+        ListenerKind::Tcp { peer: "10.0.0.1:999".parse().unwrap() }
     }
 
-    fn sealed(door: Door) -> Request {
+    fn sealed(via: ListenerKind) -> Request {
         let mut request = Request::new(Body::empty());
-        request.extensions_mut().insert(door);
+        request.extensions_mut().insert(via);
         seal(&mut request).unwrap();
         request
     }
@@ -157,11 +157,11 @@ mod tests {
 
     #[test]
     fn nobody_else_can_write_an_envelope() {
-        for door in [tcp(), Door::Unix, quic(Role::Client), quic(Role::Cli)] {
+        for via in [tcp(), ListenerKind::Unix, quic(Role::Client), quic(Role::Cli)] {
             let mut request = sealed(tcp());
             request.headers_mut().insert("x-nomadctl-anything", HeaderValue::from_static("1"));
-            assert_eq!(receive(request.headers_mut(), &door), None);
-            assert!(request.headers().is_empty(), "{door:?}");
+            assert_eq!(receive(request.headers_mut(), &via), None);
+            assert!(request.headers().is_empty(), "{via:?}");
         }
     }
 

@@ -10,7 +10,7 @@ use std::net::IpAddr;
 
 use http::header::{self, HeaderMap};
 use http::{Method, Uri};
-use wire::http::Door;
+use wire::http::ListenerKind;
 
 /// The guard's settings.
 #[derive(Clone, Debug, Default)]
@@ -19,7 +19,7 @@ pub struct Guard {
     pub hosts: Vec<String>,
 }
 
-/// Why a request was refused at the door.
+/// Why a request was refused at the listener.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum GuardError {
     /// A browser asked on behalf of another site.
@@ -43,13 +43,16 @@ impl Guard {
     /// Checks the head of a request, as if it carried no token.
     pub fn check(
         &self,
-        door: &Door,
+        via: &ListenerKind,
         method: &Method,
         uri: &Uri,
         headers: &HeaderMap,
     ) -> Result<(), GuardError> {
         // A preflight has no effect.
-        if !matches!(door, Door::Tcp { .. }) || *method == Method::OPTIONS || is_visit(method, uri, headers) {
+        if !matches!(via, ListenerKind::Tcp { .. })
+            || *method == Method::OPTIONS
+            || is_visit(method, uri, headers)
+        {
             return Ok(());
         }
         let host = host(uri, headers);
@@ -134,7 +137,7 @@ mod tests {
     /// Checks lines of `METHOD PATH | header: value | …`.
     fn check(requests: &[&str]) -> String {
         let guard = Guard { hosts: vec!["nomad.example.org".to_owned()] };
-        let door = Door::Tcp { peer: "127.0.0.1:5000".parse().unwrap() };
+        let via = ListenerKind::Tcp { peer: "127.0.0.1:5000".parse().unwrap() };
         let mut seen = String::new();
         for request in requests {
             let mut parts = request.split(" | ");
@@ -145,7 +148,7 @@ mod tests {
                     (name.parse::<HeaderName>().unwrap(), value.parse::<HeaderValue>().unwrap())
                 })
                 .collect();
-            let answer = guard.check(&door, &method.parse().unwrap(), &path.parse().unwrap(), &headers);
+            let answer = guard.check(&via, &method.parse().unwrap(), &path.parse().unwrap(), &headers);
             let answer = match answer {
                 Ok(()) => "ok".to_owned(),
                 Err(GuardError::Host { host }) => format!("foreign name {host:?}"),
@@ -259,10 +262,10 @@ mod tests {
     }
 
     #[test]
-    fn other_doors_are_not_guarded() {
+    fn other_listeners_are_not_guarded() {
         let headers =
             HeaderMap::from_iter([(header::ORIGIN, HeaderValue::from_static("http://evil.example"))]);
         let uri = Uri::from_static("/v1/jobs");
-        assert_eq!(Guard::default().check(&Door::Unix, &Method::PUT, &uri, &headers), Ok(()));
+        assert_eq!(Guard::default().check(&ListenerKind::Unix, &Method::PUT, &uri, &headers), Ok(()));
     }
 }

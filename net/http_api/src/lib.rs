@@ -1,10 +1,10 @@
-//! The HTTP API: one router behind three doors, TCP, unix socket and QUIC.
+//! The HTTP API: one router behind three listeners, TCP, unix socket and QUIC.
 //!
 //! Purpose: Nomad's HTTP API, so that its clients work unchanged. This crate holds the framework (routes,
 //! queries, answers, filters, pages, guards, listeners) and, in one file a noun, the routes.
 //!
 //! ```text
-//! door (listen/) → guard → path → route table → query → forward? → authorize → handler → answer
+//! listen/ → guard → path → route table → query → forward? → authorize → handler → answer
 //! ```
 //!
 //! Limits: holds no state; what it needs of the agent comes through [`Backend`]. No route exists outside the

@@ -220,7 +220,7 @@ mod tests {
 
     #[test]
     fn each_endpoint_has_a_route() {
-        let routes: Vec<(&str, &str)> = include_str!("../tests/doors/routes/routes.txt")
+        let routes: Vec<(&str, &str)> = include_str!("../tests/http_api/routes/routes.txt")
             .lines()
             .filter_map(|line| line.split_whitespace().next().zip(line.split_whitespace().nth(1)))
             .collect();

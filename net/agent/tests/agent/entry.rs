@@ -8,7 +8,7 @@ use http::{HeaderMap, HeaderValue, Method, header};
 use http_api::Guard;
 use model::Timestamp;
 use wire::ca::{CaRequest, CertInfo, ClusterCa, LeafRequest};
-use wire::http::Door;
+use wire::http::ListenerKind;
 use wire::{Credentials, Region, Role};
 
 const MANUAL: &str = include_str!("../../../../cli/docs/production.md");
@@ -31,8 +31,8 @@ fn browses() -> [&'static str; 2] {
     let mut headers = HeaderMap::new();
     headers.insert(header::HOST, HeaderValue::from_static("evil.example:4646"));
     headers.insert("sec-fetch-site", HeaderValue::from_static("same-origin"));
-    let door = Door::Tcp { peer: "127.0.0.1:5000".parse().unwrap() };
-    let checked = Guard::default().check(&door, &Method::PUT, &"/v1/jobs".parse().unwrap(), &headers);
+    let via = ListenerKind::Tcp { peer: "127.0.0.1:5000".parse().unwrap() };
+    let checked = Guard::default().check(&via, &Method::PUT, &"/v1/jobs".parse().unwrap(), &headers);
     [if checked.is_ok() { "heard" } else { "refused" }; 2]
 }
 

@@ -118,7 +118,7 @@ impl SharedAnswer {
 
 #[cfg(test)]
 mod tests {
-    use wire::http::Door;
+    use wire::http::ListenerKind;
 
     use super::*;
     use crate::authorize::{Management, Nothing};
@@ -126,7 +126,7 @@ mod tests {
     const TARGET: &str = "/v1/jobs?index=3";
 
     fn caller(secret: &str) -> Caller {
-        Caller { token: Token::new(secret), door: Door::Unix, forwarded: None }
+        Caller { token: Token::new(secret), via: ListenerKind::Unix, forwarded: None }
     }
 
     fn reply() -> Reply {

@@ -11,7 +11,7 @@ use futures::future::BoxFuture;
 use http_body_util::BodyExt;
 use serde_json::json;
 use tower::ServiceExt;
-use wire::http::Door;
+use wire::http::ListenerKind;
 
 use super::*;
 use crate::authorize::{Capability, On, Permit, Scope};
@@ -160,7 +160,7 @@ async fn ask(position: Position, request: &str) -> String {
         }
     }
     let mut request = builder.body(body).unwrap();
-    request.extensions_mut().insert(Door::Tcp { peer: "10.0.0.1:1".parse().unwrap() });
+    request.extensions_mut().insert(ListenerKind::Tcp { peer: "10.0.0.1:1".parse().unwrap() });
     let response = api.oneshot(request).await.unwrap();
     let mut text = response.status().as_u16().to_string();
     for (name, value) in response.headers() {
@@ -321,7 +321,7 @@ async fn the_form_of_an_answer_is_the_clients_choice() {
 async fn a_session_lasts_as_long_as_the_token_that_began_it() {
     let minute = std::time::Duration::from_secs(60);
     let agent = Agent::at(Position::Leader);
-    let caller = Caller { token: Token::new("guest"), door: Door::Unix, forwarded: None };
+    let caller = Caller { token: Token::new("guest"), via: ListenerKind::Unix, forwarded: None };
     let permit = agent.authenticate(&caller).await.unwrap();
     let wanted = &[Capability::Namespace("read-job")];
     let query = Query::parse("").unwrap();

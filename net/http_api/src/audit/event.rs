@@ -2,7 +2,7 @@
 
 use http::Uri;
 use serde_json::{Value, json};
-use wire::http::Door;
+use wire::http::ListenerKind;
 
 use super::Stage;
 use crate::authorize::{Access, Permit};
@@ -79,11 +79,11 @@ pub(super) fn endpoint(uri: &Uri) -> String {
 }
 
 /// Where a request came from.
-pub(super) fn origin(door: &Door) -> String {
-    match door {
-        Door::Tcp { peer, .. } => peer.to_string(),
-        Door::Unix => "unix".to_owned(),
-        Door::Quic(peer) => format!("quic {}", peer.dns_name()),
+pub(super) fn origin(via: &ListenerKind) -> String {
+    match via {
+        ListenerKind::Tcp { peer, .. } => peer.to_string(),
+        ListenerKind::Unix => "unix".to_owned(),
+        ListenerKind::Quic(peer) => format!("quic {}", peer.dns_name()),
     }
 }
 

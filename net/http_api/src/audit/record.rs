@@ -9,7 +9,7 @@ use http::{StatusCode, header};
 use model::{EvalId, Timestamp};
 use serde_json::json;
 use telemetry::log::{FileSettings, LogFile};
-use wire::http::Door;
+use wire::http::ListenerKind;
 
 use super::event::{self, Event};
 use super::{AuditFilter, Stage};
@@ -51,7 +51,7 @@ impl Audit {
     }
 
     /// Notes what is known of a request that came in.
-    pub(crate) fn note(self: &Arc<Self>, request: &Request, door: &Door) -> Recording {
+    pub(crate) fn note(self: &Arc<Self>, request: &Request, via: &ListenerKind) -> Recording {
         let number = self.count.fetch_add(1, Ordering::Relaxed);
         let agent = request.headers().get(header::USER_AGENT).and_then(|value| value.to_str().ok());
         let query = crate::Query::parse(request.uri().query().unwrap_or_default());
@@ -62,7 +62,7 @@ impl Audit {
             path: request.uri().path().to_owned(),
             endpoint: event::endpoint(request.uri()),
             namespace: query.map(|query| query.namespace).unwrap_or_default(),
-            from: event::origin(door),
+            from: event::origin(via),
             agent: agent.unwrap_or_default().to_owned(),
             auth: serde_json::Value::Null,
         };

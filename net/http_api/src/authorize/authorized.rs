@@ -126,7 +126,7 @@ pub(crate) fn authorize(
 
 #[cfg(test)]
 mod tests {
-    use wire::http::Door;
+    use wire::http::ListenerKind;
 
     use super::*;
 
@@ -141,7 +141,7 @@ mod tests {
     }
 
     fn check(scope: Scope, query: &str) -> Result<Authorized, ApiError> {
-        let caller = Caller { token: None, door: Door::Unix, forwarded: None };
+        let caller = Caller { token: None, via: ListenerKind::Unix, forwarded: None };
         let wanted = &[Capability::Namespace("submit-job"), Capability::Namespace("read-job")];
         authorize(caller, Arc::new(Reader), wanted, scope, &Query::parse(query).unwrap())
     }

@@ -1,10 +1,10 @@
 //! The caller of a request.
 //!
-//! Purpose: the token and the door of a request, and, when a server passed it on, whom it first came from.
+//! Purpose: the token and the listener of a request, and, when a server passed it on, whom it first came from.
 //! Limits: tokens are never printed; they are compared by whoever resolves them.
 
 use http::{HeaderMap, header};
-use wire::http::Door;
+use wire::http::ListenerKind;
 
 use crate::forward::{AGENT, Forwarded};
 
@@ -59,7 +59,7 @@ pub struct Caller {
     /// The token, if one came along.
     pub token: Option<Token>,
     /// Where the request entered this agent.
-    pub door: Door,
+    pub via: ListenerKind,
     /// Set when another server passed the request on.
     pub forwarded: Option<Forwarded>,
 }

@@ -5,19 +5,19 @@
 //! Limits: nothing is queued but one message in each direction, so whoever is slow holds the other side back. A
 //! session ends with its connection, its command, or the right of the caller to have it.
 
-mod attend;
 mod close;
 mod command;
 mod frame;
+mod local;
 mod plain;
 mod relay;
 mod screen;
 
 pub use command::{CommandInput, CommandOutput, TaskCommand};
 
-pub(crate) use attend::{Manner, attend};
 pub(crate) use close::refuse;
 pub(crate) use frame::handshake;
+pub(crate) use local::{Manner, attend};
 pub(crate) use plain::{Owner, Sessions};
 pub(crate) use relay::relay;
 pub(crate) use screen::emulate;

@@ -23,7 +23,7 @@ use serde_json::json;
 use tokio::sync::mpsc;
 
 use super::TaskCommand;
-use super::attend::{Manner, exchange};
+use super::local::{Manner, exchange};
 use crate::ApiError;
 use crate::authorize::Token;
 

@@ -16,7 +16,7 @@ use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tower::{Service, ServiceExt};
-use wire::http::Door;
+use wire::http::ListenerKind;
 
 /// Largest request head in bytes.
 const MAX_HEAD: usize = 64 << 10;
@@ -24,7 +24,7 @@ const MAX_HEAD: usize = 64 << 10;
 const HEAD_LIMIT: Duration = Duration::from_secs(120);
 
 /// Serves a connection until it ends.
-pub(super) async fn serve<S, I>(io: I, service: S, door: Door)
+pub(super) async fn serve<S, I>(io: I, service: S, via: ListenerKind)
 where
     S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + 'static,
     S::Future: Send,
@@ -32,7 +32,7 @@ where
 {
     let service = service_fn(move |request: Request<Incoming>| {
         let mut request = request.map(Body::new);
-        request.extensions_mut().insert(door.clone());
+        request.extensions_mut().insert(via.clone());
         if request.uri().query().is_some_and(|query| query.contains("index=")) {
             copy_head(&mut request);
         }

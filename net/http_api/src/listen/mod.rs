@@ -1,7 +1,7 @@
-//! The three doors, and those of tasks.
+//! The three listeners, and those of tasks.
 //!
 //! Purpose: serve the one API over TCP (with or without TLS), a unix socket and QUIC connections. Each puts a
-//! [`Door`](wire::http::Door) on its requests.
+//! [`ListenerKind`](wire::http::ListenerKind) on its requests.
 //! Limits: connections are capped in total and per address; a request's head has 64 KiB and 120 s, which is also
 //! how long an idle connection is kept. A listener ends, with all its connections, when its future is dropped.
 

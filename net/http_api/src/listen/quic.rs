@@ -1,4 +1,4 @@
-//! The QUIC door.
+//! The QUIC listener.
 //!
 //! Purpose: serve the API on the streams of an authenticated connection, in either direction.
 //! Limits: as many exchanges at a time as the endpoint allows streams.

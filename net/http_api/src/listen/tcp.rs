@@ -1,4 +1,4 @@
-//! The TCP door.
+//! The TCP listener.
 //!
 //! Purpose: accept connections, with TLS when it is configured.
 //! Limits: see [`Limits`]; a client above its cap gets a raw 429. A TLS handshake has its own limit there.
@@ -18,7 +18,7 @@ use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 use tower::Service;
-use wire::http::Door;
+use wire::http::ListenerKind;
 use wire::limit::{Counter, Limits, Permit};
 
 use super::connection;
@@ -52,10 +52,10 @@ where
             accepted = listener.accept() => match accepted {
                 Ok((stream, peer)) => {
                     let permit = counter.admit(peer.ip(), config.limits);
-                    let door = Door::Tcp { peer };
+                    let via = ListenerKind::Tcp { peer };
                     let acceptor = config.tls.as_ref().map(|tls| TlsAcceptor::from(tls.borrow().clone()));
                     let limit = config.limits.handshake;
-                    connections.spawn(converse(stream, permit, (acceptor, limit), door, service.clone()));
+                    connections.spawn(converse(stream, permit, (acceptor, limit), via, service.clone()));
                 }
                 Err(error) => {
                     tracing::warn!(%error, "cannot accept a connection");
@@ -71,7 +71,7 @@ async fn converse<S>(
     mut stream: TcpStream,
     permit: Option<Permit>,
     (acceptor, limit): (Option<TlsAcceptor>, Duration),
-    door: Door,
+    via: ListenerKind,
     service: S,
 ) where
     S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + 'static,
@@ -84,13 +84,13 @@ async fn converse<S>(
     };
     // Only costs latency where it fails.
     let _ = stream.set_nodelay(true);
-    let Some(acceptor) = acceptor else { return connection::serve(stream, service, door).await };
+    let Some(acceptor) = acceptor else { return connection::serve(stream, service, via).await };
     // On the heap, or every plain connection would have room for the state of TLS.
     let secured = Box::pin(async move {
         match tokio::time::timeout(limit, handshake(&acceptor, stream)).await {
-            Ok(Ok(stream)) => connection::serve(stream, service, door).await,
-            Ok(Err(error)) => tracing::debug!(%error, peer = ?peer_of(&door), "a TLS handshake failed"),
-            Err(_) => tracing::debug!(peer = ?peer_of(&door), "a TLS handshake took too long"),
+            Ok(Ok(stream)) => connection::serve(stream, service, via).await,
+            Ok(Err(error)) => tracing::debug!(%error, peer = ?peer_of(&via), "a TLS handshake failed"),
+            Err(_) => tracing::debug!(peer = ?peer_of(&via), "a TLS handshake took too long"),
         }
     });
     secured.await;
@@ -111,6 +111,6 @@ async fn handshake(acceptor: &TlsAcceptor, mut stream: TcpStream) -> std::io::Re
     Err(std::io::Error::other("the client speaks plain HTTP"))
 }
 
-fn peer_of(door: &Door) -> Option<SocketAddr> {
-    if let Door::Tcp { peer, .. } = door { Some(*peer) } else { None }
+fn peer_of(via: &ListenerKind) -> Option<SocketAddr> {
+    if let ListenerKind::Tcp { peer, .. } = via { Some(*peer) } else { None }
 }

@@ -1,4 +1,4 @@
-//! TLS of the TCP door.
+//! TLS of the TCP listener.
 //!
 //! Purpose: rustls settings from the texts of the configured files.
 //! Limits: TLS 1.2 and 1.3, aws-lc-rs; HTTP/1.1 is all that is negotiated.

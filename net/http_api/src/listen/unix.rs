@@ -1,4 +1,4 @@
-//! The unix socket door.
+//! The unix socket listener.
 //!
 //! Purpose: serve the API to processes of the same user.
 //! Limits: the socket has mode 0600 before anybody can find it; at most [`MAX_CONNECTIONS`] connections.
@@ -16,7 +16,7 @@ use tokio::net::UnixListener;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tower::Service;
-use wire::http::Door;
+use wire::http::ListenerKind;
 
 use super::connection;
 
@@ -74,7 +74,7 @@ where
             accepted = listener.accept() => if let Ok((stream, _)) = accepted {
                 let service = service.clone();
                 connections.spawn(async move {
-                    connection::serve(stream, service, Door::Unix).await;
+                    connection::serve(stream, service, ListenerKind::Unix).await;
                     drop(slot);
                 });
             },

@@ -13,4 +13,4 @@ mod table;
 pub use entry::{Filter, Handler, HandlerFuture, Method, Reach, Route, handler};
 pub use path::{Cleaned, clean};
 pub use pattern::{Params, Pattern};
-pub use table::{Found, RouteTable};
+pub use table::{RouteMatch, RouteTable};

@@ -18,9 +18,9 @@ pub struct RouteTable<B: ?Sized> {
     others: Vec<usize>,
 }
 
-/// A route and the values in its path.
+/// A route that matches a request, with the parameters from its path.
 #[derive(Debug)]
-pub struct Found<'a, B: ?Sized> {
+pub struct RouteMatch<'a, B: ?Sized> {
     /// The route.
     pub route: &'a Route<B>,
     /// What stands in its holes.
@@ -47,7 +47,7 @@ impl<B: ?Sized> RouteTable<B> {
     }
 
     /// Finds the route of a decoded path.
-    pub fn find(&self, method: &http::Method, path: &str) -> Result<Found<'_, B>, ApiError> {
+    pub fn find(&self, method: &http::Method, path: &str) -> Result<RouteMatch<'_, B>, ApiError> {
         let given = Pattern::split(path).unwrap_or_default();
         let candidates = given.get(1).and_then(|noun| self.by_noun.get(*noun)).unwrap_or(&self.others);
         let matching: Vec<(&Pattern, &Route<B>, Params)> = candidates
@@ -62,7 +62,7 @@ impl<B: ?Sized> RouteTable<B> {
             .into_iter()
             .filter(|(pattern, route, _)| pattern.rank() == best && route.method.takes(method))
             .min_by_key(|(_, route, _)| route.method == Method::Any)
-            .map(|(_, route, params)| Found { route, params })
+            .map(|(_, route, params)| RouteMatch { route, params })
             .ok_or_else(ApiError::invalid_method)
     }
 

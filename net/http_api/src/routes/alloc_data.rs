@@ -8,7 +8,7 @@ use model::{AllocId, SecretId};
 use sha2::{Digest, Sha256};
 
 use super::files::{on_disk, pieces};
-use super::place::{Place, alloc_id, place, place_for_heir};
+use super::locate::{Place, alloc_id, place, place_for_heir};
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;

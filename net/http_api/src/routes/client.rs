@@ -6,7 +6,7 @@ use http::StatusCode;
 use serde_json::{Value, json};
 
 use super::job_writes::field;
-use super::place::{Place, alloc_id, place_of_node};
+use super::locate::{Place, alloc_id, place_of_node};
 use crate::authorize::{Capability, Scope};
 use crate::cluster::{Cluster, NodeMetadata};
 use crate::route::{Filter, Handler, Method, Reach, handler};

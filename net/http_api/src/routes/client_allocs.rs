@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::job_writes::field;
-use super::place::{Place, alloc_id, namespace_of, place, unknown_alloc};
+use super::locate::{Place, alloc_id, namespace_of, place, unknown_alloc};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use telemetry::metrics::Report;
 use telemetry::profile;
 
-use super::elsewhere::answered_elsewhere;
+use super::forward_agent::answered_elsewhere;
 use super::job_writes::field;
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, On, Scope};

@@ -11,7 +11,7 @@ use http::header::{self, HeaderValue};
 use http::{HeaderName, Uri};
 use model::{Alloc, AllocId, ClientStatus};
 
-use super::place::{Place, alloc_id, namespace_of, place, unknown_alloc};
+use super::locate::{Place, alloc_id, namespace_of, place, unknown_alloc};
 use super::reading::job_key;
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, On, Scope, TOKEN_HEADER, Token};

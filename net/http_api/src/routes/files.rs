@@ -11,8 +11,8 @@ use http::header::{CONTENT_SECURITY_POLICY, HeaderValue, X_CONTENT_TYPE_OPTIONS,
 use model::AllocId;
 use serde_json::{Value, json};
 
+use super::locate::{Place, alloc_id, namespace_of, place};
 use super::logs::switch;
-use super::place::{Place, alloc_id, namespace_of, place};
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::{Cluster, FileInfo, LocalClient};

@@ -13,7 +13,7 @@ use model::{JobKey, Node, NodeId};
 use serde_json::{Value, json};
 use state::codec;
 
-use super::elsewhere::answered_elsewhere;
+use super::forward_agent::answered_elsewhere;
 use super::node_volumes::answer_of_node;
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};

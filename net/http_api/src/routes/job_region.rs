@@ -8,7 +8,7 @@ use axum::body::Body;
 use model::JobDraft;
 use serde_json::Value;
 
-use super::place::request;
+use super::locate::request;
 use crate::answer::ReplyBody;
 use crate::cluster::Cluster;
 use crate::{ApiError, Call, Destination, Reply};

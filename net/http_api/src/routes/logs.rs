@@ -1,7 +1,7 @@
 //! `/v1/client/fs/logs/:id`: the rotated logs of a task, as one stream of frames or of plain text.
 
 use super::files::{file_error, lasting};
-use super::place::{Place, alloc_id, place};
+use super::locate::{Place, alloc_id, place};
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;

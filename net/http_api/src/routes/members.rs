@@ -6,7 +6,7 @@ use model::errors_occurred;
 use serde_json::{Value, json};
 
 use super::job_writes::field;
-use super::place::request;
+use super::locate::request;
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;

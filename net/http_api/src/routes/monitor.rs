@@ -14,7 +14,7 @@ use model::Nanos;
 use serde_json::json;
 use telemetry::log::{Follower, Level, follow};
 
-use super::elsewhere::answered_elsewhere;
+use super::forward_agent::answered_elsewhere;
 use crate::answer::ReplyBody;
 use crate::authorize::Capability;
 use crate::cluster::Cluster;

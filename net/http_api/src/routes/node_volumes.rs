@@ -10,7 +10,7 @@ use model::{DynamicVolume, DynamicVolumeDraft, NodeId};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::elsewhere::answered_elsewhere;
+use super::forward_agent::answered_elsewhere;
 use crate::authorize::Scope;
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};

@@ -10,7 +10,7 @@ use serde::Deserialize as _;
 use serde_json::{Value, json};
 use wire::Role;
 use wire::ca::Presented;
-use wire::http::Door;
+use wire::http::ListenerKind;
 
 use super::job_writes::field;
 use crate::answer::ReplyBody;
@@ -105,7 +105,7 @@ async fn membership<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let is_ours = |peer: &wire::PeerIdentity| {
         peer.role == Role::Server && peer.region.as_str().eq_ignore_ascii_case(call.backend.region())
     };
-    if !(caller.is_agent() && caller.door.quic_peer().is_some_and(is_ours)) {
+    if !(caller.is_agent() && caller.via.quic_peer().is_some_and(is_ours)) {
         return Err(ApiError::permission_denied());
     }
     let body = call.take_json().await?;
@@ -116,7 +116,7 @@ async fn membership<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
 
 /// `PUT /v1/tls/renewal`: an agent gets the certificate of its connection signed anew, as PEM.
 async fn renewal<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let peer = call.authorized.caller().door.quic_peer().cloned();
+    let peer = call.authorized.caller().via.quic_peer().cloned();
     let shown = peer.zip(call.parts.extensions.get::<Arc<Presented>>().cloned());
     let (peer, presented) = shown.ok_or_else(ApiError::permission_denied)?;
     let member: Result<Renewal, _> = serde_json::from_slice(&call.take_body().await?);
@@ -133,7 +133,7 @@ async fn place<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 /// `PUT /v1/tls/token`
 async fn token<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let caller = call.authorized.caller();
-    let inviter = match (&caller.token, &caller.door) {
+    let inviter = match (&caller.token, &caller.via) {
         // The route is open, so nobody has looked at the token yet. Without ACLs there is no access.
         (Some(_), _) => {
             let permit = call.backend.authenticate(caller).await?;
@@ -144,8 +144,8 @@ async fn token<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
             }
         }
         // The socket of a task takes nobody without a token.
-        (None, Door::Unix) => Inviter::OwnSocket,
-        (None, Door::Tcp { .. } | Door::Quic(_)) => Inviter::Other,
+        (None, ListenerKind::Unix) => Inviter::OwnSocket,
+        (None, ListenerKind::Tcp { .. } | ListenerKind::Quic(_)) => Inviter::Other,
     };
     if !may_invite(inviter) {
         return Err(ApiError::new(StatusCode::FORBIDDEN, NOT_INVITING));
@@ -169,9 +169,9 @@ async fn token<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
 
 /// `PUT /v1/tls/certificate`
 async fn certificate<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let address = match call.parts.extensions.get::<Door>() {
-        Some(Door::Tcp { peer, .. }) => Some(peer.ip()),
-        Some(Door::Unix | Door::Quic(_)) | None => None,
+    let address = match call.parts.extensions.get::<ListenerKind>() {
+        Some(ListenerKind::Tcp { peer, .. }) => Some(peer.ip()),
+        Some(ListenerKind::Unix | ListenerKind::Quic(_)) | None => None,
     };
     let body = call.take_json().await?;
     let text = |name: &str| field(&body, name).and_then(Value::as_str).unwrap_or_default().to_owned();

@@ -6,13 +6,13 @@
 //! Limits: request heads have 64 KiB and 10 s at most; bodies are streamed and never collected here; a request
 //! is never sent twice. A peer that goes away cancels its handler at once.
 
-mod door;
 mod exchange;
 mod headers;
+mod listener_kind;
 mod proxy;
 mod serve;
 
-pub use door::Door;
 pub use exchange::{ExchangeError, request};
+pub use listener_kind::ListenerKind;
 pub use proxy::proxy;
 pub use serve::{CarriesHttp, accept_loop};

@@ -23,7 +23,7 @@ use tokio::io::{AsyncRead, ReadBuf};
 use tokio::task::JoinSet;
 use tower::{Service, ServiceExt};
 
-use super::Door;
+use super::ListenerKind;
 use super::headers::MAX_HEAD;
 use crate::ca::Presented;
 use crate::streams::OpenStream;
@@ -39,7 +39,7 @@ pub trait CarriesHttp: Protocol {}
 impl CarriesHttp for Http {}
 impl CarriesHttp for Client {}
 
-/// Serves HTTP until the connection ends. Every request carries a [`Door`] extension with the peer's identity,
+/// Serves HTTP until the connection ends. Every request carries a [`ListenerKind`] extension with the peer's identity,
 /// and its certificate as an `Arc` of [`Presented`].
 pub async fn accept_loop<P, S>(connection: Connection<P>, service: S)
 where
@@ -47,8 +47,8 @@ where
     S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + 'static,
     S::Future: Send,
 {
-    let door = Door::Quic(Arc::new(connection.peer().clone()));
-    let peer = (door, connection.presented().map(Arc::new));
+    let via = ListenerKind::Quic(Arc::new(connection.peer().clone()));
+    let peer = (via, connection.presented().map(Arc::new));
     let mut running = JoinSet::new();
     loop {
         tokio::select! {
@@ -83,7 +83,7 @@ async fn exchange<S>(
     send: SendStream,
     recv: Counted,
     service: S,
-    (door, presented): (Door, Option<Arc<Presented>>),
+    (via, presented): (ListenerKind, Option<Arc<Presented>>),
 ) where
     S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + 'static,
     S::Future: Send,
@@ -92,7 +92,7 @@ async fn exchange<S>(
     let stopped = send.stopped();
     let service = service_fn(move |request: Request<Incoming>| {
         let mut request = request.map(Body::new);
-        request.extensions_mut().insert(door.clone());
+        request.extensions_mut().insert(via.clone());
         if let Some(presented) = &presented {
             request.extensions_mut().insert(Arc::clone(presented));
         }

@@ -13,7 +13,7 @@ use axum::routing::{any, get, put};
 use http_body_util::BodyExt;
 use tokio::sync::{Mutex, mpsc, oneshot};
 use tokio_stream::StreamExt;
-use wire::http::{Door, accept_loop, proxy, request};
+use wire::http::{ListenerKind, accept_loop, proxy, request};
 use wire::{Accepted, Client, Connection, Http, Role};
 
 use crate::cluster::{Agent, Cluster, connect};
@@ -31,7 +31,7 @@ fn router(far: Arc<Far>) -> Router {
     Router::new()
         .route(
             "/who",
-            get(|Extension(door): Extension<Door>| async move { door.quic_peer().unwrap().dns_name() }),
+            get(|Extension(via): Extension<ListenerKind>| async move { via.quic_peer().unwrap().dns_name() }),
         )
         .route("/echo", put(|body: Bytes| async move { body }))
         .route(

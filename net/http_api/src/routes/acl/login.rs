@@ -11,7 +11,7 @@ use state::State;
 use state::apply::AclCommand;
 
 use super::document::{hash, lifetimes, new_id, propose, refused};
-use super::elsewhere::ask_authority;
+use super::forward_region::ask_authority;
 use super::{enabled, open};
 use crate::cluster::Cluster;
 use crate::filter::Filter;

@@ -6,13 +6,13 @@
 mod auth_methods;
 mod binding_rules;
 mod document;
-mod elsewhere;
 mod event;
+mod forward_region;
 mod introduction;
 mod login;
-mod own;
 mod policies;
 mod roles;
+mod self_token;
 mod tokens;
 
 pub(super) use event::{AclEvent, TOPICS};
@@ -27,7 +27,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     let groups = [
         policies::routes(),
         tokens::routes(),
-        own::routes(),
+        self_token::routes(),
         roles::routes(),
         auth_methods::routes(),
         binding_rules::routes(),

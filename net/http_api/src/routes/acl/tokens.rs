@@ -13,7 +13,7 @@ use super::document::{
     change, check_path, hash, lifetimes, new_id, propose, read_durations, refused, show_durations, stored,
     stub, undecodable,
 };
-use super::elsewhere::ask_authority;
+use super::forward_region::ask_authority;
 use super::{changed, enabled, managed, open, own};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach};

@@ -32,8 +32,8 @@ const TOKEN_NAME: HeaderName = HeaderName::from_static("x-token-name");
 /// Parameters that say how to ask, not what for.
 const HOW: [&str; 5] = ["have", "index", "wait", "stale", "region"];
 
-/// The page that a reader asks for.
-struct Wanted {
+/// A reader's request for a page.
+struct PageRequest {
     address: Address,
     slot: Arc<Slot>,
     tables: Vec<Table>,
@@ -54,7 +54,7 @@ pub(super) async fn follow<C: Cluster>(
     let tables = [tables, &[Table::Namespaces]].concat();
     let topics: Vec<WatchKey> = tables.iter().copied().map(WatchKey::from).collect();
     let (slot, knew_leader) = (cache.slot(&address), call.backend.contact().known_leader);
-    let wanted = Wanted { address, slot, tables, source, opened };
+    let wanted = PageRequest { address, slot, tables, source, opened };
     loop {
         let (page, state) = Box::pin(current(&call, &wanted)).await?;
         let now = Instant::now();
@@ -80,7 +80,10 @@ pub(super) async fn follow<C: Cluster>(
 }
 
 /// Returns a rendering that will do, with the present state. One reader renders when there is none; the others wait.
-async fn current<C: Cluster>(call: &Call<C>, wanted: &Wanted) -> Result<(Arc<Rendered>, Snapshot), ApiError> {
+async fn current<C: Cluster>(
+    call: &Call<C>,
+    wanted: &PageRequest,
+) -> Result<(Arc<Rendered>, Snapshot), ApiError> {
     let (slot, source) = (&wanted.slot, wanted.source);
     let permit = call.authorized.access().map(|access| &access.permit);
     let (mut pages, mut turn) = (slot.page.subscribe(), None);

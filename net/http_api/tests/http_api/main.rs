@@ -1,4 +1,4 @@
-//! The API behind its three doors, with real sockets on loopback.
+//! The API behind its three listeners, with real sockets on loopback.
 #![expect(clippy::unwrap_used, reason = "a failed unwrap is a failed test")]
 
 mod agent;

@@ -1,4 +1,4 @@
-//! The QUIC door, and passing requests on through it.
+//! The QUIC listener, and passing requests on through it.
 
 use std::time::SystemTime;
 

@@ -1,4 +1,4 @@
-//! Clients with bad manners at the TCP door: nobody else notices, and no request hides behind another.
+//! Clients with bad manners at the TCP listener: nobody else notices, and no request hides behind another.
 
 use std::net::SocketAddr;
 use std::time::Duration;

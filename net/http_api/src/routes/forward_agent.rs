@@ -1,8 +1,8 @@
-//! Requests about one agent, named by `node_id` or `server_id`, that another agent answers.
+//! Forwarding of requests to the agent that `node_id` or `server_id` names.
 
 use model::NodeId;
 
-use super::place::request;
+use super::locate::request;
 use crate::answer::ReplyBody;
 use crate::cluster::Cluster;
 use crate::{ApiError, Call, Reply};

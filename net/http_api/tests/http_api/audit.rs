@@ -11,7 +11,7 @@ use http_api::audit::{Audit, AuditFilter, AuditSettings};
 use serde_json::Value;
 use telemetry::log::FileSettings;
 use tower::ServiceExt as _;
-use wire::http::Door;
+use wire::http::ListenerKind;
 
 use crate::agent::api_of;
 
@@ -28,7 +28,7 @@ async fn ask(file: &Path, enforced: bool, filters: Vec<AuditFilter>, uri: &str) 
     let config = ApiConfig { audit: Some(Arc::new(audit)), ..ApiConfig::default() };
     let request = Request::get(uri).header("x-nomad-token", "5ec2e7").header("user-agent", "test");
     let mut request = request.body(Body::empty()).unwrap();
-    request.extensions_mut().insert(Door::Unix);
+    request.extensions_mut().insert(ListenerKind::Unix);
     api_of(config, None).oneshot(request).await.unwrap().status().as_u16()
 }
 

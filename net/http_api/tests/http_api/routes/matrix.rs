@@ -242,7 +242,7 @@ fn may_see(kind: &str, path: &str, capability: &[Capability]) -> bool {
 }
 
 /// Routes that check by other means: on the WebSocket that follows, by a one-time token, by the server's certificate, or by the
-/// door.
+/// listener.
 fn checks_later(path: &str) -> bool {
     path.ends_with("/exec")
         || path.ends_with("/action")

@@ -12,7 +12,7 @@ use http_api::{
     Api, ApiConfig, ApiError, Backend, Call, Contact, Destination, Position, Reply, Route, RouteTable, Watch,
     forward,
 };
-use wire::http::Door;
+use wire::http::ListenerKind;
 use wire::{Connection, Http};
 
 pub(crate) struct Agent {
@@ -57,13 +57,13 @@ impl Backend for Agent {
     }
 }
 
-/// Says through which door the request came, from where, and with which body.
+/// Says through which listener the request came, from where, and with which body.
 async fn who(mut call: Call<Agent>) -> Result<Reply, ApiError> {
     let caller = call.authorized.caller();
-    let door = match &caller.door {
-        Door::Tcp { .. } => "tcp".to_owned(),
-        Door::Unix => "unix".to_owned(),
-        Door::Quic(peer) => format!("quic {}", peer.dns_name()),
+    let via = match &caller.via {
+        ListenerKind::Tcp { .. } => "tcp".to_owned(),
+        ListenerKind::Unix => "unix".to_owned(),
+        ListenerKind::Quic(peer) => format!("quic {}", peer.dns_name()),
     };
     let forwarded = caller.forwarded.as_ref().map(|forwarded| {
         let kind = forwarded.origin.split(' ').next().unwrap_or_default();
@@ -71,7 +71,7 @@ async fn who(mut call: Call<Agent>) -> Result<Reply, ApiError> {
     });
     let internal = call.parts.headers.keys().filter(|name| name.as_str().starts_with("x-nomadctl")).count();
     let body = String::from_utf8(call.take_body().await?.to_vec()).unwrap();
-    Reply::json(&format!("{door}{} internal={internal} body={body}", forwarded.unwrap_or_default()))
+    Reply::json(&format!("{via}{} internal={internal} body={body}", forwarded.unwrap_or_default()))
 }
 
 /// Makes the API of an agent that leads, or that passes everything on to a leader.

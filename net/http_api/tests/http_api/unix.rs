@@ -1,4 +1,4 @@
-//! The unix socket door.
+//! The unix socket listener.
 
 use std::os::unix::fs::PermissionsExt;
 

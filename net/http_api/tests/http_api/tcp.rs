@@ -1,4 +1,4 @@
-//! The TCP door.
+//! The TCP listener.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -17,7 +17,7 @@ use serde_json::{Value, json};
 use state::Command;
 use state::apply::{PlanCommit, PlanGroup};
 use tower::ServiceExt;
-use wire::http::Door;
+use wire::http::ListenerKind;
 
 use super::fake::Fake;
 
@@ -122,7 +122,7 @@ impl World {
         self.ask("PUT", path, Some(body.to_string())).await
     }
 
-    /// Sends one request through the unix socket's door.
+    /// Sends one request through the unix socket's listener.
     pub(super) async fn ask(&self, method: &str, path: &str, body: Option<String>) -> Answer {
         self.ask_as("", method, path, body).await
     }
@@ -247,6 +247,6 @@ fn task_state(now: Timestamp, fails: bool) -> TaskState {
 fn request(method: &str, path: &str, body: Option<String>) -> Request {
     let body = body.map_or_else(Body::empty, Body::from);
     let mut request = Request::builder().method(method).uri(path).body(body).unwrap();
-    request.extensions_mut().insert(Door::Unix);
+    request.extensions_mut().insert(ListenerKind::Unix);
     request
 }

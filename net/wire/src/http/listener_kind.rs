@@ -9,9 +9,9 @@ use std::sync::Arc;
 
 use crate::PeerIdentity;
 
-/// The door through which a request entered the agent.
+/// The kind of listener through which a request entered the agent, with its peer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Door {
+pub enum ListenerKind {
     /// The TCP listener.
     Tcp {
         /// The other end.
@@ -23,13 +23,13 @@ pub enum Door {
     Quic(Arc<PeerIdentity>),
 }
 
-impl Door {
+impl ListenerKind {
     /// Returns the peer's identity when it came over QUIC.
     #[must_use]
     pub fn quic_peer(&self) -> Option<&PeerIdentity> {
         match self {
-            Door::Quic(peer) => Some(peer),
-            Door::Tcp { .. } | Door::Unix => None,
+            ListenerKind::Quic(peer) => Some(peer),
+            ListenerKind::Tcp { .. } | ListenerKind::Unix => None,
         }
     }
 }

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::answer::ReplyBody;
 use crate::cluster::Cluster;
-use crate::routes::place::request;
+use crate::routes::locate::request;
 use crate::{ApiError, Call, Destination, Reply, forward};
 
 /// Has the region that decides about what all regions share answer; nothing if it is this one.
