@@ -33,7 +33,7 @@ use crate::reload::{Certificates, Reload};
 use crate::server_link::{Link, QuicLink};
 use crate::tokens::Tokens;
 use crate::trust::Trust;
-use crate::{addresses, expiry, federation, listeners, own_names, replicate, trust};
+use crate::{addresses, expiry, federation, host_names, listeners, replicate, trust};
 
 /// How long closing connections may take.
 const GOODBYE: Duration = Duration::from_millis(300);
@@ -117,7 +117,7 @@ impl Agent {
         let mut tasks = JoinSet::new();
         if let Some(trust) = trust.clone() {
             if let Some(server) = server.clone() {
-                tasks.spawn(trust::tend::run(Arc::clone(&trust), server));
+                tasks.spawn(trust::distribute::run(Arc::clone(&trust), server));
             }
             tasks.spawn(async move { trust.seek().await });
         }
@@ -322,7 +322,7 @@ fn watch_over(
 
 fn api_config(config: &AgentConfig) -> Result<ApiConfig, AgentError> {
     Ok(ApiConfig {
-        guard: Guard { hosts: own_names::of(config) },
+        guard: Guard { hosts: host_names::of(config) },
         response_headers: response_headers(config)?,
         audit: audit(config)?,
     })

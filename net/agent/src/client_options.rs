@@ -45,7 +45,7 @@ const DOCKER: [(&str, &[&str]); 16] = [
 ];
 
 /// Says which options, or which parts of them, have no effect.
-pub(crate) fn unheeded(options: &BTreeMap<String, String>) -> impl Iterator<Item = String> {
+pub(crate) fn ignored_option_notes(options: &BTreeMap<String, String>) -> impl Iterator<Item = String> {
     options.iter().filter_map(|(name, value)| {
         Some(format!("client.options: {name:?} {}", without_effect(name, value)?))
     })
@@ -179,7 +179,7 @@ mod tests {
     fn names_that_nobody_reads_are_told() {
         let given =
             options(&[("user.deny", "x"), ("fingerprint.denylist", "consul"), ("docker.endpoint", "x")]);
-        let told: Vec<String> = unheeded(&given).collect();
+        let told: Vec<String> = ignored_option_notes(&given).collect();
         assert_eq!(told, ["client.options: \"user.deny\" has no effect: nobody reads it"]);
     }
 
@@ -205,7 +205,8 @@ mod tests {
             (LINK_LOCAL, "false"),
             ("user.checked_drivers", "exec,raw_exec"),
         ]);
-        let told: Vec<String> = unheeded(&given).map(|note| note.replace("client.options: ", "")).collect();
+        let told: Vec<String> =
+            ignored_option_notes(&given).map(|note| note.replace("client.options: ", "")).collect();
         let expected = [
             "\"fingerprint.allowlist\" has no effect on env_aws: there is no such fingerprint",
             "\"fingerprint.denylist\" has no effect on valut: there is no such fingerprint",
@@ -213,7 +214,7 @@ mod tests {
             "\"user.checked_drivers\" has no effect on raw_exec: only exec and java check users",
         ];
         assert_eq!(told, expected);
-        assert_eq!(unheeded(&options(&[(LINK_LOCAL, "true")])).count(), 0);
+        assert_eq!(ignored_option_notes(&options(&[(LINK_LOCAL, "true")])).count(), 0);
     }
 
     #[test]

@@ -16,7 +16,7 @@ use server::WorkerSettings;
 use telemetry::metrics::{self, Report};
 
 use crate::backend::AgentBackend;
-use crate::{figures, host_facts};
+use crate::{gauges, host_facts};
 
 /// Most bytes of log files that are read at once.
 const MAX_LOG: u64 = 64 << 20;
@@ -26,10 +26,10 @@ impl Diagnostics for AgentBackend {
         async move {
             let client = self.local.get().map(|client| &**client);
             let certificates = self.certificates.expiries(&self.reload.in_force(&self.config));
-            let gauges = figures::gauges(&self.config, &certificates, self.server.as_ref(), client).await;
+            let gauges = gauges::gauges(&self.config, &certificates, self.server.as_ref(), client).await;
             let mut report = metrics::report(gauges);
             report.retain(|series| self.config.telemetry.shows(&series.name));
-            report.label(&figures::host_label(&self.config));
+            report.label(&gauges::host_label(&self.config));
             report
         }
         .boxed()

@@ -1,6 +1,6 @@
 //! The Consul agent of the host: services, logins of workloads, and the discovery of agents.
 //!
-//! Limits: one agent. Keys about the service mesh have no effect, and `unheeded.rs` says so.
+//! Limits: one agent. Keys about the service mesh have no effect, and `ignored_keys.rs` says so.
 
 use std::path::PathBuf;
 

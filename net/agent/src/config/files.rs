@@ -1,6 +1,6 @@
 //! `client { artifact { … } template { … } }`: how files of tasks are fetched and rendered.
 //!
-//! Limits: keys of getters that do not exist here are in the table of `unheeded.rs`.
+//! Limits: keys of getters that do not exist here are in the table of `ignored_keys.rs`.
 
 use std::time::Duration;
 

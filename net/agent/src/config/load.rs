@@ -24,7 +24,7 @@ pub fn load(paths: &[PathBuf], config: &mut AgentConfig) -> Result<(), ConfigErr
             config.files.push(file);
         }
     }
-    config.notes.extend(client_options::unheeded(&config.client.options));
+    config.notes.extend(client_options::ignored_option_notes(&config.client.options));
     Ok(())
 }
 

@@ -10,6 +10,7 @@ mod consul_section;
 mod decode;
 mod error;
 mod files;
+pub mod ignored_keys;
 mod join_section;
 mod load;
 mod log_section;
@@ -18,7 +19,6 @@ mod section;
 mod server_limits;
 mod telemetry_section;
 mod ui_section;
-pub mod unheeded;
 mod vault_section;
 
 pub use agent_config::{

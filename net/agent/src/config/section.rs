@@ -9,7 +9,7 @@ use model::Nanos;
 use text::nearest_name;
 
 use super::ConfigError;
-use super::unheeded::{self, Effect};
+use super::ignored_keys::{self, Effect};
 
 /// A block whose values are taken one after another.
 pub(super) struct Section<'a> {
@@ -281,7 +281,7 @@ impl<'a> Section<'a> {
     pub(super) fn finish(mut self) -> Result<Vec<String>, ConfigError> {
         for item in std::mem::take(&mut self.items) {
             let (file, line, key) = (self.file.to_owned(), item.line, self.name(&item.key));
-            match unheeded::effect(&key) {
+            match ignored_keys::effect(&key) {
                 Some(Effect::Holds(_)) => {}
                 Some(Effect::None(why)) => {
                     self.notes.push(format!("{file}:{line}: {key} has no effect: {why}"));

@@ -64,7 +64,7 @@ pub(crate) async fn run(backend: Arc<AgentBackend>) {
 
 fn is_due(file: &str) -> bool {
     let info = fs::read_to_string(file).ok().and_then(|text| CertInfo::from_pem(&text).ok());
-    info.is_some_and(|info| trust::tend::holding(&info, "").is_due(SystemTime::now().into()))
+    info.is_some_and(|info| trust::distribute::holding(&info, "").is_due(SystemTime::now().into()))
 }
 
 /// Asks one server after the other for a certificate, of the first of the `wanted` authorities if there are any; tells whether

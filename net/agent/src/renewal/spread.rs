@@ -25,8 +25,8 @@ use wire::{Role, with_causes};
 use super::files::{Files, HAS_KEY};
 use crate::authority_folder::link_to;
 use crate::backend::AgentBackend;
+use crate::trust::distribute::AT_ONCE;
 use crate::trust::exchange::{self, Failure, MEMBERSHIP};
-use crate::trust::tend::AT_ONCE;
 use crate::trust::{each, rotate};
 
 /// Time between two looks at the files and at the members.

@@ -4,7 +4,7 @@ use model::{Nanos, PortRange};
 use serde_json::{Value, json};
 
 use super::join;
-use super::whole::fill;
+use super::top_level::fill;
 use crate::config::{ClientSection, DrainSection, HostNetworkSection, HostVolumeSection};
 
 /// The block with the names that clients expect.

@@ -5,7 +5,7 @@
 mod client;
 mod integrations;
 mod server;
-mod whole;
+mod top_level;
 
 use serde_json::{Value, json};
 

@@ -183,7 +183,7 @@ impl Authority {
     ) -> Result<Option<String>, AgentError> {
         const DAY_S: i64 = 24 * 3_600;
         let info = presented.info().map_err(certificate_error)?;
-        let held = super::tend::holding(&info, "");
+        let held = super::distribute::holding(&info, "");
         let is_replaced = self.before().contains(&held.signed_by)
             && super::each(self.signs.cert_pem()).any(|one| name_of(&one) == held.signed_by);
         let is_ours = is_replaced || held.signed_by == name_of(self.signs.cert_pem());

@@ -5,7 +5,7 @@
 //!       │                                        └─▶ none has: the expected server of the lowest id makes one
 //!  member ── meets servers of another authority ──▶ stays with its own, and says how to leave
 //!       │                                        └─▶ it came in the place of its own: asks again
-//!       └── its servers renew its certificate in time (`tend`), and move it to a new authority (`rotate`)
+//!       └── its servers renew its certificate in time (`distribute`), and move it to a new authority (`rotate`)
 //! ```
 //! Purpose: agents always speak mutual TLS, also those that nobody gave certificates. What a certificate is worth is decided
 //! elsewhere; who gets one in `control::admission`.
@@ -13,16 +13,16 @@
 //! that it vouches for.
 
 mod authority;
-mod desk;
+pub(crate) mod distribute;
 pub(crate) mod exchange;
-mod guests;
-mod hold;
+mod install;
+mod issue;
+mod local_federation;
 mod membership;
 mod message;
 pub(crate) mod redeem;
 pub(crate) mod rotate;
 mod seek;
-pub(crate) mod tend;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

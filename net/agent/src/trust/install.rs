@@ -1,4 +1,4 @@
-//! The following side: an agent uses what the servers of its region give it.
+//! Installation of the certificates and authorities that an agent receives from the servers of its region.
 //!
 //! Limits: its key and its name stay. New connections use the new certificate; those that are there go on.
 

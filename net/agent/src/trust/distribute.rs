@@ -1,5 +1,5 @@
-//! The tending side: a server sees to it that itself and the clients that are connected to it have what the authority of their
-//! region asks for.
+//! Distribution of certificates: a server keeps its own and those of its connected clients in line with the authority of
+//! their region.
 //!
 //! ```text
 //!  keyring ── authority ──▶ server ── certificate for its key, authorities ──▶ client ── uses them for new connections
@@ -33,8 +33,8 @@ const BUSY: Duration = Duration::from_secs(1);
 /// Clients that are given something at a time.
 pub(crate) const AT_ONCE: usize = 32;
 
-/// What a client was given over its present connection.
-struct Given {
+/// The certificate state of a client on its current connection.
+struct ClientCertificate {
     number: u64,
     /// What it has now; the certificate that its connection shows may be an older one.
     holding: Holding,
@@ -42,7 +42,7 @@ struct Given {
     refused: Option<(u64, String)>,
 }
 
-/// Tends members for as long as the agent runs.
+/// Keeps the certificates of members current for as long as the agent runs.
 pub(crate) async fn run(trust: Arc<Trust>, server: Server) {
     let mut given = BTreeMap::new();
     let mut news = server.authority_news();
@@ -101,7 +101,7 @@ impl Trust {
         &self,
         server: &Server,
         authority: &Authority,
-        given: &mut BTreeMap<NodeId, Given>,
+        given: &mut BTreeMap<NodeId, ClientCertificate>,
     ) -> bool {
         let authorities = authority.authorities();
         let is_moving = authorities.other.is_some();
@@ -125,7 +125,7 @@ impl Trust {
                 Entry::Vacant(new) => {
                     let Some(shown) = client.connection.certificate() else { continue };
                     let holding = holding(&shown, &trusts);
-                    new.insert(Given { number: client.number, holding, refused: None })
+                    new.insert(ClientCertificate { number: client.number, holding, refused: None })
                 }
             };
             let is_member = state.node(client.node).is_some();

@@ -96,13 +96,13 @@ fn show(config: &AgentConfig, dev: bool) -> Value {
     ] {
         shown[key] = value;
     }
-    let unheeded: Value = serde_json::from_str(UNHEEDED).expect("the file is JSON");
-    fill(&mut shown, unheeded);
+    let ignored_keys: Value = serde_json::from_str(IGNORED_KEYS).expect("the file is JSON");
+    fill(&mut shown, ignored_keys);
     shown
 }
 
 /// Keys of Nomad that nothing here reads, with their defaults: clients may look for them.
-const UNHEEDED: &str = include_str!("unheeded.json");
+const IGNORED_KEYS: &str = include_str!("ignored_keys.json");
 
 /// Adds what is not there.
 pub(super) fn fill(shown: &mut Value, more: Value) {

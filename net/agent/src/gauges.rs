@@ -10,7 +10,7 @@ use telemetry::metrics::{Gauge, Gauges};
 
 use crate::config::{AgentConfig, TelemetrySection};
 use crate::expiry::Expiry;
-use crate::{alarm_figures, client_figures};
+use crate::{alarm_gauges, client_gauges};
 
 /// Jobs without room that have gauges of their own; the sums cover all.
 const MAX_BLOCKED_JOBS: usize = 1_000;
@@ -26,10 +26,10 @@ pub(crate) async fn gauges(
     let host = host_label(config);
     let mut all = Gauges::with_labels(host.clone());
     process(&mut all);
-    alarm_figures::of_certificates(certificates, &mut all);
+    alarm_gauges::of_certificates(certificates, &mut all);
     if let Some(server) = server {
         of_server(server, &mut all).await;
-        alarm_figures::of_server(server, &mut all);
+        alarm_gauges::of_server(server, &mut all);
         // Dashboards add these up over all servers, so only one may show them.
         if server.view().leading {
             of_jobs(&server.snapshot(), telemetry, &mut all);
@@ -37,7 +37,7 @@ pub(crate) async fn gauges(
     }
     let mut found = all.into_vec();
     if let Some(client) = client {
-        found.extend(client_figures::gauges(client, server, telemetry, &host).await);
+        found.extend(client_gauges::gauges(client, server, telemetry, &host).await);
     }
     found.retain(|gauge| telemetry.shows(&gauge.series.name));
     found

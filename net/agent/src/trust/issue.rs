@@ -1,4 +1,4 @@
-//! The answering side: what hosts without a certificate hear from a server.
+//! Issuing of first certificates: a server's answers to hosts that have none.
 //!
 //! Limits: who gets a certificate is decided by `control::admission`; each one that is signed has a line in the log.
 

@@ -6,7 +6,7 @@ use server::Server;
 use telemetry::metrics::{Gauge, Gauges};
 
 use crate::config::TelemetrySection;
-use crate::figures::float;
+use crate::gauges::float;
 
 /// Reads the gauges that the configuration wants.
 pub(crate) async fn gauges(
