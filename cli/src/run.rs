@@ -51,22 +51,22 @@ impl Invocation {
 /// Runs a command and returns its exit code.
 pub fn run(invocation: &Invocation, ui: &Ui) -> i32 {
     let root = Cli::command();
-    match Found::in_tree(&root, &invocation.args) {
-        Found::Version => {
+    match CommandMatch::in_tree(&root, &invocation.args) {
+        CommandMatch::Version => {
             ui.print(&version_text(invocation.program));
             0
         }
-        Found::Help { code } => {
+        CommandMatch::Help { code } => {
             ui.print(&named(invocation, &help::top(&root)));
             code
         }
-        Found::Explained { words } => explained(invocation, ui, &root, words),
-        Found::FlagsFirst { flag } => {
+        CommandMatch::Explained { words } => explained(invocation, ui, &root, words),
+        CommandMatch::FlagsFirst { flag } => {
             ui.warn(&format!("{flag} must follow the command it belongs to\n"));
             ui.print(&named(invocation, &help::top(&root)));
             1
         }
-        Found::Unknown { group, word, near } => {
+        CommandMatch::Unknown { group, word, near } => {
             let path = if group.is_empty() { String::new() } else { format!("{} ", group.join(" ")) };
             let near = near.map(|near| format!(" Did you mean \"{path}{near}\"?")).unwrap_or_default();
             ui.warn(&format!("There is no command \"{path}{word}\".{near}\n"));
@@ -76,11 +76,11 @@ pub fn run(invocation: &Invocation, ui: &Ui) -> i32 {
             ui.print(&named(invocation, &text));
             if group.is_empty() { ErrorKind::UnknownCommand.exit_code() } else { 1 }
         }
-        Found::Group { path, code } => {
+        CommandMatch::Group { path, code } => {
             ui.print(&named(invocation, &help::group(&path.join(" "), walk(&root, &path))));
             code
         }
-        Found::Leaf { path, words } => leaf(invocation, ui, &root, &path, words),
+        CommandMatch::Leaf { path, words } => leaf(invocation, ui, &root, &path, words),
     }
 }
 
@@ -104,8 +104,8 @@ fn named(invocation: &Invocation, text: &str) -> String {
         .fold(text.to_owned(), |text, before| text.replace(&own(before), &called(before)))
 }
 
-/// What the words before the flags mean.
-enum Found<'a> {
+/// The result of matching the words before the flags against the command tree.
+enum CommandMatch<'a> {
     Version,
     Help {
         code: i32,
@@ -132,39 +132,39 @@ enum Found<'a> {
     },
 }
 
-impl<'a> Found<'a> {
-    fn in_tree(root: &clap::Command, words: &'a [String]) -> Found<'a> {
+impl<'a> CommandMatch<'a> {
+    fn in_tree(root: &clap::Command, words: &'a [String]) -> CommandMatch<'a> {
         let mut path: Vec<&str> = Vec::new();
         let mut command = root;
         for (place, word) in words.iter().enumerate() {
             // A command that does something itself beside those below it.
             let runs = !path.is_empty() && !command.is_subcommand_required_set();
             match (place, word.as_str()) {
-                (0, "-version" | "--version" | "-v") => return Found::Version,
-                (0, "help") if words.len() > 1 => return Found::Explained { words: &words[1..] },
-                (0, "-h" | "-help" | "--help" | "help") => return Found::Help { code: 0 },
-                (_, "-h" | "-help" | "--help") if !runs => return Found::Group { path, code: 0 },
-                (0, flag) if flag.starts_with('-') => return Found::FlagsFirst { flag },
+                (0, "-version" | "--version" | "-v") => return CommandMatch::Version,
+                (0, "help") if words.len() > 1 => return CommandMatch::Explained { words: &words[1..] },
+                (0, "-h" | "-help" | "--help" | "help") => return CommandMatch::Help { code: 0 },
+                (_, "-h" | "-help" | "--help") if !runs => return CommandMatch::Group { path, code: 0 },
+                (0, flag) if flag.starts_with('-') => return CommandMatch::FlagsFirst { flag },
                 _ => {}
             }
             let Some(next) = command.find_subcommand(word) else {
                 if runs {
-                    return Found::Leaf { path, words: &words[place..] };
+                    return CommandMatch::Leaf { path, words: &words[place..] };
                 }
                 let names = command.get_subcommands().filter(|command| !command.is_hide_set());
                 let near = nearest_name(word, names.map(clap::Command::get_name)).map(str::to_owned);
-                return Found::Unknown { group: path, word, near };
+                return CommandMatch::Unknown { group: path, word, near };
             };
             path.push(word);
             command = next;
             if !command.has_subcommands() {
-                return Found::Leaf { path, words: &words[place + 1..] };
+                return CommandMatch::Leaf { path, words: &words[place + 1..] };
             }
         }
         match path.is_empty() {
-            true => Found::Help { code: 127 },
-            false if !command.is_subcommand_required_set() => Found::Leaf { path, words: &[] },
-            false => Found::Group { path, code: 1 },
+            true => CommandMatch::Help { code: 127 },
+            false if !command.is_subcommand_required_set() => CommandMatch::Leaf { path, words: &[] },
+            false => CommandMatch::Group { path, code: 1 },
         }
     }
 }

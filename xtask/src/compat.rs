@@ -15,8 +15,8 @@ use crate::run::root;
 /// Snapshot of the route table, which a test of `http_api` keeps true.
 const ROUTES: &str = "net/http_api/tests/http_api/routes/routes.txt";
 
-/// What became of a name.
-enum Found {
+/// The level of support for one of Nomad's names.
+enum SupportStatus {
     Here,
     /// It is accepted and changes nothing, and the program says why.
     NoEffect,
@@ -30,7 +30,7 @@ pub(crate) fn compat(binary: Option<&str>) -> Result<()> {
     let refused = refused()?;
     let mut missing = Vec::new();
     for (kind, look) in [
-        ("routes", &routes()? as &dyn Fn(&str) -> Result<Found>),
+        ("routes", &routes()? as &dyn Fn(&str) -> Result<SupportStatus>),
         ("commands", &|name| command(&binary, name)),
         ("flags", &flags(&binary)?),
         ("config", &|line| setting(&binary, line)),
@@ -38,10 +38,10 @@ pub(crate) fn compat(binary: Option<&str>) -> Result<()> {
         let mut counts = [0; 4];
         for name in names(&format!("{kind}.txt"))? {
             let found = match refused.get(&format!("{kind} {name}")) {
-                Some(_) => Found::Refused,
+                Some(_) => SupportStatus::Refused,
                 None => look(&name)?,
             };
-            if matches!(found, Found::Missing) {
+            if matches!(found, SupportStatus::Missing) {
                 missing.push(format!("{kind} {name}"));
             }
             counts[found as usize] += 1;
@@ -79,7 +79,7 @@ fn refused() -> Result<BTreeMap<String, String>> {
 }
 
 /// Finds a route by its method and the shape of its path.
-fn routes() -> Result<impl Fn(&str) -> Result<Found>> {
+fn routes() -> Result<impl Fn(&str) -> Result<SupportStatus>> {
     let table = std::fs::read_to_string(root().join(ROUTES)).context("cannot read the route table")?;
     let row = |line: &str| {
         let mut words = line.split_whitespace();
@@ -98,7 +98,7 @@ fn routes() -> Result<impl Fn(&str) -> Result<Found>> {
             one => one.eq_ignore_ascii_case(method) || method == "ANY",
         };
         let here = rows.iter().any(|(known, shape)| covers(shape, &path) && takes(known));
-        Ok(if here { Found::Here } else { Found::Missing })
+        Ok(if here { SupportStatus::Here } else { SupportStatus::Missing })
     })
 }
 
@@ -121,21 +121,21 @@ fn shape(path: &str) -> String {
     path.split('/').map(segment).collect::<Vec<_>>().join("/")
 }
 
-fn command(binary: &Path, name: &str) -> Result<Found> {
+fn command(binary: &Path, name: &str) -> Result<SupportStatus> {
     let mut help = Command::new(binary);
     help.args(name.split(' ')).arg("-help");
     let output = help.output().with_context(|| format!("cannot run {}", binary.display()))?;
-    Ok(if output.status.success() { Found::Here } else { Found::Missing })
+    Ok(if output.status.success() { SupportStatus::Here } else { SupportStatus::Missing })
 }
 
 /// Finds a flag in the help of `agent`.
-fn flags(binary: &Path) -> Result<impl Fn(&str) -> Result<Found>> {
+fn flags(binary: &Path) -> Result<impl Fn(&str) -> Result<SupportStatus>> {
     let output = Command::new(binary).args(["agent", "-help"]).output();
     let output = output.with_context(|| format!("cannot run {}", binary.display()))?;
     let help = String::from_utf8_lossy(&output.stdout).into_owned();
     Ok(move |flag: &str| {
         let mut words = help.split(|c: char| c.is_whitespace() || c == '=' || c == ',');
-        Ok(if words.any(|word| word == flag) { Found::Here } else { Found::Missing })
+        Ok(if words.any(|word| word == flag) { SupportStatus::Here } else { SupportStatus::Missing })
     })
 }
 
@@ -150,7 +150,7 @@ client { enabled = true }
 "#;
 
 /// Has the program check a file with one setting.
-fn setting(binary: &Path, line: &str) -> Result<Found> {
+fn setting(binary: &Path, line: &str) -> Result<SupportStatus> {
     let (key, value) = line.split_once(" = ").with_context(|| format!("no value: {line}"))?;
     let parts: Vec<&str> = key.split('.').collect();
     let (last, blocks) = parts.split_last().context("an empty key")?;
@@ -168,9 +168,9 @@ fn setting(binary: &Path, line: &str) -> Result<Found> {
     std::fs::remove_dir_all(&folder)?;
     let said = String::from_utf8_lossy(&output.context("cannot check a setting")?.stderr).into_owned();
     Ok(match said {
-        said if said.contains("unknown key") => Found::Missing,
-        said if said.contains("is not supported") => Found::Refused,
-        said if said.contains("has no effect") => Found::NoEffect,
-        _ => Found::Here,
+        said if said.contains("unknown key") => SupportStatus::Missing,
+        said if said.contains("is not supported") => SupportStatus::Refused,
+        said if said.contains("has no effect") => SupportStatus::NoEffect,
+        _ => SupportStatus::Here,
     })
 }

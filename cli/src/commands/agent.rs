@@ -8,7 +8,7 @@ use ::agent::{AgentReport, Reload, StopSignal, log, run_agent};
 use super::agent_consul::ConsulFlags;
 use super::agent_vault::VaultFlags;
 use super::dev::failed;
-use super::unheeded::Unheeded;
+use super::ignored_flags::IgnoredFlags;
 use crate::context::Context;
 use crate::{CommandError, CommandResult, Exit};
 
@@ -159,7 +159,7 @@ pub(crate) struct AgentArgs {
     #[command(flatten)]
     vault: VaultFlags,
     #[command(flatten)]
-    unheeded: Unheeded,
+    ignored_flags: IgnoredFlags,
 }
 
 impl AgentArgs {
@@ -173,7 +173,7 @@ impl AgentArgs {
         let settings = config.log_settings().map_err(|error| failed(&error.into()))?;
         log::start(&settings)
             .map_err(|error| CommandError::failed(format!("Error: {}", wire::with_causes(&error))))?;
-        for note in config.notes.iter().cloned().chain(args.unheeded.notes()) {
+        for note in config.notes.iter().cloned().chain(args.ignored_flags.notes()) {
             context.ui.warn(&note);
         }
         let reload = Reload::new(move || args.configuration());
@@ -299,7 +299,7 @@ mod tests {
         let config = args.configuration().unwrap();
         assert_eq!(config.plugin_dir, Some(PathBuf::from("/plugins")));
         assert_eq!(config.vault.settings.address, "http://127.0.0.1:8200");
-        let notes: Vec<String> = args.unheeded.notes().collect();
+        let notes: Vec<String> = args.ignored_flags.notes().collect();
         assert_eq!(notes, ["-dev-connect has no effect: there is no service mesh"]);
     }
 }

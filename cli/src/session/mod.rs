@@ -3,10 +3,10 @@
 //! Purpose: keys, sizes and output between this process and a command that runs elsewhere.
 //! Limits: nothing is queued but what one frame holds; the terminal is as it was when the session ends.
 
-mod converse;
 mod escape;
 mod flags;
+mod run;
 mod terminal;
 
-pub(crate) use converse::converse;
 pub(crate) use flags::SessionArgs;
+pub(crate) use run::run_session;

@@ -5,7 +5,7 @@ use api::ExecRequest;
 use super::find::{alloc_or_job, pick_task};
 use crate::context::Context;
 use crate::global::GlobalArgs;
-use crate::session::{SessionArgs, converse};
+use crate::session::{SessionArgs, run_session};
 use crate::{CommandError, CommandResult};
 
 /// Run a command in a running task
@@ -49,6 +49,6 @@ impl ExecArgs {
         let session = client.client().exec(&alloc.id, &request).await;
         let session =
             session.map_err(|error| CommandError::failed(format!("failed to exec into task: {error}")))?;
-        converse(session, &self.session, terminal, context).await
+        run_session(session, &self.session, terminal, context).await
     }
 }

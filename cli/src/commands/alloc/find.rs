@@ -8,8 +8,8 @@ use crate::commands::show;
 use crate::context::Context;
 use crate::format::Length;
 
-/// What the beginning of an id stands for.
-pub(crate) enum Found {
+/// The allocations that match the prefix of an id.
+pub(crate) enum PrefixMatch {
     One(Box<AllocStub>),
     /// A text that lists them.
     Several(String),
@@ -21,16 +21,16 @@ pub(crate) async fn look_for(
     context: &Context<'_>,
     prefix: &str,
     length: Length,
-) -> Result<Found, CommandError> {
+) -> Result<PrefixMatch, CommandError> {
     let query = Query::prefix(even_prefix(prefix)?);
     let asked = client.allocs().list(query).await;
     let mut reply = asked.map_err(|error| CommandError::request("querying allocation", &error))?;
     match reply.value.len() {
         0 => Err(CommandError::failed(format!("No allocation(s) with prefix or id {prefix:?} found"))),
-        1 => Ok(Found::One(Box::new(reply.value.remove(0)))),
+        1 => Ok(PrefixMatch::One(Box::new(reply.value.remove(0)))),
         _ => {
             let table = show::alloc_table(&reply.value, context.clock, length);
-            Ok(Found::Several(format!("Prefix matched multiple allocations\n\n{table}")))
+            Ok(PrefixMatch::Several(format!("Prefix matched multiple allocations\n\n{table}")))
         }
     }
 }
@@ -48,8 +48,8 @@ pub(super) async fn alloc_or_job(
         newest_of(client, name, group).await?
     } else {
         match look_for(client, context, name, Length::Short).await? {
-            Found::One(alloc) => alloc.id,
-            Found::Several(text) => return Err(CommandError::failed(text)),
+            PrefixMatch::One(alloc) => alloc.id,
+            PrefixMatch::Several(text) => return Err(CommandError::failed(text)),
         }
     };
     let alloc = read(client, &id).await?.value;

@@ -16,7 +16,7 @@ mod tail;
 
 pub(super) use exec::ExecArgs;
 pub(crate) use find::even_prefix;
-pub(super) use find::{Found, look_for};
+pub(super) use find::{PrefixMatch, look_for};
 pub(super) use fs::FsArgs;
 pub(super) use logs::{LogsArgs, print_log};
 pub(super) use status::StatusArgs;

@@ -2,7 +2,7 @@
 
 use api::Query;
 
-use super::find::{Found, look_for, read};
+use super::find::{PrefixMatch, look_for, read};
 use super::page::page_of;
 use crate::commands::show;
 use crate::commands::status::DetailArgs;
@@ -63,8 +63,8 @@ impl StatusArgs {
             return Ok(Exit::OK);
         };
         let stub = match look_for(&client, context, prefix, length).await? {
-            Found::One(stub) => stub,
-            Found::Several(text) => {
+            PrefixMatch::One(stub) => stub,
+            PrefixMatch::Several(text) => {
                 context.ui.print(&text);
                 return Ok(Exit::OK);
             }

@@ -1,6 +1,6 @@
 //! `alloc stop`.
 
-use super::find::{Found, look_for};
+use super::find::{PrefixMatch, look_for};
 use crate::context::Context;
 use crate::follow::Monitor;
 use crate::format::Length;
@@ -37,8 +37,8 @@ impl StopArgs {
         let client = context.client(&self.global)?;
         let length = Length::verbose(self.verbose);
         let alloc = match look_for(&client, context, &self.id, length).await? {
-            Found::One(alloc) => alloc,
-            Found::Several(text) => return Err(CommandError::failed(text)),
+            PrefixMatch::One(alloc) => alloc,
+            PrefixMatch::Several(text) => return Err(CommandError::failed(text)),
         };
         let asked = client.allocs().stop(&alloc.id, self.no_shutdown_delay).await;
         let eval_id =

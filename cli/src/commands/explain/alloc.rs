@@ -1,7 +1,7 @@
 //! `explain alloc`.
 
 use super::page::NodesArgs;
-use crate::commands::alloc::{Found, look_for};
+use crate::commands::alloc::{PrefixMatch, look_for};
 use crate::context::Context;
 use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
@@ -30,8 +30,8 @@ impl AllocArgs {
         self.output.check()?;
         let client = context.client(&self.global)?;
         let alloc = match look_for(&client, context, &self.id, self.nodes.length()).await? {
-            Found::One(alloc) => alloc,
-            Found::Several(text) => return Err(CommandError::failed(text)),
+            PrefixMatch::One(alloc) => alloc,
+            PrefixMatch::Several(text) => return Err(CommandError::failed(text)),
         };
         let asked = client.explain().alloc(&alloc.id, self.nodes.query()).await;
         let reply = asked.map_err(|error| CommandError::request("explaining allocation", &error))?;

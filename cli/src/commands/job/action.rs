@@ -5,7 +5,7 @@ use api::{ActionRequest, Query};
 
 use crate::context::Context;
 use crate::global::GlobalArgs;
-use crate::session::{SessionArgs, converse};
+use crate::session::{SessionArgs, run_session};
 use crate::{CommandError, CommandResult};
 
 /// Run an action of a job in one of its running tasks
@@ -62,7 +62,7 @@ impl ActionArgs {
         let session = client.client().action(&request).await;
         let session =
             session.map_err(|error| CommandError::failed(format!("failed to exec into task: {error}")))?;
-        converse(session, &self.session, terminal, context).await
+        run_session(session, &self.session, terminal, context).await
     }
 
     /// Returns the only task of the wanted group that has the action.

@@ -4,7 +4,7 @@ use api::{ApiError, Method, segment};
 use serde_json::{Value, json};
 
 use super::{METHOD, TrustArgs, checked, done, fields, kept};
-use crate::commands::neighbour::{Neighbour, Told};
+use crate::commands::external_service::{ConnectionFlags, ExternalService};
 use crate::context::Context;
 use crate::{CommandError, CommandResult, Exit};
 
@@ -44,7 +44,7 @@ struct Object {
 impl ConsulArgs {
     pub(super) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let objects = objects(&self.trust.jwks_url, &self.trust.ca()?);
-        let consul = Neighbour::consul(&Told::default(), context.env)?;
+        let consul = ExternalService::consul(&ConnectionFlags::default(), context.env)?;
         if self.check {
             return check(&consul, context, &objects).await;
         }
@@ -98,7 +98,7 @@ fn objects(keys: &str, ca: &str) -> [Object; 5] {
 
 impl Object {
     /// Returns it as Consul has it.
-    async fn find(&self, consul: &Neighbour) -> Result<Option<Value>, ApiError> {
+    async fn find(&self, consul: &ExternalService) -> Result<Option<Value>, ApiError> {
         let name = self.body["Name"].as_str().unwrap_or_default();
         match self.kind {
             RULE => {
@@ -116,7 +116,7 @@ impl Object {
     }
 }
 
-async fn check(consul: &Neighbour, context: &Context<'_>, objects: &[Object]) -> CommandResult {
+async fn check(consul: &ExternalService, context: &Context<'_>, objects: &[Object]) -> CommandResult {
     let mut is_complete = true;
     for object in objects {
         let found = object
@@ -133,7 +133,7 @@ async fn check(consul: &Neighbour, context: &Context<'_>, objects: &[Object]) ->
     }
 }
 
-async fn create(consul: &Neighbour, context: &Context<'_>, objects: &[Object]) -> Result<(), ApiError> {
+async fn create(consul: &ExternalService, context: &Context<'_>, objects: &[Object]) -> Result<(), ApiError> {
     for object in objects {
         if let Some(found) = object.find(consul).await? {
             kept(context, &object.title, &found, &object.body, &COMPARED);
@@ -145,7 +145,11 @@ async fn create(consul: &Neighbour, context: &Context<'_>, objects: &[Object]) -
     Ok(())
 }
 
-async fn destroy(consul: &Neighbour, context: &Context<'_>, objects: &[Object]) -> Result<(), ApiError> {
+async fn destroy(
+    consul: &ExternalService,
+    context: &Context<'_>,
+    objects: &[Object],
+) -> Result<(), ApiError> {
     for rule in rules(consul).await? {
         let id = rule["ID"].as_str().unwrap_or_default();
         consul.ask(Method::DELETE, &format!("/v1/acl/{RULE}/{}", segment(id)), Value::Null).await?;
@@ -164,7 +168,7 @@ async fn destroy(consul: &Neighbour, context: &Context<'_>, objects: &[Object]) 
 }
 
 /// The binding rules of the auth method.
-async fn rules(consul: &Neighbour) -> Result<Vec<Value>, ApiError> {
+async fn rules(consul: &ExternalService) -> Result<Vec<Value>, ApiError> {
     let found = consul.find(&format!("/v1/acl/binding-rules?authmethod={METHOD}")).await?;
     Ok(found.as_ref().and_then(Value::as_array).cloned().unwrap_or_default())
 }

@@ -4,7 +4,7 @@ use api::{ApiError, Method, Query, Request};
 use serde_json::{Value, json};
 
 use super::{METHOD, TrustArgs, checked, done, fields, kept};
-use crate::commands::neighbour::{Neighbour, Told};
+use crate::commands::external_service::{ConnectionFlags, ExternalService};
 use crate::context::Context;
 use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
@@ -49,7 +49,7 @@ impl VaultArgs {
             return self.check(context).await;
         }
         let ca = self.trust.ca()?;
-        let vault = Neighbour::vault(&Told::default(), context.env)?;
+        let vault = ExternalService::vault(&ConnectionFlags::default(), context.env)?;
         let what = self.objects(&ca, "<accessor>").map(|(title, _, _, body)| (title, fields(&body)));
         if !self.trust.may(context, "Vault", &what) {
             return Ok(Exit::OK);
@@ -88,7 +88,7 @@ impl VaultArgs {
     }
 
     /// A run that failed halfway, such as on a wrong address of the keys, is completed by the next.
-    async fn create(&self, vault: &Neighbour, context: &Context<'_>, ca: &str) -> Result<(), ApiError> {
+    async fn create(&self, vault: &ExternalService, context: &Context<'_>, ca: &str) -> Result<(), ApiError> {
         if accessor(vault).await?.is_none() {
             let method = json!({ "type": "jwt", "description": "Login of tasks by their identities" });
             vault.ask(Method::POST, &format!("/v1/sys/auth/{MOUNT}"), method).await?;
@@ -133,7 +133,7 @@ impl VaultArgs {
             lines.join("\n")
         });
         if context.env.get("VAULT_ADDR").or(context.env.get("BAO_ADDR")).is_some() {
-            let vault = Neighbour::vault(&Told::default(), context.env)?;
+            let vault = ExternalService::vault(&ConnectionFlags::default(), context.env)?;
             for (title, _, path, _) in self.objects("", "") {
                 match vault.find(&path).await {
                     Ok(found) => checked(context, &title, found.is_some()),
@@ -145,7 +145,7 @@ impl VaultArgs {
     }
 }
 
-async fn destroy(vault: &Neighbour, context: &Context<'_>) -> Result<(), ApiError> {
+async fn destroy(vault: &ExternalService, context: &Context<'_>) -> Result<(), ApiError> {
     let is_known = accessor(vault).await?.is_some();
     if is_known {
         vault.ask(Method::DELETE, &format!("/v1/sys/auth/{MOUNT}"), Value::Null).await?;
@@ -161,7 +161,7 @@ async fn destroy(vault: &Neighbour, context: &Context<'_>) -> Result<(), ApiErro
 }
 
 /// The id by which Vault's policies name the way to log in; none when it is not there.
-async fn accessor(vault: &Neighbour) -> Result<Option<String>, ApiError> {
+async fn accessor(vault: &ExternalService) -> Result<Option<String>, ApiError> {
     let methods = vault.ask(Method::GET, "/v1/sys/auth", Value::Null).await?;
     let of = |methods: &Value| Some(methods.get(format!("{MOUNT}/"))?.get("accessor")?.as_str()?.to_owned());
     Ok(methods.get("data").and_then(of).or_else(|| of(&methods)))

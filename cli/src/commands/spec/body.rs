@@ -6,7 +6,7 @@ use hcl::{Block, Body, Expression};
 use jobspec::{Format, Limits, RenderStyle, Source, format_text};
 use text::nearest_name;
 
-use super::loose;
+use super::legacy;
 use crate::CommandError;
 
 /// The body of a file or of a block.
@@ -24,7 +24,7 @@ impl Spec {
     pub(in crate::commands) fn parse(file: &str, text: &str) -> Result<Spec, CommandError> {
         let body = match hcl::parse(text) {
             Ok(body) => body,
-            Err(error) => loose::parse(text).map_err(|_| refused(file, text, &error))?,
+            Err(error) => legacy::parse(text).map_err(|_| refused(file, text, &error))?,
         };
         Ok(Spec { file: file.to_owned(), place: String::new(), body })
     }

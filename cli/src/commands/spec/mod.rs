@@ -4,7 +4,7 @@
 //! with the nearest one.
 
 mod body;
-mod loose;
+mod legacy;
 mod read;
 
 pub(super) use body::Spec;

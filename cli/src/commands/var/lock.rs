@@ -90,7 +90,8 @@ impl LockArgs {
         let held = self.acquire(context, &client, path, pause).await?;
         let id = held.lock.map(|lock| lock.id).unwrap_or_default();
         self.say(context, &format!("Lock of variable {path:?} acquired"));
-        let lock = Held { client: &client, path, body: json!({ "Path": path, "Lock": { "ID": id } }) };
+        let lock =
+            AcquiredLock { client: &client, path, body: json!({ "Path": path, "Lock": { "ID": id } }) };
         let status = match self.command(context, program).spawn() {
             Ok(child) => self.guard(context, &lock, child, ttl).await,
             Err(error) => Err(CommandError::failed(format!("Error starting {:?}: {error}", program[0]))),
@@ -160,7 +161,7 @@ impl LockArgs {
     async fn guard(
         &self,
         context: &Context<'_>,
-        lock: &Held<'_>,
+        lock: &AcquiredLock<'_>,
         mut child: Child,
         ttl: Duration,
     ) -> Result<ExitStatus, CommandError> {
@@ -192,13 +193,13 @@ impl LockArgs {
 }
 
 /// A lock that this process holds.
-struct Held<'a> {
+struct AcquiredLock<'a> {
     client: &'a Client,
     path: &'a str,
     body: Value,
 }
 
-impl Held<'_> {
+impl AcquiredLock<'_> {
     async fn tell(&self, action: LockAction) -> Result<VariableView, api::ApiError> {
         Ok(self.client.variables().lock(self.path, action, self.body.clone()).await?.value)
     }

@@ -4,7 +4,7 @@ mod apply;
 mod delete;
 mod info;
 mod list;
-mod own;
+mod self_info;
 
 use crate::CommandResult;
 use crate::context::Context;
@@ -17,7 +17,7 @@ pub(crate) enum PolicyCommand {
     Info(info::InfoArgs),
     List(list::ListArgs),
     #[command(name = "self")]
-    Own(own::OwnArgs),
+    Own(self_info::SelfArgs),
 }
 
 impl PolicyCommand {

@@ -4,7 +4,7 @@ mod create;
 mod delete;
 mod info;
 mod list;
-mod own;
+mod self_info;
 mod update;
 
 use crate::CommandResult;
@@ -18,7 +18,7 @@ pub(crate) enum TokenCommand {
     Info(info::InfoArgs),
     List(list::ListArgs),
     #[command(name = "self")]
-    Own(own::OwnArgs),
+    Own(self_info::SelfArgs),
     Update(update::UpdateArgs),
 }
 

@@ -6,7 +6,7 @@ use api::{ApiError, Client, FrameText, LogStream, MonitorQuery, OfAgent, Query, 
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::args::{DebugArgs, Times};
-use super::gathered::Gathered;
+use super::shared_bundle::SharedBundle;
 
 /// Most that is kept of all logs together, in bytes.
 const MAX_LOGS: usize = 256 << 20;
@@ -26,7 +26,7 @@ pub(super) struct Agent {
 
 impl DebugArgs {
     /// Finds the agents that the flags name.
-    pub(super) async fn agents(&self, client: &Client, gathered: &Gathered<'_>) -> Vec<Agent> {
+    pub(super) async fn agents(&self, client: &Client, gathered: &SharedBundle<'_>) -> Vec<Agent> {
         let mut agents = Vec::new();
         let all = |names: &[String]| names.iter().any(|name| name == "all");
         let server = |name: &str| Agent {
@@ -71,7 +71,7 @@ impl DebugArgs {
         &self,
         client: &Client,
         agent: &Agent,
-        gathered: &Gathered<'_>,
+        gathered: &SharedBundle<'_>,
         (times, share): (&Times, usize),
     ) {
         let most = MAX_LOGS / share.max(1);
@@ -126,7 +126,13 @@ async fn collect(
 }
 
 /// Takes profiles again and again. An agent that lets nobody look into its process has none, which is no failure.
-async fn profiles(client: &Client, agent: &Agent, gathered: &Gathered<'_>, times: &Times, deadline: Instant) {
+async fn profiles(
+    client: &Client,
+    agent: &Agent,
+    gathered: &SharedBundle<'_>,
+    times: &Times,
+    deadline: Instant,
+) {
     for number in 0_u32.. {
         let next = Instant::now() + times.profile_interval;
         let cpu = [("profile", times.profile)];

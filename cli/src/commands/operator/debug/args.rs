@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::outside::OutsideArgs;
+use super::consul_vault::ConsulVaultArgs;
 use crate::CommandError;
 use crate::commands::span;
 use crate::global::GlobalArgs;
@@ -18,7 +18,7 @@ pub(crate) struct DebugArgs {
     #[command(flatten)]
     pub(super) global: GlobalArgs,
     #[command(flatten)]
-    pub(super) outside: OutsideArgs,
+    pub(super) outside: ConsulVaultArgs,
 
     /// How long to go on
     #[arg(long, value_name = "duration", default_value = "5m")]

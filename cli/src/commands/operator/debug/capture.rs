@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::args::DebugArgs;
 use super::bundle::Bundle;
-use super::gathered::Gathered;
+use super::shared_bundle::SharedBundle;
 use crate::context::Context;
 use crate::{CommandError, CommandResult, Exit};
 
@@ -53,7 +53,7 @@ impl DebugArgs {
             CommandError::failed(format!("Error writing {}: {error}", path.display()))
         };
         let bundle = Bundle::create(&path, &name).map_err(written)?;
-        let gathered = Gathered::new(bundle, self.verbose.then_some(context.ui));
+        let gathered = SharedBundle::new(bundle, self.verbose.then_some(context.ui));
         let agents = self.agents(&client, &gathered).await;
         context.ui.print(&format!(
             "Capturing {} agents for {:?} into {}",
@@ -101,7 +101,7 @@ impl DebugArgs {
     async fn repeat(
         &self,
         client: &Client,
-        gathered: &Gathered<'_>,
+        gathered: &SharedBundle<'_>,
         (duration, interval): (Duration, Duration),
     ) {
         let deadline = Instant::now() + duration;
@@ -119,7 +119,7 @@ impl DebugArgs {
     }
 
     /// Follows the events of the wanted topics until the time is over.
-    async fn events(&self, client: &Client, gathered: &Gathered<'_>, duration: Duration) {
+    async fn events(&self, client: &Client, gathered: &SharedBundle<'_>, duration: Duration) {
         if self.event_topic.iter().any(|topic| topic == "none") {
             return;
         }

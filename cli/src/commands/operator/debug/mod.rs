@@ -6,7 +6,7 @@ mod agents;
 mod args;
 mod bundle;
 mod capture;
-mod gathered;
-mod outside;
+mod consul_vault;
+mod shared_bundle;
 
 pub(crate) use args::DebugArgs;

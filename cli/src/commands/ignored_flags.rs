@@ -16,11 +16,11 @@ const VALUES: [&str; 4] = [
 /// Those without.
 const SWITCHES: [&str; 2] = ["dev-connect", "consul-checks-use-advertise"];
 
-/// The flags that were given.
+/// The ignored flags that were given.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Unheeded(Vec<&'static str>);
+pub(super) struct IgnoredFlags(Vec<&'static str>);
 
-impl Unheeded {
+impl IgnoredFlags {
     /// Says of each of them why it changes nothing.
     pub(super) fn notes(&self) -> impl Iterator<Item = String> {
         self.0.iter().map(|name| format!("-{name} has no effect: {}", reason(name)))
@@ -34,7 +34,7 @@ fn reason(name: &str) -> &'static str {
     }
 }
 
-impl clap::Args for Unheeded {
+impl clap::Args for IgnoredFlags {
     fn augment_args(command: Command) -> Command {
         let flag = |name: &'static str| Arg::new(name).long(name).hide(true);
         command
@@ -47,7 +47,7 @@ impl clap::Args for Unheeded {
     }
 }
 
-impl clap::FromArgMatches for Unheeded {
+impl clap::FromArgMatches for IgnoredFlags {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
         let given = |name: &&str| matches.value_source(name) == Some(ValueSource::CommandLine);
         Ok(Self(VALUES.into_iter().chain(SWITCHES).filter(given).collect()))

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 
 use api::{Query, Request};
 
-use super::gathered::Gathered;
-use crate::commands::neighbour::{Neighbour, Told};
+use super::shared_bundle::SharedBundle;
+use crate::commands::external_service::{ConnectionFlags, ExternalService};
 use crate::{CommandError, Environment};
 
 /// What is read of Consul, as (name in the bundle, path).
@@ -21,9 +21,9 @@ const CONSUL: [(&str, &str); 5] = [
 /// What is read of Vault.
 const VAULT: [(&str, &str); 1] = [("vault/sys-health.json", "/v1/sys/health?standbyok=true&sealedcode=200")];
 
-/// How to reach Consul and Vault.
+/// Flags for connecting to Consul and Vault.
 #[derive(clap::Args, Clone, Debug, Default)]
-pub(super) struct OutsideArgs {
+pub(super) struct ConsulVaultArgs {
     /// Address of Consul's HTTP API. Overrides CONSUL_HTTP_ADDR; without both Consul is left out
     #[arg(long, value_name = "addr")]
     consul_http_addr: Option<String>,
@@ -91,16 +91,16 @@ pub(super) struct OutsideArgs {
 
 /// One of them, with what is read of it.
 pub(super) struct Outside {
-    program: Neighbour,
+    program: ExternalService,
     paths: &'static [(&'static str, &'static str)],
 }
 
-impl OutsideArgs {
+impl ConsulVaultArgs {
     /// Returns those that are named.
     pub(super) fn named(&self, env: &Environment) -> Result<Vec<Outside>, CommandError> {
         let mut named = Vec::new();
         if self.consul_http_addr.is_some() || env.get("CONSUL_HTTP_ADDR").is_some() {
-            let told = Told {
+            let told = ConnectionFlags {
                 address: self.consul_http_addr.clone(),
                 token: self.consul_token.clone(),
                 token_file: self.consul_token_file.clone(),
@@ -112,19 +112,19 @@ impl OutsideArgs {
                 client_cert: self.consul_client_cert.clone(),
                 client_key: self.consul_client_key.clone(),
             };
-            named.push(Outside { program: Neighbour::consul(&told, env)?, paths: &CONSUL });
+            named.push(Outside { program: ExternalService::consul(&told, env)?, paths: &CONSUL });
         }
         if self.vault_address.is_some() || env.get("VAULT_ADDR").is_some() {
-            let told = Told {
+            let told = ConnectionFlags {
                 address: self.vault_address.clone(),
                 token: self.vault_token.clone(),
                 ca_cert: self.vault_ca_cert.clone(),
                 ca_path: self.vault_ca_path.clone(),
                 client_cert: self.vault_client_cert.clone(),
                 client_key: self.vault_client_key.clone(),
-                ..Told::default()
+                ..ConnectionFlags::default()
             };
-            named.push(Outside { program: Neighbour::vault(&told, env)?, paths: &VAULT });
+            named.push(Outside { program: ExternalService::vault(&told, env)?, paths: &VAULT });
         }
         Ok(named)
     }
@@ -132,8 +132,8 @@ impl OutsideArgs {
 
 impl Outside {
     /// Reads what it says of itself.
-    pub(super) async fn read(&self, gathered: &Gathered<'_>) {
-        let Neighbour { client, headers } = &self.program;
+    pub(super) async fn read(&self, gathered: &SharedBundle<'_>) {
+        let ExternalService { client, headers } = &self.program;
         for (name, path) in self.paths {
             let request = Request { headers: headers.clone(), ..Request::get(*path, Query::default()) };
             gathered.read(client, name, request).await;

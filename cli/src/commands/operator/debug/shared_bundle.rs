@@ -10,7 +10,7 @@ use super::bundle::Bundle;
 use crate::Ui;
 
 /// A bundle that several readers write to.
-pub(super) struct Gathered<'a> {
+pub(super) struct SharedBundle<'a> {
     bundle: RefCell<Bundle>,
     failures: RefCell<Vec<String>>,
     /// The first thing that could not be written.
@@ -19,9 +19,14 @@ pub(super) struct Gathered<'a> {
     told: Option<&'a Ui>,
 }
 
-impl<'a> Gathered<'a> {
-    pub(super) fn new(bundle: Bundle, told: Option<&'a Ui>) -> Gathered<'a> {
-        Gathered { bundle: RefCell::new(bundle), failures: RefCell::default(), broken: Cell::new(None), told }
+impl<'a> SharedBundle<'a> {
+    pub(super) fn new(bundle: Bundle, told: Option<&'a Ui>) -> SharedBundle<'a> {
+        SharedBundle {
+            bundle: RefCell::new(bundle),
+            failures: RefCell::default(),
+            broken: Cell::new(None),
+            told,
+        }
     }
 
     /// Keeps a text.

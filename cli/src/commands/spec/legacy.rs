@@ -1,4 +1,4 @@
-//! Specifications that are no HCL of today: JSON, and the first HCL, in which names may stand in quotes.
+//! Specifications in other formats than HCL2: JSON, and HCL1, in which names may be quoted.
 //!
 //! Limits: blocks with labels are read by the parser of HCL only.
 

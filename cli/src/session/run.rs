@@ -15,7 +15,7 @@ use crate::{CommandError, CommandResult, Exit};
 const SIGN: Duration = Duration::from_secs(10);
 
 /// Connects this process with a command and returns its exit code.
-pub(crate) async fn converse(
+pub(crate) async fn run_session(
     (mut sender, receiver): (ExecSender, ExecReceiver),
     args: &SessionArgs,
     terminal: bool,

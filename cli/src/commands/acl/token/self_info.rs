@@ -12,12 +12,12 @@ const DISABLED: &str = "acls-disabled";
 
 /// Show the ACL token in use
 #[derive(clap::Args, Debug)]
-pub(crate) struct OwnArgs {
+pub(crate) struct SelfArgs {
     #[command(flatten)]
     answer: AnswerArgs,
 }
 
-impl OwnArgs {
+impl SelfArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let disabled = Cell::new(false);
         let ask = async |client: &api::Client| {

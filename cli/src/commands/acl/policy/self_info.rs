@@ -8,14 +8,14 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Show the ACL policies of the token in use
 #[derive(clap::Args, Debug)]
-pub(crate) struct OwnArgs {
+pub(crate) struct SelfArgs {
     #[command(flatten)]
     global: GlobalArgs,
     #[command(flatten)]
     output: OutputArgs,
 }
 
-impl OwnArgs {
+impl SelfArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         self.output.check()?;
         let client = context.client(&self.global)?;

@@ -1,4 +1,4 @@
-//! Consul and Vault beside a cluster, reached as their own programs are told to: by their variables, or by flags.
+//! Connections to Consul and Vault, configured like their own command lines: by environment variables or by flags.
 //!
 //! Limits: each gets only its own token; nothing of them is kept.
 
@@ -14,17 +14,17 @@ const CONSUL: &str = "127.0.0.1:8500";
 /// Where Vault listens unless told otherwise.
 const VAULT: &str = "https://127.0.0.1:8200";
 
-/// One of them.
+/// A Consul or Vault service to talk to.
 #[derive(Debug)]
-pub(super) struct Neighbour {
+pub(super) struct ExternalService {
     pub(super) client: Client,
     /// The header that carries its token.
     pub(super) headers: Vec<(String, String)>,
 }
 
-/// What flags say of one of them; what they leave out is in the environment.
+/// Flags for connecting to Consul or Vault; the environment supplies the rest.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Told {
+pub(super) struct ConnectionFlags {
     pub(super) address: Option<String>,
     pub(super) token: Option<String>,
     pub(super) token_file: Option<PathBuf>,
@@ -37,9 +37,9 @@ pub(super) struct Told {
     pub(super) client_key: Option<PathBuf>,
 }
 
-impl Neighbour {
+impl ExternalService {
     /// The Consul agent that flags or `CONSUL_*` name.
-    pub(super) fn consul(told: &Told, env: &Environment) -> Result<Neighbour, CommandError> {
+    pub(super) fn consul(told: &ConnectionFlags, env: &Environment) -> Result<ExternalService, CommandError> {
         let address = told.address.as_deref().or_else(|| env.get("CONSUL_HTTP_ADDR")).unwrap_or(CONSUL);
         let is_tls = told.is_tls || env.switch("CONSUL_HTTP_SSL").unwrap_or(false);
         let file = told.token_file.clone().or_else(|| env.get("CONSUL_HTTP_TOKEN_FILE").map(PathBuf::from));
@@ -53,11 +53,11 @@ impl Neighbour {
         let verify = told.verify.or_else(|| env.switch("CONSUL_HTTP_SSL_VERIFY"));
         config.tls.skip_verify = verify == Some(false);
         config.basic_auth = told.auth.clone().or_else(|| env.get("CONSUL_HTTP_AUTH").map(str::to_owned));
-        Neighbour::new(config, "x-consul-token", token)
+        ExternalService::new(config, "x-consul-token", token)
     }
 
     /// The Vault that flags or `VAULT_*` name.
-    pub(super) fn vault(told: &Told, env: &Environment) -> Result<Neighbour, CommandError> {
+    pub(super) fn vault(told: &ConnectionFlags, env: &Environment) -> Result<ExternalService, CommandError> {
         let address = told
             .address
             .as_deref()
@@ -74,16 +74,23 @@ impl Neighbour {
         config.tls = tls(told, env, "VAULT");
         config.tls.ca_cert = config.tls.ca_cert.take().or_else(|| env.get("BAO_CACERT").map(PathBuf::from));
         config.tls.skip_verify = env.switch("VAULT_SKIP_VERIFY").unwrap_or(false);
-        let mut vault = Neighbour::new(config, "x-vault-token", token)?;
+        let mut vault = ExternalService::new(config, "x-vault-token", token)?;
         let namespace = env.get("VAULT_NAMESPACE").map(str::to_owned);
         vault.headers.extend(namespace.map(|namespace| ("x-vault-namespace".to_owned(), namespace)));
         Ok(vault)
     }
 
-    fn new(config: ClientConfig, header: &str, token: Option<String>) -> Result<Neighbour, CommandError> {
+    fn new(
+        config: ClientConfig,
+        header: &str,
+        token: Option<String>,
+    ) -> Result<ExternalService, CommandError> {
         let client = Client::new(config)
             .map_err(|error| CommandError::failed(format!("Error initializing client: {error}")))?;
-        Ok(Neighbour { client, headers: token.map(|token| (header.to_owned(), token)).into_iter().collect() })
+        Ok(ExternalService {
+            client,
+            headers: token.map(|token| (header.to_owned(), token)).into_iter().collect(),
+        })
     }
 
     /// Sends a request and returns its JSON answer.
@@ -115,7 +122,7 @@ fn config(address: &str, is_tls: bool) -> Result<ClientConfig, CommandError> {
     Ok(ClientConfig::new(address))
 }
 
-fn tls(told: &Told, env: &Environment, program: &str) -> TlsFiles {
+fn tls(told: &ConnectionFlags, env: &Environment, program: &str) -> TlsFiles {
     let path = |flag: &Option<PathBuf>, name: &str| {
         flag.clone().or_else(|| env.get(&format!("{program}_{name}")).map(PathBuf::from))
     };
@@ -144,8 +151,11 @@ mod tests {
         let home = tempfile::tempdir().unwrap();
         std::fs::write(home.path().join(".vault-token"), "kept\n").unwrap();
         let env = Environment::of([("HOME", home.path().to_str().unwrap())]);
-        let token = |told: &Told| Neighbour::vault(told, &env).unwrap().headers.remove(0).1;
-        assert_eq!(token(&Told::default()), "kept");
-        assert_eq!(token(&Told { token: Some("given".to_owned()), ..Told::default() }), "given");
+        let token = |told: &ConnectionFlags| ExternalService::vault(told, &env).unwrap().headers.remove(0).1;
+        assert_eq!(token(&ConnectionFlags::default()), "kept");
+        assert_eq!(
+            token(&ConnectionFlags { token: Some("given".to_owned()), ..ConnectionFlags::default() }),
+            "given"
+        );
     }
 }
