@@ -16,9 +16,6 @@ use crate::LoginError;
 pub const MAX_ANSWER: u64 = 1 << 20;
 /// Longest time that an issuer may take.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// Where hosts keep the certificates of authorities that they trust.
-const HOST_ROOTS: [&str; 3] =
-    ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/cert.pem"];
 
 /// What is asked of an issuer.
 pub(crate) enum Ask {
@@ -107,7 +104,7 @@ fn roots(url: &str, authorities: &[String]) -> Result<Vec<Certificate<'static>>,
     }
     let given: Vec<u8> = authorities.join("\n").into_bytes();
     let pem = if given.is_empty() {
-        let found = HOST_ROOTS.iter().find_map(|path| std::fs::read(path).ok());
+        let found = text::CA_BUNDLE_PATHS.iter().find_map(|path| std::fs::read(path).ok());
         found.ok_or("this host has no certificates of authorities; give them in the configuration")?
     } else {
         given

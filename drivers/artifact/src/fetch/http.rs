@@ -22,14 +22,11 @@ use crate::unpack::Counted;
 pub(super) const NOT_FOUND: &str = "bad response code: 404";
 /// Longest text that is read into memory, such as a list of checksums.
 const MAX_TEXT: u64 = 4 << 20;
-/// Where distributions keep the bundle of trusted CAs.
-const BUNDLES: [&str; 3] =
-    ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/cert.pem"];
 
 /// Returns the file with the authorities that this host trusts; `None` where there is none.
 #[must_use]
 pub fn trust_bundle() -> Option<&'static Path> {
-    BUNDLES.iter().map(Path::new).find(|path| path.exists())
+    text::CA_BUNDLE_PATHS.iter().map(Path::new).find(|path| path.exists())
 }
 
 /// Makes requests.

@@ -12,9 +12,6 @@ use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use wire::ChainOnly;
 
-/// Where distributions keep the bundle of trusted CAs; the first that exists is read.
-const SYSTEM_BUNDLES: [&str; 3] =
-    ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/cert.pem"];
 /// Most files read from a directory of CAs.
 const MAX_CA_FILES: usize = 1024;
 
@@ -136,7 +133,7 @@ impl TlsFiles {
                     roots.add_parsable_certificates(found);
                 }
             }
-        } else if let Some(bundle) = SYSTEM_BUNDLES.iter().map(Path::new).find(|path| path.exists()) {
+        } else if let Some(bundle) = text::CA_BUNDLE_PATHS.iter().map(Path::new).find(|path| path.exists()) {
             roots.add_parsable_certificates(certificates("CA bundle", bundle)?);
         }
         Ok(roots)
