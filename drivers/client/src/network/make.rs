@@ -13,8 +13,8 @@ use sandbox::network::{self as host, Attachment, Attachment6, INNER};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use super::request::{Mode, NetworkRequest};
 use super::rules::PortMap;
-use super::wanted::{Mode, NetworkRequest};
 use super::{cni, files, forward, ipam, rules};
 use crate::NetworkSettings;
 use crate::shared::Shared;

@@ -14,10 +14,10 @@ mod files;
 mod forward;
 mod ipam;
 mod make;
+mod request;
 mod rules;
 mod tools;
 mod upkeep;
-mod wanted;
 
 pub(crate) use make::{Network, Networks, prepare, release, remove_leftovers};
 pub(crate) use upkeep::run;

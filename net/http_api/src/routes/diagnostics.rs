@@ -9,7 +9,7 @@ use telemetry::metrics::Report;
 use telemetry::profile;
 
 use super::body::field;
-use super::elsewhere::answered_elsewhere;
+use super::forward_agent::answered_elsewhere;
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
