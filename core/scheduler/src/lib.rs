@@ -7,6 +7,14 @@
 //! Steps, each in its own folder: `reconcile` (what is wanted), `feasible` (which nodes may take it), `rank` (how
 //! good they are), `place` (choosing them one after the other), `kind` (what differs between job types).
 //!
+//! Modules import only from earlier lines of this list, and from their left:
+//!
+//! 1. `parallel`, `usage`, `fits`, `reason`, `group_cursor`, `claims`, `options`, `dispatch_limit`, `quota`, `triggers`
+//! 2. `reconcile`, `feasible`, `rank`, `assign_task`, `assign`
+//! 3. `frame`, `sparse`, `cluster`
+//! 4. `place`, `plan_builder`, `kind`
+//! 5. `schedule`, `explain`, `verify`
+//!
 //! Must never do: I/O, read a clock, draw random numbers, block; rayon runs loops over nodes, and nothing else.
 
 #![forbid(unsafe_code)]
@@ -24,6 +32,7 @@ mod fits;
 mod frame;
 mod group_cursor;
 mod kind;
+mod options;
 mod parallel;
 mod place;
 mod plan_builder;
@@ -40,13 +49,14 @@ mod verify;
 pub use claims::Claims;
 pub use dispatch_limit::DispatchLimit;
 pub use explain::{
-    Change, Explanation, Fill, GroupExplained, NodeExplained, NodeVerdict, Question, Resource, explain,
-    explain_group,
+    Change, Explanation, Fill, GroupExplained, NodeExplained, Question, Resource, explain, explain_group,
 };
 pub use feasible::unmet;
 pub use fits::{Misfit, fits};
+pub use options::Options;
+pub use place::NodeVerdict;
 pub use rank::vector_level;
 pub use reason::Reason;
-pub use schedule::{Options, ScheduleError, schedule};
+pub use schedule::{ScheduleError, schedule};
 pub use usage::{Amounts, Claim, NodeUse};
 pub use verify::{Verified, verify};

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use driver::signal::Signal;
-use driver::{BoxFuture, ExecRequest, ExecSession, TaskError, TaskId};
+use driver::{ExecRequest, ExecSession, TaskError, TaskId};
 use lifecycle::alloc::Event;
 use lifecycle::task::STOP_MARGIN;
 use model::{
@@ -17,17 +17,17 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 
 use crate::alloc_dir::{self, FileEntry};
-use crate::engine::{ControlError, Message};
 use crate::lock::Lock;
+use crate::message::{ControlError, Message};
 use crate::migrate;
 use crate::node::{self, metadata::Metadata};
 use crate::services::{CheckResult, consul};
 use crate::shared::{Seen, Shared};
-use crate::start::{self, StartError};
-use crate::stats::{self, AllocStats, HostStats};
-use crate::sweep::{remove_empty_cgroup, sweep_leftovers};
-use crate::volumes::{self, NodeVolume, VolumeError};
-use crate::{AllocWait, Config, LinkError, Registration, ServerLink, TaskCounts, VaultSettings};
+use crate::state_db::NodeVolume;
+use crate::stats::{self, AllocStats, HostStats, Samples};
+use crate::sweep::{Roots, remove_empty_cgroup, sweep_leftovers};
+use crate::volumes::{self, VolumeError, Volumes};
+use crate::{AllocWait, LinkError, Registration, TaskCounts, VaultSettings};
 
 /// How long the servers may take for the last words of a client.
 const LAST_WORDS: Duration = Duration::from_secs(1);
@@ -72,6 +72,8 @@ pub struct LocalAlloc {
 /// A running client. Dropping it is like a crash: tasks go on and nobody is told.
 pub struct Client {
     shared: Arc<Shared>,
+    volumes: Volumes,
+    samples: Samples,
     inbox: mpsc::Sender<Message>,
     loops: Mutex<Option<Loops>>,
 }
@@ -83,52 +85,49 @@ pub(crate) struct Loops {
 }
 
 impl Client {
-    /// Starts a client: takes over what an earlier agent ran, and registers as soon as a server answers.
-    ///
-    /// # Errors
-    /// A directory that cannot be used or is in use, a host that cannot be fingerprinted.
-    pub fn start(config: Config, link: Arc<dyn ServerLink>) -> BoxFuture<'static, Result<Self, StartError>> {
-        Box::pin(start::start(config, link))
-    }
-
-    pub(crate) fn new(shared: Arc<Shared>, inbox: mpsc::Sender<Message>, loops: Loops) -> Self {
-        Self { shared, inbox, loops: Mutex::new(Some(loops)) }
+    pub(crate) fn new(
+        shared: Arc<Shared>,
+        volumes: Volumes,
+        inbox: mpsc::Sender<Message>,
+        loops: Loops,
+    ) -> Self {
+        Self { shared, volumes, samples: Samples::default(), inbox, loops: Mutex::new(Some(loops)) }
     }
 
     /// Returns the id of the node.
     #[must_use]
     pub fn node_id(&self) -> NodeId {
-        self.shared.node().id
+        self.shared.node.current().id
     }
 
     /// Returns the node as it was last registered.
     #[must_use]
     pub fn node(&self) -> Arc<Node> {
-        self.shared.node()
+        self.shared.node.current()
     }
 
     /// Watches where the client stands with its servers.
     #[must_use]
     pub fn registration(&self) -> watch::Receiver<Registration> {
-        self.shared.registration.subscribe()
+        self.shared.contact.registration.subscribe()
     }
 
     /// Returns how long ago a server heard last of this client; none if none has yet.
     #[must_use]
     pub fn last_heartbeat(&self) -> Option<Duration> {
-        self.shared.last_heard()
+        self.shared.contact.last_heard()
     }
 
     /// Tells whether an allocation's directory is here.
     #[must_use]
     pub fn knows(&self, alloc: AllocId) -> bool {
-        self.shared.seen(alloc).is_some_and(|seen| seen.has_dir)
+        self.shared.allocs.seen(alloc).is_some_and(|seen| seen.has_dir)
     }
 
     /// Tells whether a task has not ended; `None` when there is no such task.
     #[must_use]
     pub fn is_running(&self, alloc: AllocId, task: &str) -> Option<bool> {
-        let seen = self.shared.seen(alloc)?;
+        let seen = self.shared.allocs.seen(alloc)?;
         let (_, state) = seen.tasks.iter().find(|(name, _)| **name == *task)?;
         Some(*state != RunState::Dead)
     }
@@ -184,7 +183,7 @@ impl Client {
                 wait: seen.wait,
             })
         };
-        self.shared.all_seen().into_iter().filter_map(local).collect()
+        self.shared.allocs.all_seen().into_iter().filter_map(local).collect()
     }
 
     /// Uses other settings for Vault from the next request on. A client that started without Vault stays without.
@@ -197,12 +196,12 @@ impl Client {
     /// Returns the host's figures. Blocks shortly.
     #[must_use]
     pub fn host_stats(&self) -> HostStats {
-        stats::host(&self.shared)
+        stats::host(&self.shared, &self.samples)
     }
 
     /// Returns the figures of an allocation, or of one of its tasks; `None` when it is not here.
     pub async fn alloc_stats(&self, alloc: AllocId, task: Option<&str>) -> Option<AllocStats> {
-        stats::alloc(&self.shared, alloc, task).await
+        stats::alloc(&self.shared, &self.samples, alloc, task).await
     }
 
     /// Returns the last results of an allocation's checks, by id.
@@ -216,7 +215,7 @@ impl Client {
     /// # Errors
     /// The name is taken, or what the plugin says.
     pub async fn create_volume(&self, volume: &DynamicVolume) -> Result<NodeVolume, VolumeError> {
-        volumes::create(&self.shared, volume).await
+        volumes::create(&self.volumes, &self.shared.node, volume).await
     }
 
     /// Offers a directory of the host as a dynamic volume.
@@ -224,7 +223,7 @@ impl Client {
     /// # Errors
     /// The name is taken, or there is no such directory.
     pub async fn register_volume(&self, volume: &DynamicVolume) -> Result<NodeVolume, VolumeError> {
-        volumes::register(&self.shared, volume).await
+        volumes::register(&self.volumes, &self.shared.node, volume).await
     }
 
     /// Deletes a dynamic volume; a registered one is only forgotten.
@@ -232,7 +231,7 @@ impl Client {
     /// # Errors
     /// What its plugin says.
     pub async fn delete_volume(&self, volume: &DynamicVolume) -> Result<(), VolumeError> {
-        volumes::delete(&self.shared, volume).await
+        volumes::delete(&self.volumes, &self.shared.node, volume).await
     }
 
     /// Passes a request of the servers to a CSI plugin of this node.
@@ -291,7 +290,7 @@ impl Client {
     /// Returns what is said of the node.
     #[must_use]
     pub fn metadata(&self) -> Metadata {
-        node::metadata::read(&self.shared)
+        node::metadata::read(&self.shared.node)
     }
 
     /// Changes what is said of the node, for as long as it keeps its state; none takes a key away.
@@ -302,7 +301,7 @@ impl Client {
         &self,
         changes: BTreeMap<String, Option<String>>,
     ) -> Result<Metadata, ControlError> {
-        node::metadata::change(&self.shared, changes).await
+        node::metadata::change(&self.shared.node, &self.shared.db, changes).await
     }
 
     /// Runs a command in a running task.
@@ -337,7 +336,8 @@ impl Client {
     /// # Errors
     /// No such task, or none that runs; what the driver says.
     pub async fn signal(&self, alloc: AllocId, task: Option<&str>, signal: &str) -> Result<(), ControlError> {
-        let seen = self.shared.seen(alloc).ok_or_else(|| ControlError::UnknownAlloc(alloc.to_string()))?;
+        let seen =
+            self.shared.allocs.seen(alloc).ok_or_else(|| ControlError::UnknownAlloc(alloc.to_string()))?;
         if let Some(task) = task
             && !seen.tasks.iter().any(|(name, _)| **name == *task)
         {
@@ -414,7 +414,7 @@ impl Client {
         if let Some(plugins) = self.shared.drivers.plugins() {
             plugins.shutdown().await;
         }
-        self.shared.close_sockets();
+        self.shared.allocs.close_sockets();
         if mode == ShutdownMode::Leave && !self.shared.is_simulated() {
             self.clean_up().await;
         }
@@ -422,7 +422,7 @@ impl Client {
 
     /// Removes what nobody needs after the end: everything of an ephemeral client, of others an empty cgroup.
     async fn clean_up(&self) {
-        let roots = start::roots(&self.shared.config);
+        let roots = Roots::of(&self.shared.config);
         let ephemeral = self.shared.config.ephemeral;
         let swept = tokio::task::spawn_blocking(move || {
             if ephemeral {

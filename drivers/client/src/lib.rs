@@ -5,6 +5,17 @@
 //! servers, the *engine* owns every allocation, the *reporter* sends what changed. Simulated nodes ([`SimNode`])
 //! are the same client with the mock driver and without files.
 //!
+//! Modules import only from earlier lines of this list, and from their left:
+//!
+//! 1. `background`, `clock`, `identity`, `lock`, `outage`, `progress`, `redaction`, `setup_error`, `alloc_dir`
+//! 2. `message`, `notes`, `server_link`, `reports`, `foreign`, `node_record`, `tls`, `http`, `remote`
+//! 3. `config`, `driver_table`, `drivers`, `devices`
+//! 4. `shared`, `state_db`, `task`, `credentials`, `templates`, `watchers`, `services`, `network`, `csi`
+//! 5. `setup`, `postponed`, `stats`, `gc`, `migrate`, `volumes`, `node`, `external`, `sweep`
+//! 6. `session`, `engine`, `client`, `start`
+//!
+//! The exception is line 4, whose modules import each other: `Shared` holds their state, and `state_db` their records.
+//!
 //! Must never do: decide what a task does next (the machines do), speak a network protocol (`net/agent` does), touch
 //! a file, group or process outside the directories and the cgroup of its configuration.
 
@@ -25,12 +36,17 @@ mod engine;
 mod external;
 mod foreign;
 mod gc;
+mod http;
 mod identity;
 mod lock;
+mod message;
 mod migrate;
 mod network;
 mod node;
+mod node_record;
+mod notes;
 mod outage;
+mod postponed;
 mod progress;
 mod redaction;
 mod remote;
@@ -39,6 +55,7 @@ mod server_link;
 mod services;
 mod session;
 mod setup;
+mod setup_error;
 mod shared;
 mod start;
 mod state_db;
@@ -46,6 +63,7 @@ mod stats;
 mod sweep;
 mod task;
 mod templates;
+mod tls;
 mod volumes;
 mod watchers;
 
@@ -54,23 +72,22 @@ pub use artifact::Limits as ArtifactLimits;
 pub use builtin::{ExecSettings, QemuSettings, RawExecSettings};
 pub use client::{Client, LocalAlloc, ShutdownMode};
 pub use config::{
-    AddressFamily, ArtifactSettings, Config, DriverSettings, NameFilter, TemplateSettings, Withheld,
+    AddressFamily, ArtifactSettings, Config, DeviceSettings, DriverSettings, NameFilter, NetworkSettings,
+    NodeSettings, ResourceSettings, SimNode, TemplateSettings, VolumeSettings, Withheld,
 };
 pub use docker::DockerSettings;
 pub use docker::podman::PodmanSettings;
 pub use driver::config::ConfigErrors;
 pub use driver::{BoxFuture, ExecExit, ExecRequest, ExecSession, TerminalSize};
 pub use driver_table::{DRIVERS, DriverRow, Offered};
-pub use engine::ControlError;
 pub use fingerprint::gpu::{GpuSettings, GpuUsage, Reading};
 pub use identity::IdentityError;
 pub use lock::LockError;
-pub use network::NetworkSettings;
+pub use message::ControlError;
 pub use node::fingerprints::FINGERPRINTS;
 pub use node::host::COMPATIBLE_WITH;
 pub use node::host_networks::parse as parse_network;
 pub use node::metadata::Metadata;
-pub use node::sim::SimNode;
 pub use plugin::{DeviceStats, PluginConfig, find_program as find_plugin};
 pub use progress::{AllocWait, TaskCounts};
 pub use remote::{ConsulSettings, RemoteError, RetryPolicy, VaultSettings};
@@ -78,7 +95,7 @@ pub use sandbox::mount_table::remove_tree;
 pub use server_link::{DataAnswer, DataRequest, LinkError, Registered, Registration, ServerLink};
 pub use services::{CheckResult, CheckStatus};
 pub use start::StartError;
-pub use state_db::{StateError, kept_state};
+pub use state_db::{NodeVolume, StateError, kept_state};
 pub use stats::{AllocStats, CpuCore, DiskStats, HostMemory, HostStats, TaskUsage, UsageOfTask};
 pub use sweep::{Roots, sweep_leftovers};
-pub use volumes::{NodeVolume, PluginError, VolumeError};
+pub use volumes::{PluginError, VolumeError};

@@ -4,24 +4,27 @@ use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use driver::BoxFuture;
 use model::{Name, Node};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 use crate::client::{Client, Loops};
-use crate::devices::{self, Devices};
+use crate::devices::Devices;
 use crate::drivers::Drivers;
 use crate::engine::{Engine, INBOX, recover};
 use crate::identity::{Identity, IdentityError};
 use crate::lock::{Lock, LockError};
 use crate::network::{self, Networks};
 use crate::node;
+use crate::node_record::NodeRecord;
+use crate::postponed::remove_postponed;
 use crate::services::consul;
 use crate::shared::{Parts, Shared};
 use crate::state_db::{StateDb, StateError};
 use crate::sweep::{Roots, sweep_leftovers};
 use crate::volumes::Volumes;
-use crate::{Config, ServerLink, alloc_dir, credentials, csi, external, gc, remote, session};
+use crate::{Config, ServerLink, credentials, csi, external, gc, session};
 
 /// Why a client cannot start.
 #[derive(Debug, thiserror::Error)]
@@ -62,8 +65,17 @@ struct Opened {
     rebooted: bool,
 }
 
-/// Starts a client.
-pub(crate) async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, StartError> {
+impl Client {
+    /// Starts a client: takes over what an earlier agent ran, and registers as soon as a server answers.
+    ///
+    /// # Errors
+    /// A directory that cannot be used or is in use, a host that cannot be fingerprinted.
+    pub fn start(config: Config, link: Arc<dyn ServerLink>) -> BoxFuture<'static, Result<Self, StartError>> {
+        Box::pin(start(config, link))
+    }
+}
+
+async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, StartError> {
     let mut drivers = Drivers::new(&config);
     let (opened, mut node) = match config.sim {
         Some(sim) => {
@@ -78,15 +90,15 @@ pub(crate) async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<C
     let text = |(key, value): (&Name, &Name)| (key.to_string(), value.to_string());
     let fixed = node.meta.iter().map(text).collect();
     node.meta = node::host::names(&node::metadata::merged(&fixed, &dynamic));
-    let volumes = Volumes::read(&opened.db);
+    let volumes = Volumes::read(&config.volumes, &opened.db);
     let networks = Networks::read(&config.state_dir, &opened.db);
-    let devices = Devices::new(&config);
+    let devices = Devices::new(&config.devices, config.sim.is_some());
     if config.sim.is_none() {
         drivers.add_plugins(external::start(&config, &node).await);
         node.drivers.extend(drivers.fingerprint_plugins().await);
         node.attributes.extend(node::host::of_drivers(&node.drivers));
         devices.describe(drivers.plugins(), &mut node).await;
-        volumes.describe(&config, &mut node).await;
+        volumes.describe(&config.fingerprints, &mut node).await;
         credentials::describe_providers(&config, &mut node).await;
         Networks::describe(&config.network, &config.fingerprints, &mut node).await;
         node::fingerprints::remove_denied(&config.fingerprints, &mut node);
@@ -97,10 +109,7 @@ pub(crate) async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<C
         devices,
         db: opened.db,
         link,
-        node,
-        fixed,
-        dynamic,
-        volumes,
+        node: NodeRecord::new(node, fixed, dynamic),
         networks,
         may_sweep: !opened.identity.fresh,
         rebooted: opened.rebooted,
@@ -117,15 +126,15 @@ pub(crate) async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<C
         tasks.spawn(node::refresh::run(Arc::clone(&shared)));
         tasks.spawn(node::room::run(Arc::clone(&shared), inbox.clone()));
         tasks.spawn(csi::run(Arc::clone(&shared)));
-        tasks.spawn(alloc_dir::remove_postponed(Arc::clone(&shared)));
-        tasks.spawn(devices::run(Arc::clone(&shared)));
+        tasks.spawn(remove_postponed(Arc::clone(&shared)));
+        tasks.spawn(node::devices::run(Arc::clone(&shared)));
         tasks.spawn(external::record_events(Arc::clone(&shared), inbox.clone()));
         tasks.spawn(network::run(Arc::clone(&shared)));
         tasks.spawn(consul::run(Arc::clone(&shared), inbox.clone()));
-        tasks.spawn(remote::fingerprint_vault(Arc::clone(&shared)));
+        tasks.spawn(node::vault::run(Arc::clone(&shared)));
         tasks.spawn(gc::run(inbox.clone(), shared.config.gc.interval.to_duration()));
     }
-    Ok(Client::new(shared, inbox, Loops { tasks, _lock: opened.lock }))
+    Ok(Client::new(shared, volumes, inbox, Loops { tasks, _lock: opened.lock }))
 }
 
 async fn open_and_describe(config: &Config, drivers: &Drivers) -> Result<(Opened, Node), StartError> {
@@ -148,7 +157,7 @@ fn open(config: &Config) -> Result<Opened, StartError> {
     make_dir(&config.alloc_dir, 0o711)?;
     let lock = Lock::take(&config.state_dir)?;
     if config.sweep_on_start {
-        for left in sweep_leftovers(&roots(config)) {
+        for left in sweep_leftovers(&Roots::of(config)) {
             tracing::warn!(left, "cannot remove what an earlier agent left");
         }
     }
@@ -157,16 +166,6 @@ fn open(config: &Config) -> Result<Opened, StartError> {
     let boot = sandbox::pidfd::boot_id().unwrap_or_default();
     let rebooted = db.swap_boot(&boot).is_some_and(|before| before != boot);
     Ok(Opened { lock: Some(lock), identity, db, rebooted })
-}
-
-/// Where a client keeps everything.
-pub(crate) fn roots(config: &Config) -> Roots {
-    Roots {
-        state_dir: config.state_dir.clone(),
-        alloc_dir: config.alloc_dir.clone(),
-        cgroup_parent: config.cgroup_parent.clone(),
-        bridge: Some(config.network.bridge.clone()),
-    }
 }
 
 fn make_dir(path: &Path, mode: u32) -> Result<(), StartError> {

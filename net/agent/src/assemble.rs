@@ -1,4 +1,4 @@
-//! One agent: server, client, or both, with its doors.
+//! One agent: server, client, or both, with its listeners.
 //!
 //! Everything that an agent starts is in its task set and ends with it.
 
@@ -33,7 +33,7 @@ use crate::reload::{Certificates, Reload};
 use crate::server_link::{Link, QuicLink};
 use crate::tokens::Tokens;
 use crate::trust::Trust;
-use crate::{addresses, expiry, federation, listeners, own_names, replicate, trust};
+use crate::{addresses, expiry, federation, host_names, listeners, replicate, trust};
 
 /// How long closing connections may take.
 const GOODBYE: Duration = Duration::from_millis(300);
@@ -117,7 +117,7 @@ impl Agent {
         let mut tasks = JoinSet::new();
         if let Some(trust) = trust.clone() {
             if let Some(server) = server.clone() {
-                tasks.spawn(trust::tend::run(Arc::clone(&trust), server));
+                tasks.spawn(trust::distribute::run(Arc::clone(&trust), server));
             }
             tasks.spawn(async move { trust.seek().await });
         }
@@ -149,7 +149,7 @@ impl Agent {
             advertisement: None,
         };
         if let Some(mut config) = parts.client {
-            config.http_addr = http_address;
+            config.node.http_addr = http_address;
             let link = Arc::new(QuicLink::new(endpoint, region, servers));
             link.serve(agent.api.clone());
             link.introduce(&parts.config.client.introduction);
@@ -322,7 +322,7 @@ fn watch_over(
 
 fn api_config(config: &AgentConfig) -> Result<ApiConfig, AgentError> {
     Ok(ApiConfig {
-        guard: Guard { hosts: own_names::of(config) },
+        guard: Guard { hosts: host_names::of(config) },
         response_headers: response_headers(config)?,
         audit: audit(config)?,
     })

@@ -10,11 +10,12 @@ use lifecycle::task::{self, Exit, Step};
 use model::{AllocId, Name, Nanos, TaskEventKind};
 use tokio::sync::oneshot;
 
-use crate::alloc_dir::{CreateError, create_alloc, remove_or_postpone, remove_secrets, take_data};
+use crate::alloc_dir::{CreateError, create_alloc, remove_secrets, take_data};
+use crate::notes::Notes;
+use crate::postponed::remove_or_postpone;
 use crate::setup;
 use crate::shared::Shared;
 use crate::task::{AllocContext, resolve, unsupported_in_group};
-use crate::templates::Notes;
 use crate::{AllocWait, csi, devices, migrate, network, services};
 
 /// The allocation that another one replaces.
@@ -61,13 +62,13 @@ pub(super) async fn prepare_alloc(
     });
     match made.await {
         Some(Ok(())) => {
-            shared.show_dir(context.id, true);
+            shared.allocs.show_dir(context.id, true);
             if let Previous::Elsewhere(previous, interrupted) = previous
                 && migrate
             {
-                shared.show_wait(context.id, Some(AllocWait::Migrating));
+                shared.allocs.show_wait(context.id, Some(AllocWait::Migrating));
                 migrate::fetch(shared, context.id, previous, &names, interrupted).await;
-                shared.show_wait(context.id, None);
+                shared.allocs.show_wait(context.id, None);
             }
             match network::prepare(shared, &context).await {
                 Ok(network) => Event::Prepared { network },
@@ -107,12 +108,14 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, task: &N
         return failed(format!("driver {wanted:?} is not available on this node"), false);
     };
     let network = shared.networks.of(context.id);
-    let config = match resolve(shared, &shared.node(), context, task, &*driver, network.as_ref()) {
+    let config = match resolve(shared, &shared.node.current(), context, task, &*driver, network.as_ref()) {
         Ok(config) => config,
         Err(error) => return failed(error.to_string(), false),
     };
     let isolation = driver.capabilities().fs_isolation;
-    let mut config = match devices::attach(shared, &context.assigned, config, isolation).await {
+    let attached =
+        devices::attach(&shared.devices, &shared.drivers, &context.assigned, config, isolation).await;
+    let mut config = match attached {
         Ok(config) => config,
         Err(error) => return failed(error.to_string(), error.is_recoverable()),
     };
@@ -143,7 +146,7 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, task: &N
 pub(super) async fn learn_address(shared: &Shared, context: &AllocContext, task: &Name, driver: &dyn Driver) {
     let wanted = context.task_group().is_some_and(services::want_addresses_of_drivers);
     if wanted && let Some(network) = driver.network(&context.task_id(task)).await {
-        shared.show_address(context.id, task, network);
+        shared.allocs.show_address(context.id, task, network);
     }
 }
 
@@ -220,7 +223,7 @@ pub(super) async fn cleanup(shared: &Arc<Shared>, context: Arc<AllocContext>) {
 pub(super) async fn remove(shared: &Arc<Shared>, context: Arc<AllocContext>) {
     network::release(shared, context.id).await;
     let Some(paths) = context.paths.clone() else { return };
-    shared.show_dir(context.id, false);
+    shared.allocs.show_dir(context.id, false);
     if let Err(error) = remove_or_postpone(shared, paths).await {
         tracing::warn!(alloc = %context.id, %error, "cannot remove the directory of an allocation");
     }

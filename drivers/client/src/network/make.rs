@@ -13,9 +13,10 @@ use sandbox::network::{self as host, Attachment, Attachment6, INNER};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use super::request::{Mode, NetworkRequest};
 use super::rules::PortMap;
-use super::wanted::{Mode, NetworkRequest};
-use super::{NetworkSettings, cni, files, forward, ipam, rules};
+use super::{cni, files, forward, ipam, rules};
+use crate::NetworkSettings;
 use crate::shared::Shared;
 use crate::state_db::StateDb;
 use crate::task::AllocContext;
@@ -265,7 +266,8 @@ pub(crate) async fn prepare(
 ) -> Result<Option<NetworkStatus>, MakeError> {
     let (settings, alloc) = (&shared.config.network, context.id);
     let Some(group) = context.task_group() else { return Ok(None) };
-    let Some(wanted) = NetworkRequest::of(settings, context, group, &shared.node(), &shared.config.region)?
+    let Some(wanted) =
+        NetworkRequest::of(settings, context, group, &shared.node.current(), &shared.config.region)?
     else {
         return Ok(None);
     };

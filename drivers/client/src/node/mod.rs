@@ -1,5 +1,6 @@
 //! The node record that the client registers: from the host, or simulated.
 
+pub(crate) mod devices;
 pub(crate) mod fingerprints;
 pub(crate) mod host;
 pub(crate) mod host_networks;
@@ -7,3 +8,4 @@ pub(crate) mod metadata;
 pub(crate) mod refresh;
 pub(crate) mod room;
 pub(crate) mod sim;
+pub(crate) mod vault;

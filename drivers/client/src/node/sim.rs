@@ -8,45 +8,12 @@ use model::{
 };
 
 use super::host::names;
-use crate::Config;
 use crate::identity::Identity;
+use crate::{Config, SimNode};
 
 const KERNELS: [&str; 3] = ["5.15.0", "6.1.0", "6.8.0"];
 const CORE_MHZ: u32 = 2_000;
 const DISK_MB: u64 = 200 * 1_024;
-
-/// A simulated node. Everything about it follows from its number.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SimNode {
-    /// Its number, from 0.
-    pub index: u32,
-}
-
-impl SimNode {
-    /// Returns its name: `sim-<index>`.
-    #[must_use]
-    pub fn name(self) -> String {
-        format!("sim-{}", self.index)
-    }
-
-    /// Returns how many cores it has.
-    #[must_use]
-    pub fn cores(self) -> u16 {
-        4 << (self.index % 4)
-    }
-
-    /// Returns its memory in MB.
-    #[must_use]
-    pub fn memory_mb(self) -> u64 {
-        (16 * 1_024) << (self.index % 4)
-    }
-
-    /// Returns its datacenter.
-    #[must_use]
-    pub fn datacenter(self) -> &'static str {
-        if self.index.is_multiple_of(2) { "dc1" } else { "dc2" }
-    }
-}
 
 /// Builds the record of a simulated node.
 pub(crate) fn node(
@@ -58,9 +25,9 @@ pub(crate) fn node(
     let mut node = Node::new(identity.id, identity.secret, sim.name());
     node.datacenter = Name::from(sim.datacenter());
     node.class = Name::from(format!("class-{}", sim.index % 3));
-    node.pool = Name::from(config.pool.as_str());
-    node.http_addr = Name::from(config.http_addr.as_str());
-    node.meta = names(&config.meta);
+    node.pool = Name::from(config.node.pool.as_str());
+    node.http_addr = Name::from(config.node.http_addr.as_str());
+    node.meta = names(&config.node.meta);
     node.meta.insert(Name::from("rack"), Name::from(format!("r{}", sim.index % 75)));
     node.attributes = attributes(sim);
     for driver in drivers.iter().filter(|(_, info)| info.detected).map(|(driver, _)| driver) {

@@ -21,11 +21,11 @@ use tokio::sync::{Notify, mpsc};
 
 use super::consul_tokens::ConsulTokens;
 use super::{CheckSpec, CheckStatus};
-use crate::engine::Message;
+use crate::message::Message;
+use crate::notes::Notes;
 use crate::remote::{ConsulSettings, RemoteError, consul_attributes};
 use crate::shared::Shared;
 use crate::state_db::StateDb;
-use crate::templates::Notes;
 
 /// Time between two looks at the results of checks.
 const TICK: Duration = Duration::from_secs(1);
@@ -262,7 +262,7 @@ async fn register(
         settings,
         id,
         "/v1/agent/service/register",
-        &registration(service, &shared.node().id.to_string()),
+        &registration(service, &shared.node.current().id.to_string()),
     )
     .await
 }
@@ -332,7 +332,7 @@ async fn look(
     settings: &ConsulSettings,
     told: &mut RegisteredState,
 ) -> Result<(), RemoteError> {
-    let node = shared.node();
+    let node = shared.node.current();
     let services = settings.get("/v1/agent/services").await?;
     let ours = |entry: &Value| entry["Meta"][NODE].as_str() == Some(&*node.id.to_string());
     let found = services.as_object().into_iter().flatten().filter(|(_, entry)| ours(entry));
@@ -359,14 +359,14 @@ async fn look(
         Err(RemoteError::Refused { .. }) => return Ok(()),
         other => other?,
     };
-    shared.set_attributes(consul_attributes(&own));
+    shared.node.set_attributes(consul_attributes(&own));
     Ok(())
 }
 
 /// Whether the allocation of a service has a task that runs.
 fn runs(shared: &Shared, service: &str) -> bool {
     let alloc = service.strip_prefix(SERVICE_ID_PREFIX).and_then(|rest| rest.get(..36)?.parse().ok());
-    let seen = alloc.and_then(|alloc| shared.seen(alloc));
+    let seen = alloc.and_then(|alloc| shared.allocs.seen(alloc));
     seen.is_some_and(|seen| seen.tasks.iter().any(|(_, state)| *state == RunState::Running))
 }
 

@@ -97,9 +97,14 @@ impl Samples {
 }
 
 /// Asks the drivers.
-pub(crate) async fn alloc(shared: &Shared, alloc: AllocId, task: Option<&str>) -> Option<AllocStats> {
-    let seen = shared.seen(alloc)?;
-    let node = shared.node();
+pub(crate) async fn alloc(
+    shared: &Shared,
+    samples: &Samples,
+    alloc: AllocId,
+    task: Option<&str>,
+) -> Option<AllocStats> {
+    let seen = shared.allocs.seen(alloc)?;
+    let node = shared.node.current();
     let mhz = node.resources.cores.first().map_or(0, |core| core.mhz);
     let mut stats = AllocStats { at: clock::now(), ..AllocStats::default() };
     let wanted = |name: &Name| task.is_none_or(|task| task == &**name);
@@ -108,7 +113,7 @@ pub(crate) async fn alloc(shared: &Shared, alloc: AllocId, task: Option<&str>) -
         let id = TaskId { alloc: alloc.to_string(), task: name.to_string() };
         // One that has just ended uses nothing.
         let Some(now) = shared.drivers.stats(&id).await else { continue };
-        let before = shared.samples.replace(&id, now.clone());
+        let before = samples.replace(&id, now.clone());
         let usage = usage(&now, before.as_ref(), f64::from(mhz));
         add(&mut stats.total, &usage);
         let at = Timestamp(i64::try_from(now.at_ns).unwrap_or(i64::MAX));
@@ -119,7 +124,7 @@ pub(crate) async fn alloc(shared: &Shared, alloc: AllocId, task: Option<&str>) -
         let of_plugins = seen
             .context
             .as_ref()
-            .map(|context| crate::devices::plugin_stats(shared, &context.assigned, &name));
+            .map(|context| crate::devices::plugin_stats(&shared.drivers, &context.assigned, &name));
         let processes = by_process(&now, before.as_ref(), f64::from(mhz));
         stats.tasks.insert(
             name,

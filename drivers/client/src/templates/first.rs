@@ -10,10 +10,10 @@ use render::{Need, Rendered};
 
 use super::answers::TemplateData;
 use super::missing::{Missing, note_own_services};
-use super::notes::hook_failure;
 use super::plan::{Plan, Planned, TemplateError};
-use super::{MAX_ROUNDS, Notes, Rights, env_file, file};
-use crate::setup::SetupError;
+use super::{MAX_ROUNDS, Rights, env_file, file};
+use crate::notes::{Notes, hook_failure};
+use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::AllocContext;
 use crate::watchers;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use http::StatusCode;
 use serde_json::{Value, json};
 
-use super::job_writes::field;
-use super::place::{Place, alloc_id, place_of_node};
+use super::body::field;
+use super::locate::{Place, alloc_id, place_of_node};
 use crate::authorize::{Capability, Scope};
 use crate::cluster::{Cluster, NodeMetadata};
 use crate::route::{Filter, Handler, Method, Reach, handler};

@@ -5,8 +5,8 @@ use http::StatusCode;
 use model::errors_occurred;
 use serde_json::{Value, json};
 
-use super::job_writes::field;
-use super::place::request;
+use super::body::field;
+use super::locate::request;
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;

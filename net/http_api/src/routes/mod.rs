@@ -31,6 +31,7 @@ mod acl;
 mod agent;
 mod alloc_data;
 mod allocations;
+mod body;
 mod client;
 mod client_allocs;
 mod csi;
@@ -39,12 +40,13 @@ mod csi_remove;
 mod csi_storage;
 mod deployments;
 mod diagnostics;
-mod elsewhere;
+mod errors;
 mod evaluations;
 mod events;
 mod exec;
 mod explain;
 mod files;
+mod forward_agent;
 mod job;
 mod job_adoption;
 mod job_launches;
@@ -58,6 +60,7 @@ mod job_versions;
 mod job_writes;
 mod jobs;
 mod keyring;
+mod locate;
 mod logs;
 mod members;
 mod monitor;
@@ -70,7 +73,6 @@ mod operator_autopilot;
 mod operator_raft;
 mod operator_snapshot;
 mod pages;
-mod place;
 mod quotas;
 mod reading;
 mod scaling;
@@ -88,17 +90,19 @@ pub use alloc_data::{HEIR, heir_proof};
 pub use node_volumes::MadeVolume;
 pub(crate) use node_volumes::ask_node;
 
+pub(crate) use body::field;
+pub(crate) use errors::refused;
 pub(crate) use events::EVENT_STREAM;
-pub(crate) use job_writes::{field, job_draft, refused};
+pub(crate) use job_writes::job_draft;
 
+use crate::RouteTable;
 use crate::cluster::Cluster;
-use crate::{Route, RouteTable};
 
 /// The table of all endpoints.
 #[must_use]
 pub fn all<C: Cluster>() -> RouteTable<C> {
-    let groups: [Vec<Route<C>>; 44] = [
-        acl::routes(),
+    let groups = [
+        acl::routes::<C>(),
         jobs::routes(),
         job::routes(),
         job_adoption::routes(),

@@ -1,0 +1,128 @@
+//! The agent's store of the credentials that were issued to the tasks of an allocation.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use model::{AllocId, Name, SignedIdentity, Task, Timestamp};
+use serde::{Deserialize, Serialize};
+use tokio::task::JoinHandle;
+
+use super::identities::{DEFAULT, wanted};
+use super::{Access, SOCKET};
+use crate::background::Background;
+use crate::redaction::replace_secrets;
+use crate::state_db::StateDb;
+
+/// A workload identity that was issued to a task.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename = "Held")]
+pub(crate) struct IssuedIdentity {
+    /// The identity.
+    pub(crate) signed: SignedIdentity,
+    /// When it came, by the clock of this host: servers may have another one.
+    pub(crate) since: Timestamp,
+}
+
+/// What the tasks of an allocation were given. Clones share it.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct TaskCredentials(Arc<Mutex<BTreeMap<Name, OfTask>>>);
+
+#[derive(Debug, Default)]
+struct OfTask {
+    identities: Vec<IssuedIdentity>,
+    secrets: Arc<BTreeMap<String, String>>,
+    /// Serves the API to the task.
+    serving: Option<Background>,
+    access: Option<Arc<Access>>,
+}
+
+impl TaskCredentials {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<Name, OfTask>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Remembers identities of a task instead of older ones of the same names; returns all that it has now.
+    pub(crate) fn put_identities(&self, task: &str, new: Vec<IssuedIdentity>) -> Vec<IssuedIdentity> {
+        let mut all = self.lock();
+        let held = &mut all.entry(Name::from(task)).or_default().identities;
+        held.retain(|old| new.iter().all(|new| new.signed.name != old.signed.name));
+        held.extend(new);
+        held.clone()
+    }
+
+    /// The identity of a task with that name.
+    pub(super) fn identity(&self, task: &str, name: &str) -> Option<IssuedIdentity> {
+        self.lock().get(task)?.identities.iter().find(|held| *held.signed.name.identity == *name).cloned()
+    }
+
+    /// Remembers the secrets of a task, as `name.key`.
+    pub(crate) fn put_secrets(&self, task: &str, secrets: BTreeMap<String, String>) {
+        self.lock().entry(Name::from(task)).or_default().secrets = Arc::new(secrets);
+    }
+
+    /// The secrets of a task, as `name.key`.
+    pub(crate) fn secrets(&self, task: &str) -> Arc<BTreeMap<String, String>> {
+        self.lock().get(task).map(|given| Arc::clone(&given.secrets)).unwrap_or_default()
+    }
+
+    /// Remembers what serves the API to a task; whatever did so before ends.
+    pub(super) fn serve(&self, task: &str, serving: JoinHandle<()>) {
+        self.lock().entry(Name::from(task)).or_default().serving = Some(Background(serving));
+    }
+
+    /// Ends what serves the API to a task.
+    pub(crate) fn close(&self, task: &str) {
+        if let Some(given) = self.lock().get_mut(task) {
+            given.serving = None;
+        }
+    }
+
+    /// Ends what serves the API to any task, and what renews tokens and secrets.
+    pub(crate) fn close_all(&self) {
+        for given in self.lock().values_mut() {
+            given.serving = None;
+            given.access.iter().for_each(|access| access.stop());
+        }
+    }
+
+    /// A task's access to Vault and Consul.
+    pub(crate) fn access(&self, db: &StateDb, alloc: AllocId, task: &str) -> Arc<Access> {
+        let mut all = self.lock();
+        let access = &mut all.entry(Name::from(task)).or_default().access;
+        Arc::clone(access.get_or_insert_with(|| Access::load(db, alloc, task)))
+    }
+
+    /// Takes it away; a task that is started again gets a new one.
+    pub(super) fn take_access(&self, task: &str) -> Option<Arc<Access>> {
+        self.lock().get_mut(task)?.access.take()
+    }
+
+    /// Replaces a task's tokens and the values of its secrets in a message by their references.
+    pub(crate) fn redact(&self, task: &str, message: String) -> String {
+        let access = self.lock().get(task).and_then(|given| given.access.clone());
+        let message = access.iter().fold(message, |message, access| access.redact(message));
+        let secrets = self.secrets(task);
+        let references = secrets.iter().map(|(name, value)| (value.as_str(), format!("${{secret.{name}}}")));
+        replace_secrets(message, references.collect())
+    }
+
+    /// The variables by which a task finds its tokens; `secrets` is its directory as it sees it.
+    pub(crate) fn environment(&self, task: &Task, secrets: &Path) -> BTreeMap<String, String> {
+        let variable = |name: &str| match name {
+            DEFAULT => "NOMAD_TOKEN".to_owned(),
+            name => format!("NOMAD_TOKEN_{name}"),
+        };
+        let tokens = wanted(task).filter(|identity| identity.env).filter_map(|identity| {
+            let held = self.identity(&task.name, &identity.name)?;
+            Some((variable(&identity.name), held.signed.token.reveal().to_owned()))
+        });
+        let mut env: BTreeMap<String, String> = tokens.collect();
+        if !env.is_empty() {
+            env.insert("NOMAD_UNIX_ADDR".to_owned(), format!("unix://{}", secrets.join(SOCKET).display()));
+        }
+        let access = self.lock().get(task.name.as_str()).and_then(|given| given.access.clone());
+        env.extend(access.iter().flat_map(|access| access.environment(task)));
+        env
+    }
+}

@@ -1,0 +1,94 @@
+//! Monitoring of a container: its output while it runs, and its exit.
+//!
+//! One keeper per task that is held, on a task of the runtime. It never changes the container. While the daemon is away it
+//! asks again every second, for as long as the task is held.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use bollard::query_parameters::WaitContainerOptions;
+use driver::ExitResult;
+use executor::Collector;
+use futures::StreamExt;
+use tokio::sync::watch;
+
+use crate::daemon::{Daemon, is_missing};
+use crate::exit::{exit_result, now_ns};
+use crate::logs::Copier;
+
+const AGAIN: Duration = Duration::from_secs(1);
+
+/// The container that is stayed with.
+pub(crate) struct Kept {
+    /// Its id.
+    pub(crate) container: String,
+    /// Whether this driver sent it a signal.
+    pub(crate) signalled: Arc<AtomicBool>,
+    /// The collector of its output, if it has one.
+    pub(crate) collector: Option<Collector>,
+}
+
+/// Stays with a container to its end; the result is told when all its output is written.
+pub(crate) async fn keep(
+    daemon: Arc<Daemon>,
+    kept: Kept,
+    output: Option<Copier>,
+    end: watch::Sender<Option<ExitResult>>,
+) {
+    let (ended, told) = watch::channel(false);
+    let wait = async {
+        let exit = wait(&daemon, &kept).await;
+        ended.send_replace(true);
+        exit
+    };
+    let copy = async {
+        if let Some(output) = output {
+            output.run(told).await;
+        }
+    };
+    let (exit, ()) = tokio::join!(wait, copy);
+    finish_logs(kept.collector).await;
+    end.send_replace(Some(exit));
+}
+
+/// Waits until a collector has written everything and exited.
+pub(crate) async fn finish_logs(collector: Option<Collector>) {
+    if let Some(collector) = collector {
+        // Fails only when the runtime shuts down.
+        let _ = tokio::task::spawn_blocking(move || collector.finish()).await;
+    }
+}
+
+async fn wait(daemon: &Daemon, kept: &Kept) -> ExitResult {
+    loop {
+        if let Some(exit) = look(daemon, kept).await {
+            return exit;
+        }
+        if let Ok(connection) = daemon.connect().await {
+            let options = WaitContainerOptions { condition: "not-running".to_owned() };
+            let mut answers = Box::pin(connection.api.wait_container(&kept.container, Some(options)));
+            // Whatever it says, a look tells more.
+            let _ = answers.next().await;
+        }
+        if let Some(exit) = look(daemon, kept).await {
+            return exit;
+        }
+        tokio::time::sleep(AGAIN).await;
+    }
+}
+
+/// Returns how a container ended; `None` while it runs, and while nobody can tell.
+async fn look(daemon: &Daemon, kept: &Kept) -> Option<ExitResult> {
+    let connection = daemon.connect().await.ok()?;
+    match connection.state(&kept.container).await {
+        Ok(state) => (state.running != Some(true) && state.finished_at.is_some())
+            .then(|| exit_result(&state, kept.signalled.load(Ordering::Relaxed), now_ns())),
+        Err(error) if is_missing(&error) => Some(ExitResult {
+            err: Some("somebody removed the container".to_owned()),
+            finished_ns: now_ns(),
+            ..ExitResult::default()
+        }),
+        Err(_) => None,
+    }
+}
