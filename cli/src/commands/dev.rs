@@ -7,6 +7,7 @@ use ::agent::{AgentError, log};
 
 use crate::commands::span;
 use crate::context::Context;
+use crate::job_file::JobFile;
 use crate::{CommandError, CommandResult, Exit};
 
 /// Port of the first server's HTTP API unless told otherwise.
@@ -67,6 +68,9 @@ impl DevArgs {
                     CommandError::failed(format!("Error: {}", wire::with_causes(&error)))
                 })?);
             return Ok(Exit::OK);
+        }
+        for job in &self.jobs {
+            JobFile::require(job, context)?;
         }
         let level: log::Level = self.log_level.parse().map_err(CommandError::failed)?;
         log::start(&log::Settings::new(level))

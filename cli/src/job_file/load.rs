@@ -63,6 +63,14 @@ impl JobFile {
         Ok(JobFile { job, submission, warnings })
     }
 
+    /// Fails as [`JobFile::load`] would if `path` names no file. The file is not opened, since a pipe can be read only once.
+    pub(crate) fn require(path: &str, context: &Context<'_>) -> Result<(), CommandError> {
+        if path == "-" || Path::new(path).exists() {
+            return Ok(());
+        }
+        read_source(path, context).map(drop)
+    }
+
     /// Returns a text field of the job.
     #[must_use]
     pub(crate) fn text(&self, field: &str) -> Option<&str> {

@@ -179,3 +179,11 @@ fn orders_to_a_dev_cluster_say_what_they_need() {
         assert!(ran.err.contains(usage), "{}", ran.err);
     }
 }
+
+#[test]
+fn a_dev_cluster_does_not_start_for_a_missing_job_file() {
+    // The wrong level ends the command before it starts a cluster, should the file be overlooked.
+    let ran = run(&["dev", "-log-level", "loud", "-", "missing.nomad.hcl"]);
+    assert_eq!((ran.code, ran.out.as_str()), (1, ""));
+    assert!(ran.err.contains("open missing.nomad.hcl: no such file or directory"), "{}", ran.err);
+}
