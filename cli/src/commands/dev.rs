@@ -89,17 +89,26 @@ impl DevArgs {
             persist: self.persist.clone(),
         };
         let mut cluster = DevCluster::start(options).await.map_err(|error| failed(&error))?;
-        context.ui.print(&describe(cluster.report()));
+        let report = cluster.report().clone();
         let mut exit = Exit::OK;
-        for job in &self.jobs {
-            context.ui.print(&format!("\n==> Running {job}"));
-            if let Err(error) = self.run_job(context, job, &cluster.report().http_address).await {
-                context.ui.warn(&error.to_string());
-                exit = Exit::FAILED;
+        let run_jobs = async {
+            context.ui.print(&describe(&report));
+            for job in &self.jobs {
+                context.ui.print(&format!("\n==> Running {job}"));
+                if let Err(error) = self.run_job(context, job, &report.http_address).await {
+                    context.ui.warn(&error.to_string());
+                    exit = Exit::FAILED;
+                }
             }
+            context.ui.print("\nPress Ctrl-C to stop every task and end the cluster.");
+            std::future::pending::<()>().await;
+        };
+        // Signals are listened for first: until then Ctrl-C would end the process and leave its tasks running.
+        tokio::select! {
+            biased;
+            _ = cluster.stop_requested() => {}
+            () = run_jobs => {}
         }
-        context.ui.print("\nPress Ctrl-C to stop every task and end the cluster.");
-        cluster.stop_requested().await;
         context.ui.print("\n==> Stopping every task");
         if self.log_level.parse() == Ok(log::Level::Warn) {
             // The servers would warn of every client that leaves, and of every job that has no room without it.

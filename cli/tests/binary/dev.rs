@@ -16,10 +16,17 @@ pub(crate) fn killed_cluster_is_swept() {
     let data = data_dir(&first.process.output()).unwrap();
     first.process.kill();
     assert!(is_alive(pid), "a task outlives its killed agent");
-    let mut second = DevCluster::start("after-killed", &["-servers", "1", "-clients", "1"]);
+    // Nobody judges its health, so the second cluster still follows this job's deployment when Ctrl-C comes.
+    let endless = sleep_job(1).replacen('{', "{\n  update {\n    health_check = \"manual\"\n  }", 1);
+    let file = first.dir.write("endless.nomad.hcl", &endless);
+    let args = ["-servers", "1", "-clients", "1", file.to_str().unwrap()];
+    let mut second = DevCluster::start("after-killed", &args);
     eventually(SETTLE, || (!is_alive(pid)).then_some(()));
     assert!(!Path::new(&data).exists(), "{data} is left");
+    let alloc = second.await_running("sleep", 1);
+    let pid = eventually(SETTLE, || task_pids(alloc[0]["ID"].as_str().unwrap()).first().copied());
     second.interrupt();
+    assert!(!is_alive(pid), "Ctrl-C ends every task");
 }
 
 /// A cluster that is kept starts again with all its servers: after Ctrl-C, after a crash, and when others have its ports.
