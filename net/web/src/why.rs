@@ -5,7 +5,7 @@ use api::words;
 use model::{AllocMetric, JobKey, Lack, NearMiss};
 use state::State;
 
-/// Returns the reason that keeps most nodes from a job, with the node that came closest.
+/// Returns the main reason why a job is not placed, with the node that came closest.
 pub(crate) fn of_job(state: &State, key: &JobKey) -> Option<String> {
     let evals = state.evals_of_job(key).filter(|eval| !eval.failed.is_empty());
     let eval = evals.max_by_key(|eval| eval.modify_index)?;
@@ -15,9 +15,6 @@ pub(crate) fn of_job(state: &State, key: &JobKey) -> Option<String> {
 
 /// Returns the main reason why a group was not placed.
 pub(crate) fn of_group(group: &str, failed: &AllocMetric) -> String {
-    if let Some(miss) = failed.pass.near_misses.first() {
-        return words::near_reason(&near_miss(miss));
-    }
     let pass = &failed.pass;
     let metric = Metric {
         nodes_evaluated: pass.nodes_evaluated.into(),
@@ -26,9 +23,10 @@ pub(crate) fn of_group(group: &str, failed: &AllocMetric) -> String {
         nodes_in_pool: pass.nodes_in_pool.into(),
         node_pool: pass.node_pool.to_string(),
         quota_exhausted: pass.quota_exhausted.iter().map(ToString::to_string).collect(),
+        nearest_miss: pass.near_misses.iter().map(near_miss).collect(),
         ..Metric::default()
     };
-    words::why_lines(group, &metric).swap_remove(0)
+    words::main_reason(&metric).unwrap_or_else(|| words::why_lines(group, &metric).swap_remove(0))
 }
 
 fn near_miss(miss: &NearMiss) -> NearMissView {
@@ -38,6 +36,7 @@ fn near_miss(miss: &NearMiss) -> NearMissView {
         nodes: miss.nodes.into(),
         only_reason: miss.only.into(),
         node_name: miss.node_name.to_string(),
+        detail: miss.detail.as_ref().map(ToString::to_string).unwrap_or_default(),
         ..NearMissView::default()
     };
     match &miss.lack {

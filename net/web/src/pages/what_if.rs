@@ -135,8 +135,8 @@ fn unplaced(group: &UnplacedView) -> Markup {
         p {
             (job_link(&JobKey::new(group.namespace.as_str(), group.job_id.as_str()), &group.job_id)) " › " (group.task_group) ": "
             (group.queued) " would wait"
-            @if let Some(miss) = group.why.as_ref().and_then(|why| why.metric.nearest_miss.first()) {
-                span .why { (words::near_reason(miss)) }
+            @if let Some(reason) = group.why.as_ref().and_then(|why| words::main_reason(&why.metric)) {
+                span .why { (reason) }
             }
         }
     }

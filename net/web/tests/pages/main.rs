@@ -94,7 +94,16 @@ fn cluster() -> State {
         node_name: "n1".into(),
         lack: Lack::Short { by: 96, asked: 4096, unit: "MiB".into() },
     };
-    Arc::make_mut(&mut metric.pass).near_misses.push(miss);
+    // More nodes lack the driver, but it would not make the job fit on any of them.
+    let driver = NearMiss {
+        reason: "missing drivers".into(),
+        exhausted: false,
+        nodes: 30,
+        only: 0,
+        lack: Lack::Without("exec".into()),
+        ..miss.clone()
+    };
+    Arc::make_mut(&mut metric.pass).near_misses.extend([driver, miss]);
     blocked.failed.insert("g".into(), metric);
     Builder::new()
         .now(NOW)
@@ -121,7 +130,7 @@ fn jobs_that_need_attention_come_first_with_the_reason() {
             Status: all failing (1) running (1) waiting for room (1)
             Status Job Type Pool Priority Running Submitted
             ✕failing billing task "web" exited with 1 service default 50 0 of 1 –
-            ◆waiting for room render Dimension "memory" exhausted on 1 node; the nearest miss is n1, which is 96 MiB short; asking for 4000 instead of 4096 MiB would do service default 50 0 of 1 –
+            ◆waiting for room render Not enough memory on node n1; that node is 96 MiB short service default 50 0 of 1 –
             ●running web service default 50 1 of 1 –
             Restart Start Stop Scale
         "#]],
