@@ -197,8 +197,8 @@ pub(crate) fn trouble(alloc: &Alloc) -> Option<String> {
     })?;
     let restarts = match task.restarts {
         0 => String::new(),
-        1 => ", 1 restart".to_owned(),
-        count => format!(", {count} restarts"),
+        1 => " (1 restart)".to_owned(),
+        count => format!(" ({count} restarts)"),
     };
     Some(format!("task {name:?} {text}{restarts}"))
 }

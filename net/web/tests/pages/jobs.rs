@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Check, DeploymentHealth, Job, Service};
+use model::{Check, DeploymentHealth, Job, Name, Service, TaskEvent, TaskEventKind};
 use serde_json::json;
 use state::Builder;
 
@@ -71,4 +71,18 @@ fn many_nodes_are_drawn_below_the_reason_that_stopped_them() {
     for line in ["memory: 59 clients", "rack = r1: 1 client", "The first 50 of 60 nodes"] {
         assert!(text(&page).contains(line), "{}", text(&page));
     }
+}
+
+#[test]
+fn restarts_are_set_apart_from_the_exit_code() {
+    let job = testkit::job("web");
+    let mut alloc = testkit::finished(testkit::alloc(&Arc::new(job.clone()), 0, &node()), true, NOW);
+    let kind = TaskEventKind::Terminated { exit_code: 2, signal: 0, oom_killed: false, message: "".into() };
+    let task = Arc::make_mut(&mut alloc.tasks).get_mut(&Name::from("web")).expect("it has the task");
+    task.events = vec![TaskEvent { time: NOW, kind }];
+    task.restarts = 1;
+    let id = alloc.id;
+    let state = Builder::new().now(NOW).index(9).node(node()).job(job).alloc(alloc).build();
+    let page = text(&read(&|_| true, |reader| web::allocation(&state, reader, &ask(&[]), id).unwrap()));
+    assert!(page.contains("exited with 2 (1 restart)"), "{page}");
 }
