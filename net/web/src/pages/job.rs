@@ -108,6 +108,7 @@ fn has_tab(reader: &Reader<'_>, job: &Job, tab: &str) -> bool {
 fn head(state: &State, reader: &Reader<'_>, job: &Job, said: bool) -> Markup {
     let (mark, word) = condition(state, job, reader.now);
     let parent = JobKey::new(job.namespace.as_str(), job.parent_id.as_str());
+    let colour = if mark == Mark::Wait { "&colour=reason" } else { "" };
     html! {
         p .path {
             a href="/ui/jobs" { "Jobs" } " / " @if !job.parent_id.is_empty() { (job_link(&parent, &job.parent_id)) " / " }
@@ -127,7 +128,7 @@ fn head(state: &State, reader: &Reader<'_>, job: &Job, said: bool) -> Markup {
             span { "node pool " (job.node_pool) }
             span { "datacenters " (job.datacenters.join(", ")) }
             span { "version " (job.version) ", " (when(Timestamp(job.submit_time.unwrap_or(0)))) }
-            @if reader.may(Right::ReadNodes) { a href={ "/ui/topology?job=" (job_name(&job.key())) } { "Show on the map" } }
+            @if reader.may(Right::ReadNodes) { a href={ "/ui/topology?job=" (job_name(&job.key())) (colour) } { "Show on the map" } }
         }
     }
 }

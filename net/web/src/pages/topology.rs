@@ -85,12 +85,15 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons
         let place = Place { node, full, shade, allocs: totals.allocs, has: with_job.contains(&node.id) };
         groups.entry(group_of(node, by)).or_default().push(place);
     }
+    let mut groups = Vec::from_iter(groups);
+    groups.sort_by(|one, other| natural(one.0, other.0));
     let total = state.node_count();
     let each = total.div_ceil(CELLS).max(1);
     let main = html! {
         (heading("Map", html! { span .muted { (many(total as u64, "client")) } }, html! {}))
         (controls(state, question))
-        @if !job.is_empty() { p { (job) " runs on " (many(with_job.len() as u64, "client")) ", framed below." } }
+        @if !with_job.is_empty() { p { (job) " runs on " (many(with_job.len() as u64, "client")) ", framed below." } }
+        @else if !job.is_empty() { p { (job) " does not run on any client." } }
         @if let Some(reasons) = reasons { p { "Would a client take one more allocation of group " (reasons.group) "?" } }
         @else if question.text("colour") == "reason" { p { "Enter the id of a job to see why it does not fit." } }
         (legend(&shades, &groups, each))
@@ -217,9 +220,9 @@ fn reason_shade(said: Option<&Option<String>>, common: &[&str]) -> usize {
 }
 
 /// The shades that are on the map, each with the number of its clients.
-fn legend(shades: &[Shade], groups: &BTreeMap<&str, Vec<Place<'_>>>, each: usize) -> Markup {
+fn legend(shades: &[Shade], groups: &[(&str, Vec<Place<'_>>)], each: usize) -> Markup {
     let mut counts = vec![0_u64; shades.len()];
-    for place in groups.values().flatten() {
+    for place in groups.iter().flat_map(|(_, places)| places) {
         counts[place.shade] += 1;
     }
     let used = shades.iter().zip(counts).filter(|(_, count)| *count > 0);

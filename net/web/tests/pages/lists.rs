@@ -66,3 +66,21 @@ fn the_map_explains_only_jobs_that_the_reader_may_see() {
     assert_eq!(web::mapped_job(&state, &question, "*", &|_| false), None);
     assert_eq!(web::mapped_job(&state, &ask(&[("job", "render")]), "*", &|_| true), None);
 }
+
+#[test]
+fn the_groups_of_the_map_are_ordered_by_the_numbers_in_their_names() {
+    let nodes = [2, 10].map(|at| Node { datacenter: format!("dc{at}").as_str().into(), ..testkit::node(at) });
+    let state = Builder::new().now(NOW).index(9).nodes(nodes).build();
+    let page = text(&read(&|_| true, |reader| web::topology(&state, reader, &ask(&[]), None)));
+    assert!(page.find("dc2").unwrap() < page.find("dc10").unwrap(), "{page}");
+}
+
+#[test]
+fn a_job_that_waits_for_room_leads_to_the_map_of_reasons() {
+    let (state, key) = (super::cluster(), testkit::job("render").key());
+    let page = read(&|_| true, |reader| web::job(&state, reader, &ask(&[]), &key, None).unwrap());
+    assert!(page.html.contains("&amp;colour=reason"), "{}", page.html);
+    let question = ask(&[("job", "render")]);
+    let map = text(&read(&|_| true, |reader| web::topology(&state, reader, &question, None)));
+    assert!(map.contains("render does not run on any client."), "{map}");
+}
