@@ -57,6 +57,12 @@ impl DrainMonitor {
         self.stopped
     }
 
+    /// Tells whether an allocation that a drain has moved is yet to end. The drain itself may be over by then.
+    #[must_use]
+    pub fn awaits(alloc: &AllocView) -> bool {
+        alloc.desired_transition.migrate == Some(true) && !is_over(alloc)
+    }
+
     fn alloc(&mut self, alloc: &AllocView, lines: &mut Vec<String>) {
         let id = &alloc.id;
         let marked = alloc.desired_transition.migrate == Some(true);

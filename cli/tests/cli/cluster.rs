@@ -211,7 +211,35 @@ fn nodes_are_closed_for_new_allocations() {
     check("node-drain-noflag", &[]);
     let idle = json!({ "ID": NODE, "Drain": false }).to_string();
     let get = format!("GET /v1/node/{NODE}");
-    check("node-drain-monitor-none", &[("GET /v1/nodes", 200, &nodes), (&get, 200, &idle)]);
+    let list = format!("{get}/allocations");
+    check(
+        "node-drain-monitor-none",
+        &[("GET /v1/nodes", 200, &nodes), (&get, 200, &idle), (&list, 200, "[]")],
+    );
+}
+
+#[test]
+fn a_drain_that_is_over_is_monitored_until_its_allocations_have_ended() {
+    let nodes = json!([{ "ID": NODE }]).to_string();
+    let idle = json!({ "ID": NODE, "Drain": false }).to_string();
+    let get = format!("GET /v1/node/{NODE}");
+    let list = format!("{get}/allocations");
+    let moved = |status: &str| {
+        let transition = json!({ "Migrate": true });
+        json!([{ "ID": "web", "DesiredStatus": "stop", "ClientStatus": status, "DesiredTransition": transition }])
+            .to_string()
+    };
+    let (running, complete) = (moved("running"), moved("complete"));
+    let agent = Agent::start(&[
+        ("GET /v1/nodes", 200, &nodes),
+        (&get, 200, &idle),
+        (&list, 200, &running),
+        (&list, 200, &running),
+        (&list, 200, &complete),
+    ]);
+    let ran = run(&["node", "drain", "-monitor", "-address", &agent.address, "0d9bcedd"]);
+    assert_eq!(ran.code, 0, "{}", ran.err);
+    assert!(ran.out.contains("Alloc \"web\" status running -> complete"), "{}", ran.out);
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use api::view::AllocView;
 use api::{Client, DrainSpec, Query};
 use model::Nanos;
 
@@ -96,7 +97,7 @@ impl DrainArgs {
         let id = named.ok_or_else(|| CommandError::failed(NO_NODE).hint(HELP))?;
         if !self.enable && !self.disable {
             let node = client.nodes().info(&id).await.map_err(querying)?.value;
-            if !node.drain {
+            if !node.drain && !allocations(&client, &id).await?.iter().any(DrainMonitor::awaits) {
                 context.ui.warn("No drain strategy set");
                 return Ok(Exit::OK);
             }
@@ -170,6 +171,11 @@ impl DrainArgs {
     }
 }
 
+async fn allocations(client: &Client, id: &str) -> Result<Vec<AllocView>, CommandError> {
+    let allocs = client.nodes().allocations(id).await;
+    Ok(allocs.map_err(|error| CommandError::request("querying node allocations", &error))?.value)
+}
+
 /// Follows a drain to its end.
 async fn follow(client: &Client, context: &Context<'_>, id: &str, headline: &str) -> CommandResult {
     let say = |line: &str| {
@@ -183,9 +189,8 @@ async fn follow(client: &Client, context: &Context<'_>, id: &str, headline: &str
     while !monitor.is_done() && !context.ui.is_closed() {
         let query = Query { index, wait: Some(WAIT), ..Query::default() };
         let node = client.nodes().follow(id, query).await.map_err(querying)?;
-        let allocs = client.nodes().allocations(id).await;
-        let allocs = allocs.map_err(|error| CommandError::request("querying node allocations", &error))?;
-        for line in monitor.observe(&node.value, &allocs.value) {
+        let allocs = allocations(client, id).await?;
+        for line in monitor.observe(&node.value, &allocs) {
             say(&line);
         }
         // Once the drain is over only the allocations change.
