@@ -5,6 +5,7 @@
   const problems = document.documentElement.scrollWidth > width ? ["the page scrolls sideways"] : [];
   const scrolls = (table) => table.offsetWidth > table.parentNode.clientWidth + 1;
   if ($$("table:has(td:first-child > .clock)").some(scrolls)) problems.push("events are beyond the edge");
+  if (width <= 320 && $(".log")?.offsetHeight > innerHeight / 2) problems.push("the log leaves no room for what is above it");
   const hasLightText = getComputedStyle($("h1")).color.match(/\d+/)[0] > 128;
   if (hasLightText !== matchMedia("(prefers-color-scheme: dark)").matches) problems.push("the colour scheme is not the system's");
 

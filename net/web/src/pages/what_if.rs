@@ -106,7 +106,7 @@ fn drain_button(reader: &Reader<'_>, nodes: &[NodeId]) -> Markup {
         .body(json!({ "Nodes": ids }))
         .procedure("drainAll")
         .then("/ui/clients");
-    html! { div .actions { (action) } }
+    html! { div .actions.spaced { (action) } }
 }
 
 fn outcome(view: &WhatIfView) -> Markup {
