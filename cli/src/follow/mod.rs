@@ -9,9 +9,11 @@ mod drain;
 mod eval;
 mod lost_work;
 mod monitor;
+mod retry;
 
 pub use deployment::deployment_block;
 pub use drain::DrainMonitor;
 pub use eval::{EvalMonitor, Verdict};
 pub(crate) use lost_work::is_lost;
 pub(crate) use monitor::{Monitor, monitor_deployment, say};
+pub(crate) use retry::patiently;

@@ -235,6 +235,7 @@ fn a_drain_that_is_over_is_monitored_until_its_allocations_have_ended() {
         (&get, 200, &idle),
         (&list, 200, &running),
         (&list, 200, &running),
+        (&list, 500, "No cluster leader"),
         (&list, 200, &complete),
     ]);
     let ran = run(&["node", "drain", "-monitor", "-address", &agent.address, "0d9bcedd"]);

@@ -1,24 +1,20 @@
 //! `-wait` of `job run` and `job dispatch`: waiting for a batch job and reporting how it ended.
-//!
-//! Limits: an agent that is away or has no leader is asked again for [`PATIENCE`].
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use api::view::{AllocStub, JobView};
-use api::{ApiError, Client, JobQuery, Query, Reply};
+use api::{ApiError, Client, JobQuery, Query};
 
 use super::ended::{Ended, cause, last_attempts, task_exit_code};
 use crate::commands::alloc::{Target, print_log};
 use crate::commands::show;
 use crate::context::Context;
-use crate::follow::{EvalMonitor, Verdict};
+use crate::follow::{EvalMonitor, Verdict, patiently};
 use crate::format::Length;
 use crate::{CommandError, CommandResult, Exit};
 
 /// Time between two looks at the job.
 const PAUSE: Duration = Duration::from_millis(250);
-/// How long a question may fail before the waiting ends. The job goes on through the restart of an agent, and so should this.
-const PATIENCE: Duration = Duration::from_mins(2);
 
 /// Whether and how a command waits for its job.
 #[derive(clap::Args, Debug, Default)]
@@ -63,10 +59,11 @@ impl WaitArgs {
             tokio::time::sleep(PAUSE).await;
             job = read(client, id).await?;
         }
-        let summary = patiently(|| async move { client.jobs().summary(id).await }).await.map_err(waiting)?;
+        let summary =
+            patiently(|| async move { client.jobs().summary(id).await }).await.map_err(waiting)?.value;
         let allocs =
             patiently(|| async move { client.jobs().allocations(id, JobQuery::Current).await }).await;
-        let mut allocs = allocs.map_err(waiting)?;
+        let mut allocs = allocs.map_err(waiting)?.value;
         allocs.retain(|alloc| alloc.job_version >= oldest);
         let last = last_attempts(&job, &allocs);
         if !json {
@@ -99,35 +96,13 @@ fn waiting(error: ApiError) -> CommandError {
     CommandError::request("waiting for the job", &error)
 }
 
-/// Asks until there is an answer or a refusal.
-async fn patiently<T, F>(ask: impl Fn() -> F) -> Result<T, ApiError>
-where
-    F: Future<Output = Result<Reply<T>, ApiError>>,
-{
-    let started = Instant::now();
-    loop {
-        match ask().await {
-            Err(error) if may_pass(&error) && started.elapsed() < PATIENCE => {}
-            answer => return answer.map(|reply| reply.value),
-        }
-        tokio::time::sleep(PAUSE).await;
-    }
-}
-
-fn may_pass(error: &ApiError) -> bool {
-    matches!(
-        error,
-        ApiError::Connect { .. } | ApiError::Broken { .. } | ApiError::Status { status: 429 | 500..=599, .. }
-    )
-}
-
 /// Says why the job cannot start yet, if that is so, and returns the index at which its evaluation was made; 0 if that is
 /// not known.
 async fn await_evaluation(client: &Client, context: &Context<'_>, id: &str) -> u64 {
     while !id.is_empty() && !context.ui.is_closed() {
         let asked = patiently(|| async move { client.evals().info(id, Query::default()).await }).await;
         // The result does not depend on it.
-        let Ok(eval) = asked else { break };
+        let Ok(eval) = asked.map(|reply| reply.value) else { break };
         if eval.status != "pending" {
             if let Some((Verdict::Unplaced, lines)) = EvalMonitor::new(Length::Short).verdict(&eval) {
                 context.ui.warn(&lines.join("\n"));
@@ -144,7 +119,7 @@ async fn read(client: &Client, id: &str) -> Result<JobView, CommandError> {
         Err(error) if error.status() == Some(404) => {
             Err(CommandError::failed(format!("Job {id:?} was purged: how it ended is not known")))
         }
-        job => job.map_err(waiting),
+        job => Ok(job.map_err(waiting)?.value),
     }
 }
 

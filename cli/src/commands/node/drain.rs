@@ -9,7 +9,7 @@ use model::Nanos;
 
 use super::find::{NO_NODE, named_node, querying};
 use crate::context::Context;
-use crate::follow::DrainMonitor;
+use crate::follow::{DrainMonitor, patiently};
 use crate::format::Length;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
@@ -172,7 +172,7 @@ impl DrainArgs {
 }
 
 async fn allocations(client: &Client, id: &str) -> Result<Vec<AllocView>, CommandError> {
-    let allocs = client.nodes().allocations(id).await;
+    let allocs = patiently(|| async move { client.nodes().allocations(id).await }).await;
     Ok(allocs.map_err(|error| CommandError::request("querying node allocations", &error))?.value)
 }
 
@@ -187,8 +187,9 @@ async fn follow(client: &Client, context: &Context<'_>, id: &str, headline: &str
     let mut monitor = DrainMonitor::default();
     let mut index = 0;
     while !monitor.is_done() && !context.ui.is_closed() {
-        let query = Query { index, wait: Some(WAIT), ..Query::default() };
-        let node = client.nodes().follow(id, query).await.map_err(querying)?;
+        let query = || Query { index, wait: Some(WAIT), ..Query::default() };
+        let node =
+            patiently(|| async { client.nodes().follow(id, query()).await }).await.map_err(querying)?;
         let allocs = allocations(client, id).await?;
         for line in monitor.observe(&node.value, &allocs) {
             say(&line);
