@@ -190,14 +190,18 @@ fn of_eval(before: &State, after: &State, id: EvalId) -> Option<Notice> {
     )))
 }
 
-/// What kept most nodes from taking an allocation.
+/// What most nodes lacked that were fit for an allocation; without such nodes, what ruled most of them out.
 fn main_reason(metric: &AllocMetric) -> String {
     let pass = &metric.pass;
     if let Some(limit) = pass.quota_exhausted.first() {
         return format!("quota: {limit}");
     }
-    let all = pass.dimension_exhausted.iter().chain(&pass.constraint_filtered);
-    match all.max_by_key(|(_, nodes)| **nodes) {
+    let reasons = if pass.dimension_exhausted.is_empty() {
+        &pass.constraint_filtered
+    } else {
+        &pass.dimension_exhausted
+    };
+    match reasons.iter().max_by_key(|(_, nodes)| **nodes) {
         // A system job records the first node that refused it.
         Some((reason, _)) if pass.nodes_evaluated == 1 => reason.to_string(),
         Some((reason, nodes)) => format!("{reason}: {nodes} of {} nodes", pass.nodes_evaluated),

@@ -83,7 +83,8 @@ fn a_release_that_fails_is_told_once() {
 fn a_service_without_room_is_told_with_the_main_reason_and_a_queue_is_not() {
     let blocked = |number, kind| {
         let pass = PassMetrics {
-            nodes_evaluated: 12,
+            nodes_evaluated: 42,
+            constraint_filtered: [("missing drivers".into(), 30)].into(),
             dimension_exhausted: [("memory".into(), 9), ("cpu".into(), 3)].into(),
             ..PassMetrics::default()
         };
@@ -99,7 +100,7 @@ fn a_service_without_room_is_told_with_the_main_reason_and_a_queue_is_not() {
         &first,
         id(1),
         &expect![
-            "! job web finds no room for 3 of group api (memory: 9 of 12 nodes); see 'nomadctl explain job web'"
+            "! job web finds no room for 3 of group api (memory: 9 of 42 nodes); see 'nomadctl explain job web'"
         ],
     );
     let again = state(vec![blocked(1, JobKind::Service), blocked(2, JobKind::Service)]);
