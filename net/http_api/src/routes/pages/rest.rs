@@ -15,7 +15,8 @@ const LONGEST: Duration = Duration::from_secs(5);
 /// The rest while there is credit.
 const SHORTEST: Duration = Duration::from_millis(25);
 const CREDIT: Duration = Duration::from_secs(2);
-const PER_READER: Duration = Duration::from_micros(250);
+/// Answers compete with scheduling: at four times this rate, 500 readers slowed it by half on two busy cores.
+const PER_READER: Duration = Duration::from_millis(1);
 
 /// The rest after a rendering.
 #[derive(Clone, Copy, Debug)]
@@ -63,10 +64,10 @@ mod tests {
 
     #[test]
     fn a_few_changes_show_at_once_and_many_at_the_pace_of_the_page() {
-        for (took, readers, pace) in [(1, 1, 100), (1, 500, 125), (10, 1, 200), (1, 100_000, 5_000)] {
+        for (took, readers, pace) in [(1, 1, 100), (1, 500, 500), (10, 1, 200), (1, 100_000, 5_000)] {
             assert_eq!(rests(&[took; 50], readers)[49], pace);
         }
-        assert_eq!(rests(&[10; 5], 500), [25; 5]);
+        assert_eq!(rests(&[10; 4], 500), [25; 4]);
     }
 
     #[test]
