@@ -18,13 +18,15 @@ function openSession(path, signal, onOutput, onEnd) {
   const overHttp = async () => {
     const post = (session) => request(`${path}&session=${session}`, { method: "POST", body: queue.splice(0).join("\n"), signal });
     const reader = (await post("")).body.pipeThrough(new TextDecoderStream()).getReader();
+    // A session that has ended still has its exit code to tell.
+    const giveUp = ({ status }) => status === 404 || reader.cancel().catch(String);
     let sent = Promise.resolve();
     for (let rest = "", piece; !(piece = await reader.read()).done; ) {
       const lines = (rest + piece.value).split("\n");
       rest = lines.pop();
       for (const frame of lines.map((line) => JSON.parse(line))) {
         if (!frame.session) receive(frame);
-        else (flush = () => (sent = sent.then(() => queue.length && post(frame.session)).catch(() => reader.cancel().catch(String))))();
+        else (flush = () => (sent = sent.then(() => queue.length && post(frame.session)).catch(giveUp)))();
       }
     }
   };
