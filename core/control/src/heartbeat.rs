@@ -16,8 +16,8 @@
 //! After a restart thousands of clients come back one after another, and shake hands anew. As long as some of them do, a new
 //! leader waits for those that it has not heard yet, for [`LONGEST_RETURN`] at most.
 //!
-//! When hundreds are silent at once, overload or the network is the likely cause, and they can only come back one after
-//! another. Replacing all their work would add to the load and silence the rest, so the grace grows with their number.
+//! The grace grows while hundreds are silent at once. Overload or the network is the likely cause then, and they can only
+//! come back one after another. Replacing all their work would add to the load and silence the rest.
 //!
 //! A tick that comes much too late says nothing about the nodes: this server was paused, or its clock was set forward,
 //! and the pings of that time are still to be read. Everybody gets another chance to be heard.

@@ -1,8 +1,8 @@
-//! The first look at all rows.
+//! The scan: a first look at all rows.
 //!
-//! Where cohorts say all that matters they are scanned in single precision, and only rows that differ from theirs are
-//! looked at one by one: those that the plan or claims changed, those with allocations of the group, those whose ports
-//! are contended or whose devices are in use. Other groups look at every row.
+//! Cohorts are scanned in single precision if they say all that matters to a group. Only rows that differ from their
+//! cohort are then looked at one by one: those that the plan or claims changed, those with allocations of the group,
+//! those whose ports are contended or whose devices are in use. Other groups look at every row.
 
 use std::sync::Arc;
 
