@@ -12,6 +12,11 @@ pub(crate) fn root() -> PathBuf {
     manifest.parent().map_or_else(|| manifest.clone(), PathBuf::from)
 }
 
+/// The folder that cargo builds into.
+pub(crate) fn target_dir() -> PathBuf {
+    root().join(std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into()))
+}
+
 /// A cargo command in the root of the workspace.
 pub(crate) fn cargo(args: &[&str]) -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
@@ -35,8 +40,7 @@ pub(crate) fn tests(target: &str, filter: &str) -> Command {
 /// Builds the program as it is released, and says where it is.
 pub(crate) fn release() -> Result<PathBuf> {
     stage("release build", &mut cargo(&["build", "--release", "--package", "nomadctl", "--quiet"]))?;
-    let target = std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into());
-    Ok(root().join(target).join("release/nomadctl"))
+    Ok(target_dir().join("release/nomadctl"))
 }
 
 /// Runs one stage and prints how long it took.

@@ -14,7 +14,7 @@ use super::fleet::Fleet;
 use super::server::Server;
 use super::table::{Row, Unit, table};
 use super::{http, process};
-use crate::run::{cargo, root, stage};
+use crate::run::{cargo, stage, target_dir};
 
 /// Connections unless told otherwise.
 const COUNT: u32 = 5_000;
@@ -79,8 +79,7 @@ impl Plan {
             "fleet",
         ]);
         stage("build of server and clients", &mut build)?;
-        let target = std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into());
-        let dir = root().join(target).join(profile);
+        let dir = target_dir().join(profile);
         Ok((dir.join("nomadctl"), dir.join("examples").join("fleet")))
     }
 }

@@ -17,7 +17,7 @@ use super::load::{commits, load};
 use super::server::Server;
 use super::table::{Row, Unit, table};
 use super::{http, process};
-use crate::run::{cargo, root, stage};
+use crate::run::{cargo, stage, target_dir};
 
 /// Seconds of each run of writes or jobs.
 const SECONDS: u32 = 5;
@@ -69,8 +69,7 @@ fn build(profile: &str) -> Result<Programs> {
     build.args(["--package", "nomadctl", "--bin", "nomadctl", "--package", "agent", "--example", "fleet"]);
     build.args(["--package", "api", "--example", "load", "--package", "raft", "--example", "commits"]);
     stage("build of server, nodes and generator", &mut build)?;
-    let target = std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into());
-    let dir = root().join(target).join(profile);
+    let dir = target_dir().join(profile);
     let example = |name: &str| dir.join("examples").join(name);
     Ok(Programs {
         server: dir.join("nomadctl"),

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::dev_cluster::Cluster;
 use super::table::{Row, Unit, table};
 use super::{http, process};
-use crate::run::{cargo, root, stage};
+use crate::run::{cargo, stage, target_dir};
 
 /// Clusters started for each time; the figure is their median.
 const RUNS: usize = 5;
@@ -97,8 +97,7 @@ pub(super) fn binary() -> Result<PathBuf> {
         PathBuf::from(given)
     } else {
         stage("release build", &mut cargo(&["build", "--release", "--package", "nomadctl", "--quiet"]))?;
-        let target = std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into());
-        root().join(target).join("release").join("nomadctl")
+        target_dir().join("release").join("nomadctl")
     };
     path.canonicalize().with_context(|| format!("there is no binary {}", path.display()))
 }

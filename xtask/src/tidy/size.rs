@@ -5,15 +5,14 @@
 use std::path::{Path, PathBuf};
 
 use super::Finding;
-use crate::run::root;
+use crate::run::target_dir;
 
 /// Largest program, in megabytes of a million bytes. Lower it when the program shrinks.
 const MAX_MEGABYTES: u64 = 70;
 
 /// Returns where a release build leaves the program.
 pub(super) fn program() -> PathBuf {
-    let target = std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into());
-    root().join(target).join("release/nomadctl")
+    target_dir().join("release/nomadctl")
 }
 
 /// Returns a finding if the program exists and is too large.

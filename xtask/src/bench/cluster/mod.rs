@@ -17,7 +17,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Result, bail};
 
 use super::table::table;
-use crate::run::{cargo, root, stage};
+use crate::run::{cargo, stage, target_dir};
 
 /// Where the programs are.
 struct Programs {
@@ -65,6 +65,5 @@ fn build(profile: &str) -> Result<Programs> {
     let mut build = cargo(&["build", "--quiet", "--profile", profile]);
     build.args(["--package", "nomadctl", "--bin", "nomadctl", "--package", "agent", "--example", "fleet"]);
     stage("build of server and nodes", &mut build)?;
-    let target = std::env::var_os("CARGO_TARGET_DIR").unwrap_or_else(|| "target".into());
-    Ok(Programs::in_directory(&root().join(target).join(profile)))
+    Ok(Programs::in_directory(&target_dir().join(profile)))
 }
