@@ -11,7 +11,6 @@ use model::link::AllocPush;
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 
-use crate::decoder::Decoder;
 use crate::{Entry, FEATURE_LEVEL};
 
 /// Largest encoded entry in bytes.
@@ -34,7 +33,7 @@ pub enum EncodeError {
     },
     /// A value has no MessagePack form.
     #[error("cannot encode log entry")]
-    Format(#[from] rmp_serde::encode::Error),
+    Format(#[from] msgpack::EncodeError),
 }
 
 /// Why bytes are no entry.
@@ -63,7 +62,7 @@ pub enum DecodeError {
     },
     /// They are damaged, or hold a command that this version does not know.
     #[error("cannot decode log entry")]
-    Format(#[from] rmp_serde::decode::Error),
+    Format(#[from] msgpack::Error),
 }
 
 /// Encodes an entry.
@@ -73,7 +72,7 @@ pub enum DecodeError {
 pub fn encode(entry: &Entry) -> Result<Vec<u8>, EncodeError> {
     let mut bytes = Vec::with_capacity(USUAL_BYTES);
     bytes.push(entry.command.level());
-    rmp_serde::encode::write_named(&mut bytes, entry)?;
+    msgpack::write(&mut bytes, entry)?;
     if bytes.len() > MAX_ENTRY_BYTES {
         return Err(EncodeError::TooLarge { bytes: bytes.len() });
     }
@@ -91,7 +90,7 @@ pub fn size_of(job: &Job) -> usize {
     // Into a vector, as entries are: another kind of writer would have all of a job's encoding compiled again.
     let mut bytes: Vec<u8> = Vec::with_capacity(USUAL_BYTES);
     // What has no such form is refused when it is to be written.
-    let _ = rmp_serde::encode::write_named(&mut bytes, job);
+    let _ = msgpack::write(&mut bytes, job);
     bytes.len()
 }
 
@@ -113,11 +112,11 @@ pub fn decode(bytes: &[u8]) -> Result<Entry, DecodeError> {
     if level > FEATURE_LEVEL {
         return Err(DecodeError::Newer { found: level });
     }
-    let mut decoder = Decoder::new(rest);
-    let entry = decoder.value()?;
-    match decoder.trailing() {
-        None => Ok(entry),
-        Some(bytes) => Err(DecodeError::Trailing { bytes }),
+    let mut reader = msgpack::Deserializer::new(rest);
+    let entry = serde::Deserialize::deserialize(&mut reader)?;
+    match reader.rest().len() {
+        0 => Ok(entry),
+        bytes => Err(DecodeError::Trailing { bytes }),
     }
 }
 
@@ -125,17 +124,16 @@ pub fn decode(bytes: &[u8]) -> Result<Entry, DecodeError> {
 ///
 /// # Errors
 /// A value has no MessagePack form.
-pub fn encode_allocs(allocs: &AllocPush) -> Result<Vec<u8>, rmp_serde::encode::Error> {
-    let mut bytes = Vec::new();
-    rmp_serde::encode::write_named(&mut bytes, allocs).map(|()| bytes)
+pub fn encode_allocs(allocs: &AllocPush) -> Result<Vec<u8>, msgpack::EncodeError> {
+    msgpack::to_vec(allocs)
 }
 
 /// Decodes what [`encode_allocs`] wrote.
 ///
 /// # Errors
 /// The bytes are something else.
-pub fn decode_allocs(bytes: &[u8]) -> Result<AllocPush, rmp_serde::decode::Error> {
-    Decoder::new(bytes).value()
+pub fn decode_allocs(bytes: &[u8]) -> Result<AllocPush, msgpack::Error> {
+    msgpack::from_slice(bytes)
 }
 
 /// An entry of the log that this version cannot carry out. The log's checksums exclude damage: a newer version wrote it.
@@ -182,5 +180,5 @@ fn peek<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
     struct Peeked<T> {
         command: T,
     }
-    Decoder::new(bytes.get(1..)?).value::<Peeked<T>>().ok().map(|peeked| peeked.command)
+    msgpack::from_slice::<Peeked<T>>(bytes.get(1..)?).ok().map(|peeked| peeked.command)
 }

@@ -15,7 +15,6 @@ mod builder;
 mod check;
 pub mod codec;
 pub mod columns;
-mod decoder;
 mod excerpt;
 mod over_committed;
 mod shared_metrics;

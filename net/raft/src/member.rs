@@ -91,15 +91,11 @@ mod tests {
     #[test]
     fn a_group_that_was_never_recovered_is_stored_as_before() {
         let info = NodeInfo { name: "s1".into(), address: "a:1".into(), http_address: "a:2".into() };
-        let plain = rmp_serde::to_vec_named(&info).unwrap();
-        assert_eq!(rmp_serde::to_vec_named(&StoredNode::new(info.clone(), 0)).unwrap(), plain);
-        assert_eq!(rmp_serde::from_slice::<StoredNode>(&plain).unwrap().generation, 0);
-        let recovered = rmp_serde::to_vec_named(&StoredNode::new(info.clone(), 3)).unwrap();
-        assert_eq!(rmp_serde::from_slice::<StoredNode>(&recovered).unwrap().generation, 3);
-        assert_eq!(
-            rmp_serde::from_slice::<NodeInfo>(&recovered).unwrap(),
-            info,
-            "an earlier version reads it"
-        );
+        let plain = msgpack::to_vec(&info).unwrap();
+        assert_eq!(msgpack::to_vec(&StoredNode::new(info.clone(), 0)).unwrap(), plain);
+        assert_eq!(msgpack::from_slice::<StoredNode>(&plain).unwrap().generation, 0);
+        let recovered = msgpack::to_vec(&StoredNode::new(info.clone(), 3)).unwrap();
+        assert_eq!(msgpack::from_slice::<StoredNode>(&recovered).unwrap().generation, 3);
+        assert_eq!(msgpack::from_slice::<NodeInfo>(&recovered).unwrap(), info, "an earlier version reads it");
     }
 }

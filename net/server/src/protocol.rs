@@ -220,9 +220,9 @@ mod tests {
 
     /// Reads bytes as a message; what is one can be written and read again.
     fn read<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> bool {
-        let Ok(message) = rmp_serde::from_slice::<T>(bytes) else { return false };
-        let written = rmp_serde::to_vec_named(&message).expect("what was read can be written");
-        rmp_serde::from_slice::<T>(&written).expect("what was written can be read");
+        let Ok(message) = msgpack::from_slice::<T>(bytes) else { return false };
+        let written = msgpack::to_vec(&message).expect("what was read can be written");
+        msgpack::from_slice::<T>(&written).expect("what was written can be read");
         true
     }
 
@@ -253,7 +253,7 @@ mod tests {
         let wanted =
             vec![IdentityName { task: "web".into(), service: "".into(), identity: "default".into() }];
         let call = ToServer(ClientMessage::Identities { alloc: model::AllocId(7), wanted });
-        let bytes = rmp_serde::to_vec_named(&call).expect("a message");
+        let bytes = msgpack::to_vec(&call).expect("a message");
         assert!(read::<ToServer>(&bytes));
         for at in 0..bytes.len() {
             assert!(!read::<ToServer>(&bytes[..at]), "{at} bytes of {}", bytes.len());

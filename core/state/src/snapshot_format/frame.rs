@@ -9,7 +9,6 @@ use serde::de::DeserializeOwned;
 use super::{ReadError, WriteError};
 use crate::FEATURE_LEVEL;
 use crate::codec::MAX_ENTRY_BYTES;
-use crate::decoder::Decoder;
 
 /// A frame is written out once it has this many bytes.
 pub const FRAME_BYTES: usize = 64 << 10;
@@ -112,7 +111,7 @@ impl FrameWriter {
 
     /// Adds a document, with named fields.
     pub(super) fn push_named(&mut self, row: &impl Serialize) -> Result<(), WriteError> {
-        rmp_serde::encode::write_named(&mut self.bytes, row)?;
+        msgpack::write(&mut self.bytes, row)?;
         self.rows += 1;
         Ok(())
     }
@@ -243,13 +242,13 @@ impl Frame {
                 return rows.into_iter().try_for_each(take);
             }
         };
-        let mut decoder = Decoder::new(&bytes);
+        let mut reader = msgpack::Deserializer::new(&bytes);
         for _ in 0..count {
-            take(decoder.value()?)?;
+            take(T::deserialize(&mut reader)?)?;
         }
-        match decoder.trailing() {
-            None => Ok(()),
-            Some(bytes) => Err(ReadError::Trailing { bytes }),
+        match reader.rest().len() {
+            0 => Ok(()),
+            bytes => Err(ReadError::Trailing { bytes }),
         }
     }
 }

@@ -61,7 +61,7 @@ pub enum ReadError {
     },
     /// A row is damaged.
     #[error("cannot decode snapshot")]
-    Format(#[from] rmp_serde::decode::Error),
+    Format(#[from] msgpack::Error),
     /// An allocation refers to something that is not there.
     #[error("allocation {alloc} refers to a {what} that is not in the snapshot")]
     Dangling {

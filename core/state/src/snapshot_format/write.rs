@@ -24,7 +24,7 @@ pub enum WriteError {
     Io(#[from] std::io::Error),
     /// A value has no MessagePack form.
     #[error("cannot encode snapshot")]
-    Format(#[from] rmp_serde::encode::Error),
+    Format(#[from] msgpack::EncodeError),
     /// A row is larger than a reader accepts.
     #[error("snapshot frame of {bytes} bytes is too large")]
     FrameTooLarge {

@@ -83,7 +83,7 @@ fn newer(command: &impl serde::Serialize) -> Vec<u8> {
         command: &'a T,
     }
     let mut bytes = vec![state::FEATURE_LEVEL + 1];
-    rmp_serde::encode::write_named(&mut bytes, &Written { now: 1, command }).unwrap();
+    msgpack::write(&mut bytes, &Written { now: 1, command }).unwrap();
     bytes
 }
 

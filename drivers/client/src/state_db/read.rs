@@ -65,7 +65,7 @@ pub(super) fn recorded(entries: &BTreeMap<String, Vec<u8>>) -> Vec<Recorded> {
     let mut jobs: BTreeMap<&str, Arc<Job>> = BTreeMap::new();
     let mut allocs = Vec::new();
     for (key, value) in below(entries, "alloc/") {
-        let Ok(stored) = rmp_serde::from_slice::<StoredAlloc>(value) else {
+        let Ok(stored) = msgpack::from_slice::<StoredAlloc>(value) else {
             tracing::warn!(alloc = key, "recorded allocation is unreadable");
             continue;
         };
@@ -74,19 +74,19 @@ pub(super) fn recorded(entries: &BTreeMap<String, Vec<u8>>) -> Vec<Recorded> {
             continue;
         };
         if !jobs.contains_key(job_key.as_str()) {
-            match rmp_serde::from_slice(bytes) {
+            match msgpack::from_slice(bytes) {
                 Ok(job) => drop(jobs.insert(job_key, Arc::new(job))),
                 Err(error) => tracing::warn!(%error, job = job_key, "recorded job is unreadable"),
             }
         }
         let Some(job) = jobs.get(job_key.as_str()).cloned() else { continue };
         let id = stored.assignment.id;
-        let tasks = entries.get(&format!("tasks/{id}")).and_then(|value| rmp_serde::from_slice(value).ok());
+        let tasks = entries.get(&format!("tasks/{id}")).and_then(|value| msgpack::from_slice(value).ok());
         let handles = below(entries, &format!("handle/{id}/"))
             .filter_map(|(task, value)| Some((Name::from(task), serde_json::from_slice(value).ok()?)))
             .collect();
         let identities = below(entries, &format!("identities/{id}/"))
-            .filter_map(|(task, value)| Some((Name::from(task), rmp_serde::from_slice(value).ok()?)))
+            .filter_map(|(task, value)| Some((Name::from(task), msgpack::from_slice(value).ok()?)))
             .collect();
         allocs.push(Recorded {
             assignment: stored.assignment,
@@ -114,7 +114,7 @@ pub(super) fn cluster_key(alloc: Option<AllocId>) -> String {
 
 /// Returns the dynamic volumes among `entries`, by id. One that cannot be read is left out, and said.
 pub(super) fn volumes(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<String, NodeVolume> {
-    let volume = |(id, value): (&str, &[u8])| match rmp_serde::from_slice(value) {
+    let volume = |(id, value): (&str, &[u8])| match msgpack::from_slice(value) {
         Ok(volume) => Some((id.to_owned(), volume)),
         Err(error) => {
             tracing::warn!(%error, volume = id, "recorded volume is unreadable");
@@ -126,14 +126,13 @@ pub(super) fn volumes(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<String, N
 
 /// Returns the networks among `entries`, by allocation.
 pub(super) fn networks(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<AllocId, Network> {
-    let network = |(id, value): (&str, &[u8])| Some((id.parse().ok()?, rmp_serde::from_slice(value).ok()?));
+    let network = |(id, value): (&str, &[u8])| Some((id.parse().ok()?, msgpack::from_slice(value).ok()?));
     below(entries, "network/").filter_map(network).collect()
 }
 
 /// Returns the mounts of CSI volumes among `entries`, by target.
 pub(super) fn csi_mounts(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<String, MountRecord> {
-    let record =
-        |(target, value): (&str, &[u8])| Some((target.to_owned(), rmp_serde::from_slice(value).ok()?));
+    let record = |(target, value): (&str, &[u8])| Some((target.to_owned(), msgpack::from_slice(value).ok()?));
     below(entries, "csi/").filter_map(record).collect()
 }
 
@@ -141,7 +140,7 @@ pub(super) fn csi_mounts(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<String
 fn restarts(entries: &BTreeMap<String, Vec<u8>>, alloc: AllocId) -> BTreeMap<Name, RestartWindow> {
     let stored = entries.get(&format!("restarts/{alloc}"));
     let stored: Vec<StoredRestarts> =
-        stored.and_then(|value| rmp_serde::from_slice(value).ok()).unwrap_or_default();
+        stored.and_then(|value| msgpack::from_slice(value).ok()).unwrap_or_default();
     let window = |(task, count, since)| (task, RestartWindow { count, since });
     stored.into_iter().map(window).collect()
 }

@@ -132,7 +132,7 @@ impl StateDb {
     /// Returns what was said of the node.
     pub(crate) fn metadata(&self) -> Dynamic {
         let stored = self.0.as_ref().and_then(|inner| inner.lock().entries.get("metadata").cloned());
-        stored.and_then(|bytes| rmp_serde::from_slice(&bytes).ok()).unwrap_or_default()
+        stored.and_then(|bytes| msgpack::from_slice(&bytes).ok()).unwrap_or_default()
     }
 
     /// Records an assignment.
@@ -197,7 +197,7 @@ impl StateDb {
     /// Returns what changed templates still owe a task.
     pub(crate) fn owed(&self, alloc: AllocId, task: &str) -> Option<Change> {
         let content = self.0.as_ref()?.lock();
-        rmp_serde::from_slice(content.entries.get(&format!("owed/{alloc}/{task}"))?).ok()
+        msgpack::from_slice(content.entries.get(&format!("owed/{alloc}/{task}"))?).ok()
     }
 
     /// Records tokens, or forgets them. They are JSON, as the responses of Vault among them are.
@@ -294,7 +294,7 @@ fn job_key(job: &Job) -> String {
 
 fn encode(value: &impl Serialize) -> Option<Vec<u8>> {
     // A value that cannot be encoded is as good as one that was lost.
-    rmp_serde::to_vec_named(value).inspect_err(|error| tracing::error!(%error, "cannot encode state")).ok()
+    msgpack::to_vec(value).inspect_err(|error| tracing::error!(%error, "cannot encode state")).ok()
 }
 
 #[cfg(test)]

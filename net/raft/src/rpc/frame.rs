@@ -125,7 +125,7 @@ pub(crate) fn split_body<T: DeserializeOwned>(content: &Bytes) -> Result<(T, Byt
 
 /// Decodes what MessagePack holds.
 pub(crate) fn decode<T: DeserializeOwned>(content: &[u8]) -> Result<T, Refusal> {
-    rmp_serde::from_slice(content).map_err(|_| Refusal::Malformed)
+    msgpack::from_slice(content).map_err(|_| Refusal::Malformed)
 }
 
 impl Envelope {
@@ -201,5 +201,5 @@ fn head(envelope: Envelope) -> Vec<u8> {
 }
 
 fn pack<T: Serialize>(out: &mut Vec<u8>, content: &T) {
-    rmp_serde::encode::write_named(out, content).expect("our own types can be encoded");
+    msgpack::write(out, content).expect("our own types can be encoded");
 }

@@ -23,7 +23,7 @@ const MAX_META: usize = 1 << 20;
 
 /// Encodes what stands before the body.
 pub(super) fn head(meta: &SnapshotMeta) -> io::Result<Vec<u8>> {
-    let text = rmp_serde::to_vec_named(meta).map_err(io::Error::other)?;
+    let text = msgpack::to_vec(meta).map_err(io::Error::other)?;
     let mut bytes = Vec::with_capacity(FIXED + text.len() + 4);
     bytes.extend_from_slice(MAGIC);
     bytes.extend_from_slice(&FORMAT.to_le_bytes());
@@ -78,7 +78,7 @@ pub(super) fn check(name: &str, file: &dyn DiskFile) -> Result<Checked, OpenErro
     if crc32fast::hash(&head[..FIXED + meta_len]) != half(&head[FIXED + meta_len..]) {
         return Err(bad(0, "the checksum of its description does not match"));
     }
-    let meta = rmp_serde::from_slice(&head[FIXED..FIXED + meta_len]).map_err(|e| bad(16, &e.to_string()))?;
+    let meta = msgpack::from_slice(&head[FIXED..FIXED + meta_len]).map_err(|e| bad(16, &e.to_string()))?;
 
     let body = head.len() as u64;
     let end = total.checked_sub(TRAILER as u64).filter(|end| *end >= body);

@@ -64,7 +64,7 @@ pub(crate) fn encode_entry(out: &mut Vec<u8>, id: LogId, payload: &Payload) -> i
         }
         Payload::Membership(membership) => {
             out.push(MEMBERSHIP);
-            rmp_serde::encode::write_named(out, membership).map_err(io::Error::other)?;
+            msgpack::write(out, membership).map_err(io::Error::other)?;
         }
     }
     Ok(())
@@ -79,7 +79,7 @@ pub(crate) fn decode_entry(bytes: &Bytes) -> io::Result<Entry> {
         COMMAND => Payload::Normal(Encoded::new(bytes.slice(HEAD..))),
         PART => Payload::Normal(decode_part(bytes).ok_or_else(|| bad("no part of a command"))?),
         MEMBERSHIP => {
-            Payload::Membership(rmp_serde::from_slice(&bytes[HEAD..]).map_err(|e| bad(&e.to_string()))?)
+            Payload::Membership(msgpack::from_slice(&bytes[HEAD..]).map_err(|e| bad(&e.to_string()))?)
         }
         tag => return Err(bad(&format!("unknown kind {tag}"))),
     };

@@ -80,9 +80,9 @@ impl LogState {
 
 /// Encodes a small value of a record.
 pub(super) fn encode<T: Serialize>(out: &mut Vec<u8>, value: &T) -> std::io::Result<()> {
-    rmp_serde::encode::write_named(out, value).map_err(std::io::Error::other)
+    msgpack::write(out, value).map_err(std::io::Error::other)
 }
 
 fn decode<T: DeserializeOwned>(payload: &[u8]) -> Result<T, String> {
-    rmp_serde::from_slice(payload).map_err(|error| error.to_string())
+    msgpack::from_slice(payload).map_err(|error| error.to_string())
 }

@@ -73,8 +73,7 @@ impl Machine for Ledger {
     fn restore(&self, from: &mut dyn Read) -> io::Result<()> {
         let mut bytes = Vec::new();
         from.read_to_end(&mut bytes)?;
-        let (index, commands): (u64, Vec<Vec<u8>>) =
-            rmp_serde::from_slice(&bytes).map_err(io::Error::other)?;
+        let (index, commands): (u64, Vec<Vec<u8>>) = msgpack::from_slice(&bytes).map_err(io::Error::other)?;
         *self.state.lock().unwrap() = (index, commands.into_iter().map(Bytes::from).collect());
         Ok(())
     }
@@ -90,7 +89,7 @@ struct FrozenLedger(u64, Vec<Bytes>);
 impl Frozen for FrozenLedger {
     fn write(self: Box<Self>, to: &mut dyn Write) -> io::Result<()> {
         let commands: Vec<&[u8]> = self.1.iter().map(AsRef::as_ref).collect();
-        to.write_all(&rmp_serde::to_vec(&(self.0, commands)).map_err(io::Error::other)?)
+        to.write_all(&msgpack::to_vec(&(self.0, commands)).map_err(io::Error::other)?)
     }
 }
 

@@ -7,10 +7,10 @@ use libfuzzer_sys::fuzz_target;
 use server::{FromServer, ToServer};
 
 fuzz_target!(|bytes: &[u8]| {
-    if let Ok(call) = rmp_serde::from_slice::<ToServer>(bytes) {
-        let written = rmp_serde::to_vec_named(&call).expect("what was read can be written");
-        rmp_serde::from_slice::<ToServer>(&written).expect("what was written can be read");
+    if let Ok(call) = msgpack::from_slice::<ToServer>(bytes) {
+        let written = msgpack::to_vec(&call).expect("what was read can be written");
+        msgpack::from_slice::<ToServer>(&written).expect("what was written can be read");
     }
     // An answer may be anything, too: clients trust the certificate, not the bytes.
-    let _ = rmp_serde::from_slice::<FromServer>(bytes);
+    let _ = msgpack::from_slice::<FromServer>(bytes);
 });

@@ -37,7 +37,7 @@ pub async fn call_stream<R: Request>(
     request: &R,
     cap: usize,
 ) -> Result<Answers<R::Response>, CallError> {
-    let body = rmp_serde::to_vec_named(request).map_err(FrameError::Encode)?;
+    let body = msgpack::to_vec(request).map_err(FrameError::Encode)?;
     let stream = send(connection, &body, cap).await?;
     Ok(Answers { stream, cap, message: PhantomData })
 }
@@ -54,7 +54,7 @@ impl<T: DeserializeOwned> Answers<T> {
     /// Waits for the next answer; `None` when the other side has finished.
     pub async fn next(&mut self) -> Result<Option<T>, CallError> {
         match codec::read_answer(&mut self.stream, self.cap).await? {
-            Some(Ok(body)) => Ok(Some(rmp_serde::from_slice(&body).map_err(FrameError::Decode)?)),
+            Some(Ok(body)) => Ok(Some(msgpack::from_slice(&body).map_err(FrameError::Decode)?)),
             Some(Err(refusal)) => Err(CallError::Refused(refusal)),
             None => Ok(None),
         }

@@ -37,7 +37,7 @@ pub(super) async fn write_answer(stream: &mut SendStream, body: &[u8], cap: usiz
 
 /// Writes a refusal frame.
 pub(super) async fn write_refusal(stream: &mut SendStream, refusal: &Refusal) -> Result<(), FrameError> {
-    let body = rmp_serde::to_vec_named(refusal)?;
+    let body = msgpack::to_vec(refusal)?;
     write_kind(stream, KIND_REFUSAL, &body, REFUSAL_CAP).await
 }
 
@@ -80,7 +80,7 @@ pub(super) async fn read_answer(
     stream.read_exact(&mut kind).await.map_err(truncated)?;
     match kind[0] {
         KIND_ANSWER => Ok(Some(Ok(read_body(stream, len, cap).await?))),
-        KIND_REFUSAL => Ok(Some(Err(rmp_serde::from_slice(&read_body(stream, len, REFUSAL_CAP).await?)?))),
+        KIND_REFUSAL => Ok(Some(Err(msgpack::from_slice(&read_body(stream, len, REFUSAL_CAP).await?)?))),
         kind => Err(FrameError::Kind(kind)),
     }
 }

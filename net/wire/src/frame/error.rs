@@ -42,10 +42,10 @@ pub enum FrameError {
     Kind(u8),
     /// A message cannot be encoded.
     #[error("a message cannot be encoded")]
-    Encode(#[from] rmp_serde::encode::Error),
+    Encode(#[from] msgpack::EncodeError),
     /// A body is not the expected message.
     #[error("a message cannot be decoded")]
-    Decode(#[from] rmp_serde::decode::Error),
+    Decode(#[from] msgpack::Error),
     /// Nothing came in time.
     #[error("no request frame within 10 s")]
     Slow,

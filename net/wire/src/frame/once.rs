@@ -14,13 +14,13 @@ where
     Q: Serialize,
     A: DeserializeOwned,
 {
-    let body = rmp_serde::to_vec_named(question).map_err(FrameError::Encode)?;
+    let body = msgpack::to_vec(question).map_err(FrameError::Encode)?;
     let (mut send, mut recv) = quic.open_bi().await?;
     codec::write_request(&mut send, &body, cap).await?;
     // Fails only when the peer has stopped the stream, which the answer tells better.
     let _ = send.finish();
     let answer = codec::read_answer(&mut recv, cap).await?.ok_or(CallError::NoAnswer)??;
-    Ok(rmp_serde::from_slice(&answer).map_err(FrameError::Decode)?)
+    Ok(msgpack::from_slice(&answer).map_err(FrameError::Decode)?)
 }
 
 /// Waits for the question.
@@ -30,7 +30,7 @@ pub(crate) async fn hear<Q: DeserializeOwned>(
 ) -> Result<(Q, SendStream), CallError> {
     let (send, mut recv): (SendStream, RecvStream) = quic.accept_bi().await?;
     let body = serve::request(&mut recv, cap).await?;
-    Ok((rmp_serde::from_slice(&body).map_err(FrameError::Decode)?, send))
+    Ok((msgpack::from_slice(&body).map_err(FrameError::Decode)?, send))
 }
 
 /// Answers it, and returns once the other side has the answer or is gone.
@@ -39,7 +39,7 @@ pub(crate) async fn answer<A: Serialize>(
     answer: &A,
     cap: usize,
 ) -> Result<(), FrameError> {
-    let body = rmp_serde::to_vec_named(answer)?;
+    let body = msgpack::to_vec(answer)?;
     codec::write_answer(&mut send, &body, cap).await?;
     // Both fail only when the peer is gone.
     let _ = send.finish();

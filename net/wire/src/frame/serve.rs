@@ -40,7 +40,7 @@ pub struct Answer<T> {
 impl<T: Serialize> Answer<T> {
     /// Sends one answer; waits while the caller does not read.
     pub async fn send(&mut self, message: &T) -> Result<(), FrameError> {
-        let body = rmp_serde::to_vec_named(message)?;
+        let body = msgpack::to_vec(message)?;
         codec::write_answer(&mut self.stream, &body, self.cap).await
     }
 }
@@ -55,7 +55,7 @@ where
         let handler = handler.clone();
         async move {
             let body = request(&mut recv, cap).await?;
-            let request: R = rmp_serde::from_slice(&body)?;
+            let request: R = msgpack::from_slice(&body)?;
             drop(body);
             let mut answer = Answer { stream: send, cap, message: PhantomData };
             if let Err(refusal) = handler.handle(request, &mut answer).await {
