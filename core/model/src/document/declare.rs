@@ -1,4 +1,13 @@
 //! The declaration macro. Its output is described in the parent module.
+//!
+//! The work for a field is a call of a function that is never inlined, so that it is compiled once for each type of field.
+
+use serde::de::MapAccess;
+use serde::ser::SerializeStruct;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use super::{DecodeError, Field, Form, JsonPath};
 
 /// Declares a document: the canonical struct, its draft, their JSON and their table of fields.
 ///
@@ -12,12 +21,44 @@ macro_rules! document {
         $( $(#[doc = $fdoc:literal])* $field:ident : $type:ty = $go:literal $(/ $server:literal)? $dform:ident $cform:ident ),* $(,)?
     }) => {
         $(#[doc = $doc])*
-        #[derive(Debug, Clone, PartialEq, Default, serde::Serialize, serde::Deserialize)]
-        #[serde(default)]
+        #[derive(Debug, Clone, PartialEq, Default)]
         pub struct $name {
-            $( $(#[doc = $fdoc])*
-               #[serde(rename = $go, skip_serializing_if = "crate::document::is_default")]
-               pub $field: $type, )*
+            $( $(#[doc = $fdoc])* pub $field: $type, )*
+        }
+
+        impl serde::Serialize for $name {
+            #[inline(never)]
+            fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+                use serde::ser::SerializeStruct;
+                let set = [ $( !$crate::document::is_default(&self.$field), )* ];
+                let count = set.iter().filter(|&&is_set| is_set).count();
+                let mut fields = serializer.serialize_struct(stringify!($name), count)?;
+                let mut set = set.into_iter();
+                $( $crate::document::write_field(&mut fields, $go, &self.$field, set.next() == Some(true))?; )*
+                fields.end()
+            }
+        }
+
+        impl $crate::document::Compact for $name {
+            const NAME: &'static str = stringify!($name);
+            const FIELDS: &'static [&'static str] = &[ $( $go, )* ];
+
+            fn read_field<'de, A: serde::de::MapAccess<'de>>(
+                &mut self,
+                name: &str,
+                map: &mut A,
+            ) -> Result<(), A::Error> {
+                match name {
+                    $( $go => $crate::document::read_into(&mut self.$field, map), )*
+                    _ => map.next_value::<serde::de::IgnoredAny>().map(drop),
+                }
+            }
+        }
+
+        impl<'de> serde::Deserialize<'de> for $name {
+            fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+                $crate::document::Compact::read(deserializer)
+            }
         }
 
         #[doc = concat!("A draft of [`", stringify!($name), "`]: what job files and the API accept.")]
@@ -41,12 +82,12 @@ macro_rules! document {
             }
             fn to_json(&self) -> serde_json::Value {
                 let mut object = serde_json::Map::new();
-                $( $crate::document!(@canonical $cform object self.$field, $crate::document!(@name $go $($server)?), $type); )*
+                $( $crate::document!(@canonical $cform object self.$field, $crate::document!(@name $go $($server)?)); )*
                 serde_json::Value::Object(object)
             }
             fn draft_to_json(draft: &Self::Draft) -> serde_json::Value {
                 let mut object = serde_json::Map::new();
-                $( $crate::document!(@draft $dform object draft.$field, $go, $type); )*
+                $( $crate::document::put_draft_json::<$type>(&mut object, $go, draft.$field.as_ref(), $crate::document!(@form $dform)); )*
                 serde_json::Value::Object(object)
             }
             fn zero_json() -> serde_json::Value {
@@ -64,8 +105,7 @@ macro_rules! document {
                 let mut draft = $draft::default();
                 for (key, item) in object {
                     $( if key.eq_ignore_ascii_case($go) {
-                        draft.$field =
-                            path.step(key.as_str(), |path| <$type as $crate::document::Field>::from_json(item, path))?;
+                        $crate::document::read_json::<$type>(&mut draft.$field, key, item, path)?;
                         continue;
                     } )*
                 }
@@ -135,35 +175,83 @@ macro_rules! document {
     (@form omit) => { $crate::document::Form::Omitted };
     (@form none) => { $crate::document::Form::Absent };
 
-    (@canonical show $object:ident $value:expr, $go:expr, $type:ty) => {
-        $object.insert($go.to_owned(), $crate::document::Field::to_json(&$value));
+    (@canonical show $object:ident $value:expr, $go:expr) => {
+        $crate::document::put_json(&mut $object, $go, &$value);
     };
-    (@canonical omit $object:ident $value:expr, $go:expr, $type:ty) => {
+    (@canonical omit $object:ident $value:expr, $go:expr) => {
         if !$crate::document::is_default(&$value) {
-            $object.insert($go.to_owned(), $crate::document::Field::to_json(&$value));
+            $crate::document::put_json(&mut $object, $go, &$value);
         }
     };
-    (@canonical none $object:ident $value:expr, $go:expr, $type:ty) => {};
-
-    (@draft ptr $object:ident $value:expr, $go:expr, $type:ty) => {
-        let json = $value.as_ref().map_or(serde_json::Value::Null, <$type as $crate::document::Field>::draft_to_json);
-        $object.insert($go.to_owned(), json);
-    };
-    (@draft val $object:ident $value:expr, $go:expr, $type:ty) => {
-        let json = $value
-            .as_ref()
-            .map_or_else(<$type as $crate::document::Field>::zero_json, <$type as $crate::document::Field>::draft_to_json);
-        $object.insert($go.to_owned(), json);
-    };
-    (@draft omit $object:ident $value:expr, $go:expr, $type:ty) => {
-        if let Some(set) = $value.as_ref() {
-            $object.insert($go.to_owned(), <$type as $crate::document::Field>::draft_to_json(set));
-        }
-    };
-    (@draft none $object:ident $value:expr, $go:expr, $type:ty) => {};
+    (@canonical none $object:ident $value:expr, $go:expr) => {};
 }
 
 /// Whether a value is its type's default, which JSON and the compact form may leave out.
+#[inline(never)]
 pub fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
+}
+
+/// Adds a field of a canonical document to its JSON.
+#[inline(never)]
+pub fn put_json<T: Field>(object: &mut Map<String, Value>, key: &str, field: &T) {
+    object.insert(key.to_owned(), field.to_json());
+}
+
+/// Adds a field of a draft to its JSON.
+#[inline(never)]
+pub fn put_draft_json<T: Field>(
+    object: &mut Map<String, Value>,
+    key: &str,
+    field: Option<&T::Draft>,
+    form: Form,
+) {
+    let json = match (field, form) {
+        (_, Form::Absent) | (None, Form::Omitted) => return,
+        (Some(set), Form::Pointer | Form::Value | Form::Omitted) => T::draft_to_json(set),
+        (None, Form::Pointer) => Value::Null,
+        (None, Form::Value) => T::zero_json(),
+    };
+    object.insert(key.to_owned(), json);
+}
+
+/// Reads the JSON at `key` into a field of a draft.
+///
+/// # Errors
+/// Names the first place whose value has the wrong type.
+#[inline(never)]
+pub fn read_json<T: Field>(
+    field: &mut Option<T::Draft>,
+    key: &str,
+    json: &Value,
+    path: &mut JsonPath,
+) -> Result<(), DecodeError> {
+    *field = path.step(key, |path| T::from_json(json, path))?;
+    Ok(())
+}
+
+/// Adds a field to the compact form if it is set.
+///
+/// # Errors
+/// Those of the serializer.
+#[inline(never)]
+pub fn write_field<T: Serialize, S: SerializeStruct>(
+    fields: &mut S,
+    key: &'static str,
+    field: &T,
+    is_set: bool,
+) -> Result<(), S::Error> {
+    if is_set { fields.serialize_field(key, field) } else { fields.skip_field(key) }
+}
+
+/// Reads the next value of the compact form into a field.
+///
+/// # Errors
+/// The value has another type.
+#[inline(never)]
+pub fn read_into<'de, T: Deserialize<'de>, A: MapAccess<'de>>(
+    field: &mut T,
+    map: &mut A,
+) -> Result<(), A::Error> {
+    map.next_value().map(|value| *field = value)
 }

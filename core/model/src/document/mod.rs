@@ -12,13 +12,15 @@
 //!
 //! Limits: documents nest at most [`MAX_DEPTH`] deep and take at most [`MAX_DRAFT_BYTES`] when read; unknown keys are ignored, as the API does.
 
+mod compact;
 mod declare;
 mod decode;
 mod field;
 mod scalar;
 mod shared;
 
-pub use declare::is_default;
+pub use compact::Compact;
+pub use declare::{is_default, put_draft_json, put_json, read_into, read_json, write_field};
 pub use decode::{DecodeError, JsonPath, MAX_DEPTH, MAX_DRAFT_BYTES};
 pub use field::{Document, Field, FieldDef, Form, Kind, Leaf, SECRET};
 pub use scalar::{Any, GoMap};
