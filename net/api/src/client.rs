@@ -17,11 +17,12 @@ use serde_json::Value;
 use tokio_tungstenite::tungstenite::handshake::client::generate_key;
 
 use crate::call::{ExecReceiver, ExecSender, Query, session};
+use crate::reply::RawReply;
 use crate::transport::{Address, SendError, TlsFiles, Transport};
-use crate::{ApiError, LeaderlessReads, Meta, Reply};
+use crate::{ApiError, LeaderlessReads, Reply};
 
 /// Largest answer that is collected, in bytes.
-const MAX_BODY: usize = 256 << 20;
+pub(crate) const MAX_BODY: usize = 256 << 20;
 /// Longest text of an error that is kept, in bytes.
 const MAX_ERROR: usize = 64 << 10;
 
@@ -217,6 +218,11 @@ impl Client {
     /// Sends a request and decodes its JSON answer; another status than 2xx is an error. A read that is refused because
     /// nobody leads is answered from the asked server's own state, where the settings allow that.
     pub async fn json<T: DeserializeOwned>(&self, request: Request) -> Result<Reply<T>, ApiError> {
+        self.raw_json(request).await?.decode()
+    }
+
+    /// The part of [`Client::json`] that is the same for every type of answer.
+    async fn raw_json(&self, request: Request) -> Result<RawReply, ApiError> {
         let Some(leaderless) = &self.config.leaderless else { return self.ask(request).await };
         let mut asked = request.clone();
         asked.query.stale |= request.method == Method::GET && leaderless.oldest_ms().is_some();
@@ -230,23 +236,8 @@ impl Client {
         Ok(reply)
     }
 
-    async fn ask<T: DeserializeOwned>(&self, request: Request) -> Result<Reply<T>, ApiError> {
-        let response = self.send(request).await?;
-        self.decode(response).await
-    }
-
-    /// Decodes a JSON answer; another status than 2xx is an error.
-    pub(crate) async fn decode<T: DeserializeOwned>(&self, response: Response) -> Result<Reply<T>, ApiError> {
-        let response = response.checked().await?;
-        let (meta, url) = (Meta::from_headers(&response.headers), response.url.clone());
-        let bytes = response.collect(MAX_BODY).await?;
-        let raw = if bytes.is_empty() {
-            Value::Null
-        } else {
-            serde_json::from_slice(&bytes)
-                .map_err(|error| ApiError::Decode { url: url.clone(), reason: error.to_string() })?
-        };
-        Reply::decode(raw, meta, &url)
+    async fn ask(&self, request: Request) -> Result<RawReply, ApiError> {
+        RawReply::read(self.send(request).await?).await
     }
 
     /// Returns what follows the address in the URL of a request.

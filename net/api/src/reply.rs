@@ -6,7 +6,8 @@
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::ApiError;
+use crate::client::MAX_BODY;
+use crate::{ApiError, Response};
 
 /// An answer, decoded and raw.
 #[derive(Debug, Clone)]
@@ -46,10 +47,31 @@ impl Meta {
     }
 }
 
-impl<T: DeserializeOwned> Reply<T> {
-    pub(crate) fn decode(raw: Value, meta: Meta, url: &str) -> Result<Reply<T>, ApiError> {
-        let value = T::deserialize(&raw)
-            .map_err(|reason| ApiError::Decode { url: url.to_owned(), reason: reason.to_string() })?;
-        Ok(Reply { value, raw, meta })
+/// An answer that is JSON, before it has a type.
+pub(crate) struct RawReply {
+    raw: Value,
+    pub(crate) meta: Meta,
+    url: String,
+}
+
+impl RawReply {
+    /// Reads a whole answer; another status than 2xx is an error.
+    pub(crate) async fn read(response: Response) -> Result<RawReply, ApiError> {
+        let response = response.checked().await?;
+        let (meta, url) = (Meta::from_headers(&response.headers), response.url.clone());
+        let bytes = response.collect(MAX_BODY).await?;
+        let raw = if bytes.is_empty() { Ok(Value::Null) } else { serde_json::from_slice(&bytes) };
+        match raw {
+            Ok(raw) => Ok(RawReply { raw, meta, url }),
+            Err(error) => Err(ApiError::Decode { url, reason: error.to_string() }),
+        }
+    }
+
+    pub(crate) fn decode<T: DeserializeOwned>(self) -> Result<Reply<T>, ApiError> {
+        let RawReply { raw, meta, url } = self;
+        match T::deserialize(&raw) {
+            Ok(value) => Ok(Reply { value, raw, meta }),
+            Err(error) => Err(ApiError::Decode { url, reason: error.to_string() }),
+        }
     }
 }

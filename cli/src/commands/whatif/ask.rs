@@ -77,7 +77,7 @@ impl AskArgs {
         let question = WhatIfQuestion::parse(question, namespace, &region).map_err(failed)?;
         let what = question.answer(&state, state.now, &region, SEED).map_err(failed)?;
         let raw = http_api::views::what_if(&what, &|_| true);
-        let value = serde_json::from_value(raw.clone())
+        let value = serde::Deserialize::deserialize(&raw)
             .map_err(|error| CommandError::failed(format!("Error reading the answer: {error}")))?;
         Ok(Reply { value, raw, meta: Meta::default() })
     }

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use crate::call::{Query, segment};
+use crate::reply::RawReply;
 use crate::view::{
     AdoptedJob, AutopilotConfigView, AutopilotHealth, LeadershipTransfer, RaftConfiguration, RootKeyView,
     RotationAnswer, SchedulerAnswer,
@@ -103,7 +104,7 @@ impl OperatorApi<'_> {
         if response.status == UNHEALTHY {
             response.status = 200;
         }
-        self.client.decode(response).await
+        RawReply::read(response).await?.decode()
     }
 
     /// Asks for an archive of the state; `stale` lets any server give its own.

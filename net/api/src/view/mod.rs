@@ -11,6 +11,7 @@ mod alloc;
 mod autopilot;
 mod cluster;
 mod csi;
+mod declare;
 mod deployment;
 mod eval;
 mod explain;
@@ -48,6 +49,7 @@ pub use csi::{
     CsiCapabilityView, CsiExternalVolumeView, CsiExternalVolumesView, CsiPluginView, CsiPublicationView,
     CsiSnapshotView, CsiSnapshotsView, CsiTopologyView, CsiVolumeView,
 };
+pub(crate) use declare::{or_default, view};
 pub use deployment::{DeploymentChange, DeploymentGroup, DeploymentView};
 pub use eval::{EvalView, PlanAnnotations, RelatedEval, TaskGroupUpdate};
 pub use explain::{
@@ -79,25 +81,3 @@ pub use service::{NamespaceServicesView, ServiceStub, ServiceView};
 pub use variable::{RootKeyView, RotationAnswer, VariableLockView, VariableView};
 pub use volume::{VolumeAnswer, VolumeCapabilityView, VolumeClaimView, VolumeView};
 pub use what_if::{MoveView, NamedNode, UnplacedView, UtilisationView, WhatIfView};
-
-/// Reads `null` as the default value.
-pub(crate) fn or_default<'de, D, T>(deserializer: D) -> Result<T, D::Error>
-where
-    D: serde::Deserializer<'de>,
-    T: serde::Deserialize<'de> + Default,
-{
-    Ok(<Option<T> as serde::Deserialize>::deserialize(deserializer)?.unwrap_or_default())
-}
-
-/// Declares a struct of which every field may be missing or `null`; names are Pascal case unless renamed.
-macro_rules! view {
-    ($($(#[$meta:meta])* $name:ident { $($(#[$field_meta:meta])* $field:ident: $kind:ty,)* })*) => {$(
-        $(#[$meta])*
-        #[derive(Clone, Debug, Default, PartialEq, serde::Deserialize)]
-        #[serde(rename_all = "PascalCase", default)]
-        pub struct $name {
-            $($(#[$field_meta])* #[serde(deserialize_with = "crate::view::or_default")] pub $field: $kind,)*
-        }
-    )*};
-}
-pub(crate) use view;

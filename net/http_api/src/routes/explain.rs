@@ -112,7 +112,7 @@ pub(super) async fn for_page<C: Cluster>(
     let (asked, subject) = (Arc::clone(state), Subject::Job(job.clone()));
     let Ok(explained) = beside(move || explain(&asked, &subject, None)).await? else { return Ok(None) };
     let shown = Shown { node: String::new(), skip: 0, nodes };
-    let view = serde_json::from_value(whole(call, state, &explained, &shown));
+    let view = serde::Deserialize::deserialize(&whole(call, state, &explained, &shown));
     view.map(Some).map_err(|error| ApiError::internal(error.to_string()))
 }
 

@@ -141,7 +141,7 @@ async fn simulate<C: Cluster>(
 ) -> Result<Option<Result<web::WhatIfView, String>>, ApiError> {
     let Some((body, name)) = web::hypothesis(question) else { return Ok(None) };
     match explain::simulate(call, state.clone(), &body, DraftNamespace { name, given: true }).await {
-        Ok(answer) => Ok(Some(serde_json::from_value(answer).map_err(|error| error.to_string()))),
+        Ok(answer) => Ok(Some(serde::Deserialize::deserialize(&answer).map_err(|error| error.to_string()))),
         Err(error) if error.status() == http::StatusCode::TOO_MANY_REQUESTS => Err(error),
         Err(error) => Ok(Some(Err(error.text().to_owned()))),
     }
