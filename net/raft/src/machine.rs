@@ -27,14 +27,16 @@ pub trait Machine: Send + Sync + 'static {
     /// Notes that `index` was an entry of consensus itself and changed nothing.
     fn applied(&self, index: u64);
 
-    /// Shows readers everything that was applied. Called after each run of entries, and before the proposers of the run
-    /// are answered: they find their writes. A machine that shows each entry at once has nothing to do.
+    /// Shows readers everything that was applied. Called after a snapshot of another server, after each run of entries and
+    /// before the proposers of the run are answered: they find their writes. At a start it is called once, when the log has
+    /// been replayed. A machine that shows each entry at once has nothing to do.
     fn publish(&self) {}
 
     /// Returns an immutable handle to the present state, in constant time.
     fn freeze(&self) -> Box<dyn Frozen>;
 
-    /// Replaces the whole state by what [`Frozen::write`] wrote; called between two applies, never beside one.
+    /// Replaces the whole state by what [`Frozen::write`] wrote; called between two applies, never beside one. Readers
+    /// need not see it before [`Machine::publish`].
     ///
     /// # Errors
     /// Fails when the content cannot be read or decoded; consensus then stops for good.

@@ -10,6 +10,8 @@ mod long_commands;
 mod newer;
 #[path = "consensus/recovery.rs"]
 mod recovery;
+#[path = "consensus/restart.rs"]
+mod restart;
 #[path = "consensus/rig.rs"]
 mod rig;
 

@@ -119,7 +119,6 @@ impl Machine for Store {
         let state = State::read_snapshot(from).map_err(io::Error::other)?;
         lock(&self.working).replace(state);
         metrics::time("nomad.raft.fsm.restore", start);
-        self.publish();
         Ok(())
     }
 

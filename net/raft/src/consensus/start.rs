@@ -1,19 +1,21 @@
-//! Starting: check the directory, read the log, restore the machine, stand for election.
+//! Starting: check the directory, read the log while the machine is restored, replay, stand for election.
 //!
 //! Limits: reading blocks, so it runs where the disk may block; a server that was part of a group asks for an election
 //! at once, by pre-vote, which cannot depose a healthy leader.
 
+use std::io;
 use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::sync::{Arc, Mutex, OnceLock};
 
+use futures::future::join;
 use openraft::AsyncRuntime;
 
 use super::node::Node;
 use crate::disk::{Disk, run_on};
 use crate::engine::{LogStore, Network, Raft, StateMachine, settings};
 use crate::group::Group;
-use crate::snapshot::{Incoming, Snapshots};
-use crate::wal::{Limits, Wal, generation_of};
+use crate::snapshot::{Incoming, Snapshots, Stored};
+use crate::wal::{Limits, SnapshotMeta, Wal, generation_of};
 use crate::{Config, Identity, Machine, OpenError, StartError, Transport};
 
 /// What a data directory held.
@@ -22,6 +24,8 @@ struct Opened {
     wal: Wal,
     writer: futures::channel::oneshot::Receiver<()>,
     snapshots: Arc<Snapshots>,
+    /// The snapshot that the machine was restored from; none if there was none.
+    restored: io::Result<Option<SnapshotMeta>>,
 }
 
 /// What a server is made of.
@@ -43,9 +47,9 @@ pub(super) async fn start<Rt: AsyncRuntime>(
     check_name("cluster", &config.cluster)?;
     let settings = settings(&config).map_err(|error| StartError::Config(error.to_string()))?;
 
-    let opening = open(config.clone(), disk.clone(), fresh_incarnation::<Rt>(), snapshots);
+    let opening = open(config.clone(), disk.clone(), machine.clone(), fresh_incarnation::<Rt>(), snapshots);
     let opened = run_on(&disk, "raft-open", opening).await.map_err(OpenError::io("read", "."))?;
-    let Opened { identity, wal, writer, snapshots } = opened?;
+    let Opened { identity, wal, writer, snapshots, restored } = opened?;
     let wal = Arc::new(wal);
     let id = identity.server_id();
     let saved =
@@ -55,12 +59,15 @@ pub(super) async fn start<Rt: AsyncRuntime>(
     let known = wal.last().is_some() || wal.vote().is_some();
 
     let halted = Arc::new(OnceLock::new());
+    let mut applying = StateMachine::new(machine, halted.clone(), snapshots.clone(), wal.clone());
+    let resumed = restored.and_then(|restored| applying.resume::<Rt>(restored));
+    resumed.map_err(|error| StartError::Restore(error.to_string()))?;
     let raft = Raft::<Rt>::new(
         id,
         Arc::new(settings),
         network.clone(),
         LogStore::new(wal.clone(), config.replication_bytes),
-        StateMachine::new(machine, halted.clone(), snapshots.clone(), wal.clone()),
+        applying,
     )
     .await
     .map_err(|error| StartError::Restore(halted.get().cloned().unwrap_or_else(|| error.to_string())))?;
@@ -91,6 +98,7 @@ pub(super) async fn start<Rt: AsyncRuntime>(
 async fn open(
     config: Config,
     disk: Arc<dyn Disk>,
+    machine: Arc<dyn Machine>,
     fresh: u128,
     snapshots: Option<Arc<Snapshots>>,
 ) -> Result<Opened, OpenError> {
@@ -100,7 +108,10 @@ async fn open(
         None => Arc::new(Snapshots::open(disk.clone())?),
     };
     let limits = Limits { segment_bytes: config.segment_bytes, cache_bytes: config.cache_bytes };
-    let (wal, torn, writer) = Wal::open(disk, identity.incarnation, limits).await?;
+    // The first is handed to a thread of its own before the second blocks this one.
+    let restoring = restore(disk.clone(), machine, snapshots.newest());
+    let (restored, opened) = join(restoring, Wal::open(disk, identity.incarnation, limits)).await;
+    let (wal, torn, writer) = opened?;
     if let Some(torn) = torn {
         tracing::warn!(
             file = torn.file,
@@ -114,7 +125,20 @@ async fn open(
     if committed > last {
         return Err(OpenError::Lost { last: last.unwrap_or(0), committed: committed.unwrap_or(0) });
     }
-    Ok(Opened { identity, wal, writer, snapshots })
+    Ok(Opened { identity, wal, writer, snapshots, restored })
+}
+
+/// Gives the machine the state of a snapshot, and returns what that covers.
+async fn restore(
+    disk: Arc<dyn Disk>,
+    machine: Arc<dyn Machine>,
+    stored: Option<Stored>,
+) -> io::Result<Option<SnapshotMeta>> {
+    let Some(stored) = stored.filter(|stored| stored.meta.last_log_id.is_some()) else { return Ok(None) };
+    let meta = stored.meta.clone();
+    let job = async move { machine.restore(&mut stored.content()) };
+    run_on(&disk, "raft-restore", job).await??;
+    Ok(Some(meta))
 }
 
 /// Draws the number that a new directory is told apart by.

@@ -1,11 +1,12 @@
 //! The machine as openraft sees it: entries are applied in order, snapshots are built beside that.
 //!
 //! Limits: building works on a frozen state, so it never delays an apply; installing replaces the machine's state and
-//! runs between two applies; entries are taken in runs of at most [`RUN`], or of little more than [`RUN_BYTES`]. Behind a
-//! command that the machine does not understand nothing is applied. Of a command in parts the machine hears only when it is
-//! whole, or will never be.
+//! runs between two applies; entries are taken in runs of little more than [`RUN_BYTES`], and of at most [`RUN`] where
+//! proposers may wait. Behind a command that the machine does not understand nothing is applied. Of a command in parts the
+//! machine hears only when it is whole, or will never be.
 
 use std::io;
+use std::ops::Range;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use futures::{Stream, TryStreamExt};
@@ -65,6 +66,43 @@ impl StateMachine {
             membership: StoredMembership::default(),
             unfinished: Unfinished::default(),
         }
+    }
+
+    /// Goes on from the snapshot that the machine was `restored` from, if any, with the committed entries behind it, and
+    /// shows readers the result.
+    ///
+    /// openraft would apply them 64 at a time: the state would be copied for readers after each such run, and little would
+    /// be decoded ahead.
+    pub(crate) fn resume<Rt: AsyncRuntime>(&mut self, restored: Option<SnapshotMeta>) -> io::Result<()> {
+        if let Some(meta) = restored {
+            self.applied = meta.last_log_id;
+            self.membership = meta.last_membership;
+        }
+        if let Some(committed) = self.wal.committed().filter(|committed| Some(*committed) > self.applied) {
+            let mut left = self.applied.map_or(0, |id| id.index + 1)..committed.index + 1;
+            let mut run = self.read_run::<Rt>(&mut left)?;
+            while !run.is_empty() {
+                let mut next = self.read_run::<Rt>(&mut left)?;
+                let (_, done) = self.apply_run::<Rt>(run, &mut next);
+                done?;
+                run = next;
+            }
+        }
+        if self.applied.is_some() {
+            self.machine.publish();
+        }
+        Ok(())
+    }
+
+    /// Takes a run from the beginning of `left`. It is empty where the log lacks the first entry; openraft reports that.
+    fn read_run<Rt: AsyncRuntime>(&self, left: &mut Range<u64>) -> io::Result<Run<Rt>> {
+        let entries = self.wal.read(left.clone(), RUN_BYTES)?;
+        if entries.first().is_none_or(|entry| entry.log_id.index != left.start) {
+            return Ok(Vec::new());
+        }
+        left.start += entries.len() as u64;
+        self.wal.count_replayed(&entries);
+        Ok(entries.into_iter().map(|entry| (entry, None)).collect())
     }
 
     /// Remembers why the machine goes on no more.
@@ -234,6 +272,7 @@ impl<Rt: AsyncRuntime> RaftStateMachine<Types<Rt>> for StateMachine {
         }
         self.snapshots.covers_log(self.wal.written_bytes());
         self.machine.restore(&mut stored.content()).map_err(|error| self.halt(error))?;
+        self.machine.publish();
         self.applied = stored.meta.last_log_id;
         self.membership = stored.meta.last_membership.clone();
         self.unfinished = Unfinished::default();

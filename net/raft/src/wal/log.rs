@@ -149,7 +149,13 @@ impl Wal {
         })
     }
 
-    /// Returns how many bytes of entries were appended since the start.
+    /// Counts entries that were applied again at the start: no snapshot covers them, so they bring the next one closer.
+    pub(crate) fn count_replayed(&self, entries: &[Entry]) {
+        let bytes: usize = entries.iter().map(|entry| super::entry::size_of(&entry.payload)).sum();
+        self.shared.lock().log.appended_bytes += bytes as u64;
+    }
+
+    /// Returns how many bytes of entries were applied again at the start, or appended since.
     pub(crate) fn written_bytes(&self) -> u64 {
         self.shared.lock().log.appended_bytes
     }

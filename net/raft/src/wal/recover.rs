@@ -17,7 +17,7 @@ use super::replay::LogState;
 use super::segment::{self, Header};
 use super::{record, segment::HEADER};
 use crate::OpenError;
-use crate::disk::{Disk, DiskFile, read_all};
+use crate::disk::{Disk, DiskFile, read_all, read_all_into};
 
 /// An unfinished write at the end of the log, which was cut off.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,6 +50,7 @@ pub(super) async fn recover(
     let mut found = Recovered { state, files: BTreeMap::new(), next: 1, base: 0, torn: None };
     let last = sequences.last().copied();
     let mut ended = 0;
+    let mut bytes = Vec::new();
     for (i, sequence) in sequences.into_iter().enumerate() {
         let name = segment::name(sequence);
         let file = disk.open(&name).map_err(OpenError::io("open", &name))?;
@@ -57,7 +58,7 @@ pub(super) async fn recover(
             // Only there can a sync have failed.
             file.forget_cached();
         }
-        let bytes = read_all(file.as_ref()).map_err(OpenError::io("read", &name))?;
+        read_all_into(file.as_ref(), &mut bytes).map_err(OpenError::io("read", &name))?;
         let header = Header::decode(&bytes, sequence, incarnation)?;
         if i > 0 && header.base != found.base {
             let reason = format!("the log ends there, but {name} begins at position {}", header.base);

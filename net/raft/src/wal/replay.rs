@@ -19,7 +19,7 @@ pub(super) struct LogState {
     pub(super) index: Index,
     /// The newest generation of the group that was read.
     pub(super) generation: u64,
-    /// Bytes of entries that were appended since the start; what was read again does not count.
+    /// Bytes of entries that were applied again at the start, or appended since.
     pub(super) appended_bytes: u64,
 }
 

@@ -25,6 +25,8 @@ pub(crate) struct Ledger {
     state: Arc<Mutex<(u64, Vec<Bytes>)>>,
     /// Commands that were decoded before it was their turn.
     ahead: Arc<AtomicUsize>,
+    /// How many commands there were each time that readers were shown them.
+    shown: Arc<Mutex<Vec<usize>>>,
     old: bool,
 }
 
@@ -35,6 +37,10 @@ impl Ledger {
 
     pub(crate) fn index(&self) -> u64 {
         self.state.lock().unwrap().0
+    }
+
+    pub(crate) fn shown(&self) -> Vec<usize> {
+        self.shown.lock().unwrap().clone()
     }
 
     pub(crate) fn decoded_ahead(&self) -> usize {
@@ -63,6 +69,11 @@ impl Machine for Ledger {
 
     fn applied(&self, index: u64) {
         self.state.lock().unwrap().0 = index;
+    }
+
+    fn publish(&self) {
+        let count = self.state.lock().unwrap().1.len();
+        self.shown.lock().unwrap().push(count);
     }
 
     fn freeze(&self) -> Box<dyn Frozen> {

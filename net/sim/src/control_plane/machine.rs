@@ -203,7 +203,6 @@ impl Machine for ControlPlane {
     fn restore(&self, from: &mut dyn Read) -> io::Result<()> {
         let state = State::read_snapshot(from).map_err(io::Error::other)?;
         lock(&self.working).replace(state);
-        self.publish();
         Ok(())
     }
 }

@@ -1,0 +1,47 @@
+//! Replay of the log after a restart.
+
+use raft::{Config, Encoded};
+
+use crate::rig::{Rig, config, eventually, write};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn readers_see_nothing_of_a_restarted_server_before_its_log_is_replayed() {
+    let rig = Rig::new();
+    let servers = rig.group(1, |_| ()).await;
+    write(&servers, "in the snapshot").await;
+    servers[0].raft.trigger_snapshot().await.unwrap();
+    eventually("a snapshot", || servers[0].raft.status().snapshot).await;
+    let commands = (0..300).map(|number: u32| Encoded::new(number.to_string())).collect();
+    servers[0].raft.propose_many(commands).await.unwrap();
+    // How far the log is committed is written with the next entry.
+    write(&servers, "last").await;
+    let before = servers[0].ledger.commands();
+    for server in servers {
+        rig.stop(server).await;
+    }
+    let servers = [rig.start(config("s0")).await];
+    let shown = servers[0].ledger.shown();
+    assert!(shown[0] > 300, "{shown:?}");
+    write(&servers, "again").await;
+    assert_eq!(servers[0].ledger.commands()[..before.len()], before[..]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_log_from_before_a_restart_counts_towards_the_next_snapshot() {
+    let rig = Rig::new();
+    let small = || Config { snapshot_bytes: 1 << 20, ..config("s0") };
+    let large = "x".repeat(100_000);
+    let servers = rig.group(1, |config| *config = small()).await;
+    for _ in 0..8 {
+        write(&servers, &large).await;
+    }
+    for server in servers {
+        assert_eq!(server.raft.status().snapshot, None);
+        rig.stop(server).await;
+    }
+    let servers = [rig.start(small()).await];
+    for _ in 0..5 {
+        write(&servers, &large).await;
+    }
+    eventually("a snapshot", || servers[0].raft.status().snapshot).await;
+}
