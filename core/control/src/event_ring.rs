@@ -79,15 +79,21 @@ impl EventRing {
                 news.applied.first().map_or(snapshot.index, |applied| applied.index.saturating_sub(1));
             self.gone = self.gone.max(first);
         }
+        let known = self.events.len();
         for applied in news.applied.iter().filter(|applied| !applied.changes.is_empty()) {
             self.changes += applied.changes.len();
-            let records = snapshot.excerpt(&applied.changes);
-            let before = self.before.as_ref();
-            let removed = before.and_then(|before| before.excerpt_of_removed(snapshot, &applied.changes));
-            self.events.push_back(LoggedEvent { applied: Arc::clone(applied), records, removed });
+            let records = Snapshot::clone(snapshot);
+            self.events.push_back(LoggedEvent { applied: Arc::clone(applied), records, removed: None });
         }
-        self.before = Some(Snapshot::clone(snapshot));
+        let added = self.events.len() - known;
+        // Excerpts are made only for what stays: of the thousands of entries that a restart replays, that is a few.
         self.trim();
+        let before = self.before.replace(Snapshot::clone(snapshot));
+        for event in self.events.iter_mut().rev().take(added) {
+            let changes = &event.applied.changes;
+            event.records = snapshot.excerpt(changes);
+            event.removed = before.as_ref().and_then(|before| before.excerpt_of_removed(snapshot, changes));
+        }
     }
 
     /// Takes in a reader that has everything up to `index`. Also returns what is missing between that and the first

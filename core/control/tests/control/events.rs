@@ -89,3 +89,20 @@ fn large_entries_drive_out_older_ones_but_the_newest_stays() {
     assert_eq!(kept_after(5, MAX_CHANGES * 2), [5]);
     assert_eq!([6, 7, 8].map(|index| kept_after(index, 1)).last(), Some(&vec![6, 7, 8]));
 }
+
+#[test]
+fn entries_that_stay_of_a_long_run_have_their_own_records_and_no_others() {
+    let state = (1..=5).map(testkit::node).fold(state::Builder::new(), state::Builder::node).build();
+    let applied = |index| {
+        let changes = vec![Change::Node(testkit::node_id(index))];
+        Arc::new(Applied { index, cause: Cause::Other, reply: Ok(Reply::Done), changes })
+    };
+    let mut ring = EventRing::new(2);
+    ring.record(&Arc::new(state), &News { applied: (1..=5).map(applied).collect(), gap: false });
+    let (reader, _) = ring.open(0);
+    for index in [4, 5] {
+        let event = ring.next(reader).expect("valid in a test").expect("it is kept");
+        let nodes: Vec<_> = event.records.nodes().map(|node| node.id).collect();
+        assert_eq!(nodes, [testkit::node_id(index)]);
+    }
+}
