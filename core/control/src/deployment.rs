@@ -163,7 +163,7 @@ impl DeploymentWatcher {
     ) -> Option<Command> {
         let transition = AllocTransition { reschedule: Some(true), ..AllocTransition::default() };
         let transitions: Vec<_> = state
-            .allocs_of_deployment(deployment.id)
+            .failing_allocs_of_deployment(deployment.id)
             .filter(|alloc| alloc.next.is_none())
             .filter(|alloc| {
                 alloc.client == ClientStatus::Failed || (self.replaces_running && is_unhealthy(alloc))
@@ -221,7 +221,7 @@ fn failure(state: &State, deployment: &Deployment, now: Timestamp) -> Option<&'s
     };
     let has_unhealthy = deployment.groups.values().any(|group| group.unhealthy > 0);
     if has_unhealthy
-        && state.allocs_of_deployment(deployment.id).any(|one| is_unhealthy(one) && gives_up(one))
+        && state.failing_allocs_of_deployment(deployment.id).any(|one| is_unhealthy(one) && gives_up(one))
     {
         return Some("Failed due to unhealthy allocations");
     }

@@ -10,7 +10,7 @@ use model::{Alloc, Job, JobKey, Name, RootKeyState};
 
 use crate::State;
 use crate::columns::NodeColumns;
-use crate::tables::{JobLinks, JobSummary};
+use crate::tables::{JobLinks, JobSummary, fails_in};
 
 /// Violations reported at most.
 const MAX_VIOLATIONS: usize = 100;
@@ -46,7 +46,7 @@ impl State {
     }
 
     fn check_allocs(&self, found: &mut Violations) {
-        let mut deployed = 0;
+        let (mut deployed, mut failing) = (0, Vec::new());
         for (id, alloc) in &self.allocs {
             found.require(*id == alloc.id, id, "allocation is stored under another id");
             found.require(
@@ -66,8 +66,15 @@ impl State {
                 "allocation and the index by deployment disagree",
             );
             deployed += usize::from(!alloc.deployment.is_none());
+            failing.extend(Some((fails_in(alloc), *id)).filter(|(deployment, _)| !deployment.is_none()));
             self.check_version(alloc, found);
         }
+        failing.sort_unstable();
+        found.require(
+            self.failing_allocs.iter().eq(&failing),
+            "failing_allocs",
+            "index differs from the allocations",
+        );
         let count = self.allocs.len();
         found.require(self.allocs_by_node.len() == count, "allocs_by_node", "has entries without allocation");
         found.require(self.allocs_by_eval.len() == count, "allocs_by_eval", "has entries without allocation");

@@ -63,6 +63,8 @@ pub struct State {
     pub(crate) allocs_by_node: OrdSet<(NodeId, AllocId)>,
     pub(crate) allocs_by_eval: OrdSet<(EvalId, AllocId)>,
     pub(crate) allocs_by_deployment: OrdSet<(DeploymentId, AllocId)>,
+    /// Those of `allocs_by_deployment` that failed or were found unhealthy.
+    pub(crate) failing_allocs: OrdSet<(DeploymentId, AllocId)>,
     pub(crate) deployments: OrdMap<DeploymentId, Arc<Deployment>>,
     pub(crate) services: OrdMap<AllocId, Arc<Vec<ServiceRegistration>>>,
     pub(crate) services_by_name: OrdSet<NameKey>,
@@ -173,6 +175,7 @@ impl State {
             allocs_by_node: OrdSet::new(),
             allocs_by_eval: OrdSet::new(),
             allocs_by_deployment: OrdSet::new(),
+            failing_allocs: OrdSet::new(),
             deployments: OrdMap::new(),
             services: OrdMap::new(),
             services_by_name: OrdSet::new(),

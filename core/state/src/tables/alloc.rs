@@ -1,9 +1,9 @@
-//! Allocations and their four indexes: by job, node, evaluation, deployment.
+//! Allocations and their indexes: by job, node, evaluation and deployment, and the failing ones of each deployment.
 
 use std::sync::Arc;
 
 use imbl::OrdSet;
-use model::{Alloc, AllocId, DeploymentId, EvalId, JobKey, NodeId};
+use model::{Alloc, AllocId, ClientStatus, DeploymentId, EvalId, JobKey, NodeId};
 
 use crate::{State, Table};
 
@@ -51,6 +51,18 @@ impl State {
         self.resolve(self.allocs_by_deployment.range((id, FIRST)..=(id, LAST)).map(|entry| entry.1))
     }
 
+    /// The allocations of a deployment that failed or were found unhealthy, by id.
+    pub fn failing_allocs_of_deployment(&self, id: DeploymentId) -> impl Iterator<Item = &Arc<Alloc>> {
+        self.resolve(self.failing_allocs.range((id, FIRST)..=(id, LAST)).map(|entry| entry.1))
+    }
+
+    /// Keeps the index of failing allocations when one is stored, replaced or forgotten.
+    pub(super) fn follow_failure(&mut self, old: Option<&Alloc>, new: Option<&Alloc>) {
+        let Some(alloc) = old.or(new) else { return };
+        let [old, new] = [old, new].map(|alloc| alloc.map_or(DeploymentId::NONE, fails_in));
+        relink(&mut self.failing_allocs, old, new, alloc.id);
+    }
+
     fn resolve<'a>(
         &'a self,
         ids: impl Iterator<Item = AllocId> + 'a,
@@ -67,6 +79,7 @@ impl State {
         self.follow_alloc(old.as_deref(), Some(&alloc));
         self.follow_quota(old.as_deref(), Some(&alloc));
         self.follow_csi(old.as_deref(), Some(&alloc));
+        self.follow_failure(old.as_deref(), Some(&alloc));
         match &old {
             None => {
                 self.allocs_by_node.insert((node, id));
@@ -111,6 +124,7 @@ impl State {
             self.follow_alloc(None, Some(alloc));
             self.follow_quota(None, Some(alloc));
             self.follow_csi(None, Some(alloc));
+            self.follow_failure(None, Some(alloc));
             self.allocs.insert(alloc.id, Arc::clone(alloc));
         }
         allocs.sort_unstable_by_key(|alloc| (alloc.node, alloc.id));
@@ -124,6 +138,7 @@ impl State {
         self.follow_alloc(Some(&removed), None);
         self.follow_quota(Some(&removed), None);
         self.follow_csi(Some(&removed), None);
+        self.follow_failure(Some(&removed), None);
         self.allocs_by_node.remove(&(removed.node, id));
         self.allocs_by_eval.remove(&(removed.eval, id));
         relink(&mut self.allocs_by_deployment, removed.deployment, DeploymentId::NONE, id);
@@ -144,6 +159,12 @@ const LAST: AllocId = AllocId(u128::MAX);
 /// other they would leave every leaf half empty.
 pub(super) fn filling<T>(sorted: &[T]) -> impl Iterator<Item = &T> {
     sorted.iter().step_by(2).chain(sorted.iter().skip(1).step_by(2))
+}
+
+/// The deployment of an allocation that failed or was found unhealthy; none for any other.
+pub(crate) fn fails_in(alloc: &Alloc) -> DeploymentId {
+    let is_unhealthy = alloc.health.is_some_and(|health| health.healthy == Some(false));
+    if is_unhealthy || alloc.client == ClientStatus::Failed { alloc.deployment } else { DeploymentId::NONE }
 }
 
 /// Moves an allocation from one deployment to another; either may be none.

@@ -44,6 +44,7 @@ impl AllocLoader {
         state.follow_alloc(None, Some(&alloc));
         state.follow_quota(None, Some(&alloc));
         state.follow_csi(None, Some(&alloc));
+        state.follow_failure(None, Some(&alloc));
         let is_new = state.allocs.insert(id, Arc::new(alloc)).is_none();
         if self.by_job.len() >= BATCH {
             self.flush(state, jobs);

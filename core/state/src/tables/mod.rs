@@ -20,6 +20,7 @@ mod summary;
 mod variable;
 mod volume;
 
+pub(crate) use self::alloc::fails_in;
 pub(crate) use acl::AclTables;
 pub use acl::StoredPolicy;
 pub(crate) use alloc_loader::AllocLoader;

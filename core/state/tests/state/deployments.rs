@@ -51,6 +51,24 @@ fn placements_are_counted_and_start_the_clock() {
 }
 
 #[test]
+fn allocations_that_fail_or_are_unhealthy_are_found_without_the_others() {
+    let mut world = World::with_nodes(2);
+    let (_, ids) = deployed(&mut world);
+    let failing = |state: &state::State| -> Vec<AllocId> {
+        state.failing_allocs_of_deployment(deployment_id(1)).map(|alloc| alloc.id).collect()
+    };
+    assert!(failing(&world.state).is_empty());
+    report_health(&mut world, ids[0], false);
+    assert_eq!(failing(&world.state), [ids[0]]);
+    report_health(&mut world, ids[0], true);
+    world.report(&ids[1..], ClientStatus::Failed);
+    assert_eq!(failing(&world.state), [ids[1]]);
+    let mut bytes = Vec::new();
+    world.state.write_snapshot(&mut bytes).unwrap();
+    assert_eq!(failing(&state::State::read_snapshot(&mut bytes.as_slice()).unwrap()), [ids[1]]);
+}
+
+#[test]
 fn health_is_counted_once_and_moves() {
     let mut world = World::with_nodes(2);
     let (_, ids) = deployed(&mut world);
