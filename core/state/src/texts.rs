@@ -2,8 +2,10 @@
 //!
 //! Sharing changes no value. At most [`MAX_TEXTS`] texts of at most [`MAX_BYTES`] are kept, the first that came.
 
+use std::sync::Arc;
+
 use imbl::OrdSet;
-use model::{Alloc, Name};
+use model::{Alloc, Name, TaskStates};
 
 /// Texts that are kept.
 const MAX_TEXTS: usize = 4_096;
@@ -30,6 +32,11 @@ impl Texts {
     /// Shares the texts of a client's report.
     pub(crate) fn share_report(&mut self, alloc: &mut Alloc) {
         self.share(&mut alloc.client_description);
-        std::sync::Arc::make_mut(&mut alloc.tasks).share_names(|name| self.share(name));
+        self.share_tasks(&mut alloc.tasks);
+    }
+
+    /// Shares the names of tasks.
+    pub(crate) fn share_tasks(&mut self, tasks: &mut Arc<TaskStates>) {
+        Arc::make_mut(tasks).share_names(|name| self.share(name));
     }
 }

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::apply::Piece;
 use crate::tables::{CsiDetails, CsiKey, JobRecord, JobSummary};
+use crate::texts::Texts;
 
 /// The root of a state.
 #[derive(Serialize, Deserialize)]
@@ -172,6 +173,13 @@ impl AllocRow {
 
     pub(super) const fn id(&self) -> AllocId {
         self.id
+    }
+
+    /// Replaces the texts that most allocations repeat by shared ones.
+    pub(super) fn share_texts(&mut self, texts: &mut Texts) {
+        texts.share(&mut self.group);
+        texts.share(&mut self.client_description);
+        texts.share_tasks(&mut self.tasks);
     }
 
     pub(super) fn into_alloc(self, job: Arc<Job>, node_name: Name, metrics: Arc<AllocMetric>) -> Alloc {

@@ -14,6 +14,8 @@ use crate::codec::MAX_ENTRY_BYTES;
 pub const FRAME_BYTES: usize = 64 << 10;
 /// Largest frame that is read: a frame of [`FRAME_BYTES`] and one row of any size that the log lets through.
 pub const MAX_FRAME_BYTES: usize = MAX_ENTRY_BYTES + (1 << 20);
+/// Rows for which room is made before they are decoded: the count in a frame's head may be a lie.
+const RESERVED_ROWS: usize = 512;
 /// First bytes of every snapshot.
 pub(super) const MAGIC: [u8; 8] = *b"NCTLSTAT";
 
@@ -213,9 +215,21 @@ impl Frame {
 
     /// Decodes the rows ahead of [`Self::each`], which has to take them as the same type.
     pub(super) fn decoded<T: DeserializeOwned + Send + 'static>(self) -> Result<Self, ReadError> {
-        let mut rows = Vec::new();
+        self.prepared(|_: &mut T| ())
+    }
+
+    /// As [`Self::decoded`], and has `prepare` work on each row.
+    pub(super) fn prepared<T: DeserializeOwned + Send + 'static>(
+        self,
+        mut prepare: impl FnMut(&mut T),
+    ) -> Result<Self, ReadError> {
+        let Rows::Bytes { count, .. } = self.rows else { return Ok(self) };
         let kind = self.kind;
-        self.every(|row: T| rows.push(row))?;
+        let mut rows = Vec::with_capacity((count as usize).min(RESERVED_ROWS));
+        self.every(|mut row: T| {
+            prepare(&mut row);
+            rows.push(row);
+        })?;
         Ok(Self { kind, rows: Rows::Decoded(Box::new(rows)) })
     }
 

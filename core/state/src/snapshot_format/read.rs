@@ -178,10 +178,8 @@ impl Reader {
             (None, Some(node)) => Name::clone(&node.name),
             (None, None) => return Err(missing("node")),
         };
-        let mut alloc = row.into_alloc(job, node_name, metrics);
+        let alloc = row.into_alloc(job, node_name, metrics);
         let state = &mut self.state;
-        state.texts.share(&mut alloc.group);
-        state.texts.share_report(&mut alloc);
         // An allocation that is there twice stands in the place of another.
         if self.allocs.put(state, &self.jobs, position, alloc) { Ok(()) } else { Err(ReadError::Incomplete) }
     }

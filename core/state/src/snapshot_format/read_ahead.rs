@@ -10,6 +10,7 @@ use model::{Deployment, Eval, Node, PassMetrics};
 use super::ReadError;
 use super::alloc_row::{AllocRow, JobRecordRow, JobRow, SubmissionRow, SummaryRow};
 use super::frame::{Frame, Kind};
+use crate::texts::Texts;
 
 /// Frames that were read and not taken yet.
 const AHEAD: usize = 8;
@@ -28,8 +29,10 @@ pub(super) fn each_frame(
             let (raw, waiting) = sync_channel::<Frame>(AHEAD);
             let (done, decoded) = sync_channel::<Result<Frame, ReadError>>(AHEAD);
             scope.spawn(move || {
+                // Each has its own: the copies that sharing frees are then freed by the thread that made them.
+                let mut texts = Texts::default();
                 for frame in waiting {
-                    if done.send(decode(frame)).is_err() {
+                    if done.send(decode(frame, &mut texts)).is_err() {
                         return;
                     }
                 }
@@ -55,7 +58,7 @@ pub(super) fn each_frame(
     })
 }
 
-fn decode(frame: Frame) -> Result<Frame, ReadError> {
+fn decode(frame: Frame, texts: &mut Texts) -> Result<Frame, ReadError> {
     match frame.kind {
         Kind::Nodes => frame.decoded::<Node>(),
         Kind::JobVersions => frame.decoded::<JobRow>(),
@@ -65,7 +68,7 @@ fn decode(frame: Frame) -> Result<Frame, ReadError> {
         Kind::Evals => frame.decoded::<Eval>(),
         Kind::Deployments => frame.decoded::<Deployment>(),
         Kind::Passes => frame.decoded::<PassMetrics>(),
-        Kind::Allocs => frame.decoded::<AllocRow>(),
+        Kind::Allocs => frame.prepared(|row: &mut AllocRow| row.share_texts(texts)),
         Kind::Root
         | Kind::Namespaces
         | Kind::NodePools

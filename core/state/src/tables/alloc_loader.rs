@@ -13,6 +13,8 @@ use crate::State;
 
 /// Allocations whose index entries are inserted together.
 const BATCH: usize = 32_768;
+/// Allocations whose index entries are worth a second thread.
+const MANY: usize = 1_024;
 
 /// Index entries of allocations that are in their table already. The state is whole again after [`AllocLoader::flush`].
 #[derive(Default)]
@@ -52,27 +54,47 @@ impl AllocLoader {
         is_new
     }
 
-    /// Inserts the index entries that wait.
+    /// Inserts the index entries that wait; where they are many, a second thread builds two of the four indexes.
     pub(crate) fn flush(&mut self, state: &mut State, jobs: &[(JobKey, Arc<Job>)]) {
-        insert_all(&mut state.allocs_by_node, &mut self.by_node);
-        insert_all(&mut state.allocs_by_eval, &mut self.by_eval);
-        insert_all(&mut state.allocs_by_deployment, &mut self.by_deployment);
-        self.by_job.sort_unstable();
-        for of_job in self.by_job.chunk_by(|one, next| one.0 == next.0) {
-            let links = state.links_mut(&jobs[of_job[0].0].0);
-            for &(_, id, live) in filling(of_job) {
-                links.allocs.insert(id);
-                links.live += u32::from(live);
+        let Self { by_node, by_eval, by_deployment, by_job } = self;
+        let are_many = by_job.len() >= MANY;
+        let mut on_nodes = std::mem::take(&mut state.allocs_by_node);
+        let mut of_deployments = std::mem::take(&mut state.allocs_by_deployment);
+        let mut first_half = || {
+            insert_all(&mut on_nodes, by_node);
+            insert_all(&mut of_deployments, by_deployment);
+        };
+        std::thread::scope(|scope| {
+            if are_many {
+                scope.spawn(first_half);
+            } else {
+                first_half();
             }
-        }
-        self.by_job.clear();
+            insert_all(&mut state.allocs_by_eval, by_eval);
+            link_all(state, jobs, by_job);
+        });
+        state.allocs_by_node = on_nodes;
+        state.allocs_by_deployment = of_deployments;
     }
 }
 
-fn insert_all<T: Ord + Copy>(index: &mut OrdSet<T>, entries: &mut Vec<T>) {
-    entries.sort_unstable();
+/// Allocations come in the order of their ids, so a stable sort by their owner is enough, and owners are few.
+fn insert_all<K: Ord + Copy>(index: &mut OrdSet<(K, AllocId)>, entries: &mut Vec<(K, AllocId)>) {
+    entries.sort_by_key(|entry| entry.0);
     for entry in filling(entries.as_slice()) {
         index.insert(*entry);
+    }
+    entries.clear();
+}
+
+fn link_all(state: &mut State, jobs: &[(JobKey, Arc<Job>)], entries: &mut Vec<(usize, AllocId, bool)>) {
+    entries.sort_by_key(|entry| entry.0);
+    for of_job in entries.chunk_by(|one, next| one.0 == next.0) {
+        let links = state.links_mut(&jobs[of_job[0].0].0);
+        for &(_, id, live) in filling(of_job) {
+            links.allocs.insert(id);
+            links.live += u32::from(live);
+        }
     }
     entries.clear();
 }

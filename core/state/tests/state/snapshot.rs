@@ -42,6 +42,7 @@ fn a_state_that_is_read_equals_the_one_that_was_written() {
     let web: Vec<_> = read.allocs_of_job(&job("web").key()).collect();
     assert!(Arc::ptr_eq(&web[0].job, read.job(&job("web").key()).unwrap()));
     assert!(Arc::ptr_eq(&web[0].metrics, &web[1].metrics));
+    assert!(Arc::ptr_eq(&web[0].group, &web[1].group));
 }
 
 #[test]
@@ -65,13 +66,17 @@ fn a_state_of_many_frames_and_batches_comes_back_with_whole_indexes() {
     let jobs = ["a", "b", "c"].map(|id| Arc::new(job(id)));
     let nodes = [1, 2, 3, 4, 5].map(testkit::node);
     let allocs: Vec<_> = (0..33_000_u32)
-        .map(|at| testkit::alloc(&jobs[at as usize % 3], at, &nodes[at as usize % 5]))
+        .map(|at| model::Alloc {
+            deployment: testkit::deployment_id(u64::from(at % 2)),
+            ..testkit::alloc(&jobs[at as usize % 3], at, &nodes[at as usize % 5])
+        })
         .collect();
     let builder = nodes.into_iter().fold(Builder::new(), Builder::node);
     let state = jobs.into_iter().fold(builder, Builder::job).allocs(allocs).build();
     let read = State::read_snapshot(&mut bytes(&state).as_slice()).unwrap();
     assert_eq!(read.allocs_of_job(&job("b").key()).count(), 11_000);
     assert_eq!(read.allocs_on_node(node_id(5)).count(), 6_600);
+    assert_eq!(read.allocs_of_deployment(testkit::deployment_id(1)).count(), 16_500);
     assert_eq!(read.check().0, state.check().0);
 }
 
