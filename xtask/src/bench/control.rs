@@ -27,6 +27,8 @@ const NODES: u32 = 200;
 const JOB_NODES: u32 = 5_000;
 /// Jobs that are filled with allocations before the restart, and how many each has.
 const FILL: (u32, u32) = (8, 9_500);
+/// How often the filled server is killed.
+const KILLS: u32 = 5;
 /// Blocked queries, and how often they are woken.
 const WATCHERS: (u32, u32) = (5_000, 3);
 /// Dispatches that nobody works on, and by how many clients they are made.
@@ -81,12 +83,11 @@ fn build(profile: &str) -> Result<Programs> {
 
 fn measure(programs: &Programs, parts: &[&str], rows: &mut Vec<Row>) -> Result<()> {
     let wanted = |part: &str| parts.contains(&part);
-    let mut server = Server::start(&programs.server)?;
+    let server = Server::start(&programs.server)?;
     if wanted("writes") {
         commit_queue(programs, &server, rows)?;
         writes(programs, &server, rows)?;
     }
-    // Before there are nodes: when they leave, the server moves all their allocations for a while.
     if wanted("watches") {
         let (clients, rounds) = WATCHERS;
         let woken = load(&programs.load, "watch", server.http, clients, rounds)?;
@@ -95,17 +96,10 @@ fn measure(programs: &Programs, parts: &[&str], rows: &mut Vec<Row>) -> Result<(
         row.add(woken.p99);
         rows.push(row);
     }
-    if wanted("restart") {
-        let mut fleet = Fleet::start(&programs.fleet, &server, 0, NODES)?;
-        let registered = |counts: &Value| counts["registered"] == json!(NODES);
-        fleet.wait(Instant::now(), LIMIT, registered)?;
-        fill(&server)?;
-        restart(&mut server, rows)?;
-    }
-    let mut row = Row::new("server, resident after all that", Unit::Megabytes);
-    row.add(process::resident(server.pid())?.megabytes());
-    rows.push(row);
     drop(server);
+    if wanted("restart") {
+        restarts(programs, rows)?;
+    }
     if wanted("jobs") {
         jobs(programs, rows)?;
     }
@@ -239,15 +233,19 @@ fn fill(server: &Server) -> Result<()> {
     }
 }
 
-/// Kills the server and waits for its first consistent read.
-fn restart(server: &mut Server, rows: &mut Vec<Row>) -> Result<()> {
+/// Fills a server that holds nothing else, then kills it and waits for its first consistent read, again and again.
+fn restarts(programs: &Programs, rows: &mut Vec<Row>) -> Result<()> {
+    let mut server = Server::start(&programs.server)?;
+    let mut fleet = Fleet::start(&programs.fleet, &server, 0, NODES)?;
+    fleet.wait(Instant::now(), LIMIT, |counts| counts["registered"] == json!(NODES))?;
+    fill(&server)?;
     let (count, each) = FILL;
     let mut row = Row::named(
         &format!("killed with {} allocations: first consistent read", count * each),
         Unit::Seconds,
     );
     row = row.goal(0.4).nomad(23.4);
-    for _ in 0..3 {
+    for _ in 0..KILLS {
         let killed = Instant::now();
         server.restart()?;
         loop {
@@ -258,12 +256,14 @@ fn restart(server: &mut Server, rows: &mut Vec<Row>) -> Result<()> {
             if killed.elapsed() > LIMIT {
                 bail!("no consistent read {} s after the restart", LIMIT.as_secs());
             }
-            sleep(LOOK);
+            sleep(LOOK / 4);
         }
         row.add(killed.elapsed().as_secs_f64());
         sleep(Duration::from_secs(2));
     }
-    rows.push(row);
+    let mut memory = Row::named(&format!("{} allocations: server, resident", count * each), Unit::Megabytes);
+    memory.add(process::resident(server.pid())?.megabytes());
+    rows.extend([row, memory]);
     Ok(())
 }
 
