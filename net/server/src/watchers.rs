@@ -1,31 +1,50 @@
 //! Readers that wait for a change: only those are woken whose keys changed.
 //!
-//! Limits: at most [`MAX_WATCHERS`] are known by what they wait for; a further one is woken by every change.
+//! Readers of the same keys share one ticket, so that waking thousands of them takes one lookup.
+//!
+//! Limits: at most [`MAX_GROUPS`] different lists of keys are known; the reader of a further one is woken by every change.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use state::watch::{Ticket, WatchKey, Watches, is_newer};
 use state::{News, Snapshot};
-use tokio::sync::oneshot;
+use tokio::sync::watch;
 
 use crate::store::Store;
 
-/// Readers that are known by what they wait for.
-const MAX_WATCHERS: usize = 65_536;
+/// Different lists of keys that are waited for.
+const MAX_GROUPS: usize = 65_536;
 
 /// Who waits for which change.
 pub(crate) struct Watchers(Mutex<Waiting>);
 
 struct Waiting {
     watches: Watches,
-    wakers: BTreeMap<Ticket, oneshot::Sender<()>>,
+    tickets: BTreeMap<Vec<WatchKey>, Ticket>,
+    groups: BTreeMap<Ticket, Group>,
+}
+
+/// The readers that wait for the same keys.
+struct Group {
+    keys: Vec<WatchKey>,
+    readers: usize,
+    /// Dropped to wake them.
+    waker: watch::Sender<()>,
+}
+
+impl Waiting {
+    fn take_group(&mut self, ticket: Ticket) -> Option<Group> {
+        let group = self.groups.remove(&ticket)?;
+        self.tickets.remove(&group.keys);
+        Some(group)
+    }
 }
 
 impl Default for Watchers {
     fn default() -> Self {
-        let watches = Watches::new(MAX_WATCHERS);
-        Self(Mutex::new(Waiting { watches, wakers: BTreeMap::new() }))
+        let watches = Watches::new(MAX_GROUPS);
+        Self(Mutex::new(Waiting { watches, tickets: BTreeMap::new(), groups: BTreeMap::new() }))
     }
 }
 
@@ -36,7 +55,7 @@ impl Watchers {
 
     /// Completes once one of `keys` is newer than in `seen`; now and then too early, never too late.
     pub(crate) async fn changed(&self, store: &Store, seen: &Snapshot, keys: &[WatchKey]) {
-        let Some((entry, woken)) = self.register(keys) else {
+        let Some(mut reader) = self.register(keys) else {
             let mut index = store.watch_index();
             // The sender lives as long as the server.
             let _ = index.wait_for(|index| *index > seen.index).await;
@@ -44,31 +63,32 @@ impl Watchers {
         };
         // What was applied before the registration is not told any more.
         if !is_newer(&store.snapshot(), seen, keys) {
-            // Woken, or the server has ended.
-            let _ = woken.await;
+            // Nothing is ever sent: this ends when the sender is dropped.
+            let _ = reader.woken.changed().await;
         }
-        drop(entry);
     }
 
-    fn register(&self, keys: &[WatchKey]) -> Option<(Registered<'_>, oneshot::Receiver<()>)> {
-        let (waker, woken) = oneshot::channel();
+    fn register(&self, keys: &[WatchKey]) -> Option<Registered<'_>> {
         let mut waiting = self.waiting();
-        let ticket = waiting.watches.register(keys.to_vec()).ok()?;
-        waiting.wakers.insert(ticket, waker);
-        Some((Registered { watchers: self, ticket }, woken))
+        let known = waiting.tickets.get(keys).copied();
+        let ticket = known.or_else(|| waiting.watches.register(keys.to_vec()).ok())?;
+        if known.is_none() {
+            waiting.tickets.insert(keys.to_vec(), ticket);
+        }
+        let new = || Group { keys: keys.to_vec(), readers: 0, waker: watch::Sender::new(()) };
+        let group = waiting.groups.entry(ticket).or_insert_with(new);
+        group.readers += 1;
+        Some(Registered { watchers: self, ticket, woken: group.waker.subscribe() })
     }
 
     /// Wakes who waits for what changed up to `snapshot`.
     pub(crate) fn notify(&self, snapshot: &Snapshot, news: &News) {
-        let woken: Vec<oneshot::Sender<()>> = {
-            let mut waiting = self.waiting();
-            let Waiting { watches, wakers } = &mut *waiting;
-            watches.tell(snapshot, news).iter().filter_map(|ticket| wakers.remove(ticket)).collect()
-        };
-        for waker in woken {
-            // Whoever went away in the meantime needs no waking.
-            let _ = waker.send(());
-        }
+        let mut waiting = self.waiting();
+        let fired = waiting.watches.tell(snapshot, news);
+        let woken: Vec<Group> = fired.into_iter().filter_map(|ticket| waiting.take_group(ticket)).collect();
+        // In this order: those who are woken may want to wait again at once.
+        drop(waiting);
+        drop(woken);
     }
 }
 
@@ -76,13 +96,20 @@ impl Watchers {
 struct Registered<'a> {
     watchers: &'a Watchers,
     ticket: Ticket,
+    woken: watch::Receiver<()>,
 }
 
 impl Drop for Registered<'_> {
     fn drop(&mut self) {
-        let mut waiting = self.watchers.waiting();
         // Nothing is left of a ticket that fired.
-        if waiting.wakers.remove(&self.ticket).is_some() {
+        if self.woken.has_changed().is_err() {
+            return;
+        }
+        let mut waiting = self.watchers.waiting();
+        let Some(group) = waiting.groups.get_mut(&self.ticket) else { return };
+        group.readers -= 1;
+        if group.readers == 0 {
+            waiting.take_group(self.ticket);
             waiting.watches.cancel(self.ticket);
         }
     }
@@ -114,6 +141,35 @@ mod tests {
         let bytes = codec::encode(&entry).unwrap();
         store.apply(store.snapshot().index + 1, &Encoded::with_decoded(bytes, Arc::new(entry))).unwrap();
         store.publish();
+    }
+
+    fn nobody_waits(watchers: &Watchers) -> bool {
+        let waiting = watchers.waiting();
+        waiting.watches.is_empty() && waiting.tickets.is_empty() && waiting.groups.is_empty()
+    }
+
+    #[tokio::test]
+    async fn readers_of_the_same_keys_share_a_ticket_that_outlives_those_who_leave() {
+        let (store, watchers) = (Store::default(), Watchers::default());
+        let seen = store.snapshot();
+        let evals = [WatchKey::Table(Table::Evals)];
+        let mut leaves = Box::pin(watchers.changed(&store, &seen, &evals));
+        let mut second = pin!(watchers.changed(&store, &seen, &evals));
+        let mut third = pin!(watchers.changed(&store, &seen, &evals));
+        for waiting in [leaves.as_mut(), second.as_mut(), third.as_mut()] {
+            assert!(waiting.now_or_never().is_none());
+        }
+        assert_eq!(watchers.waiting().watches.len(), 1);
+        drop(leaves);
+        assert!(second.as_mut().now_or_never().is_none());
+        change(&store, &watchers, 1).await;
+        let newer = store.snapshot();
+        let mut later = Box::pin(watchers.changed(&store, &newer, &evals));
+        assert!(later.as_mut().now_or_never().is_none());
+        assert!(second.now_or_never().is_some() && third.now_or_never().is_some());
+        assert!(later.as_mut().now_or_never().is_none());
+        drop(later);
+        assert!(nobody_waits(&watchers));
     }
 
     #[tokio::test]
@@ -156,11 +212,11 @@ mod tests {
         let seen = store.snapshot();
         let nodes = [Table::Nodes.into()];
         assert!(watchers.changed(&store, &seen, &nodes).now_or_never().is_none());
-        assert!(watchers.waiting().wakers.is_empty() && watchers.waiting().watches.is_empty());
+        assert!(nobody_waits(&watchers));
         let mut waiting = pin!(watchers.changed(&store, &seen, &nodes));
         assert!(waiting.as_mut().now_or_never().is_none());
         watchers.notify(&seen, &News { applied: Vec::new(), gap: true });
         assert!(waiting.now_or_never().is_some());
-        assert!(watchers.waiting().wakers.is_empty() && watchers.waiting().watches.is_empty());
+        assert!(nobody_waits(&watchers));
     }
 }
