@@ -178,12 +178,14 @@ impl Engine {
     /// Prepares an allocation, once the one that it replaces has ended, here or on another node. One that was given up while
     /// this client was away is replaced by name only.
     fn prepare_in_turn(&mut self, id: AllocId) {
+        self.may_be_stopping = self.may_be_stopping && self.runners.values().any(Runner::is_stopping);
         let Some(heir) = self.runners.get(&id) else { return };
         let goes_first = |(other, runner): &(&AllocId, &Runner)| {
-            let stops = runner.stop_told.is_some() && !runner.machine.is_over() && **other != id;
+            let stops = runner.is_stopping() && **other != id;
             stops && (**other == heir.previous || runner.context.is_same_instance(&heir.context))
         };
-        let before = self.runners.iter().find(goes_first).map(|(other, _)| *other);
+        let before = if self.may_be_stopping { self.runners.iter().find(goes_first) } else { None };
+        let before = before.map(|(other, _)| *other);
         match before.or_else(|| heir.waits.then_some(heir.previous)) {
             Some(before) => {
                 self.waiting.insert(id, before);
@@ -297,6 +299,8 @@ impl Engine {
         operation: impl Future<Output = ()> + Send + 'static,
     ) -> Ended {
         let (done, ended) = oneshot::channel();
+        // On the heap: it has kilobytes, and would be copied several times on its way into a task.
+        let operation = Box::pin(operation);
         self.operations.spawn(async move {
             for before in before {
                 // Ended either way.
@@ -315,7 +319,9 @@ impl Engine {
             Some(_) => return,
             None => {}
         }
-        self.show_foreign();
+        if self.runners.get(&id).is_none_or(|runner| runner.foreign) {
+            self.show_foreign();
+        }
         let follows = |(heir, previous): (&AllocId, &AllocId)| (*previous == id).then_some(*heir);
         let heirs: Vec<AllocId> = self.waiting.iter().filter_map(follows).collect();
         for id in heirs {

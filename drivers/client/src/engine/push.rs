@@ -82,6 +82,7 @@ impl Engine {
     pub(super) fn forget(&mut self, id: AllocId) {
         if let Some(runner) = self.runners.get_mut(&id) {
             runner.stop_told = Some(true);
+            self.may_be_stopping = true;
             self.go_on(id);
             self.tell(id, Event::Forget);
         }
@@ -131,6 +132,7 @@ impl Engine {
     fn stop(&mut self, id: AllocId, no_shutdown_delay: bool) {
         if let Some(runner) = self.runners.get_mut(&id) {
             runner.stop_told = Some(no_shutdown_delay);
+            self.may_be_stopping = true;
             self.go_on(id);
             self.tell(id, Event::Stop { no_shutdown_delay });
         }

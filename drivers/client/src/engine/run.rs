@@ -32,6 +32,8 @@ pub(crate) struct Engine {
     pub(super) operations: JoinSet<()>,
     pub(super) sender: mpsc::Sender<Message>,
     pub(super) wakes: BTreeSet<(Timestamp, AllocId)>,
+    /// False only while no allocation is stopping, so that a new one need not look at all others.
+    pub(super) may_be_stopping: bool,
     pub(super) connected: bool,
     pub(super) swept: bool,
     /// Id of the cluster whose servers the client met last; empty before the first.
@@ -51,6 +53,7 @@ impl Engine {
             operations: JoinSet::new(),
             sender,
             wakes: BTreeSet::new(),
+            may_be_stopping: true,
             connected: true,
             swept: false,
             leaving: None,

@@ -87,6 +87,11 @@ impl Runner {
         }
     }
 
+    /// Whether it was told to stop and has not ended yet.
+    pub(super) const fn is_stopping(&self) -> bool {
+        self.stop_told.is_some() && !self.machine.is_over()
+    }
+
     /// The operations that everything later must wait for.
     pub(super) fn take_all(&mut self) -> Vec<Ended> {
         let tasks = self.tasks.values_mut().filter_map(|slot| slot.last.take());
