@@ -19,6 +19,9 @@ pub enum Cleaned {
 /// Cleans the path of a request.
 #[must_use]
 pub fn clean(raw: &str) -> Cleaned {
+    if raw.starts_with('/') && !raw.contains("//") && !raw.contains("/.") {
+        return decoded(raw);
+    }
     let mut segments: Vec<&str> = Vec::new();
     let inner = raw.strip_prefix('/').unwrap_or(raw);
     let last = inner.split('/').count() - 1;
@@ -40,6 +43,10 @@ pub fn clean(raw: &str) -> Cleaned {
     if path != raw {
         return Cleaned::Redirect(path);
     }
+    decoded(raw)
+}
+
+fn decoded(raw: &str) -> Cleaned {
     percent_decode(raw, false).map_or(Cleaned::Broken, Cleaned::Path)
 }
 
@@ -67,6 +74,7 @@ mod tests {
     fn escaped_slashes_belong_to_the_id() {
         assert_eq!(clean("/v1/job/a%2F%2Fb%2f..%2Fc"), Cleaned::Path("/v1/job/a//b/../c".to_owned()));
         assert_eq!(clean("/ui/"), Cleaned::Path("/ui/".to_owned()));
+        assert_eq!(clean("/v1/job/.a"), Cleaned::Path("/v1/job/.a".to_owned()));
         assert_eq!(clean("/"), Cleaned::Path("/".to_owned()));
         assert_eq!(clean("/v1/job/a+b"), Cleaned::Path("/v1/job/a+b".to_owned()));
         assert_eq!(clean("/v1/job/%zz"), Cleaned::Broken);
