@@ -10,7 +10,7 @@ use state::{ApplyError, Command, Snapshot, Table};
 
 use super::body::field;
 use super::errors::not_applied;
-use super::reading::{self, Entry, Listing, found, in_namespace, newest, object, uuid_prefix};
+use super::reading::{self, Entry, Listing, answer_once, found, in_namespace, newest, object, uuid_prefix};
 use crate::Order;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
@@ -173,22 +173,25 @@ fn matching(state: &Snapshot, filter: &str) -> Result<Vec<EvalId>, ApiError> {
 async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let id: EvalId = reading::id(call.param("id"), "failed to lookup eval: eval")?;
     let related = call.query.raw.boolean("related")?.unwrap_or(false);
-    object(&call, &[WatchKey::Eval(id)], |state| {
+    let read = |state: &Snapshot| -> Result<_, ApiError> {
         let eval = found(&call, state.eval(id), state.indexes.of(Table::Evals), "eval not found")?;
         call.authorized.require(On::Namespace(&eval.job.namespace))?;
-        let mut value = views::eval(eval);
+        let stubs = if related { related_evals(state, eval) } else { Vec::new() };
+        Ok(Read { index: eval.modify_index, value: (Arc::clone(eval), stubs) })
+    };
+    // Whoever registers a job waits for its evaluation: the document is made when the wait is over.
+    let encode = |newest: Read<(Arc<Eval>, Vec<Value>)>| -> Result<Reply, ApiError> {
+        let (eval, stubs) = newest.value;
+        let mut value = views::eval(&eval);
         if !eval.nodes.is_empty() {
             value["AwaitedNodeIDs"] = eval.nodes.as_slice().iter().map(|node| node.text()).collect();
         }
-        if related {
-            let stubs = related_evals(state, eval);
-            if !stubs.is_empty() {
-                value["RelatedEvals"] = stubs.into();
-            }
+        if !stubs.is_empty() {
+            value["RelatedEvals"] = stubs.into();
         }
-        Ok(Read { index: eval.modify_index, value })
-    })
-    .await
+        Ok(Reply::json(&value)?.with_meta(call.read_meta(newest.index)))
+    };
+    answer_once(&call, &[WatchKey::Eval(id)], read, encode).await
 }
 
 /// Evaluations that point to this one or that it points to, as far as they go.

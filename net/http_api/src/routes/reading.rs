@@ -27,7 +27,7 @@ pub(super) async fn object<C: Cluster>(
 }
 
 /// Answers a query that may block. Of those that ask the same and are woken together, only the first reads and encodes.
-async fn answer_once<C: Cluster, T>(
+pub(super) async fn answer_once<C: Cluster, T>(
     call: &Call<C>,
     topics: &[impl Clone + Into<WatchKey>],
     mut read: impl FnMut(&Snapshot) -> Result<Read<T>, ApiError>,

@@ -8,7 +8,8 @@ use super::{metric, put_unless_empty, time};
 /// One evaluation. Empty fields are left out, as the API does.
 #[must_use]
 pub fn eval(eval: &Eval) -> Value {
-    let mut object = Map::new();
+    // Room for the fields that most evaluations have.
+    let mut object = Map::with_capacity(20);
     let mut put = |key: &str, value: Value| put_unless_empty(&mut object, key, value);
     put("ID", eval.id.to_string().into());
     put("Namespace", (*eval.job.namespace).into());
