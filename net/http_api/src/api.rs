@@ -22,10 +22,10 @@ use wire::http::ListenerKind;
 
 use crate::answer::{ResponseFormat, SharedAnswers, render, render_error};
 use crate::audit::{Audit, Recording};
-use crate::authorize::{Caller, Nothing, Permit, Scope, Token, authorize};
+use crate::authorize::{Authorized, Caller, Nothing, Permit, Scope, Token, authorize};
 use crate::query::Consistency;
 use crate::requests::Measured;
-use crate::route::{Cleaned, Filter, Params, Reach, Route, RouteMatch, clean};
+use crate::route::{Cleaned, Filter, HandlerFuture, Params, Reach, Route, RouteMatch, clean};
 use crate::routes::EVENT_STREAM;
 use crate::streams::Streams;
 use crate::{
@@ -135,6 +135,7 @@ impl<B: Backend + ?Sized> Api<B> {
         let (start, method) = (Instant::now(), request.method().clone());
         let path = request.uri().path_and_query().map(ToString::to_string).unwrap_or_default();
         let is_events = request.uri().path() == EVENT_STREAM;
+        requests::count(&method);
         let response = self.answer_now(request).await;
         requests::note(&method, &path, response.status(), start);
         if is_events { self.0.streams.ends(response) } else { response }
@@ -236,8 +237,7 @@ impl<B: Backend + ?Sized> Api<B> {
         let token = Token::from_headers(request.headers());
         let caller = Caller { token, via, forwarded };
         let (parts, body) = request.into_parts();
-        let asked = MatchedRequest { route, caller, params, query, parts };
-        self.carry_out(&asked, body).await
+        self.carry_out(route, MatchedRequest { caller, params, query, parts }, body).await
     }
 
     /// Refuses what a web page may have sent, unless it carries a token that is worth something: any page can make one up.
@@ -250,28 +250,50 @@ impl<B: Backend + ?Sized> Api<B> {
     }
 
     /// Checks and answers a request here. What waits or goes on ends with the rights of its caller.
-    async fn carry_out(&self, asked: &MatchedRequest<'_, B>, body: Body) -> Result<Reply, ApiError> {
+    async fn carry_out(
+        &self,
+        route: &Route<B>,
+        mut asked: MatchedRequest,
+        mut body: Body,
+    ) -> Result<Reply, ApiError> {
         let waits = asked.parts.method == Method::GET && asked.query.index > 0;
-        let mut body = Some(body);
         loop {
-            let call = self.check(asked, body.take().unwrap_or_default()).await?;
-            let revoked = call.revoked();
-            let answer = (asked.route.handler)(call);
-            if !waits {
-                return Ok(end_with(checked(asked.route, answer.await?), revoked));
-            }
-            // A read that waits has no body: it is checked and begun anew when the rights of its caller change.
+            let authorized = self.check(route, &asked).await?;
+            // A read that waits has no body: it is checked and begun anew when the rights of its token change.
+            let again = (waits && authorized.access().is_some()).then(|| Box::new(asked.clone()));
+            let (answer, revoked) = self.begin(route, asked, authorized, std::mem::take(&mut body));
+            let Some(again) = again else { return Ok(end_with(checked(route, answer.await?), revoked)) };
             match futures::future::select(answer, revoked).await {
-                Either::Left((reply, revoked)) => return Ok(end_with(checked(asked.route, reply?), revoked)),
-                Either::Right(((), _)) => {}
+                Either::Left((reply, revoked)) => return Ok(end_with(checked(route, reply?), revoked)),
+                Either::Right(((), _)) => asked = *again,
             }
         }
     }
 
+    /// Hands a request to its handler; returns the answer, and what completes when the rights of its caller change.
+    fn begin(
+        &self,
+        route: &Route<B>,
+        asked: MatchedRequest,
+        authorized: Authorized,
+        body: Body,
+    ) -> (HandlerFuture, BoxFuture<'static, ()>) {
+        let call = Call {
+            backend: Arc::clone(&self.0.backend),
+            params: asked.params,
+            query: asked.query,
+            authorized,
+            parts: asked.parts,
+            body: body.into(),
+            answers: Arc::clone(&self.0.answers),
+        };
+        let revoked = call.revoked();
+        ((route.handler)(call), revoked)
+    }
+
     /// Finds out who asks, and whether they may.
-    async fn check(&self, asked: &MatchedRequest<'_, B>, body: Body) -> Result<Call<B>, ApiError> {
+    async fn check(&self, route: &Route<B>, asked: &MatchedRequest) -> Result<Authorized, ApiError> {
         let backend = &self.0.backend;
-        let route = asked.route;
         // What anybody may ask is answered whatever token comes along.
         let open = route.scope == Scope::Open && route.capability.is_empty();
         let start = Instant::now();
@@ -280,17 +302,7 @@ impl<B: Backend + ?Sized> Api<B> {
         if !open {
             metrics::time("nomad.nomad.acl.resolve_token", start);
         }
-        let authorized =
-            authorize(asked.caller.clone(), permit, route.capability, route.scope, &asked.query)?;
-        Ok(Call {
-            backend: Arc::clone(backend),
-            params: asked.params.clone(),
-            query: asked.query.clone(),
-            authorized,
-            parts: asked.parts.clone(),
-            body: body.into(),
-            answers: Arc::clone(&self.0.answers),
-        })
+        authorize(asked.caller.clone(), permit, route.capability, route.scope, &asked.query)
     }
 
     /// Decides whether a request has to be answered elsewhere.
@@ -320,8 +332,8 @@ impl<B: Backend + ?Sized> Api<B> {
 }
 
 /// A request that is answered here.
-struct MatchedRequest<'a, B: ?Sized> {
-    route: &'a Route<B>,
+#[derive(Clone)]
+struct MatchedRequest {
     caller: Caller,
     params: Params,
     query: Query,

@@ -114,7 +114,7 @@ pub trait Backend: Watch {
     }
 
     /// Completes when a caller may do something else than `permit` says, or nothing any more: what it is waiting for
-    /// ends then. Never while ACLs are off.
+    /// ends then. Asked only about permits that have an [`access`](Permit::access), so never while ACLs are off.
     fn revoked<'a>(&'a self, caller: &'a Caller, permit: &'a dyn Permit) -> BoxFuture<'a, ()> {
         let _ = (caller, permit);
         Box::pin(std::future::pending())

@@ -3,7 +3,7 @@
 //! Purpose: answer a read once what it reads is newer than the index that the client has, or when its time is
 //! up, with whatever is there then.
 //! Limits: 300 s and up to a sixteenth more, so that waiters which started together do not end together. Between
-//! two reads it sleeps in [`Watch::changed`]; it never polls.
+//! two reads it sleeps in [`Watch::changed`]; it never polls, and keeps nothing of what it read.
 
 use std::collections::hash_map::RandomState;
 use std::hash::{BuildHasher, Hasher};
@@ -50,19 +50,26 @@ where
     let topics: Vec<W::Topic> = topics.iter().cloned().map(Into::into).collect();
     loop {
         let snapshot = watch.snapshot();
-        let found = read(&snapshot);
-        let index = match &found {
-            Ok(found) => Some(found.index),
-            Err(error) => {
-                let missing = error.meta().filter(|_| error.status() == StatusCode::NOT_FOUND);
-                missing.map(|meta| meta.index.max(watch.floor(&snapshot)))
+        // Not kept while waiting: thousands of documents would fill the memory, and freeing them would delay the answers.
+        {
+            let found = read(&snapshot);
+            if index_of(&found, watch.floor(&snapshot)).is_none_or(|index| index > query.index) {
+                return found;
             }
-        };
-        if index.is_none_or(|index| index > query.index) {
-            return found;
         }
         if tokio::time::timeout_at(deadline, watch.changed(&snapshot, &topics)).await.is_err() {
-            return found;
+            return read(&watch.snapshot());
+        }
+    }
+}
+
+/// Returns the index of what was found, or found missing; `None` for any other error.
+fn index_of<T>(found: &Result<Read<T>, ApiError>, floor: u64) -> Option<u64> {
+    match found {
+        Ok(found) => Some(found.index),
+        Err(error) => {
+            let missing = error.meta().filter(|_| error.status() == StatusCode::NOT_FOUND);
+            missing.map(|meta| meta.index.max(floor))
         }
     }
 }
@@ -79,6 +86,7 @@ fn jitter(wait: Duration) -> Duration {
 mod tests {
     use std::sync::Arc;
 
+    use futures::FutureExt as _;
     use futures::future::BoxFuture;
     use tokio::sync::watch;
 
@@ -136,6 +144,19 @@ mod tests {
         };
         assert!(blocking(&counter, &query, &[()], missing).await.is_err());
         assert!(started.elapsed() >= Duration::from_secs(16));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn nothing_that_was_read_is_kept_while_waiting() {
+        let counter = Counter(watch::Sender::new(7));
+        let query = Query::parse("index=7&wait=16s").unwrap();
+        let document = Arc::new("web");
+        let read = |index: &u64| Ok(Read { index: *index, value: Arc::clone(&document) });
+        let topics = [()];
+        let mut waiting = Box::pin(blocking(&counter, &query, &topics, read));
+        assert!(waiting.as_mut().now_or_never().is_none());
+        assert_eq!(Arc::strong_count(&document), 1);
+        assert_eq!(*waiting.await.unwrap().value, "web");
     }
 
     /// A state that was restored at index 9 and whose records are older.

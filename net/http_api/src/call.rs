@@ -46,6 +46,9 @@ impl<B: Backend + ?Sized> Call<B> {
 
     /// Completes when the caller's rights change or end. Sessions that outlive their answer end with it.
     pub fn revoked(&self) -> BoxFuture<'static, ()> {
+        if self.authorized.access().is_none() {
+            return Box::pin(std::future::pending());
+        }
         let (backend, authorized) = (Arc::clone(&self.backend), self.authorized.clone());
         Box::pin(async move { backend.revoked(authorized.caller(), &**authorized.permit()).await })
     }
@@ -65,7 +68,7 @@ impl<B: ?Sized> Call<B> {
     }
 
     /// Counts a blocking query among those that ask the same; `None` for any other request.
-    pub(crate) fn asker(&self) -> Option<Asker<'_>> {
+    pub(crate) fn asker(&self) -> Option<Asker> {
         if self.parts.method != http::Method::GET || self.query.index == 0 {
             return None;
         }

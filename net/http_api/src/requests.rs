@@ -161,13 +161,17 @@ const ENDPOINTS: &[Endpoint] = endpoints! {
     PUT "client/volume/:action" "client_host_volume.write" "client.host_volume.create";
 };
 
-/// Notes a request that was answered.
-pub(crate) fn note(method: &Method, path: &str, status: StatusCode, start: Instant) {
-    tracing::debug!(%method, path, status = status.as_u16(), duration = ?start.elapsed(), "request complete");
+/// Counts a request when it arrives, as its endpoint does.
+pub(crate) fn count(method: &Method) {
     metrics::count("nomad.nomad.rpc.request", 1);
     if method == Method::GET {
         metrics::count("nomad.nomad.rpc.query", 1);
     }
+}
+
+/// Notes a request that was answered.
+pub(crate) fn note(method: &Method, path: &str, status: StatusCode, start: Instant) {
+    tracing::debug!(%method, path, status = status.as_u16(), duration = ?start.elapsed(), "request complete");
     if status.is_server_error() {
         metrics::count("nomad.nomad.rpc.request_error", 1);
     }

@@ -6,7 +6,7 @@
 //! that waits.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use super::{Meta, Reply, ReplyBody};
 use crate::authorize::{Caller, Permit, Token};
@@ -21,12 +21,19 @@ struct Question {
     by_agent: bool,
 }
 
-/// The newest answer to a question.
-type Slot = Arc<Mutex<Option<Arc<SharedAnswer>>>>;
+/// What those who ask a question have in common; it ends with the last of them.
+struct Slot {
+    all: Arc<Questions>,
+    question: Question,
+    /// The newest answer.
+    answer: Mutex<Option<Arc<SharedAnswer>>>,
+}
 
-/// The questions of the blocking queries that wait, each with how many ask it.
+type Questions = Mutex<HashMap<Question, Weak<Slot>>>;
+
+/// The questions of the blocking queries that wait.
 #[derive(Default)]
-pub(crate) struct SharedAnswers(Mutex<HashMap<Question, (usize, Slot)>>);
+pub(crate) struct SharedAnswers(Arc<Questions>);
 
 /// An answer that was made for one request and serves others.
 pub(crate) struct SharedAnswer {
@@ -40,11 +47,9 @@ pub(crate) struct SharedAnswer {
 }
 
 /// One request among those that ask the same.
-pub(crate) struct Asker<'a> {
-    all: &'a SharedAnswers,
-    question: Question,
+pub(crate) struct Asker {
     permit: Arc<dyn Permit>,
-    slot: Slot,
+    slot: Arc<Slot>,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -53,14 +58,17 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 impl SharedAnswers {
     /// Counts a request among those that ask the same, until the result is dropped.
-    pub(crate) fn join(&self, target: &str, caller: &Caller, permit: Arc<dyn Permit>) -> Asker<'_> {
+    pub(crate) fn join(&self, target: &str, caller: &Caller, permit: Arc<dyn Permit>) -> Asker {
         let question =
             Question { target: target.to_owned(), token: caller.token.clone(), by_agent: caller.is_agent() };
         let mut waiting = lock(&self.0);
-        let (askers, slot) = waiting.entry(question.clone()).or_default();
-        *askers += 1;
-        let slot = Arc::clone(slot);
-        Asker { all: self, question, permit, slot }
+        if let Some(slot) = waiting.get(&question).and_then(Weak::upgrade) {
+            return Asker { permit, slot };
+        }
+        let all = Arc::clone(&self.0);
+        let slot = Arc::new(Slot { all, question: question.clone(), answer: Mutex::new(None) });
+        waiting.insert(question, Arc::downgrade(&slot));
+        Asker { permit, slot }
     }
 }
 
@@ -70,10 +78,10 @@ impl std::fmt::Debug for SharedAnswers {
     }
 }
 
-impl Asker<'_> {
+impl Asker {
     /// Returns the answer that another got, if it was made of the state of index `since` or a newer one.
     pub(crate) fn find(&self, since: u64) -> Option<Arc<SharedAnswer>> {
-        let answer = Arc::clone(lock(&self.slot).as_ref()?);
+        let answer = Arc::clone(lock(&self.slot.answer).as_ref()?);
         // The same token may be worth less now than when the other was checked.
         let same_rights = answer.permit.access() == self.permit.access()
             && answer.permit.is_management() == self.permit.is_management();
@@ -82,22 +90,20 @@ impl Asker<'_> {
 
     /// Offers a reply that was made of the state of index `state` to the others.
     pub(crate) fn offer(&self, state: u64, reply: &Reply) {
-        // The table holds the slot, and each who asks.
-        let is_alone = Arc::strong_count(&self.slot) <= 2;
+        let is_alone = Arc::strong_count(&self.slot) == 1;
         if !is_alone && let (ReplyBody::Json(json), Some(meta)) = (&reply.body, &reply.meta) {
             let (permit, filtered) = (Arc::clone(&self.permit), reply.filtered);
             let answer = SharedAnswer { state, permit, json: json.clone(), meta: meta.clone(), filtered };
-            *lock(&self.slot) = Some(Arc::new(answer));
+            *lock(&self.slot.answer) = Some(Arc::new(answer));
         }
     }
 }
 
-impl Drop for Asker<'_> {
+impl Drop for Slot {
     fn drop(&mut self) {
-        let mut waiting = lock(&self.all.0);
-        let Some((askers, _)) = waiting.get_mut(&self.question) else { return };
-        *askers -= 1;
-        if *askers == 0 {
+        let mut waiting = lock(&self.all);
+        // Somebody may have asked anew in the meantime.
+        if waiting.get(&self.question).is_some_and(|slot| slot.strong_count() == 0) {
             waiting.remove(&self.question);
         }
     }
