@@ -1,6 +1,7 @@
 //! Shared answers of blocking queries.
 //!
-//! Purpose: when one change wakes thousands who ask the same, the first makes the answer and the others copy its bytes.
+//! Purpose: when one change wakes thousands who ask the same, the first makes the answer and the others send its bytes,
+//! which are compressed once.
 //! Limits: an answer is shared only between requests with the same path, query, token and rights, is never older than the
 //! state that a request found when it came, and is forgotten with the last of them. There is one at most for each request
 //! that waits.
@@ -8,7 +9,12 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
-use super::{Meta, Reply, ReplyBody};
+use bytes::Bytes;
+use http::{HeaderValue, header};
+use tokio::sync::OnceCell;
+
+use super::render::JSON;
+use super::{Meta, Reply, ReplyBody, ResponseFormat, compress};
 use crate::authorize::{Caller, Permit, Token};
 
 /// Everything about a request that its answer may depend on, but for its rights.
@@ -41,7 +47,9 @@ pub(crate) struct SharedAnswer {
     state: u64,
     /// Of the request that it was made for.
     permit: Arc<dyn Permit>,
-    json: Vec<u8>,
+    json: Bytes,
+    /// The same for those who take gzip; `None` inside when that is not worth it.
+    packed: OnceCell<Option<Bytes>>,
     meta: Meta,
     filtered: bool,
 }
@@ -93,7 +101,8 @@ impl Asker {
         let is_alone = Arc::strong_count(&self.slot) == 1;
         if !is_alone && let (ReplyBody::Json(json), Some(meta)) = (&reply.body, &reply.meta) {
             let (permit, filtered) = (Arc::clone(&self.permit), reply.filtered);
-            let answer = SharedAnswer { state, permit, json: json.clone(), meta: meta.clone(), filtered };
+            let (json, packed) = (Bytes::copy_from_slice(json), OnceCell::new());
+            let answer = SharedAnswer { state, permit, json, packed, meta: meta.clone(), filtered };
             *lock(&self.slot.answer) = Some(Arc::new(answer));
         }
     }
@@ -116,9 +125,18 @@ impl SharedAnswer {
     }
 
     /// Makes a reply of it.
-    pub(crate) fn reply(&self) -> Reply {
-        let reply = Reply::new(ReplyBody::Json(self.json.clone())).with_meta(self.meta.clone());
-        Reply { filtered: self.filtered, ..reply }
+    pub(crate) async fn reply(&self, wishes: ResponseFormat) -> Reply {
+        let reply = if wishes.pretty {
+            Reply::new(ReplyBody::Json(self.json.to_vec()))
+        } else if wishes.gzip
+            && let Some(packed) = self.packed.get_or_init(|| compress::gzip(&self.json)).await
+        {
+            Reply::new(ReplyBody::Bytes(JSON, packed.clone()))
+                .with_header(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"))
+        } else {
+            Reply::new(ReplyBody::Bytes(JSON, self.json.clone()))
+        };
+        Reply { filtered: self.filtered, ..reply.with_meta(self.meta.clone()) }
     }
 }
 
@@ -139,8 +157,26 @@ mod tests {
         Reply::json("web").unwrap().with_meta(Meta::write(5))
     }
 
-    #[test]
-    fn only_who_asks_the_same_with_the_same_rights_gets_the_answer_of_another() {
+    #[tokio::test]
+    async fn an_answer_is_compressed_once_for_all_who_take_it_so() {
+        let all = SharedAnswers::default();
+        let first = all.join(TARGET, &caller("a"), Arc::new(Management));
+        let second = all.join(TARGET, &caller("a"), Arc::new(Management));
+        first.offer(7, &Reply::json(&"x".repeat(5000)).unwrap().with_meta(Meta::write(5)));
+        let answer = second.find(3).unwrap();
+        let gzip = ResponseFormat { pretty: false, gzip: true };
+        let (one, other) = (answer.reply(gzip).await, answer.reply(gzip).await);
+        assert_eq!(one.headers, [(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"))]);
+        let (ReplyBody::Bytes(_, one), ReplyBody::Bytes(_, other)) = (one.body, other.body) else {
+            panic!("the replies are not bytes");
+        };
+        assert!(one.len() < 1000 && std::ptr::eq(one.as_ptr(), other.as_ptr()));
+        let pretty = answer.reply(ResponseFormat { pretty: true, gzip: true }).await;
+        assert!(pretty.headers.is_empty() && matches!(pretty.body, ReplyBody::Json(_)));
+    }
+
+    #[tokio::test]
+    async fn only_who_asks_the_same_with_the_same_rights_gets_the_answer_of_another() {
         let all = SharedAnswers::default();
         let first = all.join(TARGET, &caller("a"), Arc::new(Management));
         let same = all.join(TARGET, &caller("a"), Arc::new(Management));
@@ -152,8 +188,8 @@ mod tests {
         ];
         assert!(same.find(3).is_none());
         first.offer(7, &reply());
-        let copy = same.find(3).unwrap().reply();
-        assert!(matches!(&copy.body, ReplyBody::Json(json) if json.as_slice() == b"\"web\""));
+        let copy = same.find(3).unwrap().reply(ResponseFormat::default()).await;
+        assert!(matches!(&copy.body, ReplyBody::Bytes(JSON, json) if json.starts_with(b"\"web\"")));
         assert_eq!(copy.meta, Some(Meta::write(5)));
         assert!(others.iter().all(|other| other.find(3).is_none()));
     }

@@ -10,6 +10,7 @@ use state::watch::WatchKey;
 use state::{Snapshot, Table};
 
 use crate::Order;
+use crate::answer::ResponseFormat;
 use crate::authorize::On;
 use crate::cluster::Cluster;
 use crate::{ApiError, Call, PageKey, Read, Reply, blocking, paginate};
@@ -46,7 +47,10 @@ pub(super) async fn answer_once<C: Cluster, T>(
     .await?;
     let Read { index, value } = found;
     match value {
-        Either::Left(shared) => Ok(shared.reply()),
+        Either::Left(shared) => {
+            let gzip = ResponseFormat::of(&call.parts.headers).gzip;
+            Ok(shared.reply(ResponseFormat { pretty: call.query.pretty, gzip }).await)
+        }
         Either::Right((state, value)) => {
             let reply = encode(Read { index, value })?;
             // One whose time was up has nothing that others wait for.
