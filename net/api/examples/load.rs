@@ -7,30 +7,45 @@
 //! load dispatches ADDRESS CLIENTS COUNT dispatches of a job that no node runs, so many by each client
 //! ```
 //! Prints one line of JSON. A client is one kept-alive connection that asks one thing at a time; no client library is
-//! measured along.
+//! measured along. It shares the cores with the server, so it has one thread and reads no more of an answer than it checks.
 #![forbid(unsafe_code)]
 
+use std::io::Write as _;
 use std::net::SocketAddr;
 use std::process::ExitCode;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use bytes::Bytes;
-use http_body_util::{BodyExt, Full};
-use hyper::client::conn::http1::{SendRequest, handshake};
-use hyper_util::rt::TokioIo;
-use serde_json::{Value, json};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::{Map, Value, json};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::Barrier;
 use tokio::task::JoinSet;
 
 const USAGE: &str = "usage: load writes|jobs|watch|dispatches ADDRESS CLIENTS SECONDS|ROUNDS|COUNT";
 
+/// Room for one read from a connection, in bytes.
+const READ: usize = 1_024;
+/// Pause between two looks at the connections while [`COLLECTS`] is set. It counts as part of the measured times.
+const PAUSE: Duration = Duration::from_micros(500);
+
+/// Set while thousands of answers are expected: being woken for each of them would cost more than reading it.
+static COLLECTS: AtomicBool = AtomicBool::new(false);
+
 fn main() -> ExitCode {
-    let runtime = match tokio::runtime::Runtime::new() {
-        Ok(runtime) => runtime,
-        Err(error) => return fail(&error.to_string()),
+    let pause = || {
+        if COLLECTS.load(Ordering::Relaxed) {
+            std::thread::sleep(PAUSE);
+        }
     };
+    let runtime =
+        match tokio::runtime::Builder::new_current_thread().enable_all().on_thread_park(pause).build() {
+            Ok(runtime) => runtime,
+            Err(error) => return fail(&error.to_string()),
+        };
     match runtime.block_on(run()) {
         #[expect(clippy::print_stdout, reason = "the answer of a tool for developers")]
         Ok(answer) => {
@@ -69,79 +84,136 @@ enum Work {
     Jobs,
 }
 
-/// A kept-alive connection.
+/// The answer to the registration of a job.
+#[derive(Deserialize)]
+struct Registered {
+    #[serde(rename = "EvalID")]
+    eval: String,
+    #[serde(rename = "EvalCreateIndex")]
+    index: u64,
+}
+
+/// What is checked of an evaluation.
+#[derive(Deserialize)]
+struct Eval {
+    #[serde(rename = "Status")]
+    status: String,
+    #[serde(rename = "FailedTGAllocs")]
+    failed: Option<Map<String, Value>>,
+}
+
+/// What is checked of a namespace.
+#[derive(Deserialize)]
+struct Namespace {
+    #[serde(rename = "Description")]
+    description: String,
+}
+
+/// A kept-alive connection that speaks as much HTTP/1.1 as answers with a length need.
 struct Client {
-    sender: SendRequest<Full<Bytes>>,
+    stream: TcpStream,
     host: String,
+    /// The request, and then its answer.
+    buffer: Vec<u8>,
+    /// Where the body of the answer begins.
+    body: usize,
 }
 
 impl Client {
     async fn new(address: SocketAddr) -> Result<Self, String> {
         let stream = TcpStream::connect(address).await.map_err(|error| error.to_string())?;
         stream.set_nodelay(true).map_err(|error| error.to_string())?;
-        let (sender, connection) =
-            handshake(TokioIo::new(stream)).await.map_err(|error| error.to_string())?;
-        // It ends with the connection.
-        tokio::spawn(connection);
-        Ok(Self { sender, host: address.to_string() })
+        Ok(Self { stream, host: address.to_string(), buffer: Vec::with_capacity(READ), body: 0 })
     }
 
-    async fn ask(&mut self, method: &str, path: &str, body: String) -> Result<(u64, Bytes), String> {
-        let request = hyper::Request::builder()
-            .method(method)
-            .uri(path)
-            .header("host", &self.host)
-            .body(Full::new(Bytes::from(body)))
-            .map_err(|error| error.to_string())?;
-        let response = self.sender.send_request(request).await.map_err(|error| error.to_string())?;
-        let status = response.status();
-        let index = response.headers().get("x-nomad-index").and_then(|index| index.to_str().ok());
-        let index = index.and_then(|index| index.parse().ok()).unwrap_or(0);
-        let body = response.into_body().collect().await.map_err(|error| error.to_string())?.to_bytes();
-        if !status.is_success() {
-            return Err(format!("{method} {path}: {status} {}", String::from_utf8_lossy(&body)));
+    async fn send(&mut self, method: &str, path: &str, body: &str) -> Result<(), String> {
+        let (host, length) = (&self.host, body.len());
+        self.buffer.clear();
+        write!(
+            self.buffer,
+            "{method} {path} HTTP/1.1\r\nhost: {host}\r\ncontent-length: {length}\r\n\r\n{body}"
+        )
+        .map_err(|error| error.to_string())?;
+        self.stream.write_all(&self.buffer).await.map_err(|error| error.to_string())
+    }
+
+    /// Reads a whole answer, which has to be a success.
+    async fn receive(&mut self) -> Result<(), String> {
+        self.buffer.clear();
+        self.body = loop {
+            self.read_more().await?;
+            if let Some(at) = self.buffer.windows(4).position(|four| four == b"\r\n\r\n") {
+                break at + 4;
+            }
+        };
+        let length: usize = self.header("content-length")?;
+        while self.buffer.len() < self.body + length {
+            self.read_more().await?;
         }
-        Ok((index, body))
+        if self.buffer.starts_with(b"HTTP/1.1 200 ") { Ok(()) } else { Err(self.unexpected()) }
+    }
+
+    async fn read_more(&mut self) -> Result<(), String> {
+        self.buffer.reserve(READ);
+        match self.stream.read_buf(&mut self.buffer).await {
+            Ok(0) => Err("the server has closed the connection".to_owned()),
+            Ok(_) => Ok(()),
+            Err(error) => Err(error.to_string()),
+        }
+    }
+
+    async fn ask(&mut self, method: &str, path: &str, body: &str) -> Result<(), String> {
+        self.send(method, path, body).await?;
+        self.receive().await
+    }
+
+    /// Reads a header of the answer.
+    fn header<T: std::str::FromStr>(&self, name: &str) -> Result<T, String> {
+        let head = std::str::from_utf8(&self.buffer[..self.body]).unwrap_or_default();
+        let mut headers = head.lines().filter_map(|line| line.split_once(':'));
+        let found = headers.find(|(found, _)| found.eq_ignore_ascii_case(name));
+        found.and_then(|(_, value)| value.trim().parse().ok()).ok_or_else(|| self.unexpected())
+    }
+
+    /// Reads the body of the answer.
+    fn json<T: DeserializeOwned>(&self) -> Result<T, String> {
+        serde_json::from_slice(&self.buffer[self.body..]).map_err(|_| self.unexpected())
+    }
+
+    fn unexpected(&self) -> String {
+        format!("unexpected answer: {}", String::from_utf8_lossy(&self.buffer))
     }
 
     async fn write(&mut self, client: usize, number: usize) -> Result<(), String> {
-        let body = json!({ "Name": format!("bench-{client}"), "Description": format!("write {number}") });
-        self.ask("PUT", &format!("/v1/namespace/bench-{client}"), body.to_string()).await.map(|_| ())
+        let body = format!(r#"{{"Name":"bench-{client}","Description":"write {number}"}}"#);
+        self.ask("PUT", &format!("/v1/namespace/bench-{client}"), &body).await
     }
 
     /// Registers a job of one allocation and waits until its evaluation is complete.
     async fn place(&mut self, client: usize, number: usize) -> Result<(), String> {
-        let (_, answer) =
-            self.ask("PUT", "/v1/jobs", job(&format!("bench-{client}-{number}")).to_string()).await?;
-        let answer: Value = serde_json::from_slice(&answer).map_err(|error| error.to_string())?;
-        let path = format!("/v1/evaluation/{}", answer["EvalID"].as_str().unwrap_or_default());
+        self.ask("PUT", "/v1/jobs", &job(&format!("bench-{client}-{number}"), r#""Datacenters":["*"]"#))
+            .await?;
         // The evaluation is pending as it was created: there is no need to ask for that.
-        let mut seen = answer["EvalCreateIndex"].as_u64().unwrap_or(0);
+        let Registered { eval, index: mut seen } = self.json()?;
         loop {
-            let (index, eval) =
-                self.ask("GET", &format!("{path}?index={seen}&wait=5s"), String::new()).await?;
-            let eval: Value = serde_json::from_slice(&eval).map_err(|error| error.to_string())?;
-            match eval["Status"].as_str() {
-                Some("complete")
-                    if eval["FailedTGAllocs"].as_object().is_none_or(serde_json::Map::is_empty) =>
-                {
-                    return Ok(());
-                }
-                Some("pending") => seen = index,
-                _ => return Err(format!("evaluation {eval}")),
+            self.ask("GET", &format!("/v1/evaluation/{eval}?index={seen}&wait=5s"), "").await?;
+            let Eval { status, failed } = self.json()?;
+            match status.as_str() {
+                "complete" if failed.as_ref().is_none_or(Map::is_empty) => return Ok(()),
+                "pending" => seen = self.header("x-nomad-index")?,
+                _ => return Err(self.unexpected()),
             }
         }
     }
 }
 
-fn job(id: &str) -> Value {
-    json!({ "Job": {
-        "ID": id, "Name": id, "Type": "batch", "Datacenters": ["*"],
-        "TaskGroups": [{ "Name": "g", "Count": 1, "Tasks": [{
-            "Name": "t", "Driver": "mock_driver", "Config": { "run_for": "1ms" },
-            "Resources": { "CPU": 1, "MemoryMB": 10 },
-        }] }],
-    } })
+/// The body that registers a job of one allocation, with further `fields`.
+fn job(id: &str, fields: &str) -> String {
+    const GROUPS: &str = concat!(
+        r#"[{"Name":"g","Count":1,"Tasks":[{"Name":"t","Driver":"mock_driver","#,
+        r#""Config":{"run_for":"1ms"},"Resources":{"CPU":1,"MemoryMB":10}}]}]"#,
+    );
+    format!(r#"{{"Job":{{"ID":"{id}","Name":"{id}","Type":"batch",{fields},"TaskGroups":{GROUPS}}}}}"#)
 }
 
 /// Has every client work until the time is up.
@@ -175,7 +247,8 @@ async fn repeat(address: SocketAddr, clients: usize, time: Duration, work: Work)
     Ok(summary(times, started.elapsed()))
 }
 
-/// Blocks every client on the same namespace and wakes them by one write, round after round.
+/// Blocks every client on the same namespace and wakes them by one write, round after round. A time runs from before the
+/// write until the whole answer is read; nobody asks again before all have theirs.
 async fn watch(address: SocketAddr, clients: usize, rounds: u64) -> Result<Value, String> {
     let mut writer = Client::new(address).await?;
     writer.write(0, 0).await?;
@@ -184,26 +257,35 @@ async fn watch(address: SocketAddr, clients: usize, rounds: u64) -> Result<Value
         watchers.push(Client::new(address).await?);
     }
     let mut times = Vec::new();
-    for round in 1..=rounds {
-        let (index, _) = writer.ask("GET", "/v1/namespace/bench-0", String::new()).await?;
-        let path = Arc::new(format!("/v1/namespace/bench-0?index={index}&wait=60s"));
+    for round in 1..=usize::try_from(rounds).unwrap_or(0) {
+        writer.ask("GET", "/v1/namespace/bench-0", "").await?;
+        let index: u64 = writer.header("x-nomad-index")?;
+        let path = format!("/v1/namespace/bench-0?index={index}&wait=60s");
         let mut blocked = JoinSet::new();
         for mut watcher in watchers.drain(..) {
-            let path = Arc::clone(&path);
+            watcher.send("GET", &path, "").await?;
             blocked.spawn(async move {
-                watcher.ask("GET", &path, String::new()).await?;
+                watcher.receive().await?;
                 Ok::<_, String>((watcher, Instant::now()))
             });
         }
         // Long enough that all of them wait at the server.
         tokio::time::sleep(Duration::from_secs(2)).await;
-        let number = usize::try_from(round).unwrap_or(0);
+        COLLECTS.store(true, Ordering::Relaxed);
         let started = Instant::now();
-        writer.write(0, number).await?;
+        writer.write(0, round).await?;
         while let Some(done) = blocked.join_next().await {
             let (watcher, at) = done.map_err(|error| error.to_string())??;
             times.push(at.saturating_duration_since(started));
             watchers.push(watcher);
+        }
+        COLLECTS.store(false, Ordering::Relaxed);
+        let written = format!("write {round}");
+        for watcher in &watchers {
+            let Namespace { description } = watcher.json()?;
+            if description != written || watcher.header::<u64>("x-nomad-index")? <= index {
+                return Err(watcher.unexpected());
+            }
         }
     }
     Ok(summary(times, Duration::ZERO))
@@ -211,10 +293,8 @@ async fn watch(address: SocketAddr, clients: usize, rounds: u64) -> Result<Value
 
 /// Dispatches one job again and again. No node has its datacenter, so that everything stays pending.
 async fn dispatches(address: SocketAddr, clients: usize, each: u64) -> Result<Value, String> {
-    let mut parent = job("dispatched");
-    parent["Job"]["Datacenters"] = json!(["nowhere"]);
-    parent["Job"]["ParameterizedJob"] = json!({ "Payload": "optional" });
-    Client::new(address).await?.ask("PUT", "/v1/jobs", parent.to_string()).await?;
+    let parent = job("dispatched", r#""Datacenters":["nowhere"],"ParameterizedJob":{"Payload":"optional"}"#);
+    Client::new(address).await?.ask("PUT", "/v1/jobs", &parent).await?;
     let started = Instant::now();
     let mut tasks = JoinSet::new();
     for _ in 0..clients {
@@ -223,7 +303,7 @@ async fn dispatches(address: SocketAddr, clients: usize, each: u64) -> Result<Va
             let mut times = Vec::new();
             for _ in 0..each {
                 let asked = Instant::now();
-                client.ask("PUT", "/v1/job/dispatched/dispatch", "{}".to_owned()).await?;
+                client.ask("PUT", "/v1/job/dispatched/dispatch", "{}").await?;
                 times.push(asked.elapsed());
             }
             Ok::<_, String>(times)
