@@ -191,8 +191,9 @@ impl Client {
 
     /// Registers a job of one allocation and waits until its evaluation is complete.
     async fn place(&mut self, client: usize, number: usize) -> Result<(), String> {
-        self.ask("PUT", "/v1/jobs", &job(&format!("bench-{client}-{number}"), r#""Datacenters":["*"]"#))
-            .await?;
+        // New in every run: a job that is registered again has nothing to place.
+        let id = format!("bench-{}-{client}-{number}", std::process::id());
+        self.ask("PUT", "/v1/jobs", &job(&id, r#""Datacenters":["*"]"#)).await?;
         // The evaluation is pending as it was created: there is no need to ask for that.
         let Registered { eval, index: mut seen } = self.json()?;
         loop {
