@@ -6,6 +6,7 @@
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io;
+use std::mem::MaybeUninit;
 use std::os::fd::{AsRawFd, OwnedFd, RawFd};
 use std::os::unix::process::CommandExt;
 use std::path::Path;
@@ -113,13 +114,20 @@ fn try_oom_score(score: &[u8]) -> io::Result<()> {
     check(written as libc::c_long)
 }
 
-/// Gives every signal its default action: an agent under `nohup` would otherwise hand on what it ignores.
+/// Gives every signal its default action and blocks none: an agent under `nohup` would otherwise hand on what it ignores,
+/// and the executor its blocked SIGCHLD.
 pub(crate) fn default_signals() {
     for number in 1..32 {
         if number != libc::SIGKILL && number != libc::SIGSTOP {
             // SAFETY: sets the default action of a valid signal number; async-signal-safe.
             unsafe { libc::signal(number, libc::SIG_DFL) };
         }
+    }
+    let mut none = MaybeUninit::<libc::sigset_t>::zeroed();
+    // SAFETY: `sigemptyset` initialises the set before it is read; both calls are async-signal-safe.
+    unsafe {
+        libc::sigemptyset(none.as_mut_ptr());
+        libc::sigprocmask(libc::SIG_SETMASK, none.as_ptr(), std::ptr::null_mut());
     }
 }
 

@@ -12,6 +12,7 @@ pub(crate) const TESTS: &[Test] = &[
     ("an_exit_code_and_the_output_are_recorded", an_exit_code_and_the_output_are_recorded),
     ("a_signal_is_told_apart_from_a_code", a_signal_is_told_apart_from_a_code),
     ("environment_and_directory_are_exactly_as_given", environment_and_directory_are_exactly_as_given),
+    ("a_task_starts_with_no_signal_blocked", a_task_starts_with_no_signal_blocked),
     ("a_flood_of_output_is_rotated_and_bounded", a_flood_of_output_is_rotated_and_bounded),
     ("a_full_disk_costs_output_and_not_the_task", a_full_disk_costs_output_and_not_the_task),
     ("without_logs_output_is_discarded", without_logs_output_is_discarded),
@@ -52,6 +53,17 @@ fn environment_and_directory_are_exactly_as_given() {
     ended(&host.launch(&host.shell("pwd >where")));
     let here = std::fs::read_to_string(host.path("where")).expect("file");
     assert_eq!(here.trim_end(), host.path("").to_string_lossy().trim_end_matches('/'));
+}
+
+fn a_task_starts_with_no_signal_blocked() {
+    let host = Host::new();
+    // Not through a shell, which sets a mask of its own.
+    let mut spec = host.shell("");
+    spec.program = "/bin/cat".to_owned();
+    spec.args = vec!["/proc/self/status".to_owned()];
+    ended(&host.launch(&spec));
+    let status = host.log("t.stdout.0");
+    assert!(status.contains("SigBlk:\t0000000000000000\n"), "{status}");
 }
 
 fn a_flood_of_output_is_rotated_and_bounded() {
