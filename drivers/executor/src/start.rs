@@ -57,6 +57,9 @@ pub enum StartFailure {
     Other(String),
 }
 
+/// What the executor reads from its standard input, once: the task, and the cgroup hierarchies that the agent found.
+type Input = (LaunchSpec, Option<Hierarchies>);
+
 /// What the executor writes to its standard output, once.
 pub(crate) type Reply = Result<State, StartFailure>;
 
@@ -102,7 +105,7 @@ fn other(step: &'static str) -> impl Fn(io::Error) -> StartFailure {
 }
 
 fn prepare(state_dir: &Path) -> Result<Prepared, StartFailure> {
-    let spec: LaunchSpec = protocol::receive(io::stdin(), envelope::MAX_BYTES)
+    let (spec, hierarchies): Input = protocol::receive(io::stdin(), envelope::MAX_BYTES)
         .map_err(|error| StartFailure::Other(format!("cannot read the launch spec: {error}")))?;
     // Fails only when this process leads its session already, and then it has what it wants.
     let _ = session::leave_session();
@@ -114,7 +117,8 @@ fn prepare(state_dir: &Path) -> Result<Prepared, StartFailure> {
     std::env::set_current_dir(state_dir).map_err(other("cannot enter the state directory"))?;
     let lock = lock_state_dir()?;
     let socket = Socket::listen().map_err(other("cannot listen for the agent"))?;
-    let group = own_group(&spec.cgroup).map_err(|error| StartFailure::Cgroup(with_causes(&error)))?;
+    let group =
+        own_group(&spec.cgroup, hierarchies).map_err(|error| StartFailure::Cgroup(with_causes(&error)))?;
     let own = i32::try_from(std::process::id()).unwrap_or(0);
     let state = State {
         boot_id: pidfd::boot_id().map_err(other("cannot read the boot id"))?,
@@ -216,17 +220,17 @@ fn lock_state_dir() -> Result<File, StartFailure> {
 /// Creates the task's own group, if one is wanted and the host allows it.
 ///
 /// A host that allows a group but no limits still gets the group: it is what holds the processes together.
-fn own_group(plan: &CgroupPlan) -> Result<Option<Group>, CgroupError> {
+fn own_group(plan: &CgroupPlan, known: Option<Hierarchies>) -> Result<Option<Group>, CgroupError> {
     let CgroupPlan::Own { name, limits, required } = plan else { return Ok(None) };
     let name = GroupName::new(name)?;
+    let hierarchies = known.map_or_else(Hierarchies::detect, Ok);
     if *required {
-        return Group::create(&Hierarchies::detect()?, &name, limits).map(Some);
+        return Group::create(&hierarchies?, &name, limits).map(Some);
     }
-    let created =
-        Hierarchies::detect().and_then(|hierarchies| match Group::create(&hierarchies, &name, limits) {
-            Err(error) if error.is_unsupported() => Group::create(&hierarchies, &name, &Limits::default()),
-            other => other,
-        });
+    let created = hierarchies.and_then(|hierarchies| match Group::create(&hierarchies, &name, limits) {
+        Err(error) if error.is_unsupported() => Group::create(&hierarchies, &name, &Limits::default()),
+        other => other,
+    });
     match created {
         Err(error) if error.is_unsupported() => Ok(None),
         other => other.map(Some),
@@ -249,4 +253,19 @@ fn detach_standard_streams() {
 pub fn now_ns() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(since.as_nanos()).unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_group_is_made_in_the_hierarchies_that_the_agent_found() {
+        let dir = tempfile::tempdir().expect("directory");
+        let mounts = format!("1 2 0:1 / {} rw - cgroup cgroup rw,pids\n", dir.path().display());
+        let plan =
+            CgroupPlan::Own { name: "nomad-test".to_owned(), limits: Limits::default(), required: true };
+        own_group(&plan, Hierarchies::from_mountinfo(&mounts)).expect("group");
+        assert!(dir.path().join("nomad-test").is_dir());
+    }
 }

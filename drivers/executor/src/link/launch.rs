@@ -11,6 +11,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
+use sandbox::cgroup::Hierarchies;
 
 use super::attach::Executor;
 use super::{LaunchError, LinkError, leftovers};
@@ -111,7 +112,8 @@ fn start(program: &Program, state_dir: &Path, spec: &LaunchSpec) -> Result<Execu
 fn exchange(child: &mut Child, spec: &LaunchSpec) -> Result<Reply, ProtocolError> {
     let stdin = child.stdin.take().ok_or(io::Error::from(io::ErrorKind::BrokenPipe))?;
     let stdout = child.stdout.take().ok_or(io::Error::from(io::ErrorKind::BrokenPipe))?;
-    protocol::send(stdin, spec, envelope::MAX_BYTES)?;
+    // Without hierarchies the executor looks for itself, and reports why there are none.
+    protocol::send(stdin, &(spec, Hierarchies::recent().ok()), envelope::MAX_BYTES)?;
     let until = Instant::now() + REPORT;
     protocol::receive(Until { reader: stdout, until }, envelope::MAX_BYTES)
 }

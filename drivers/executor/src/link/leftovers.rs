@@ -95,7 +95,7 @@ pub(super) fn kill(state: &State) {
     }
     let group = state.cgroup.as_deref().and_then(|name| {
         let name = GroupName::new(name).ok()?;
-        Group::open(&Hierarchies::detect().ok()?, &name).ok()
+        Group::open(&Hierarchies::recent().ok()?, &name).ok()
     });
     if let Some(group) = group {
         // What does not go in time is left to a sweep.

@@ -2,11 +2,18 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use serde::{Deserialize, Serialize};
 
 use super::CgroupError;
 
+/// How long [`Hierarchies::recent`] uses what it has read.
+const CACHE_FOR: Duration = Duration::from_secs(1);
+
 /// A v1 controller that limits or counts something for us.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Controller {
     /// CPU shares.
     Cpu,
@@ -53,7 +60,7 @@ pub enum Mode {
 }
 
 /// The mounted hierarchies of this host.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hierarchies {
     pub(super) v1: Vec<(Controller, PathBuf)>,
     pub(super) unified: Option<PathBuf>,
@@ -71,6 +78,17 @@ impl Hierarchies {
         let text = fs::read_to_string(path).map_err(|source| CgroupError::io("read", path, source))?;
         Self::from_mountinfo(&text)
             .ok_or_else(|| CgroupError::Unsupported { reason: "no cgroup hierarchy is mounted".to_owned() })
+    }
+
+    /// As [`Hierarchies::detect`], but up to a second old. For what is done once per task: every task adds a mount, so
+    /// that reading the table each time grows with the square of their number.
+    ///
+    /// # Errors
+    /// As [`Hierarchies::detect`].
+    pub fn recent() -> Result<Self, CgroupError> {
+        static CACHE: Mutex<Option<(Instant, Hierarchies)>> = Mutex::new(None);
+        let mut cache = CACHE.lock().unwrap_or_else(PoisonError::into_inner);
+        cached(&mut cache, Instant::now(), Self::detect)
     }
 
     /// Returns the hierarchies that the text of a `mountinfo` file names; `None` without any.
@@ -163,6 +181,19 @@ impl Hierarchies {
     }
 }
 
+fn cached(
+    cache: &mut Option<(Instant, Hierarchies)>,
+    now: Instant,
+    detect: impl FnOnce() -> Result<Hierarchies, CgroupError>,
+) -> Result<Hierarchies, CgroupError> {
+    if let Some((_, known)) = cache.as_ref().filter(|(read, _)| now.duration_since(*read) < CACHE_FOR) {
+        return Ok(known.clone());
+    }
+    let found = detect()?;
+    *cache = Some((now, found.clone()));
+    Ok(found)
+}
+
 fn is_writable(dir: &Path) -> bool {
     rustix::fs::access(dir, rustix::fs::Access::WRITE_OK).is_ok()
 }
@@ -212,6 +243,19 @@ mod tests {
         assert_eq!(obstacle(&mount("cgroup2", "rw")), None);
         let gone = obstacle("1 2 0:1 / /no/such rw - cgroup2 cgroup2 rw\n");
         assert_eq!(gone, Some("/no/such is not writable".to_owned()));
+    }
+
+    #[test]
+    fn the_mount_table_is_read_once_a_second() {
+        let unified = "31 24 0:27 / /sys/fs/cgroup rw - cgroup2 cgroup2 rw\n";
+        let (start, mut cache) = (Instant::now(), None);
+        let mut mode = |after: Duration, mounts: &str| {
+            let found = Hierarchies::from_mountinfo(mounts).expect("hierarchies");
+            cached(&mut cache, start + after, || Ok(found)).expect("hierarchies").mode()
+        };
+        assert_eq!(mode(Duration::ZERO, HYBRID), Mode::Hybrid);
+        assert_eq!(mode(CACHE_FOR / 2, unified), Mode::Hybrid);
+        assert_eq!(mode(CACHE_FOR, unified), Mode::V2);
     }
 
     #[test]
