@@ -7,6 +7,7 @@ use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
+use rustix::fs::{CWD, RenameFlags, renameat_with};
 use serde::{Deserialize, Serialize};
 
 use crate::envelope::{self, EnvelopeError};
@@ -123,8 +124,19 @@ pub(crate) fn write(state_dir: &Path, state: &State) -> Result<(), StateError> {
         envelope::encode(state).map_err(|source| StateError::Envelope { path: path.clone(), source })?;
     let temporary = state_dir.join(TEMPORARY);
     overwrite(&temporary, &bytes)
-        .and_then(|()| fs::rename(&temporary, &path))
+        .and_then(|()| replace(&temporary, &path))
         .map_err(|source| StateError::Io { path, source })
+}
+
+/// Puts a file in the place of another in one step. By an exchange where possible: ext4 answers a rename over a file by
+/// writing the new one to disk at once, which nobody needs here.
+fn replace(new: &Path, old: &Path) -> io::Result<()> {
+    if renameat_with(CWD, new, CWD, old, RenameFlags::EXCHANGE).is_err() {
+        return fs::rename(new, old);
+    }
+    // A reader may have the old state open, so it is never written over. The new one is in place either way.
+    let _ = fs::remove_file(new);
+    Ok(())
 }
 
 /// Keeps room for the next state: how a task ended is to be recorded on a disk that is full by then, too.
@@ -163,6 +175,20 @@ mod tests {
         assert_eq!(read(dir.path()).expect("read"), state);
         fs::write(dir.path().join(FILE), b"").expect("truncate");
         assert!(matches!(read(dir.path()), Err(StateError::Envelope { .. })));
+    }
+
+    #[test]
+    fn a_reader_keeps_the_state_that_it_opened() {
+        let dir = tempfile::tempdir().expect("directory");
+        let executor = ProcessId { pid: 1, start_ticks: 9 };
+        let first = State { boot_id: "a".to_owned(), executor, cgroup: None, phase: Phase::Starting };
+        write(dir.path(), &first).expect("write");
+        let mut reader = fs::File::open(dir.path().join(FILE)).expect("file");
+        write(dir.path(), &State { boot_id: "b".to_owned(), ..first.clone() }).expect("write");
+        keep_room(dir.path());
+        let mut bytes = Vec::new();
+        io::Read::read_to_end(&mut reader, &mut bytes).expect("read");
+        assert_eq!(envelope::decode::<State>(&bytes).expect("whole"), first);
     }
 
     #[test]
