@@ -56,9 +56,19 @@ unsafe extern "C" {
 
 /// Gives memory back that the calling thread's heap holds and nobody uses. mimalloc does so by itself only with what a
 /// thread both allocates and frees.
-pub(crate) fn give_back() {
+pub(crate) fn collect_heap(at_once: bool) {
     if !is_executor() {
-        mi_collect(false);
+        mi_collect(at_once);
+    }
+}
+
+/// Unmaps the pages of the program's code and constants; the kernel maps again those that are used.
+pub(crate) fn unmap_program() {
+    for range in nomadctl::program_mappings() {
+        let start = std::ptr::without_provenance_mut::<libc::c_void>(range.start);
+        // SAFETY: the mapping lasts as long as the process, is read-only and has no page that differs from the file, so
+        // that every address reads the same afterwards. When the call fails, the pages stay.
+        unsafe { libc::madvise(start, range.len(), libc::MADV_DONTNEED) };
     }
 }
 

@@ -1,34 +1,160 @@
 //! Clean-up that threads of a runtime do before they wait for work.
 //!
 //! Purpose: an allocator keeps what one thread allocated and another freed until the first one looks. After a crowd of
-//! clients has gone, nobody would look for a long time.
+//! clients has gone, nobody would look for a long time. And most of a small agent's resident memory is code that ran
+//! once: the kernel maps 64 KiB around every page that is touched, and leaves them mapped.
+//! Limits: pages of the program stay in the page cache, and are mapped again when they are needed.
 
 use std::cell::Cell;
+use std::fs;
+use std::ops::Range;
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
-/// Time between two looks of a thread: each walks through its heap, which takes a millisecond for a gigabyte.
-const EVERY: Duration = Duration::from_secs(10);
+use rustix::time::{ClockId, clock_gettime};
 
-static TIDY: OnceLock<fn()> = OnceLock::new();
+use crate::PROGRAM;
 
-thread_local! {
-    static LAST: Cell<Option<Instant>> = const { Cell::new(None) };
+/// Time between two looks of a thread at its heap: each walks through it, which takes a millisecond for a gigabyte.
+const HEAP_EVERY: Duration = Duration::from_secs(10);
+/// Time between two looks of a thread at the pages of the program.
+const PROGRAM_EVERY: Duration = Duration::from_secs(2);
+/// A process is idle when it uses less than one part in so many of a core.
+const IDLE_PARTS: u32 = 10;
+/// Mapped pages of files that are left alone, in KiB: an idle agent keeps touching 13 MB of them.
+const WORKING_SET_KIB: u64 = 16 << 10;
+
+/// The ways to give memory back, which need unsafe code.
+#[derive(Clone, Copy, Debug)]
+pub struct Cleanup {
+    /// Collects the heap of the calling thread; with `true` the system gets the memory at once.
+    pub collect_heap: fn(bool),
+    /// Unmaps the pages of [`program_mappings`].
+    pub unmap_program: fn(),
 }
 
-/// Has threads that wait for work call `tidy` now and then. The first call counts.
-pub fn when_idle(tidy: fn()) {
+static CLEANUP: OnceLock<Cleanup> = OnceLock::new();
+
+thread_local! {
+    static HEAP_LOOK: Cell<Option<Instant>> = const { Cell::new(None) };
+    /// With the processor time that the process had used by then.
+    static PROGRAM_LOOK: Cell<Option<(Instant, Duration)>> = const { Cell::new(None) };
+}
+
+/// Has threads that wait for work clean up now and then. The first call counts.
+pub fn when_idle(cleanup: Cleanup) {
     // A second caller would want the same.
-    let _ = TIDY.set(tidy);
+    let _ = CLEANUP.set(cleanup);
+}
+
+/// Called by the main thread before it hands over to a runtime: nobody else can give back what it has freed.
+pub(crate) fn before_runtime() {
+    if let Some(cleanup) = CLEANUP.get() {
+        (cleanup.collect_heap)(true);
+    }
 }
 
 /// Called by a thread that is about to wait.
 pub(crate) fn about_to_wait() {
-    let Some(tidy) = TIDY.get() else { return };
+    let Some(cleanup) = CLEANUP.get() else { return };
     let now = Instant::now();
-    let due = LAST.get().is_none_or(|last| now.duration_since(last) >= EVERY);
-    if due {
-        LAST.set(Some(now));
-        tidy();
+    if HEAP_LOOK.get().is_none_or(|last| now.duration_since(last) >= HEAP_EVERY) {
+        HEAP_LOOK.set(Some(now));
+        (cleanup.collect_heap)(false);
+    }
+    if has_been_idle(now) && is_mostly_files(&fs::read_to_string("/proc/self/status").unwrap_or_default()) {
+        (cleanup.unmap_program)();
+    }
+}
+
+/// Returns whether a look is due, and the process has done next to nothing since this thread's last one.
+fn has_been_idle(now: Instant) -> bool {
+    let last = PROGRAM_LOOK.get();
+    if last.is_some_and(|(at, _)| now.duration_since(at) < PROGRAM_EVERY) {
+        return false;
+    }
+    let used = Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).unwrap_or_default();
+    PROGRAM_LOOK.set(Some((now, used)));
+    last.is_some_and(|(at, before)| used.saturating_sub(before) < now.duration_since(at) / IDLE_PARTS)
+}
+
+/// Returns whether unmapping is worth the page faults that follow. It is not for a server with a large state.
+fn is_mostly_files(status: &str) -> bool {
+    match (kibibytes(status.lines(), "RssFile:"), kibibytes(status.lines(), "RssAnon:")) {
+        (Some(files), Some(own)) => files > WORKING_SET_KIB.max(own),
+        _ => false,
+    }
+}
+
+/// Returns the addresses at which the code and the constants of this program are mapped, if they are read-only and every
+/// page is the file's. A debugger or a packer leaves pages that are not.
+#[must_use]
+pub fn program_mappings() -> Vec<Range<usize>> {
+    let smaps = fs::read("/proc/self/smaps").unwrap_or_default();
+    let smaps = String::from_utf8_lossy(&smaps);
+    let addresses = [(program_mappings as *const ()).addr(), PROGRAM.as_ptr().addr()];
+    addresses.into_iter().filter_map(|address| unchanged_mapping(&smaps, address)).collect()
+}
+
+/// Returns the mapping of `smaps` that holds `address`, if it is read-only and has no pages of its own.
+fn unchanged_mapping(smaps: &str, address: usize) -> Option<Range<usize>> {
+    let mut lines = smaps.lines();
+    let (range, rights) =
+        lines.find_map(|line| mapping(line).filter(|(range, _)| range.contains(&address)))?;
+    let fields = lines.take_while(|line| mapping(line).is_none());
+    let is_zero = |name: &str| kibibytes(fields.clone(), name) == Some(0);
+    (!rights.contains('w') && is_zero("Anonymous:") && is_zero("Swap:")).then_some(range)
+}
+
+/// Reads addresses and rights from the first line of a mapping.
+fn mapping(line: &str) -> Option<(Range<usize>, &str)> {
+    let mut words = line.split(' ');
+    let (start, end) = words.next()?.split_once('-')?;
+    let (start, end) = (usize::from_str_radix(start, 16).ok()?, usize::from_str_radix(end, 16).ok()?);
+    Some((start..end, words.next()?))
+}
+
+/// Reads the amount of a line such as `Swap: 12 kB`.
+fn kibibytes<'a>(mut lines: impl Iterator<Item = &'a str>, name: &str) -> Option<u64> {
+    lines.find_map(|line| line.strip_prefix(name))?.split_whitespace().next()?.parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_small_process_with_much_mapped_code_unmaps_it() {
+        let unmaps =
+            |own: u32, files: u32| is_mostly_files(&format!("RssAnon:\t {own} kB\nRssFile:\t {files} kB\n"));
+        assert!(unmaps(6_000, 38_000));
+        assert!(!unmaps(6_000, 13_000), "it would be mapped again at once");
+        assert!(!unmaps(500_000, 38_000), "it would make no difference");
+        assert!(!is_mostly_files(""));
+    }
+
+    #[test]
+    fn a_mapping_that_may_differ_from_its_file_is_left_alone() {
+        let entry = |range: &str, rights: &str, own: u32, swapped: u32| {
+            format!("{range} {rights} 00000000 fe:00 7 /bin/a-b\nAnonymous: {own} kB\nSwap: {swapped} kB\n")
+        };
+        let smaps = [
+            entry("1000-2000", "r-xp", 4, 0),
+            entry("2000-3000", "r-xp", 0, 4),
+            entry("3000-4000", "rw-p", 0, 0),
+            "4000-5000 r--p 00000000 fe:00 7 /bin/a-b\n".to_owned(),
+            entry("5000-a000", "r-xp", 0, 0),
+        ]
+        .concat();
+        for address in [0x1000, 0x2000, 0x3000, 0x4000, 0xa000] {
+            assert_eq!(unchanged_mapping(&smaps, address), None, "{address:x}");
+        }
+        assert_eq!(unchanged_mapping(&smaps, 0x5008), Some(0x5000..0xa000));
+    }
+
+    #[test]
+    fn the_code_of_this_program_is_found() {
+        let code = (about_to_wait as *const ()).addr();
+        assert!(program_mappings().iter().any(|range| range.contains(&code)));
     }
 }

@@ -27,7 +27,7 @@ mod ui;
 pub use commands::show;
 pub use environment::Environment;
 pub use error::{CommandError, CommandResult, ErrorKind, Exit};
-pub use idle::when_idle;
+pub use idle::{Cleanup, program_mappings, when_idle};
 pub use run::{Invocation, NOMAD, run};
 pub use ui::{Captured, Ui};
 

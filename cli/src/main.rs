@@ -8,7 +8,7 @@ mod allocator;
 
 use std::process::ExitCode;
 
-use nomadctl::{Invocation, Ui};
+use nomadctl::{Cleanup, Invocation, Ui};
 
 fn main() -> ExitCode {
     if executor::is_executor(std::env::args_os()) {
@@ -17,7 +17,10 @@ fn main() -> ExitCode {
     if artifact::is_getter(std::env::args_os()) {
         return exit_code(artifact::main());
     }
-    nomadctl::when_idle(allocator::give_back);
+    nomadctl::when_idle(Cleanup {
+        collect_heap: allocator::collect_heap,
+        unmap_program: allocator::unmap_program,
+    });
     exit_code(nomadctl::run(&Invocation::from_process(), &Ui::standard()))
 }
 

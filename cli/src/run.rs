@@ -80,7 +80,7 @@ pub fn run(invocation: &Invocation, ui: &Ui) -> i32 {
             ui.print(&named(invocation, &help::group(&path.join(" "), walk(&root, &path))));
             code
         }
-        CommandMatch::Leaf { path, words } => leaf(invocation, ui, &root, &path, words),
+        CommandMatch::Leaf { path, words } => leaf(invocation, ui, root, &path, words),
     }
 }
 
@@ -195,8 +195,8 @@ fn explained(invocation: &Invocation, ui: &Ui, root: &clap::Command, words: &[St
     0
 }
 
-fn leaf(invocation: &Invocation, ui: &Ui, root: &clap::Command, path: &[&str], words: &[String]) -> i32 {
-    let command = walk(root, path);
+fn leaf(invocation: &Invocation, ui: &Ui, root: clap::Command, path: &[&str], words: &[String]) -> i32 {
+    let command = walk(&root, path);
     let name = path.join(" ");
     let usage_code = if matches!(path, ["job", "plan"] | ["plan"]) { 255 } else { 1 };
     let ours = matches!(path, ["explain" | "whatif", ..]);
@@ -223,7 +223,8 @@ fn leaf(invocation: &Invocation, ui: &Ui, root: &clap::Command, path: &[&str], w
         return usage_code;
     }
     let all = [PROGRAM].iter().chain(path).map(|&word| word.to_owned()).chain(flags);
-    let matches = Cli::command().try_get_matches_from(all);
+    // The tree of all commands takes megabytes: it is gone before a command runs, which an agent does for months.
+    let matches = root.try_get_matches_from(all);
     match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => execute(invocation, ui, cli),
         Err(error) => {

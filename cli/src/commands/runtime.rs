@@ -12,6 +12,7 @@ pub(super) fn one_thread() -> Result<tokio::runtime::Runtime, CommandError> {
 
 /// A runtime with a thread for each core.
 pub(super) fn many_threads() -> Result<tokio::runtime::Runtime, CommandError> {
+    crate::idle::before_runtime();
     tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .on_thread_park(crate::idle::about_to_wait)

@@ -73,7 +73,7 @@ fn sections() -> [Section; 5] {
             measure: |binary, rows| ready(binary, DEFAULT, rows),
         },
         Section {
-            rows: vec![megabytes("resident, 1 server and 1 client").goal(30.0).nomad(121.0)],
+            rows: vec![megabytes("resident, 1 server and 1 client").goal(25.0).nomad(121.0)],
             measure: |binary, rows| idle(binary, SMALL, rows),
         },
         Section {
@@ -82,7 +82,7 @@ fn sections() -> [Section; 5] {
         },
         Section {
             rows: vec![
-                seconds("100 sleep tasks running").goal(0.5).nomad(6.8),
+                seconds("100 sleep tasks running").goal(0.25).nomad(6.8),
                 megabytes("each executor, PSS").goal(0.5).nomad(14.5),
                 megabytes("each executor, USS"),
             ],
