@@ -12,8 +12,8 @@ use quinn::crypto::rustls::QuicServerConfig;
 
 use super::Faults;
 use super::accept::Listener;
-use super::faults::FaultySocket;
-use super::gate::{Gate, GatedSocket};
+use super::gate::Gate;
+use super::socket::FilteredSocket;
 use super::{newcomer, reset, socket, transport};
 use crate::limit::Limits;
 use crate::regions::Regions;
@@ -211,13 +211,8 @@ fn open(
     let socket = socket::bind(addr).map_err(failed)?;
     let bound = socket.local_addr().map_err(failed)?;
     let runtime = Arc::new(quinn::TokioRuntime);
-    let mut socket = runtime.wrap_udp_socket(socket).map_err(failed)?;
-    if let Some(faults) = &config.faults {
-        socket = Arc::new(FaultySocket::new(socket, faults.clone()));
-    }
-    if let Some(gate) = gate {
-        socket = Arc::new(GatedSocket { socket, gate });
-    }
+    let socket = runtime.wrap_udp_socket(socket).map_err(failed)?;
+    let socket = Arc::new(FilteredSocket::new(socket, config.faults.clone(), gate));
     let settings = reset::endpoint_config(credentials, bound);
     let quic = quinn::Endpoint::new_with_abstract_socket(settings, server, socket, runtime);
     Ok((quic.map_err(failed)?, bound))

@@ -6,16 +6,14 @@
 //! further ones are lost.
 
 use std::collections::BTreeSet;
-use std::io::{self, IoSliceMut};
+use std::io;
 use std::net::SocketAddr;
-use std::pin::Pin;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, PoisonError, RwLock};
-use std::task::{Context, Poll};
 use std::time::Duration;
 
-use quinn::udp::{RecvMeta, Transmit};
-use quinn::{AsyncUdpSocket, UdpPoller};
+use quinn::AsyncUdpSocket;
+use quinn::udp::Transmit;
 
 /// Packets under way late.
 const LATE: usize = 16_384;
@@ -63,17 +61,28 @@ impl Faults {
     }
 }
 
-/// A socket whose packets meet [`Faults`].
+/// Sends the packets of one socket as its [`Faults`] allow.
 #[derive(Debug)]
-pub(super) struct FaultySocket {
-    pub(super) socket: Arc<dyn AsyncUdpSocket>,
-    pub(super) faults: Faults,
+pub(super) struct FaultySender {
+    socket: Arc<dyn AsyncUdpSocket>,
+    faults: Faults,
     late: Arc<AtomicUsize>,
 }
 
-impl FaultySocket {
-    pub(super) fn new(socket: Arc<dyn AsyncUdpSocket>, faults: Faults) -> FaultySocket {
-        FaultySocket { socket, faults, late: Arc::default() }
+impl FaultySender {
+    pub(super) fn new(socket: Arc<dyn AsyncUdpSocket>, faults: Faults) -> FaultySender {
+        FaultySender { socket, faults, late: Arc::default() }
+    }
+
+    pub(super) fn try_send(&self, transmit: &Transmit<'_>) -> io::Result<()> {
+        match self.faults.fate(&transmit.destination) {
+            None => Ok(()),
+            Some(Duration::ZERO) => self.socket.try_send(transmit),
+            Some(delay) => {
+                self.send_late(transmit, delay);
+                Ok(())
+            }
+        }
     }
 
     fn send_late(&self, transmit: &Transmit<'_>, delay: Duration) {
@@ -91,47 +100,5 @@ impl FaultySocket {
             let _ = socket.try_send(&transmit);
             late.fetch_sub(1, Ordering::Relaxed);
         });
-    }
-}
-
-impl AsyncUdpSocket for FaultySocket {
-    fn create_io_poller(self: Arc<Self>) -> Pin<Box<dyn UdpPoller>> {
-        self.socket.clone().create_io_poller()
-    }
-
-    fn try_send(&self, transmit: &Transmit<'_>) -> io::Result<()> {
-        match self.faults.fate(&transmit.destination) {
-            None => Ok(()),
-            Some(Duration::ZERO) => self.socket.try_send(transmit),
-            Some(delay) => {
-                self.send_late(transmit, delay);
-                Ok(())
-            }
-        }
-    }
-
-    fn poll_recv(
-        &self,
-        cx: &mut Context<'_>,
-        bufs: &mut [IoSliceMut<'_>],
-        meta: &mut [RecvMeta],
-    ) -> Poll<io::Result<usize>> {
-        self.socket.poll_recv(cx, bufs, meta)
-    }
-
-    fn local_addr(&self) -> io::Result<SocketAddr> {
-        self.socket.local_addr()
-    }
-
-    fn max_transmit_segments(&self) -> usize {
-        self.socket.max_transmit_segments()
-    }
-
-    fn max_receive_segments(&self) -> usize {
-        self.socket.max_receive_segments()
-    }
-
-    fn may_fragment(&self) -> bool {
-        self.socket.may_fragment()
     }
 }

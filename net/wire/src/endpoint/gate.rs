@@ -8,15 +8,12 @@
 //! Limits: [`MAX_SERVERS`] addresses; a server behind address translation is known only after its first connection.
 
 use std::collections::BTreeSet;
-use std::io::{self, IoSliceMut};
+use std::io::IoSliceMut;
 use std::net::{IpAddr, SocketAddr};
-use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
-use quinn::udp::{RecvMeta, Transmit};
-use quinn::{AsyncUdpSocket, UdpPoller};
+use quinn::udp::RecvMeta;
 
 use super::queue::LATE;
 use super::reset::ID_BYTES;
@@ -74,6 +71,19 @@ impl Gate {
         self.state().is_crowded = is_crowded;
     }
 
+    /// Empties the datagrams that are not let through, among the first `count` that a read has put into `bufs`.
+    pub(super) fn filter(&self, bufs: &[IoSliceMut<'_>], meta: &mut [RecvMeta], count: usize) {
+        if self.read(count < bufs.len(), Instant::now()) {
+            for (buf, meta) in bufs.iter().zip(meta).take(count) {
+                // The kernel may have joined datagrams of one sender.
+                let are_first = buf[..meta.len].chunks(meta.stride.max(1)).all(is_first);
+                if are_first && !self.is_server(meta.addr) {
+                    meta.len = 0;
+                }
+            }
+        }
+    }
+
     /// Notes a read of the socket, and returns whether new connections are dropped.
     fn read(&self, is_empty: bool, now: Instant) -> bool {
         let mut state = self.state();
@@ -92,64 +102,12 @@ fn is_first(datagram: &[u8]) -> bool {
     matches!(datagram, [flags, _, _, _, _, id, ..] if *flags & 0xb0 == 0x80 && usize::from(*id) != ID_BYTES)
 }
 
-/// A socket whose packets pass a [`Gate`].
-#[derive(Debug)]
-pub(super) struct GatedSocket {
-    pub(super) socket: Arc<dyn AsyncUdpSocket>,
-    pub(super) gate: Gate,
-}
-
-impl AsyncUdpSocket for GatedSocket {
-    fn create_io_poller(self: Arc<Self>) -> Pin<Box<dyn UdpPoller>> {
-        self.socket.clone().create_io_poller()
-    }
-
-    fn try_send(&self, transmit: &Transmit<'_>) -> io::Result<()> {
-        self.socket.try_send(transmit)
-    }
-
-    fn poll_recv(
-        &self,
-        cx: &mut Context<'_>,
-        bufs: &mut [IoSliceMut<'_>],
-        meta: &mut [RecvMeta],
-    ) -> Poll<io::Result<usize>> {
-        let polled = self.socket.poll_recv(cx, bufs, meta);
-        let count = if let Poll::Ready(Ok(count)) = &polled { *count } else { 0 };
-        if self.gate.read(count < bufs.len(), Instant::now()) {
-            for (buf, meta) in bufs.iter().zip(meta.iter_mut()).take(count) {
-                // The kernel may have joined datagrams of one sender.
-                let are_first = buf[..meta.len].chunks(meta.stride.max(1)).all(is_first);
-                if are_first && !self.gate.is_server(meta.addr) {
-                    meta.len = 0;
-                }
-            }
-        }
-        polled
-    }
-
-    fn local_addr(&self) -> io::Result<SocketAddr> {
-        self.socket.local_addr()
-    }
-
-    fn max_transmit_segments(&self) -> usize {
-        self.socket.max_transmit_segments()
-    }
-
-    fn max_receive_segments(&self) -> usize {
-        self.socket.max_receive_segments()
-    }
-
-    fn may_fragment(&self) -> bool {
-        self.socket.may_fragment()
-    }
-}
-
 #[cfg(test)]
 mod tests {
-    use quinn::Runtime as _;
+    use quinn::{AsyncUdpSocket as _, Runtime as _};
 
     use super::*;
+    use crate::endpoint::socket::FilteredSocket;
 
     #[test]
     fn new_connections_are_dropped_while_the_socket_has_not_been_empty_for_long() {
@@ -169,7 +127,7 @@ mod tests {
         gate.note(client.local_addr().unwrap(), Alpn::Client);
         gate.note(server.local_addr().unwrap(), Alpn::Raft);
         let socket = quinn::TokioRuntime.wrap_udp_socket(bind()).unwrap();
-        let socket = GatedSocket { socket, gate: gate.clone() };
+        let socket = FilteredSocket::new(socket, None, Some(gate.clone()));
         let first: [u8; 6] = [0xc3, 0, 0, 0, 1, 20];
         let (answer, established) = ([0xc3, 0, 0, 0, 1, 8], [0x43, 0, 0, 0, 1, 20]);
         for (is_crowded, from, datagram, passes) in [

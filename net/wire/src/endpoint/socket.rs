@@ -1,13 +1,22 @@
 //! The UDP socket.
 //!
-//! Purpose: bind it with receive and send buffers that hold the handshakes of thousands of agents at once.
+//! Purpose: bind it with receive and send buffers that hold the handshakes of thousands of agents at once. What it
+//! reads may pass a [`Gate`], and what it sends may meet [`Faults`].
 //! Limits: asks for 16 MiB with the privileged option, then within the system's limit; a smaller buffer is no
 //! error, only slower under a storm of handshakes.
 
-use std::io;
+use std::io::{self, IoSliceMut};
 use std::net::{SocketAddr, UdpSocket};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
 
+use quinn::udp::{RecvMeta, Transmit};
+use quinn::{AsyncUdpSocket, UdpPoller};
 use socket2::{Domain, Protocol, Socket, Type};
+
+use super::faults::{Faults, FaultySender};
+use super::gate::Gate;
 
 /// Wanted size of each kernel buffer in bytes.
 const KERNEL_BUFFER: usize = 16 << 20;
@@ -27,4 +36,66 @@ pub(super) fn bind(addr: SocketAddr) -> io::Result<UdpSocket> {
     }
     socket.bind(&addr.into())?;
     Ok(socket.into())
+}
+
+/// A socket that may drop packets in either direction.
+#[derive(Debug)]
+pub(super) struct FilteredSocket {
+    socket: Arc<dyn AsyncUdpSocket>,
+    faulty: Option<FaultySender>,
+    gate: Option<Gate>,
+}
+
+impl FilteredSocket {
+    pub(super) fn new(
+        socket: Arc<dyn AsyncUdpSocket>,
+        faults: Option<Faults>,
+        gate: Option<Gate>,
+    ) -> FilteredSocket {
+        let faulty = faults.map(|faults| FaultySender::new(socket.clone(), faults));
+        FilteredSocket { socket, faulty, gate }
+    }
+}
+
+impl AsyncUdpSocket for FilteredSocket {
+    fn create_io_poller(self: Arc<Self>) -> Pin<Box<dyn UdpPoller>> {
+        self.socket.clone().create_io_poller()
+    }
+
+    fn try_send(&self, transmit: &Transmit<'_>) -> io::Result<()> {
+        match &self.faulty {
+            Some(faulty) => faulty.try_send(transmit),
+            None => self.socket.try_send(transmit),
+        }
+    }
+
+    fn poll_recv(
+        &self,
+        cx: &mut Context<'_>,
+        bufs: &mut [IoSliceMut<'_>],
+        meta: &mut [RecvMeta],
+    ) -> Poll<io::Result<usize>> {
+        let polled = self.socket.poll_recv(cx, bufs, meta);
+        if let Some(gate) = &self.gate {
+            let count = if let Poll::Ready(Ok(count)) = &polled { *count } else { 0 };
+            gate.filter(bufs, meta, count);
+        }
+        polled
+    }
+
+    fn local_addr(&self) -> io::Result<SocketAddr> {
+        self.socket.local_addr()
+    }
+
+    fn max_transmit_segments(&self) -> usize {
+        self.socket.max_transmit_segments()
+    }
+
+    fn max_receive_segments(&self) -> usize {
+        self.socket.max_receive_segments()
+    }
+
+    fn may_fragment(&self) -> bool {
+        self.socket.may_fragment()
+    }
 }
