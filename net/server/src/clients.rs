@@ -213,8 +213,7 @@ impl Clients {
     }
 }
 
-/// What the handler of one client's connection needs.
-#[derive(Clone)]
+/// What the handlers of all clients' connections share.
 pub(crate) struct ClientContext {
     pub(crate) clients: Arc<Clients>,
     pub(crate) store: Arc<Store>,
@@ -224,7 +223,7 @@ pub(crate) struct ClientContext {
 }
 
 /// Serves one client until its connection ends.
-pub(crate) async fn serve(connection: Connection<wire::Client>, context: ClientContext) {
+pub(crate) async fn serve(connection: Connection<wire::Client>, context: Arc<ClientContext>) {
     let session = Arc::new(Session { connection: connection.clone(), context, registered: Mutex::new(None) });
     wire::frame::serve::<ToServer, Session>(connection, CLIENT_FRAME, Arc::clone(&session)).await;
     if let Some(registered) = session.registered() {
@@ -259,7 +258,7 @@ fn no_common_version(known: &RangeInclusive<u16>) -> Option<String> {
 /// One client's connection. Its node id is fixed by the first registration.
 struct Session {
     connection: Connection<wire::Client>,
-    context: ClientContext,
+    context: Arc<ClientContext>,
     registered: Mutex<Option<Registered>>,
 }
 
@@ -427,7 +426,7 @@ impl Session {
             // In this order: the snapshot holds what was noted.
             let dirty = registered.wake.dirty().take();
             if let Some(push) = watch.next(&self.context.store.snapshot(), registered.node, &dirty) {
-                send_push(answer, push, registered.version)
+                Box::pin(send_push(answer, push, registered.version))
                     .await
                     .map_err(|error| Refusal::new(500, error.to_string()))?;
             }

@@ -45,7 +45,7 @@ pub(crate) struct Inner {
     pub(crate) inputs: Inputs,
     pub(crate) events: Arc<EventLog>,
     pub(crate) watchers: Arc<Watchers>,
-    pub(crate) context: ClientContext,
+    pub(crate) context: Arc<ClientContext>,
     pub(crate) pool: Arc<WorkerPool>,
     pub(crate) started: Timestamp,
     pub(crate) leading: watch::Receiver<bool>,

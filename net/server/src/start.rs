@@ -107,7 +107,7 @@ impl Server {
         };
         let (health, seen_health) = watch::channel(GroupHealth::default());
         let calls = Calls::new(consensus.clone(), local.clone(), endpoint, region.clone());
-        let context = client_context(&config, &calls, &watchers);
+        let context = Arc::new(client_context(&config, &calls, &watchers));
         let shell = Shell {
             consensus: consensus.clone(),
             store: Arc::clone(&store),

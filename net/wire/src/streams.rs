@@ -1,7 +1,7 @@
 //! Limits on the number of streams of a peer.
 //!
 //! Purpose: QUIC keeps room for every stream that the peer may open, about 80 bytes each: 1,024 of them would
-//! make an idle connection cost 115 KB instead of 35 KB. A connection therefore starts with room for a few and
+//! add 80 KB to an idle connection. A connection therefore starts with room for a few and
 //! gets more as soon as half of it is used.
 //! Limits: from [`FIRST`] to the endpoint's `max_streams`, doubling; room once given is not taken back.
 
@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use quinn::VarInt;
 
 /// Streams that a peer may open at first.
-pub(crate) const FIRST: u32 = 32;
+pub(crate) const FIRST: u32 = 8;
 
 /// The streams of one connection that the peer has opened or may open.
 #[derive(Debug)]
@@ -61,7 +61,7 @@ mod tests {
             streams.push(stream);
             grants.extend(granted.map(|granted| (count, granted.into_inner())));
         }
-        assert_eq!(grants, [(16, 64), (32, 100)]);
+        assert_eq!(grants, [(4, 16), (8, 32), (16, 64), (32, 100)]);
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! QUIC transport settings.
 //!
 //! Purpose: windows and timers of a connection. Windows are caps, not allocations: an idle connection costs its
-//! TLS and QUIC state only (about 35 KB on each side).
+//! TLS and QUIC state only (about 30 KB on each side, two thirds of it in quinn's connection and its queue of events).
 //! Limits: memory that one peer can make this side hold is `RECEIVE_WINDOW` + `DATAGRAM_BUFFER` bytes, and
 //! `SEND_WINDOW` bytes of answers that it does not acknowledge.
 
@@ -22,8 +22,8 @@ const RECEIVE_WINDOW: u32 = 8 << 20;
 const SEND_WINDOW: u64 = 8 << 20;
 /// Bytes of received datagrams kept for one connection; gossip messages have 1,100 bytes at most.
 const DATAGRAM_BUFFER: usize = 256 << 10;
-/// Unidirectional streams that a peer may hold open: one carries the hello.
-const UNI_STREAMS: u32 = 4;
+/// Unidirectional streams that a peer may hold open: the one of the hello.
+const UNI_STREAMS: u32 = 1;
 /// How much larger a packet has to become to be worth a further probe. With half of what Ethernet has above the smallest
 /// packet, its size is tried first and settles the search; smaller steps cost each new connection a dozen packets.
 const PACKET_STEP: u16 = 127;

@@ -102,7 +102,8 @@ where
             stream = connection.accept_stream() => {
                 let Some((send, recv, open)) = stream else { return };
                 let stopped = send.stopped();
-                let exchange = exchange(send, recv);
+                // On the heap: the task would keep room for it twice, for as long as a client watches.
+                let exchange = Box::pin(exchange(send, recv));
                 running.spawn(async move {
                     let _open = open;
                     tokio::select! {
