@@ -153,6 +153,9 @@ impl Clients {
                 one.connection.close(FORGOTTEN);
                 continue;
             }
+            if !one.connection.was_active() {
+                continue;
+            }
             let heard = one.connection.signs_of_life();
             if std::mem::replace(&mut one.heard, heard) != heard {
                 alive.push(*node);

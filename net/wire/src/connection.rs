@@ -16,7 +16,7 @@ use quinn::{RecvStream, SendStream};
 use rustls_pki_types::CertificateDer;
 
 use crate::ca::{CertInfo, Presented};
-use crate::endpoint::{Newcomer, Turn};
+use crate::endpoint::{Activity, Newcomer, Turn};
 use crate::limit::Permit;
 use crate::streams::{Allowance, OpenStream};
 use crate::{Alpn, Client, Gossip, Http, Peer, PeerIdentity, Protocol, Raft};
@@ -35,6 +35,8 @@ pub struct Connection<P: Protocol> {
     permit: Option<Arc<Permit>>,
     /// Keeps the next newcomer waiting until this one has settled.
     turn: Option<Turn>,
+    /// Only a server has it, for the connection of a client.
+    activity: Option<Activity>,
     protocol: PhantomData<fn() -> P>,
 }
 
@@ -46,6 +48,7 @@ impl<P: Protocol> Clone for Connection<P> {
             allowance: self.allowance.clone(),
             permit: self.permit.clone(),
             turn: self.turn.clone(),
+            activity: self.activity.clone(),
             protocol: PhantomData,
         }
     }
@@ -65,7 +68,15 @@ impl<P: Protocol> Connection<P> {
     /// Wraps a connection after `admission` has let the peer in.
     pub(crate) fn new(quic: quinn::Connection, peer: PeerIdentity, max_streams: u32) -> Connection<P> {
         let allowance = Arc::new(Allowance::new(max_streams));
-        Connection { quic, peer: Arc::new(peer), allowance, permit: None, turn: None, protocol: PhantomData }
+        Connection {
+            quic,
+            peer: Arc::new(peer),
+            allowance,
+            permit: None,
+            turn: None,
+            activity: None,
+            protocol: PhantomData,
+        }
     }
 
     /// The same connection, counted until its end.
@@ -149,6 +160,12 @@ impl Connection<Client> {
             turn.end();
         }
     }
+
+    /// Tells whether [`Self::signs_of_life`] may have changed since the last call, at a fraction of its cost. One caller only.
+    #[must_use]
+    pub fn was_active(&self) -> bool {
+        self.activity.as_ref().is_none_or(Activity::take)
+    }
 }
 
 impl Connection<Gossip> {
@@ -195,13 +212,14 @@ impl Accepted {
         max_streams: u32,
         permit: Permit,
         turn: Turn,
+        activity: Activity,
     ) -> Accepted {
         match alpn {
             Alpn::Raft => Accepted::Raft(Connection::new(quic, peer, max_streams).counted(permit)),
             Alpn::Peer => Accepted::Peer(Connection::new(quic, peer, max_streams).counted(permit)),
             Alpn::Client => {
                 let connection = Connection::new(quic, peer, max_streams).counted(permit);
-                Accepted::Client(Connection { turn: Some(turn), ..connection })
+                Accepted::Client(Connection { turn: Some(turn), activity: Some(activity), ..connection })
             }
             Alpn::Gossip => Accepted::Gossip(Connection::new(quic, peer, max_streams).counted(permit)),
             Alpn::Http => Accepted::Http(Connection::new(quic, peer, max_streams).counted(permit)),

@@ -15,7 +15,7 @@ use super::bind::Secrets;
 use super::gate::Gate;
 use super::hello;
 use super::queue::{Queue, Turn};
-use super::{Endpoint, Newcomer};
+use super::{Activity, Endpoint, Newcomer};
 use crate::connection::CLOSE_REFUSED;
 use crate::limit::{Counter, Permit};
 use crate::{Accepted, AdmissionError, Alpn, IdentityError, PeerIdentity, admit};
@@ -102,9 +102,12 @@ impl Listener {
         let gate = self.endpoint.gate.clone();
         self.handshakes.spawn(async move {
             turn.begin(gate.behind(Instant::now())).await;
-            let connection = tokio::time::timeout(limit, incoming).await;
+            let activity = Activity::default();
+            let connection = tokio::time::timeout(limit, activity.accept(incoming)).await;
             let accepted = match connection {
-                Ok(connection) => greet(connection, &secrets, &gate, max_streams, permit, turn).await,
+                Ok(connection) => {
+                    greet(connection, &secrets, &gate, max_streams, permit, turn, activity).await
+                }
                 Err(_) => Err(RejectError::Slow),
             };
             accepted.inspect_err(|error| log_rejected(addr, error, secrets.is_provisional)).ok()
@@ -120,6 +123,7 @@ async fn greet(
     max_streams: u32,
     permit: Permit,
     turn: Turn,
+    activity: Activity,
 ) -> Result<Accepted, RejectError> {
     let connection = connection?;
     if Newcomer::is_one(&connection) {
@@ -130,7 +134,7 @@ async fn greet(
             gate.note(connection.remote_address(), alpn);
             hello::send(&connection).await?;
             turn.limit();
-            Ok(Accepted::new(alpn, connection, peer, max_streams, permit, turn))
+            Ok(Accepted::new(alpn, connection, peer, max_streams, permit, turn, activity))
         }
         Err(error) => {
             connection.close(CLOSE_REFUSED.into(), error.to_string().as_bytes());

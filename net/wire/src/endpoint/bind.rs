@@ -13,6 +13,7 @@ use quinn::crypto::rustls::QuicServerConfig;
 use super::Faults;
 use super::accept::Listener;
 use super::gate::Gate;
+use super::runtime::QuicRuntime;
 use super::socket::FilteredSocket;
 use super::{newcomer, reset, socket, transport};
 use crate::limit::Limits;
@@ -210,7 +211,7 @@ fn open(
     let failed = |source| BindError::Socket { addr, source };
     let socket = socket::bind(addr).map_err(failed)?;
     let bound = socket.local_addr().map_err(failed)?;
-    let runtime = Arc::new(quinn::TokioRuntime);
+    let runtime = Arc::new(QuicRuntime);
     let socket = runtime.wrap_udp_socket(socket).map_err(failed)?;
     let socket = Arc::new(FilteredSocket::new(socket, config.faults.clone(), gate));
     let settings = reset::endpoint_config(credentials, bound);

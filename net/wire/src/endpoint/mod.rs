@@ -14,6 +14,7 @@ mod hello;
 mod newcomer;
 mod queue;
 mod reset;
+mod runtime;
 mod socket;
 mod transport;
 
@@ -25,3 +26,4 @@ pub(crate) use hello::VERSION;
 pub(crate) use newcomer::ADMISSION;
 pub use newcomer::{AskError, Newcomer, Stranger};
 pub(crate) use queue::Turn;
+pub(crate) use runtime::Activity;

@@ -12,6 +12,7 @@ use quinn::crypto::rustls::{QuicClientConfig, QuicServerConfig};
 use quinn::{AckFrequencyConfig, IdleTimeout, MtuDiscoveryConfig, TransportConfig, VarInt};
 
 use super::EndpointConfig;
+use super::runtime::GRID;
 use crate::{Alpn, streams};
 
 /// Unread bytes that a peer may send on one stream.
@@ -66,7 +67,8 @@ fn timers(alpn: Alpn) -> (Duration, Duration) {
     match alpn {
         Alpn::Raft | Alpn::Peer | Alpn::Http => (Duration::from_millis(500), Duration::from_secs(2)),
         // Servers count a client's pings to know that it is alive: one that is lost is repeated before the next is due.
-        Alpn::Client => (Duration::from_millis(1_600), Duration::from_secs(5)),
+        // The timer may be late by a step of the grid.
+        Alpn::Client => (Duration::from_millis(1_600).saturating_sub(GRID), Duration::from_secs(5)),
         // Probes say who is alive; a connection to an agent that was killed must not stand in their way for long.
         Alpn::Gossip => (Duration::from_secs(2), Duration::from_secs(5)),
     }

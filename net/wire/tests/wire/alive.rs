@@ -21,8 +21,10 @@ async fn a_client_at_rest_is_seen_to_be_alive_within_two_seconds() {
     let mut looks = tokio::time::interval(Duration::from_millis(10));
     loop {
         looks.tick().await;
-        let now = seen.signs_of_life();
+        // As a server looks.
+        let now = if seen.was_active() { seen.signs_of_life() } else { last };
         if started.elapsed() > HANDSHAKE && now > last {
+            assert!((0..100).any(|_| !seen.was_active()), "nothing happens between two pings");
             return;
         }
         last = now;

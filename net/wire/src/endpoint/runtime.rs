@@ -1,0 +1,114 @@
+//! The runtime of QUIC's tasks and timers.
+//!
+//! Purpose: tokio, with two savings for thousands of idle connections. Long timers expire on a [`GRID`] of the wall clock, so
+//! that clients whose clocks agree ping together and their server wakes up once for many of them. And the task of an accepted
+//! connection notes that it ran ([`Activity`]), so that nobody has to lock an idle connection to learn that nothing came.
+//! Limits: a timer of [`LONG`] or more expires up to [`GRID`] late.
+
+use std::io;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Poll};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+use quinn::{AsyncTimer, AsyncUdpSocket, IncomingFuture, Runtime, TokioRuntime};
+
+/// Time between the moments at which long timers expire; it divides a second. A coarser grid saves more, but a packet of
+/// consensus may wait behind all pings of one moment: 80 of them with 5,000 clients.
+pub(super) const GRID: Duration = Duration::from_millis(25);
+/// Timers from this length on are about silence. Shorter ones repeat lost packets, and are exact.
+const LONG: Duration = Duration::from_secs(1);
+
+tokio::task_local! {
+    /// The activity of the connection that is being accepted.
+    static ACCEPTING: Activity;
+}
+
+/// Whether the task of a connection has run, as it does for every packet. Clones share it.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Activity(Arc<AtomicBool>);
+
+impl Activity {
+    /// Begins the handshake of a connection whose task is to be noted here. quinn spawns that task within this call.
+    pub(super) fn accept(&self, incoming: quinn::Incoming) -> IncomingFuture {
+        ACCEPTING.sync_scope(self.clone(), || incoming.into_future())
+    }
+
+    /// Tells whether the task has run since the last call.
+    pub(crate) fn take(&self) -> bool {
+        self.0.swap(false, Ordering::Acquire)
+    }
+}
+
+/// The runtime of every endpoint.
+#[derive(Debug)]
+pub(super) struct QuicRuntime;
+
+impl Runtime for QuicRuntime {
+    fn new_timer(&self, deadline: Instant) -> Pin<Box<dyn AsyncTimer>> {
+        Box::pin(GridTimer(TokioRuntime.new_timer(on_grid(deadline))))
+    }
+
+    fn spawn(&self, mut future: Pin<Box<dyn Future<Output = ()> + Send>>) {
+        let Ok(activity) = ACCEPTING.try_with(Activity::clone) else { return TokioRuntime.spawn(future) };
+        tokio::spawn(std::future::poll_fn(move |cx| {
+            let polled = future.as_mut().poll(cx);
+            // Afterwards: whoever sees this finds the packets counted.
+            activity.0.store(true, Ordering::Release);
+            polled
+        }));
+    }
+
+    fn wrap_udp_socket(&self, socket: std::net::UdpSocket) -> io::Result<Arc<dyn AsyncUdpSocket>> {
+        TokioRuntime.wrap_udp_socket(socket)
+    }
+
+    fn now(&self) -> Instant {
+        TokioRuntime.now()
+    }
+}
+
+#[derive(Debug)]
+struct GridTimer(Pin<Box<dyn AsyncTimer>>);
+
+impl AsyncTimer for GridTimer {
+    fn reset(self: Pin<&mut Self>, deadline: Instant) {
+        AsyncTimer::reset(self.get_mut().0.as_mut(), on_grid(deadline));
+    }
+
+    fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
+        AsyncTimer::poll(self.get_mut().0.as_mut(), cx)
+    }
+}
+
+/// When a timer for this deadline expires.
+fn on_grid(deadline: Instant) -> Instant {
+    let left = deadline.saturating_duration_since(TokioRuntime.now());
+    deadline + slack(left, || SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())
+}
+
+/// How much later than after `left` a timer expires.
+fn slack(left: Duration, wall_clock: impl FnOnce() -> Duration) -> Duration {
+    if left < LONG {
+        return Duration::ZERO;
+    }
+    let grid = GRID.subsec_nanos();
+    let past = (wall_clock() + left).subsec_nanos() % grid;
+    Duration::from_nanos(u64::from((grid - past) % grid))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_timers_expire_together_and_short_ones_on_time() {
+        let millis = Duration::from_millis;
+        for (set_at, expires_at) in [(7_001, 8_600), (7_013, 8_600), (7_025, 8_600), (7_026, 8_625)] {
+            let (set_at, left) = (millis(set_at), millis(1_575));
+            assert_eq!(set_at + left + slack(left, || set_at), millis(expires_at));
+            assert_eq!(slack(millis(999), || set_at), Duration::ZERO);
+        }
+    }
+}
