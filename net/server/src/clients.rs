@@ -19,6 +19,7 @@ use wire::frame::{Answer, FrameError, Handler, Refusal};
 use wire::{Connection, with_causes};
 
 use crate::authority::ConnectedClient;
+use crate::forgotten::{NodePresence, Removals};
 use crate::identities::{self, SignError};
 use crate::leader_call::Calls;
 use crate::look_up::look_up;
@@ -72,31 +73,11 @@ pub(crate) struct Clients {
     table: Mutex<Table>,
 }
 
-/// Whether a connected client's node is in the state.
-#[derive(Debug, Clone, Copy)]
-struct NodePresence {
-    /// Whether it was there at the last look.
-    known: bool,
-    /// Index at which a saved state had been restored when the client registered.
-    restored: u64,
-}
-
-impl NodePresence {
-    /// Tells whether the node was there once and is no more: it was purged, or is not in a state that was restored since.
-    /// A follower that has yet to apply the registration has forgotten nothing.
-    const fn is_forgotten(&mut self, there: bool, restored: u64) -> bool {
-        let forgotten = !there && (self.known || restored > self.restored);
-        self.known |= there;
-        forgotten
-    }
-}
-
 #[derive(Default)]
 struct Table {
     by_node: BTreeMap<NodeId, Connected>,
     next_number: u64,
-    /// Index of the last change of any node at the last look.
-    seen: u64,
+    removals: Removals,
 }
 
 impl Clients {
@@ -122,7 +103,8 @@ impl Clients {
 
     /// Wakes the pushes of nodes whose allocations changed.
     pub(crate) fn notify(&self, state: &State, news: &News) {
-        let table = self.table();
+        let mut table = self.table();
+        table.removals.note(state.index, news);
         let Some(changed) = changed_allocs(state, news) else {
             for one in table.by_node.values() {
                 *one.wake.dirty() = Dirty::Anything;
@@ -143,11 +125,9 @@ impl Clients {
     pub(crate) fn alive(&self, state: &State) -> Vec<NodeId> {
         let mut alive = Vec::new();
         let mut table = self.table();
-        let newest = state.indexes.of(state::Table::Nodes).max(state.restored);
-        let changed = std::mem::replace(&mut table.seen, newest) != newest;
+        let are_due = table.removals.are_due(state.index);
         for (node, one) in &mut table.by_node {
-            // Thousands of nodes are looked up only when one of them may be gone.
-            if (changed || !one.standing.known)
+            if (are_due || !one.standing.known)
                 && one.standing.is_forgotten(state.node(*node).is_some(), state.restored)
             {
                 one.connection.close(FORGOTTEN);
@@ -478,17 +458,5 @@ mod tests {
                 Some(text) => assert!(reason.is_some_and(|reason| reason.contains(text)), "{known:?}"),
             }
         }
-    }
-
-    #[test]
-    fn a_node_is_forgotten_once_it_was_there_or_another_state_was_restored() {
-        let mut purged = NodePresence { known: false, restored: 0 };
-        let looks = [(false, 0, false), (true, 0, false), (true, 0, false), (false, 0, true)];
-        for (there, restored, forgotten) in looks {
-            assert_eq!(purged.is_forgotten(there, restored), forgotten);
-        }
-        let mut never_seen = NodePresence { known: false, restored: 7 };
-        assert!(!never_seen.is_forgotten(false, 7));
-        assert!(never_seen.is_forgotten(false, 9), "restored before the first look");
     }
 }

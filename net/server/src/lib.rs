@@ -21,6 +21,7 @@ mod clocks;
 mod config;
 mod csi;
 mod event_log;
+mod forgotten;
 mod identities;
 mod introductions;
 mod join;
