@@ -13,14 +13,17 @@ use serde_json::Value;
 
 use super::server::Server;
 
-/// Time between two looks.
+/// Time between two looks, at the least.
 const LOOK: Duration = Duration::from_millis(10);
+/// The same for each node of a large fleet: a look counts them all, on the cores that are being measured.
+const LOOK_FOR_EACH: Duration = Duration::from_micros(5);
 
 /// A process of simulated nodes.
 pub(crate) struct Fleet {
     child: Child,
     commands: ChildStdin,
     answers: BufReader<ChildStdout>,
+    look: Duration,
 }
 
 impl Fleet {
@@ -42,7 +45,7 @@ impl Fleet {
         let mut child = command.spawn().with_context(|| format!("cannot run {}", program.display()))?;
         let commands = child.stdin.take().context("the fleet has no standard input")?;
         let answers = child.stdout.take().context("the fleet has no standard output")?;
-        Ok(Self { child, commands, answers: BufReader::new(answers) })
+        Ok(Self { child, commands, answers: BufReader::new(answers), look: LOOK.max(LOOK_FOR_EACH * count) })
     }
 
     /// Its pid.
@@ -76,7 +79,7 @@ impl Fleet {
             if elapsed > limit {
                 bail!("after {} s the nodes are only as far as {counts}", limit.as_secs());
             }
-            sleep(LOOK);
+            sleep(self.look);
         }
     }
 
