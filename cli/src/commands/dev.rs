@@ -110,10 +110,6 @@ impl DevArgs {
             () = run_jobs => {}
         }
         context.ui.print("\n==> Stopping every task");
-        if self.log_level.parse() == Ok(log::Level::Warn) {
-            // The servers would warn of every client that leaves, and of every job that has no room without it.
-            log::set_level(log::Level::Error);
-        }
         cluster.shutdown().await;
         context.ui.print("==> Stopped");
         Ok(exit)

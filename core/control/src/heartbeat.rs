@@ -244,6 +244,12 @@ impl Heartbeats {
         })
     }
 
+    /// Whether a node has said that it leaves for good, and has not come back.
+    #[must_use]
+    pub fn has_left(&self, node: NodeId) -> bool {
+        self.nodes.get(&node).is_some_and(|beat| beat.back_at == Some(Timestamp::NEVER))
+    }
+
     /// When [`Self::tick`] has something to do next.
     #[must_use]
     pub fn next_deadline(&self) -> Option<Timestamp> {

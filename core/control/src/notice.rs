@@ -14,6 +14,8 @@ use model::{
 };
 use state::{Applied, Change, State};
 
+use crate::request::has_left;
+
 /// Clients that a line names.
 const NAMED: usize = 5;
 
@@ -46,6 +48,8 @@ enum Presence {
     Silent,
     /// Its allocations are replaced.
     Lost,
+    /// The same, since it has said that it leaves for good.
+    Left,
 }
 
 impl Presence {
@@ -54,7 +58,9 @@ impl Presence {
             None | Some((NodeStatus::Init, _)) => Self::Absent,
             Some((NodeStatus::Ready, _)) => Self::Ready,
             Some((NodeStatus::Disconnected, true)) => Self::Silent,
-            Some((NodeStatus::Disconnected | NodeStatus::Down, _)) => Self::Lost,
+            Some((NodeStatus::Disconnected | NodeStatus::Down, _)) => {
+                if node.is_some_and(|node| has_left(node)) { Self::Left } else { Self::Lost }
+            }
         }
     }
 }
@@ -90,12 +96,15 @@ fn of_clients(before: &State, after: &State, ids: &BTreeSet<NodeId>) -> Vec<Noti
         nodes.sort_by_key(|node| &node.name);
         let clients = names(&nodes);
         let one = nodes.len() == 1;
-        let (is, its) = if one { ("is", "its") } else { ("are", "their") };
+        let (is, has, its) = if one { ("is", "has", "its") } else { ("are", "have", "their") };
         notices.push(match (from, to) {
             (Presence::Absent, Presence::Ready) => {
-                Notice::info(format!("{clients} {} joined", if one { "has" } else { "have" }))
+                Notice::info(format!("{clients} {has} joined"))
             }
-            (Presence::Silent | Presence::Lost, Presence::Ready) => {
+            (Presence::Absent | Presence::Ready | Presence::Silent, Presence::Left) => {
+                Notice::info(format!("{clients} {has} left"))
+            }
+            (Presence::Silent | Presence::Lost | Presence::Left, Presence::Ready) => {
                 Notice::info(format!("{clients} {is} back"))
             }
             (Presence::Ready, Presence::Silent) => Notice::warning(format!(
@@ -183,11 +192,17 @@ fn of_eval(before: &State, after: &State, id: EvalId) -> Option<Notice> {
     } else {
         format!("-namespace={} ", eval.job.namespace)
     };
-    Some(Notice::warning(format!(
+    let text = format!(
         "job {job} finds no room for {}; see 'nomadctl explain job {flag}{}'",
         groups.join(" and "),
         eval.job.id
-    )))
+    );
+    Some(Notice { needs_attention: !is_shut_down(after), text })
+}
+
+/// Whether every client has left in order: somebody takes the cluster down, and expects no job to run.
+fn is_shut_down(state: &State) -> bool {
+    state.nodes().next().is_some() && state.nodes().all(|node| has_left(node))
 }
 
 /// What most nodes lacked that were fit for an allocation; without such nodes, what ruled most of them out.

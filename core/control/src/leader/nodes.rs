@@ -68,7 +68,12 @@ impl Leader {
             return;
         }
         let snapshot = Arc::clone(&self.snapshot);
-        if let Ok(command) = request::set_status(&snapshot, now, &mut self.ids, id, status) {
+        let command = if status == NodeStatus::Down && self.heartbeats.has_left(id) {
+            request::leave(&snapshot, now, &mut self.ids, id)
+        } else {
+            request::set_status(&snapshot, now, &mut self.ids, id, status)
+        };
+        if let Ok(command) = command {
             self.statuses_open.insert(id);
             self.propose(now, Purpose::NodeStatus(id), command, actions);
         }

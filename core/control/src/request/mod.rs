@@ -29,6 +29,7 @@ pub use node::{
     DrainNode, drain_node, evaluate_node, is_registered, purge_node, register_node, set_eligibility,
     set_status,
 };
+pub(crate) use node::{has_left, leave};
 pub use plan::{PlanReport, plan_job, planned_state};
 pub use scale::{ScaleError, ScaleJob, scale_job};
 pub use volume::{PlaceVolumeError, place_volume};

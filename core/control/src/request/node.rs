@@ -12,6 +12,9 @@ use super::RequestError;
 use super::job::eval_of;
 use crate::token::EvalIds;
 
+/// The event of a node whose client has said that it leaves for good.
+const LEFT: &str = "Node left";
+
 /// How to drain a node.
 #[derive(Debug, Clone)]
 pub struct DrainNode {
@@ -100,6 +103,28 @@ pub fn set_status(
     let reconnects = status == NodeStatus::Ready && node.status == NodeStatus::Disconnected && !node.awaited;
     let event = (!reconnects).then(|| event(now, "Cluster", message));
     Ok(Command::SetNodeStatus { id, status: stored, awaited, event, evals })
+}
+
+/// The command for a node whose client has said that it leaves for good: that of a lost one, with another event.
+///
+/// # Errors
+/// The node is not there.
+pub(crate) fn leave(
+    state: &State,
+    now: Timestamp,
+    ids: &mut EvalIds,
+    id: NodeId,
+) -> Result<Command, RequestError> {
+    let mut command = set_status(state, now, ids, id, NodeStatus::Down)?;
+    if let Command::SetNodeStatus { event: Some(event), .. } = &mut command {
+        event.message = Name::from(LEFT);
+    }
+    Ok(command)
+}
+
+/// Whether the last thing that happened to a node is that its client left for good.
+pub(crate) fn has_left(node: &Node) -> bool {
+    node.events.last().is_some_and(|event| &*event.message == LEFT)
 }
 
 /// The command that changes whether a node takes new allocations.

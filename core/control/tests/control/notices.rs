@@ -3,13 +3,18 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use control::Event;
 use control::notice::notices;
 use expect_test::{Expect, expect};
 use model::{
-    AllocMetric, Deployment, DeploymentStatus, Eval, EvalStatus, JobKind, Node, NodeStatus, PassMetrics,
+    AllocMetric, Deployment, DeploymentStatus, Eval, EvalStatus, JobKey, JobKind, Nanos, Node, NodeStatus,
+    PassMetrics,
 };
 use state::{Applied, Builder, Cause, Change, Reply, State};
 use testkit::{deployment, eval, job, node};
+
+use crate::cluster::Cluster;
+use crate::servers::{add_node, counted, register};
 
 fn applied(changes: Vec<Change>) -> [Arc<Applied>; 1] {
     [Arc::new(Applied { index: 9, cause: Cause::Other, reply: Ok(Reply::Done), changes })]
@@ -56,6 +61,28 @@ fn clients_that_go_together_share_a_line_and_one_names_the_way_to_it() {
     );
     check(&lost, &ready, changes(2..4), &expect!["  2 clients (c2, c3) are back"]);
     check(&ready, &ready, changes(1..8), &expect![""]);
+}
+
+#[test]
+fn a_client_that_leaves_in_order_is_no_alarm_nor_is_a_job_without_room_once_all_have() {
+    let mut cluster = Cluster::new(1);
+    add_node(&mut cluster, 1);
+    register(&mut cluster, counted("web", 1), 1);
+    let (id, before) = (node(1).id, Arc::clone(&cluster.state));
+    cluster.send(Event::Leaving { node: id, back_in: Nanos::ZERO });
+    let left = Arc::clone(&cluster.state);
+    let mut changes = vec![Change::Node(id)];
+    changes.extend(left.evals_of_job(&JobKey::new("default", "web")).map(|eval| Change::Eval(eval.id)));
+    let lines = notices(&before, &left, &applied(changes));
+    assert!(lines.iter().all(|line| !line.needs_attention), "{lines:?}");
+    assert_eq!(lines[0].text, format!("client {} has left", node(1).name));
+    assert!(lines[1].text.starts_with("job web finds no room"), "{lines:?}");
+
+    add_node(&mut cluster, 1);
+    let back = Arc::clone(&cluster.state);
+    cluster.pass(Nanos::from_secs(30));
+    let lines = notices(&back, &cluster.state, &applied(vec![Change::Node(id)]));
+    assert!(lines[0].needs_attention && lines[0].text.contains("is lost"), "{lines:?}");
 }
 
 #[test]
