@@ -150,7 +150,7 @@ impl Agent {
         };
         if let Some(mut config) = parts.client {
             config.node.http_addr = http_address;
-            let link = Arc::new(QuicLink::new(endpoint, region, servers));
+            let link = Arc::new(QuicLink::new(endpoint, region, servers).spread_by(&parts.config.name));
             link.serve(agent.api.clone());
             link.introduce(&parts.config.client.introduction);
             link.wait_for(trust);

@@ -10,7 +10,10 @@
 
 mod link;
 mod notice;
+#[cfg(test)]
+mod tests;
 
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::os::fd::OwnedFd;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -38,6 +41,7 @@ use crate::generations::Generations;
 use crate::push_pieces::PushPieces;
 use crate::trust::Trust;
 pub(crate) use link::Link;
+use notice::Candidates;
 
 /// How long one call may take.
 const CALL_LIMIT: Duration = Duration::from_secs(10);
@@ -114,6 +118,15 @@ impl QuicLink {
             met: OnceLock::new(),
             trust: OnceLock::new(),
         }
+    }
+
+    /// The same for the client of this name, from which follows the server that it tries first. Clients with the same list of
+    /// servers would all go to one of them otherwise.
+    pub(crate) fn spread_by(self, name: &str) -> Self {
+        let mut hasher = DefaultHasher::new();
+        name.hash(&mut hasher);
+        self.state().next = usize::try_from(hasher.finish() >> 48).unwrap_or(0);
+        self
     }
 
     /// The same for a client without an API: servers that ask for something get `refusal` at once.
@@ -238,7 +251,7 @@ impl QuicLink {
             wire::frame::call_stream(&connection, &ToServer(ClientMessage::Watch), CLIENT_FRAME)
                 .await
                 .map_err(|error| CallFailure::Unavailable(error.to_string()))?;
-        let mut pieces = PushPieces::default();
+        let (mut pieces, mut candidates) = (PushPieces::default(), Candidates::default());
         loop {
             let answer = tokio::select! {
                 () = pushes.closed() => return Ok(()),
@@ -252,7 +265,7 @@ impl QuicLink {
                         return Ok(());
                     }
                 }
-                Ok(Some(FromServer(other))) => self.notice(&connection, other).await,
+                Ok(Some(FromServer(other))) => self.notice(&connection, other, &mut candidates).await,
                 Ok(None) => return Ok(()),
                 Err(error) => {
                     // A server that is behind refuses: the next try asks another one.

@@ -1,8 +1,11 @@
 //! Notices that a server sends between pushes: that it has no leader, or has one again.
 //!
 //! A leader that is cut off from the other servers keeps its clients, since it cannot know whether the others are dead. The
-//! clients can find out, and must do so before a new leader gives them up. Limits: a search takes at most [`SEARCH`].
+//! clients can find out, and must do so before a new leader gives them up. The notice comes every few seconds, so the connections
+//! of one search serve the next: thousands of handshakes each time would keep the servers from electing anybody.
+//! Limits: a search takes at most [`SEARCH`]; one connection to each other server, until there is a leader or the watch ends.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures::StreamExt;
@@ -18,10 +21,16 @@ const SEARCH: Duration = Duration::from_secs(2);
 
 impl QuicLink {
     /// Acts on what has come on the stream of pushes of `connection` and is no push.
-    pub(super) async fn notice(&self, connection: &Connection<Client>, message: ServerMessage) {
+    pub(super) async fn notice(
+        &self,
+        connection: &Connection<Client>,
+        message: ServerMessage,
+        candidates: &mut Candidates,
+    ) {
         if let ServerMessage::NoLeader(why) = message {
             // On the heap: every client waits for pushes for ever, and few ever search.
-            if Box::pin(self.turn_to_leader(connection)).await {
+            if Box::pin(self.turn_to_leader(connection, candidates)).await {
+                candidates.0.clear();
                 tracing::warn!(
                     "the server of this client is cut off from the others: it turns to one of those"
                 );
@@ -29,6 +38,7 @@ impl QuicLink {
                 tracing::warn!("this client gets no new work, since the cluster has no leader: {why}");
             }
         } else if message == ServerMessage::LeaderAgain {
+            candidates.0.clear();
             tracing::info!("the servers of this client have a leader again");
         } else {
             tracing::debug!(?message, "unexpected on the push stream");
@@ -36,14 +46,21 @@ impl QuicLink {
     }
 
     /// Leaves `present` for the first other server that has a leader; returns whether there is one.
-    async fn turn_to_leader(&self, present: &Connection<Client>) -> bool {
+    async fn turn_to_leader(&self, present: &Connection<Client>, candidates: &mut Candidates) -> bool {
         let here = present.remote_address().to_string();
         let others = self.servers().into_iter().filter(|server| *server != here);
-        let mut asked: FuturesUnordered<_> = others.map(|server| self.dial_if_led(server)).collect();
+        let mut kept = std::mem::take(&mut candidates.0);
+        let mut asked = FuturesUnordered::new();
+        for server in others {
+            let candidate = kept.remove(&server);
+            asked.push(self.ask_for_leader(server, candidate));
+        }
         let first = async {
             while let Some(answer) = asked.next().await {
-                if answer.is_some() {
-                    return answer;
+                match answer {
+                    Some((_, mut candidate, true)) => return candidate.0.take(),
+                    Some((server, candidate, false)) => drop(candidates.0.insert(server, candidate)),
+                    None => {}
                 }
             }
             None
@@ -55,18 +72,36 @@ impl QuicLink {
         true
     }
 
-    /// A connection to this server if it has a leader. One that does not know the question counts as having none.
-    async fn dial_if_led(&self, server: String) -> Option<Connection<Client>> {
-        let mut candidate = Candidate(Some(self.dial(&server).await.ok()?));
+    /// Asks a server whether it has a leader, on the connection of the last search if that is still there. Returns the
+    /// server, the connection and the answer; nothing for one that does not answer or does not know the question.
+    async fn ask_for_leader(
+        &self,
+        server: String,
+        kept: Option<Candidate>,
+    ) -> Option<(String, Candidate, bool)> {
+        let candidate = match kept.filter(Candidate::is_open) {
+            Some(candidate) => candidate,
+            None => Candidate(Some(self.dial(&server).await.ok()?)),
+        };
         let question = ToServer(ClientMessage::HasLeader);
         let FromServer(answer) =
             wire::frame::call(candidate.0.as_ref()?, &question, CLIENT_FRAME).await.ok()?;
-        candidate.0.take_if(|_| answer == ServerMessage::Pong)
+        Some((server, candidate, answer == ServerMessage::Pong))
     }
 }
 
+/// Connections to the other servers that had no leader at the last search, by address.
+#[derive(Default)]
+pub(super) struct Candidates(BTreeMap<String, Candidate>);
+
 /// A connection that is closed unless it is taken: the task that serves it would keep it open.
 struct Candidate(Option<Connection<Client>>);
+
+impl Candidate {
+    fn is_open(&self) -> bool {
+        self.0.as_ref().is_some_and(|connection| !connection.is_closed())
+    }
+}
 
 impl Drop for Candidate {
     fn drop(&mut self) {
