@@ -81,17 +81,17 @@ impl AgentBackend {
         addresses: &[String],
         request: Request,
     ) -> Result<Response, ApiError> {
-        let mut problem = format!("no server of region {region} is known");
+        let mut problems = Vec::new();
         for address in addresses.iter().take(TRIES) {
             let connected = tokio::time::timeout(DIAL, self.connect(region, address)).await;
             let (target, connection) = match connected {
                 Ok(Ok(connected)) => connected,
                 Ok(Err(error)) => {
-                    problem = error;
+                    problems.push(error);
                     continue;
                 }
                 Err(_) => {
-                    problem = format!("no answer from {address} within {} s", DIAL.as_secs());
+                    problems.push(format!("no answer from {address} within {} s", DIAL.as_secs()));
                     continue;
                 }
             };
@@ -101,7 +101,7 @@ impl AgentBackend {
             }
             return response;
         }
-        Err(ApiError::internal(format!("rpc error: {problem}")))
+        Err(ApiError::internal(format!("rpc error: {}", no_server(region, &problems))))
     }
 
     async fn connect(&self, region: &Region, address: &str) -> Result<(Target, Connection<Http>), String> {
@@ -109,5 +109,32 @@ impl AgentBackend {
         let target = Target { addr, expect: Expect::server(region.clone()) };
         let connection = self.pool.get(&target).await.map_err(|error| with_causes(&error))?;
         Ok((target, connection))
+    }
+}
+
+/// Says that no server of a region took a request, with the problem of each that was tried. Only a client knows of none.
+fn no_server(region: &Region, problems: &[String]) -> String {
+    match problems {
+        [] => format!(
+            "this client knows no server of region {region}: name one in client.servers or with -servers"
+        ),
+        [problem] => problem.clone(),
+        _ => format!("no server of region {region} can be reached: {}", problems.join("; ")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_server_that_was_tried_is_named_and_without_any_the_setting_is() {
+        let region = Region::new("global").unwrap();
+        let problems = ["no answer from a:4647".to_owned(), "no answer from b:4647".to_owned()];
+        assert_eq!(
+            no_server(&region, &problems),
+            "no server of region global can be reached: no answer from a:4647; no answer from b:4647"
+        );
+        assert!(no_server(&region, &[]).contains("client.servers"));
     }
 }
