@@ -18,7 +18,7 @@ use rustls_pki_types::CertificateDer;
 use crate::ca::{CertInfo, Presented};
 use crate::endpoint::{Activity, Newcomer, Turn};
 use crate::limit::Permit;
-use crate::streams::{Allowance, OpenStream};
+use crate::streams::{self, Allowance, OpenStream};
 use crate::{Alpn, Client, Gossip, Http, Peer, PeerIdentity, Protocol, Raft};
 
 /// Application code of an orderly close.
@@ -67,7 +67,11 @@ impl<P: Protocol> std::fmt::Debug for Connection<P> {
 impl<P: Protocol> Connection<P> {
     /// Wraps a connection after `admission` has let the peer in.
     pub(crate) fn new(quic: quinn::Connection, peer: PeerIdentity, max_streams: u32) -> Connection<P> {
-        let allowance = Arc::new(Allowance::new(max_streams));
+        let first = if P::ALPN == Alpn::Client { streams::FIRST } else { streams::BUSY };
+        if first > streams::FIRST {
+            quic.set_max_concurrent_bi_streams(first.min(max_streams).into());
+        }
+        let allowance = Arc::new(Allowance::new(first, max_streams));
         Connection {
             quic,
             peer: Arc::new(peer),

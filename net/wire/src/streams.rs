@@ -10,8 +10,11 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use quinn::VarInt;
 
-/// Streams that a peer may open at first.
+/// Streams that the handshake lets a peer open, which is all that an idle client needs.
 pub(crate) const FIRST: u32 = 8;
+/// Streams that the other protocols get right after it. A stream keeps its room until its answer is acknowledged, which a burst
+/// of calls between servers should not wait for.
+pub(crate) const BUSY: u32 = 32;
 
 /// The streams of one connection that the peer has opened or may open.
 #[derive(Debug)]
@@ -26,8 +29,8 @@ pub(crate) struct Allowance {
 pub(crate) struct OpenStream(Arc<Allowance>);
 
 impl Allowance {
-    pub(crate) fn new(max: u32) -> Allowance {
-        Allowance { open: AtomicU32::new(0), granted: AtomicU32::new(FIRST.min(max)), max }
+    pub(crate) fn new(first: u32, max: u32) -> Allowance {
+        Allowance { open: AtomicU32::new(0), granted: AtomicU32::new(first.min(max)), max }
     }
 
     /// Counts a stream, and returns how many the peer may have from now on if that changes.
@@ -53,7 +56,7 @@ mod tests {
 
     #[test]
     fn room_doubles_when_half_of_it_is_used_up_to_the_cap() {
-        let allowance = Arc::new(Allowance::new(100));
+        let allowance = Arc::new(Allowance::new(FIRST, 100));
         let mut streams = Vec::new();
         let mut grants = Vec::new();
         for count in 1..=100 {
@@ -66,7 +69,7 @@ mod tests {
 
     #[test]
     fn streams_that_come_and_go_need_no_more_room() {
-        let allowance = Arc::new(Allowance::new(1024));
+        let allowance = Arc::new(Allowance::new(FIRST, 1024));
         for _ in 0..1000 {
             let (stream, granted) = allowance.opened();
             assert_eq!(granted, None);

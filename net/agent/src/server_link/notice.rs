@@ -2,7 +2,7 @@
 //!
 //! A leader that is cut off from the other servers keeps its clients, since it cannot know whether the others are dead. The
 //! clients can find out, and must do so before a new leader gives them up. The notice comes every few seconds, so the connections
-//! of one search serve the next: thousands of handshakes each time would keep the servers from electing anybody.
+//! of one search serve the next: thousands of handshakes each time would load servers that are in trouble already.
 //! Limits: a search takes at most [`SEARCH`]; one connection to each other server, until there is a leader or the watch ends.
 
 use std::collections::BTreeMap;

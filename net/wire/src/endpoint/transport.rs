@@ -1,7 +1,7 @@
 //! QUIC transport settings.
 //!
 //! Purpose: windows and timers of a connection. Windows are caps, not allocations: an idle connection costs its
-//! TLS and QUIC state only (about 30 KB on each side, two thirds of it in quinn's connection and its queue of events).
+//! TLS and QUIC state only (about 30 KB on each side, half of it in quinn's connection and its queue of events).
 //! Limits: memory that one peer can make this side hold is `RECEIVE_WINDOW` + `DATAGRAM_BUFFER` bytes, and
 //! `SEND_WINDOW` bytes of answers that it does not acknowledge.
 
