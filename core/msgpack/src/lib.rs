@@ -1,29 +1,22 @@
 //! MessagePack for the log, snapshots, the client's state and the messages between agents.
 //!
-//! `rmp-serde` writes it. Its reader prepares every type for every kind of value, which would be a tenth of the program. The
-//! one here goes by the kind that a type asks for, and a crate reuses what the crates below it compiled.
+//! The bytes are those of `rmp-serde`, with which the tests compare. That crate prepares every type for every kind of value,
+//! which would be a tenth of the program. The reader here goes by the kind that a type asks for, and a crate reuses what the
+//! crates below it compiled.
 //!
 //! Limits: reads from a slice; values nest at most [`MAX_DEPTH`] deep; no extension types. It knows no type of ours.
 
 mod access;
 mod deserializer;
 mod error;
+mod serializer;
 #[cfg(test)]
 mod tests;
 mod token;
 
 pub use deserializer::{Deserializer, MAX_DEPTH};
 pub use error::Error;
-pub use rmp_serde::encode::Error as EncodeError;
-
-/// Appends a value, with the names of its fields.
-///
-/// # Errors
-/// When the value has no MessagePack form.
-#[inline(never)]
-pub fn write<T: serde::Serialize + ?Sized>(out: &mut Vec<u8>, value: &T) -> Result<(), EncodeError> {
-    rmp_serde::encode::write_named(out, value)
-}
+pub use serializer::{EncodeError, write, write_compact};
 
 /// Returns the bytes that [`write()`] appends.
 ///

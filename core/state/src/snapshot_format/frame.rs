@@ -120,7 +120,7 @@ impl FrameWriter {
 
     /// Adds a compact row.
     pub(super) fn push_compact(&mut self, row: &impl Serialize) -> Result<(), WriteError> {
-        rmp_serde::encode::write(&mut self.bytes, row)?;
+        msgpack::write_compact(&mut self.bytes, row)?;
         self.rows += 1;
         Ok(())
     }

@@ -113,7 +113,7 @@ fn write_alloc(out: &mut Vec<u8>, alloc: &Alloc, by_client: bool) -> Result<(), 
     let job = &alloc.job;
     let version = (&job.namespace, &job.id, job.create_index, job.version, by_client);
     let row = AllocRow::of(alloc, 0, 0, Some(Name::clone(&alloc.node_name)));
-    rmp_serde::encode::write(out, &(version, row))?;
+    msgpack::write_compact(out, &(version, row))?;
     Ok(())
 }
 
