@@ -11,6 +11,10 @@ use std::process::ExitCode;
 use agent::simulated::{Fleet, FleetOptions};
 use wire::{Credentials, Region};
 
+/// The allocator of real clients.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 const USAGE: &str = "usage: fleet CA CERTIFICATE KEY SERVER FIRST COUNT running|idle";
 
 fn main() -> ExitCode {
