@@ -106,14 +106,14 @@ pub struct Response {
     pub headers: HeaderMap,
     body: Incoming,
     verb: String,
-    url: String,
+    pub(crate) url: String,
 }
 
 /// An answer as it came.
 struct Exchange {
     response: http::Response<Incoming>,
     verb: String,
-    url: String,
+    pub(crate) url: String,
 }
 
 impl Request {
