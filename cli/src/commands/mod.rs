@@ -1,7 +1,7 @@
-//! The commands: a folder per noun, a file per verb.
+//! The commands: their tree, then a folder per noun and a file per verb.
 //!
-//! Limits: a command reads its arguments, asks, prints through [`Ui`](crate::Ui), and returns its exit code. What
-//! it shows is rendered in [`show`].
+//! Limits: a command reads its arguments, asks, prints through [`Ui`](crate::Ui), and returns its exit code. Output that
+//! several nouns share is rendered in [`show`].
 
 mod acl;
 mod agent;
@@ -11,7 +11,6 @@ mod agent_vault;
 mod alloc;
 mod answer;
 mod check;
-mod command;
 mod config;
 mod deployment;
 mod dev;
@@ -39,6 +38,7 @@ pub mod show;
 mod span;
 mod spec;
 mod status;
+mod subcommands;
 mod system;
 mod tls;
 mod unlicensed;
@@ -48,5 +48,175 @@ mod volume;
 mod web;
 mod whatif;
 
-pub(crate) use command::{Cli, dispatch};
-use span::span;
+use clap::{Parser, Subcommand};
+
+use self::acl::AclCommand;
+use self::alloc::{AllocCommand, ExecArgs, FsArgs, LogsArgs};
+use self::config::ConfigCommand;
+use self::deployment::DeploymentCommand;
+use self::eval::EvalCommand;
+use self::explain::ExplainCommand;
+use self::import::ImportArgs;
+use self::job::{
+    ActionArgs, InitArgs, InspectArgs, JobCommand, PlanArgs, RunArgs, StartArgs, StopArgs, ValidateArgs,
+};
+use self::namespace::NamespaceCommand;
+use self::node::NodeCommand;
+use self::operator::{DebugArgs, OperatorCommand};
+use self::plugin::PluginCommand;
+use self::quota::QuotaCommand;
+use self::server::ServerCommand;
+use self::service::ServiceCommand;
+use self::setup::SetupCommand;
+use self::span::span;
+use self::subcommands::subcommands;
+use self::system::SystemCommand;
+use self::tls::TlsCommand;
+use self::unlicensed::{LicenseCommand, RecommendationCommand, SentinelCommand};
+use self::var::VarCommand;
+use self::volume::VolumeCommand;
+use self::whatif::WhatIfCommand;
+use crate::CommandResult;
+use crate::context::Context;
+
+/// The program.
+#[derive(Parser, Debug)]
+#[command(name = "nomadctl", disable_help_flag = true, disable_help_subcommand = true)]
+pub(crate) struct Cli {
+    #[command(subcommand)]
+    command: Command,
+}
+
+subcommands! {
+    /// Everything that can be asked for.
+    #[derive(Subcommand, Debug)]
+    enum Command {
+        Dev(dev::DevArgs),
+        Agent(Box<agent::AgentArgs>),
+        Run(RunArgs),
+        Stop(StopArgs),
+        Status(status::StatusArgs),
+        /// Work with ACL policies, roles and tokens
+        #[command(subcommand)]
+        Acl(AclCommand),
+        /// Work with jobs
+        #[command(subcommand)]
+        Job(JobCommand),
+        /// Work with allocations
+        #[command(subcommand)]
+        Alloc(AllocCommand),
+        /// Work with nodes
+        #[command(subcommand)]
+        Node(NodeCommand),
+        AgentInfo(agent_info::AgentInfoArgs),
+        #[command(hide = true)]
+        Check(check::CheckArgs),
+        /// Work with configuration files of agents
+        #[command(subcommand)]
+        Config(ConfigCommand),
+        /// Work with deployments
+        #[command(subcommand)]
+        Deployment(DeploymentCommand),
+        /// Work with evaluations
+        #[command(subcommand)]
+        Eval(EvalCommand),
+        /// Say why something is placed where it is, or is not, and what would help
+        #[command(subcommand)]
+        Explain(ExplainCommand),
+        Fmt(fmt::FmtArgs),
+        Import(Box<ImportArgs>),
+        /// Read the licence; there is none
+        #[command(subcommand, hide = true)]
+        License(LicenseCommand),
+        Monitor(monitor::MonitorArgs),
+        Login(login::LoginArgs),
+        /// Work with namespaces
+        #[command(subcommand)]
+        Namespace(NamespaceCommand),
+        /// Tools for cluster operators
+        #[command(subcommand)]
+        Operator(OperatorCommand),
+        /// Work with resource quotas
+        #[command(subcommand)]
+        Quota(QuotaCommand),
+        /// Work with storage plugins
+        #[command(subcommand)]
+        Plugin(PluginCommand),
+        /// Work with recommendations of sizes; there are none
+        #[command(subcommand, hide = true)]
+        Recommendation(RecommendationCommand),
+        /// Work with scaling policies
+        #[command(subcommand)]
+        Scaling(scaling::ScalingCommand),
+        /// Work with Sentinel policies; there are none
+        #[command(subcommand, hide = true)]
+        Sentinel(SentinelCommand),
+        /// Work with servers
+        #[command(subcommand)]
+        Server(ServerCommand),
+        /// Work with services
+        #[command(subcommand)]
+        Service(ServiceCommand),
+        /// Have Consul and Vault trust the identities of tasks
+        #[command(subcommand)]
+        Setup(SetupCommand),
+        /// Run garbage collection and other maintenance
+        #[command(subcommand)]
+        System(SystemCommand),
+        /// Make and read TLS certificates
+        #[command(subcommand)]
+        Tls(TlsCommand),
+        /// Work with variables
+        #[command(subcommand)]
+        Var(VarCommand),
+        Ui(web::UiArgs),
+        Version(version::VersionArgs),
+        /// Work with volumes
+        #[command(subcommand)]
+        Volume(VolumeCommand),
+        /// Say what would happen, without doing it
+        #[command(subcommand)]
+        Whatif(WhatIfCommand),
+        #[command(hide = true)]
+        Plan(PlanArgs),
+        #[command(hide = true)]
+        Validate(ValidateArgs),
+        #[command(hide = true)]
+        Init(InitArgs),
+        #[command(hide = true)]
+        Inspect(InspectArgs),
+        #[command(hide = true)]
+        Logs(LogsArgs),
+        #[command(hide = true)]
+        Exec(ExecArgs),
+        #[command(hide = true)]
+        Action(ActionArgs),
+        #[command(hide = true)]
+        Fs(FsArgs),
+        #[command(hide = true)]
+        AllocStatus(alloc::StatusArgs),
+        #[command(hide = true)]
+        ClientConfig(node::ConfigArgs),
+        #[command(hide = true)]
+        EvalStatus(eval::StatusArgs),
+        #[command(hide = true)]
+        NodeDrain(node::DrainArgs),
+        #[command(hide = true)]
+        NodeStatus(node::StatusArgs),
+        #[command(hide = true)]
+        ServerMembers(server::MembersArgs),
+        #[command(hide = true)]
+        ServerJoin(server::JoinArgs),
+        #[command(hide = true)]
+        ServerForceLeave(server::ForceLeaveArgs),
+        #[command(hide = true)]
+        Start(StartArgs),
+        #[command(hide = true)]
+        Debug(Box<DebugArgs>),
+    }
+}
+
+/// Runs a command.
+pub(crate) fn dispatch(cli: Cli, context: &Context<'_>) -> CommandResult {
+    cli.command.run(context)
+}

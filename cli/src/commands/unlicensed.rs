@@ -63,7 +63,7 @@ impl RefusedArgs {
 }
 
 impl RecommendationCommand {
-    pub(crate) fn run(&self) -> CommandResult {
+    pub(crate) fn run(&self, _context: &Context<'_>) -> CommandResult {
         match self {
             RecommendationCommand::Apply(args)
             | RecommendationCommand::Dismiss(args)

@@ -38,3 +38,18 @@ fn a_policy_that_is_not_there_is_an_error() {
     let ran = run(&["scaling", "policy", "list", "-address", &agent.address]);
     assert_eq!((ran.out.trim(), ran.code), ("No policies found", 0));
 }
+
+#[test]
+fn null_is_an_empty_list_target_or_policy() {
+    let agent = Agent::start(&[("GET /v1/scaling/policies", 200, "null")]);
+    let ran = run(&["scaling", "policy", "list", "-address", &agent.address]);
+    assert_eq!((ran.out.trim(), ran.code), ("No policies found", 0));
+    let bare = json!({"ID": ID, "Target": null, "Policy": null});
+    let one = format!("GET /v1/scaling/policy/{ID}");
+    let agent = Agent::start(&[
+        ("GET /v1/scaling/policies", 200, &*json!([bare]).to_string()),
+        (&*one, 200, &*bare.to_string()),
+    ]);
+    let ran = run(&["scaling", "policy", "info", "-address", &agent.address, ID]);
+    assert!(ran.out.trim().ends_with("Policy:\n<empty>"), "{}{}", ran.out, ran.err);
+}

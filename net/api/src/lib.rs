@@ -1,8 +1,8 @@
 //! The typed HTTP client over TCP, unix socket and QUIC.
 //!
-//! Purpose: what the command line and the tests use to talk to an agent. One method per endpoint in use, grouped by
-//! noun ([`Client::jobs`], [`Client::nodes`] …); an answer is given twice, as the JSON that came and as the light
-//! struct that the command line shows ([`Reply`]).
+//! Purpose: what the command line and the tests use to talk to an agent. [`Client::get`], [`Client::list`] and
+//! [`Client::json`] call any route; requests that several callers make have methods, grouped by noun ([`Client::jobs`] …).
+//! An answer is given twice, as the JSON that came and as the struct that the command line shows ([`Reply`]).
 //!
 //! Limits: no retries and no caching; a request is sent once. Answers are collected up to 256 MiB, streams are not
 //! collected at all. The structs of [`view`] hold what is shown, not everything an agent knows.
@@ -27,8 +27,8 @@ pub use endpoint::{
     AclApi, ActionRequest, AgentApi, AllocsApi, ClientApi, CsiApi, CsiSecrets, DeploymentsApi,
     DispatchRequest, DrainSpec, EvalsApi, ExecRequest, ExplainApi, JobsApi, LockAction, MonitorQuery,
     NamespacesApi, NodePoolsApi, NodesApi, OfAgent, OperatorApi, PlanOptions, QuotasApi, RegisterRequest,
-    ScalingApi, ServicesApi, SnapshotKeys, StatusApi, StopQuery, Submission, SystemApi, VariablesApi,
-    VersionDiff, VolumesApi,
+    ServicesApi, SnapshotKeys, StatusApi, StopQuery, Submission, SystemApi, VariablesApi, VersionDiff,
+    VolumesApi,
 };
 pub use error::{ApiError, ConnectFailure};
 pub use http::Method;

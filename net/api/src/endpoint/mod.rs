@@ -19,7 +19,6 @@ mod node_pools;
 mod nodes;
 mod operator;
 mod quotas;
-mod scaling;
 mod services;
 mod status;
 mod system;
@@ -43,9 +42,28 @@ pub use node_pools::NodePoolsApi;
 pub use nodes::{DrainSpec, NodesApi};
 pub use operator::{OperatorApi, SnapshotKeys};
 pub use quotas::QuotasApi;
-pub use scaling::ScalingApi;
 pub use services::ServicesApi;
 pub use status::StatusApi;
 pub use system::SystemApi;
 pub use variables::{LockAction, VariablesApi};
 pub use volumes::VolumesApi;
+
+use serde::de::DeserializeOwned;
+
+use crate::{ApiError, Client, Query, Reply, Request};
+
+impl Client {
+    /// Reads the object at a path, whose segments are encoded.
+    pub async fn get<T: DeserializeOwned>(&self, path: &str, query: Query) -> Result<Reply<T>, ApiError> {
+        self.json(Request::get(path, query)).await
+    }
+
+    /// Reads the list at a path, whose segments are encoded; `null` is an empty list.
+    pub async fn list<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        query: Query,
+    ) -> Result<Reply<Vec<T>>, ApiError> {
+        jobs::list(self, path.to_owned(), query).await
+    }
+}

@@ -22,7 +22,6 @@ mod node;
 mod plan;
 mod queue;
 mod quota;
-mod scaling;
 mod search;
 mod service;
 mod variable;
@@ -75,7 +74,6 @@ pub use queue::QueuedJob;
 pub use quota::{
     QuotaDeviceView, QuotaLimitView, QuotaResourcesView, QuotaStorageView, QuotaUsageView, QuotaView,
 };
-pub use scaling::ScalingPolicyView;
 pub use search::SearchResponse;
 pub use service::{NamespaceServicesView, ServiceStub, ServiceView};
 pub use variable::{RootKeyView, RotationAnswer, VariableLockView, VariableView};

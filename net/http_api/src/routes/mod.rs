@@ -1,31 +1,13 @@
 //! The endpoints, one noun a file.
 //!
-//! Which index (`X-Nomad-Index`) a route answers with:
+//! The index of an answer (`X-Nomad-Index`):
 //!
-//! | routes | index |
-//! |---|---|
-//! | `/v1/jobs`, `/v1/node/pool/:name/jobs` | newest of jobs and summaries |
-//! | `/v1/job/:id`, `versions`, `submission` | the job's own modify index; of all jobs when it is not there |
-//! | `/v1/job/:id/allocations` | newest of the job's allocations; of all allocations when it has none |
-//! | `/v1/job/:id/evaluations` | newest of the job's evaluations; of all evaluations when it has none |
-//! | `/v1/job/:id/deployment(s)` | newest of the job's deployments; of all deployments when it has none |
-//! | `/v1/job/:id/summary` | the summary's modify index |
-//! | `/v1/allocations`, `/v1/evaluations`, `/v1/deployments`, `/v1/nodes` | the table's |
-//! | `/v1/allocation/:id`, `/v1/evaluation/:id`, `/v1/deployment/:id`, `/v1/node/:id` | the record's |
-//! | `/v1/node/:id/allocations`, `…/allocations` of evaluations and deployments | newest of those allocations |
-//! | `/v1/quotas`, `/v1/quota/:name`, their usages | the newest of all tables that they follow from |
-//! | `/v1/namespaces`, `/v1/node/pools`, lists of `/v1/acl` | the table's |
-//! | `/v1/scaling/policies`, `/v1/scaling/policy/:id` | the newest of the policies, or the table's |
-//! | `/v1/services`, `/v1/service/:name`, `…/services` of jobs and allocations | the table's |
-//! | `/v1/vars`, `/v1/operator/keyring/keys`, `/.well-known/jwks.json` | the table's |
-//! | `/v1/var/:path` | the variable's own modify index; of all variables when it is not there |
-//! | `/v1/volumes?type=host`, `/v1/volumes/claims`; `/v1/volume/host/:id` | the table's; the volume's |
-//! | `…/explain` of jobs, allocations and evaluations, `/v1/whatif` | the state's |
-//! | `/v1/ui/…` | the state's |
-//! | `/v1/jobs/statuses` | the newest modify index on the page |
-//! | writes | the index of the write |
-//! | `/v1/status/*`, `/v1/regions`, `/v1/agent/*`, `/v1/client/*`, parse, validate | none |
-//! | `/v1/operator/raft/*`, `/v1/operator/autopilot/*`, `/v1/operator/snapshot` | none |
+//! - A record has its own modify index, and its table's when it is not there.
+//! - A list has the newest of the tables that it is made from. The allocations, evaluations or deployments of one object have
+//!   the newest among them, and `/v1/jobs/statuses` the newest on its page.
+//! - Answers that are computed from the whole state (`…/explain`, `/v1/whatif`, `/v1/ui/…`) have the state's.
+//! - A write has its own.
+//! - Answers that do not come from the state (`/v1/status`, `/v1/agent`, `/v1/client`, Raft, parse, validate) have none.
 
 mod acl;
 mod agent;
@@ -75,7 +57,7 @@ mod operator_snapshot;
 mod pages;
 mod quotas;
 mod reading;
-mod scaling;
+pub mod scaling;
 mod search;
 mod search_fuzzy;
 mod services;

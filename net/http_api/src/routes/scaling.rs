@@ -3,7 +3,9 @@
 
 use std::sync::Arc;
 
+use model::document::GoMap;
 use model::{Job, Scaling};
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use state::{Snapshot, Table};
 
@@ -13,6 +15,35 @@ use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::{ApiError, Call, PageKey, Read, Reply, Route};
+
+/// A scaling policy, as the routes answer with it and the commands read it.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct ScalingPolicy {
+    /// Index of its creation.
+    pub create_index: u64,
+    /// Whether it is in force.
+    pub enabled: bool,
+    /// Id.
+    #[serde(rename = "ID")]
+    pub id: String,
+    /// Index of its last change.
+    pub modify_index: u64,
+    /// What is scaled: namespace, job, group, task.
+    pub target: Option<GoMap>,
+    /// `horizontal`, `vertical_cpu` or `vertical_mem`.
+    #[serde(rename = "Type")]
+    pub kind: String,
+    /// Largest count; not in lists.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max: Option<i64>,
+    /// Smallest count; not in lists.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub min: Option<i64>,
+    /// What only the autoscaler understands; not in lists.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub policy: Option<Value>,
+}
 
 /// The endpoints of scaling policies.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -58,7 +89,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
                     namespace: Some(job.namespace.clone()),
                     key: PageKey::Id(policy.id.clone()),
                     document: view(policy),
-                    stub: stub(policy),
+                    stub: json!(stub(policy)),
                 })
                 .collect();
             entries.sort_by(|a, b| a.stub["ID"].as_str().cmp(&b.stub["ID"].as_str()));
@@ -82,17 +113,19 @@ async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     .await
 }
 
-fn stub(policy: &Scaling) -> Value {
-    json!({
-        "CreateIndex": policy.create_index, "Enabled": policy.enabled, "ID": &policy.id,
-        "ModifyIndex": policy.modify_index, "Target": &policy.target, "Type": &policy.scaling_type,
-    })
+fn stub(policy: &Scaling) -> ScalingPolicy {
+    ScalingPolicy {
+        create_index: policy.create_index,
+        enabled: policy.enabled,
+        id: policy.id.clone(),
+        modify_index: policy.modify_index,
+        target: Some(policy.target.clone()),
+        kind: policy.scaling_type.clone(),
+        ..ScalingPolicy::default()
+    }
 }
 
 fn view(policy: &Scaling) -> Value {
-    let mut view = stub(policy);
-    view["Max"] = policy.max.into();
-    view["Min"] = policy.min.into();
-    view["Policy"] = json!(policy.policy.as_ref().map(|policy| &policy.0));
-    view
+    let rules = policy.policy.as_ref().map_or(Value::Null, |rules| rules.0.clone());
+    json!(ScalingPolicy { max: Some(policy.max), min: Some(policy.min), policy: Some(rules), ..stub(policy) })
 }

@@ -1,10 +1,11 @@
 //! `scaling policy info`.
 
-use api::Query;
+use api::{Query, segment};
+use http_api::routes::scaling::ScalingPolicy;
 
-use crate::commands::show;
+use super::{table, target};
 use crate::context::Context;
-use crate::format::{Length, OutputArgs};
+use crate::format::{KeyValue, Length, OutputArgs, ordered_json};
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
@@ -31,7 +32,8 @@ impl InfoArgs {
         let length = Length::verbose(self.verbose);
         let client = context.client(&self.global)?;
         let querying = |error: api::ApiError| CommandError::request("querying scaling policy", &error);
-        let mut found = client.scaling().list(Query::default()).await.map_err(querying)?.value;
+        let listed = client.list::<ScalingPolicy>("/v1/scaling/policies", Query::default()).await;
+        let mut found = listed.map_err(querying)?.value;
         found.retain(|policy| policy.id.starts_with(&self.id));
         let id = match &found[..] {
             [] => {
@@ -40,16 +42,30 @@ impl InfoArgs {
             }
             [only] => &only.id,
             many => {
-                let table = show::scaling_policy_list(many, length);
+                let table = table(many, length);
                 let text = format!("Prefix matched multiple scaling policies\n\n{table}");
                 return Err(CommandError::failed(text));
             }
         };
-        let reply = client.scaling().info(id).await.map_err(querying)?;
+        let path = format!("/v1/scaling/policy/{}", segment(id));
+        let reply = client.get::<ScalingPolicy>(&path, Query::default()).await.map_err(querying)?;
         match self.output.render(&reply.raw)? {
             Some(text) => context.ui.print(&text),
-            None => context.ui.print(&show::scaling_policy(&reply.value, length)),
+            None => context.ui.print(&describe(&reply.value, length)),
         }
         Ok(Exit::OK)
     }
+}
+
+/// Returns a policy as a block, and what it says to the autoscaler as JSON.
+fn describe(policy: &ScalingPolicy, length: Length) -> String {
+    let block = KeyValue::new()
+        .add("ID", length.id(&policy.id))
+        .add("Enabled", policy.enabled.to_string())
+        .add("Target", target(policy))
+        .add("Min", policy.min.unwrap_or(0).to_string())
+        .add("Max", policy.max.unwrap_or(0).to_string())
+        .render();
+    let text = policy.policy.as_ref().map_or_else(|| "<empty>".to_owned(), ordered_json);
+    format!("{block}\n\nPolicy:\n{text}")
 }

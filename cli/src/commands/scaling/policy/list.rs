@@ -1,8 +1,9 @@
 //! `scaling policy list`.
 
 use api::Query;
+use http_api::routes::scaling::ScalingPolicy;
 
-use crate::commands::show;
+use super::table;
 use crate::context::Context;
 use crate::format::{Length, OutputArgs};
 use crate::global::GlobalArgs;
@@ -38,14 +39,14 @@ impl ListArgs {
             Some(value) => query.with(name, value),
             None => query,
         });
-        let asked = client.scaling().list(query).await;
+        let asked = client.list::<ScalingPolicy>("/v1/scaling/policies", query).await;
         let reply = asked.map_err(|error| CommandError::request("listing scaling policies", &error))?;
         if let Some(text) = self.output.render(&reply.raw)? {
             context.ui.print(&text);
         } else if reply.value.is_empty() {
             context.ui.print("No policies found");
         } else {
-            context.ui.print(&show::scaling_policy_list(&reply.value, Length::verbose(self.verbose)));
+            context.ui.print(&table(&reply.value, Length::verbose(self.verbose)));
         }
         Ok(Exit::OK)
     }

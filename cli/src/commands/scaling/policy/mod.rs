@@ -3,21 +3,37 @@
 mod info;
 mod list;
 
-use crate::CommandResult;
-use crate::context::Context;
+use http_api::routes::scaling::ScalingPolicy;
 
-/// What can be done with scaling policies.
-#[derive(clap::Subcommand, Debug)]
-pub(crate) enum PolicyCommand {
-    Info(info::InfoArgs),
-    List(list::ListArgs),
+use crate::commands::subcommands::subcommands;
+use crate::format::{Length, Table};
+
+subcommands! {
+    /// What can be done with scaling policies.
+    #[derive(clap::Subcommand, Debug)]
+    pub(crate) enum PolicyCommand {
+        Info(info::InfoArgs),
+        List(list::ListArgs),
+    }
 }
 
-impl PolicyCommand {
-    pub(crate) async fn run(self, context: &Context<'_>) -> CommandResult {
-        match self {
-            PolicyCommand::Info(args) => args.run(context).await,
-            PolicyCommand::List(args) => args.run(context).await,
-        }
+/// Returns policies as a table.
+fn table(policies: &[ScalingPolicy], length: Length) -> String {
+    let mut table = Table::new(&["ID", "Enabled", "Type", "Target"]);
+    for policy in policies {
+        table.row([
+            length.id(&policy.id).to_owned(),
+            policy.enabled.to_string(),
+            policy.kind.clone(),
+            target(policy),
+        ]);
     }
+    table.render()
+}
+
+/// What is scaled, from the namespace to the task.
+fn target(policy: &ScalingPolicy) -> String {
+    let part = |name: &&str| Some(format!("{name}:{}", policy.target.as_ref()?.get(*name)?));
+    let parts: Vec<String> = ["Namespace", "Job", "Group", "Task"].iter().filter_map(part).collect();
+    parts.join(",")
 }

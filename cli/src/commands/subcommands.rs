@@ -1,0 +1,52 @@
+//! Groups of commands, declared once: the enum that is parsed also runs what was chosen.
+//!
+//! Limits: the `run` of such a group blocks, so the group above it must be declared in the same way.
+
+use std::pin::Pin;
+
+use crate::CommandResult;
+
+/// Declares an enum of subcommands, and its `run`, which calls the `run` of the chosen variant.
+///
+/// An `async fn run` gets a runtime of one thread. A plain one gets none, so that commands that serve can start their own.
+macro_rules! subcommands {
+    (@run $(#[$meta:meta])* $visibility:vis enum $name:ident {
+        $($(#[$variant_meta:meta])* $variant:ident($arguments:ty),)*
+    }) => {
+        impl $name {
+            $visibility fn run(self, context: &$crate::context::Context<'_>) -> $crate::CommandResult {
+                match self {
+                    $(Self::$variant(chosen) => $crate::commands::subcommands::Finish::finish(chosen.run(context)),)*
+                }
+            }
+        }
+    };
+    ($($declaration:tt)*) => {
+        $($declaration)*
+        subcommands! { @run $($declaration)* }
+    };
+}
+pub(super) use subcommands;
+
+/// The value that a command's `run` returns: its result, or a future of it. The parameter keeps the two cases apart.
+pub(super) trait Finish<const IS_ASYNC: bool> {
+    /// Waits for the result.
+    fn finish(self) -> CommandResult;
+}
+
+impl Finish<false> for CommandResult {
+    fn finish(self) -> CommandResult {
+        self
+    }
+}
+
+impl<F: Future<Output = CommandResult>> Finish<true> for F {
+    fn finish(self) -> CommandResult {
+        block_on(Box::pin(self))
+    }
+}
+
+/// Takes a box, so that the runtime's code is compiled once for all commands.
+fn block_on(command: Pin<Box<dyn Future<Output = CommandResult> + '_>>) -> CommandResult {
+    super::runtime::one_thread()?.block_on(command)
+}
