@@ -62,5 +62,6 @@ fn driver() -> DriverInfo {
         description: Name::from("Healthy"),
         updated_at: Timestamp::NEVER,
         attributes: BTreeMap::new(),
+        unconfined: false,
     }
 }

@@ -7,7 +7,8 @@ use std::sync::Arc;
 use builtin::{Mock, MockOptions};
 use driver::signal::Signal;
 use driver::{
-    Driver, ExecRequest, ExecSession, Fingerprint, Health, TaskError, TaskHandle, TaskId, TaskStats,
+    Driver, ExecRequest, ExecSession, Fingerprint, FsIsolation, Health, TaskError, TaskHandle, TaskId,
+    TaskStats,
 };
 use model::{AllocId, DriverInfo, Name};
 use plugin::Plugins;
@@ -107,7 +108,8 @@ impl Drivers {
                 fingerprint = Fingerprint::healthy(name);
             }
             if fingerprint.health != Health::Undetected || self.optional != Some(name) {
-                found.insert(Name::from(*name), info(&fingerprint, now));
+                let unconfined = is_unconfined(driver.as_ref());
+                found.insert(Name::from(*name), DriverInfo { unconfined, ..info(&fingerprint, now) });
             }
         }
         let left_out = self.left_out.iter();
@@ -223,6 +225,14 @@ pub(crate) fn is_built_in(name: &str) -> bool {
     DRIVERS.iter().any(|row| row.keys.driver == name)
 }
 
+/// Whether a command in a task of a built-in driver sees the whole host. The mock driver only pretends to run commands.
+fn is_unconfined(driver: &dyn Driver) -> bool {
+    let capabilities = driver.capabilities();
+    capabilities.exec
+        && capabilities.fs_isolation == FsIsolation::None
+        && driver.name() != builtin::mock::KEYS.driver
+}
+
 fn info(fingerprint: &Fingerprint, now: model::Timestamp) -> DriverInfo {
     let attributes = fingerprint.attributes.iter();
     DriverInfo {
@@ -231,6 +241,7 @@ fn info(fingerprint: &Fingerprint, now: model::Timestamp) -> DriverInfo {
         description: Name::from(fingerprint.description.as_str()),
         updated_at: now,
         attributes: attributes.map(|(k, v)| (Name::from(k.as_str()), Name::from(v.as_str()))).collect(),
+        unconfined: false,
     }
 }
 
@@ -250,5 +261,17 @@ mod tests {
         let listed: Vec<String> =
             found.iter().map(|(name, info)| format!("{name} {}", info.description)).collect();
         assert_eq!(listed, ["exec disabled", "java disabled", "qemu disabled"]);
+    }
+
+    #[test]
+    fn only_raw_exec_is_reported_as_unconfined() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let mut config = Config::new(dir.path().join("state"), dir.path().join("alloc"));
+        config.drivers.docker = None;
+        config.drivers.podman = None;
+        config.drivers.mock = Some(MockOptions::default());
+        let mut drivers = Drivers::new(&config).by_name;
+        drivers.retain(|_, driver| is_unconfined(driver.as_ref()));
+        assert_eq!(Vec::from_iter(drivers.into_keys()), ["raw_exec"]);
     }
 }

@@ -179,6 +179,19 @@ pub struct DriverInfo {
     pub updated_at: Timestamp,
     /// What it reports of itself.
     pub attributes: BTreeMap<Name, Name>,
+    /// Whether a command in one of its tasks sees the whole host. Ask [`DriverInfo::is_unconfined`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unconfined: bool,
+}
+
+impl DriverInfo {
+    /// Whether a command in a task of a driver sees the whole host, given what its node reports of that driver.
+    ///
+    /// Older clients do not report it and older servers drop it, so their one such driver counts by its name.
+    #[must_use]
+    pub fn is_unconfined(driver: &str, reported: Option<&DriverInfo>) -> bool {
+        driver == "raw_exec" || reported.is_some_and(|info| info.unconfined)
+    }
 }
 
 /// A directory of the host that groups may mount.
@@ -268,4 +281,28 @@ pub struct NodeEvent {
     pub details: BTreeMap<Name, Name>,
     /// Index at which it was stored.
     pub create_index: u64,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{BTreeMap, DriverInfo, Name, Timestamp};
+
+    #[test]
+    fn a_driver_is_unconfined_by_its_report_and_raw_exec_also_without_one() {
+        let report = |unconfined| DriverInfo {
+            detected: true,
+            healthy: true,
+            description: Name::from(""),
+            updated_at: Timestamp::NEVER,
+            attributes: BTreeMap::new(),
+            unconfined,
+        };
+        let (silent, unconfined) = (report(false), report(true));
+        let verdicts = |driver: &str| {
+            [None, Some(&silent), Some(&unconfined)]
+                .map(|reported| DriverInfo::is_unconfined(driver, reported))
+        };
+        assert_eq!(verdicts("raw_exec"), [true; 3]);
+        assert_eq!(verdicts("other"), [false, false, true]);
+    }
 }

@@ -27,6 +27,7 @@ pub(crate) fn node(i: u32) -> Node {
         description: Name::from(""),
         updated_at: Timestamp::NEVER,
         attributes: std::collections::BTreeMap::new(),
+        unconfined: false,
     };
     node.drivers.insert("exec".into(), driver);
     node.resources.cpu_mhz = 4 * scale * 2_000;

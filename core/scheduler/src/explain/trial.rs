@@ -148,6 +148,7 @@ fn provide(state: &State, id: NodeId, volume: bool, name: &Name) -> Vec<Command>
             description: Name::from(""),
             updated_at: Timestamp::NEVER,
             attributes: std::collections::BTreeMap::new(),
+            unconfined: false,
         };
         node.drivers.insert(name.clone(), driver);
     }

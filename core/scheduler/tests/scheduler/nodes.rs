@@ -49,6 +49,7 @@ fn driver_info(json: &Value) -> DriverInfo {
         description: Name::from(""),
         updated_at: Timestamp::NEVER,
         attributes: std::collections::BTreeMap::new(),
+        unconfined: false,
     }
 }
 

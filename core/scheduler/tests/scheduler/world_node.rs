@@ -55,6 +55,7 @@ pub(crate) fn node(words: &Words<'_>) -> Node {
             description: Name::from(""),
             updated_at: Timestamp::NEVER,
             attributes: BTreeMap::new(),
+            unconfined: false,
         };
         node.drivers.insert(driver.trim_start_matches('!').into(), info);
     }

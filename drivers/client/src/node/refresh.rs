@@ -133,6 +133,7 @@ mod tests {
             description: Name::from(""),
             updated_at: Timestamp(at),
             attributes: BTreeMap::new(),
+            unconfined: false,
         }
     }
 

@@ -9,7 +9,8 @@ use axum::extract::ws::{Message, WebSocket, WebSocketUpgrade};
 use futures::future::BoxFuture;
 use http::header::{self, HeaderValue};
 use http::{HeaderName, Uri};
-use model::{Alloc, AllocId, ClientStatus};
+use model::{Alloc, AllocId, ClientStatus, DriverInfo};
+use state::State;
 
 use super::locate::{Place, alloc_id, namespace_of, place, unknown_alloc};
 use super::reading::job_key;
@@ -21,8 +22,7 @@ use crate::route::{Filter, Method, Reach, handler};
 use crate::{ApiError, Call, Reply, Route, body};
 use text::percent_encode;
 
-/// Drivers whose tasks see the whole host: a command in them needs a further right.
-const UNCONFINED: [&str; 1] = ["raw_exec"];
+/// The further right that a command needs in a task that sees the whole host.
 const ON_HOST: Capability = Capability::Namespace("alloc-node-exec");
 /// Longest time that a client may take for its handshake.
 const HANDSHAKE_LIMIT: std::time::Duration = std::time::Duration::from_secs(10);
@@ -245,17 +245,23 @@ async fn greet<C: Cluster>(call: &mut Call<C>, socket: &mut WebSocket) -> Result
 /// Finds out what is wanted and where it runs, and whether the caller may have it.
 async fn prepare<C: Cluster>(call: &mut Call<C>, find: Find<C>) -> Result<(SessionRequest, Place), ApiError> {
     let wanted = find(call)?;
-    if let Some(alloc) = call.backend.snapshot().alloc(wanted.alloc) {
-        let tasks = alloc.job.task_groups.iter().flat_map(|group| &group.tasks);
-        let mut driver = tasks.filter(|task| task.name == wanted.task).map(|task| task.driver.as_str());
-        let on_host = driver.any(|driver| UNCONFINED.contains(&driver));
-        if on_host && !call.authorized.allows(ON_HOST, On::Namespace(&alloc.job.namespace)) {
-            return Err(ApiError::permission_denied());
-        }
-    }
+    check_on_host(call, &call.backend.snapshot(), &wanted)?;
     point_at(call, &wanted)?;
     let place = place(call, wanted.alloc).await?;
     Ok((wanted, place))
+}
+
+/// Refuses a command in a task that sees the whole host, unless the caller has the right to that.
+fn check_on_host<C: Cluster>(call: &Call<C>, state: &State, wanted: &SessionRequest) -> Result<(), ApiError> {
+    let Some(alloc) = state.alloc(wanted.alloc) else { return Ok(()) };
+    let reported = |driver: &str| state.node(alloc.node).and_then(|node| node.drivers.get(driver));
+    let tasks = alloc.job.task_groups.iter().flat_map(|group| &group.tasks);
+    let mut drivers = tasks.filter(|task| task.name == wanted.task).map(|task| task.driver.as_str());
+    let on_host = drivers.any(|driver| DriverInfo::is_unconfined(driver, reported(driver)));
+    if on_host && !call.authorized.allows(ON_HOST, On::Namespace(&alloc.job.namespace)) {
+        return Err(ApiError::permission_denied());
+    }
+    Ok(())
 }
 
 /// Makes the request one for the node: an action has become its command, and the handshake is over.
