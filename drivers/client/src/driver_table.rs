@@ -35,10 +35,10 @@ pub struct DriverRow {
     pub offered: Offered,
     /// Reads the `config` of its `plugin` block.
     pub configure: fn(&mut DriverSettings, &ConfigMap) -> Result<(), ConfigErrors>,
-    /// Switches it off.
-    pub switch_off: fn(&mut DriverSettings),
     /// Makes it as configured; `None` when it is off.
     pub(crate) make: fn(&Config) -> Option<Arc<dyn Driver>>,
+    /// Removes what an agent that is gone left outside of executors, given its state directory. Returns what is still there.
+    pub(crate) remove_leftovers: fn(&Path) -> Vec<String>,
 }
 
 /// Every driver of this program.
@@ -46,84 +46,75 @@ pub static DRIVERS: [DriverRow; 7] = [
     DriverRow {
         keys: docker::KEYS,
         offered: Offered::Always,
-        configure: |settings, block| {
-            settings.docker = Some(DockerSettings::decode(block)?);
-            Ok(())
-        },
-        switch_off: |settings| settings.docker = None,
+        configure: |settings, block| DockerSettings::decode(block).map(|own| settings.set("docker", own)),
         make: |config| {
-            let settings = config.drivers.docker.clone()?;
+            let settings = config.drivers.unless_off::<DockerSettings>("docker")?;
             Some(Arc::new(Docker::new(settings, docker_dir(&config.state_dir))))
         },
+        remove_leftovers: |state_dir| docker::remove_leftovers(&docker_dir(state_dir)),
     },
     DriverRow {
         keys: exec::KEYS,
         offered: Offered::Always,
-        configure: |settings, block| {
-            settings.exec = Some(ExecSettings::decode(block)?);
-            Ok(())
-        },
-        switch_off: |settings| settings.exec = None,
-        make: |config| Some(Arc::new(Exec::new(exec_options(config, config.drivers.exec.as_ref()?)))),
+        configure: |settings, block| ExecSettings::decode(block).map(|own| settings.set("exec", own)),
+        make: |config| Some(Arc::new(Exec::new(exec_options(config, "exec")?))),
+        remove_leftovers: |_| Vec::new(),
     },
     DriverRow {
         keys: java::KEYS,
         offered: Offered::Always,
-        configure: |settings, block| {
-            settings.java = Some(ExecSettings::decode(block)?);
-            Ok(())
-        },
-        switch_off: |settings| settings.java = None,
-        make: |config| Some(Arc::new(java::java(exec_options(config, config.drivers.java.as_ref()?)))),
+        configure: |settings, block| ExecSettings::decode(block).map(|own| settings.set("java", own)),
+        make: |config| Some(Arc::new(java::java(exec_options(config, "java")?))),
+        remove_leftovers: |_| Vec::new(),
     },
     DriverRow {
         keys: podman::KEYS,
         offered: Offered::WhenFound,
-        configure: |settings, block| {
-            settings.podman = Some(PodmanSettings::decode(block)?);
-            Ok(())
-        },
-        switch_off: |settings| settings.podman = None,
+        configure: |settings, block| PodmanSettings::decode(block).map(|own| settings.set("podman", own)),
         make: |config| {
-            let settings = config.drivers.podman.clone()?;
+            let settings = config.drivers.unless_off::<PodmanSettings>("podman")?;
             Some(Arc::new(Podman::new(settings, &podman_dir(&config.state_dir), &config.executor)))
         },
+        remove_leftovers: |state_dir| podman::remove_leftovers(&podman_dir(state_dir)),
     },
     DriverRow {
         keys: qemu::KEYS,
         offered: Offered::Always,
-        configure: |settings, block| {
-            settings.qemu = Some(QemuSettings::decode(block)?);
-            Ok(())
-        },
-        switch_off: |settings| settings.qemu = None,
+        configure: |settings, block| QemuSettings::decode(block).map(|own| settings.set("qemu", own)),
         make: |config| {
-            let (settings, executor) = (config.drivers.qemu.clone()?, config.executor.clone());
-            let state_root = executors_dir(&config.state_dir);
+            let settings = config.drivers.unless_off::<QemuSettings>("qemu")?;
+            let (executor, state_root) = (config.executor.clone(), executors_dir(&config.state_dir));
             Some(Arc::new(Qemu::new(QemuOptions { settings, executor, state_root })))
         },
+        remove_leftovers: |_| Vec::new(),
     },
     DriverRow {
         keys: raw_exec::KEYS,
         offered: Offered::OnRequest,
         configure: |settings, block| {
-            settings.raw_exec = RawExecSettings::decode(block)?;
+            match RawExecSettings::decode(block)? {
+                Some(own) => settings.set("raw_exec", own),
+                None => settings.switch_off("raw_exec"),
+            }
             Ok(())
         },
-        switch_off: |settings| settings.raw_exec = None,
         // Also where it is off: the driver reports that, and refuses tasks.
         make: |config| Some(Arc::new(RawExec::new(raw_exec_options(config)))),
+        remove_leftovers: |_| Vec::new(),
     },
     DriverRow {
         keys: mock::KEYS,
         offered: Offered::ForTests,
         configure: |settings, block| {
-            let off = block.get("enabled").is_some_and(|on| *on == false || *on == "false");
-            settings.mock = (!off).then(MockOptions::default);
+            if block.get("enabled").is_some_and(|on| *on == false || *on == "false") {
+                settings.switch_off("mock_driver");
+            } else {
+                settings.set("mock_driver", MockOptions::default());
+            }
             Ok(())
         },
-        switch_off: |settings| settings.mock = None,
-        make: |config| Some(Arc::new(Mock::new(config.drivers.mock.clone()?))),
+        make: |config| Some(Arc::new(Mock::new(config.drivers.if_set::<MockOptions>("mock_driver")?))),
+        remove_leftovers: |_| Vec::new(),
     },
 ];
 
@@ -133,12 +124,12 @@ pub(crate) fn executors_dir(state_dir: &Path) -> PathBuf {
 }
 
 /// Returns the directory in which containers are remembered.
-pub(crate) fn docker_dir(state_dir: &Path) -> PathBuf {
+fn docker_dir(state_dir: &Path) -> PathBuf {
     state_dir.join("docker")
 }
 
 /// Returns the directory in which Podman's containers are remembered.
-pub(crate) fn podman_dir(state_dir: &Path) -> PathBuf {
+fn podman_dir(state_dir: &Path) -> PathBuf {
     state_dir.join("podman")
 }
 
@@ -149,24 +140,42 @@ pub(crate) fn external_dir(state_dir: &Path) -> PathBuf {
 
 fn raw_exec_options(config: &Config) -> RawExecOptions {
     let mut options = RawExecOptions::enabled(config.executor.clone(), executors_dir(&config.state_dir));
-    match &config.drivers.raw_exec {
+    match config.drivers.if_set::<RawExecSettings>("raw_exec") {
         Some(settings) => {
-            options.denied_host_uids.clone_from(&settings.denied_host_uids);
-            options.denied_host_gids.clone_from(&settings.denied_host_gids);
-            options.denied_envvars.clone_from(&settings.denied_envvars);
+            options.denied_host_uids = settings.denied_host_uids;
+            options.denied_host_gids = settings.denied_host_gids;
+            options.denied_envvars = settings.denied_envvars;
         }
         None => options.enabled = false,
     }
     options
 }
 
-fn exec_options(config: &Config, settings: &ExecSettings) -> ExecOptions {
+fn exec_options(config: &Config, driver: &str) -> Option<ExecOptions> {
     let mut options = ExecOptions::new(config.executor.clone(), executors_dir(&config.state_dir));
-    options.settings = settings.clone();
+    options.settings = config.drivers.unless_off::<ExecSettings>(driver)?;
     if !config.drivers.chroot_env.is_empty() {
         options.chroot_env.clone_from(&config.drivers.chroot_env);
     }
     options.denied_users.clone_from(&config.drivers.denied_users);
     options.hidden.extend([config.state_dir.clone(), config.alloc_dir.clone()]);
-    options
+    Some(options)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn every_row_finds_the_settings_that_it_has_read() {
+        let dir = tempfile::tempdir().expect("a directory");
+        for row in &DRIVERS {
+            let mut config = Config::new(dir.path().join("state"), dir.path().join("alloc"));
+            config.drivers.switch_off(row.keys.driver);
+            assert_eq!((row.make)(&config).is_some(), row.keys.driver == "raw_exec", "{}", row.keys.driver);
+            (row.configure)(&mut config.drivers, &ConfigMap::new()).expect("an empty block");
+            let made = (row.make)(&config).expect(row.keys.driver);
+            assert_eq!(made.name(), row.keys.driver);
+        }
+    }
 }

@@ -48,7 +48,8 @@ impl Drivers {
         for (name, why) in &left_out {
             tracing::warn!("the plugin {name} is left out: {why}");
         }
-        let unasked = config.drivers.podman.as_ref().is_some_and(|podman| !podman.configured);
+        let podman = config.drivers.unless_off::<docker::podman::PodmanSettings>("podman");
+        let unasked = podman.is_some_and(|podman| !podman.configured);
         Self {
             by_name: made.collect(),
             executors: Some(executors_dir(&config.state_dir)),
@@ -254,7 +255,7 @@ mod tests {
         let dir = tempfile::tempdir().expect("a directory");
         let mut config = Config::new(dir.path().join("state"), dir.path().join("alloc"));
         for row in &DRIVERS {
-            (row.switch_off)(&mut config.drivers);
+            config.drivers.switch_off(row.keys.driver);
         }
         config.drivers.filter.denied = ["docker", "raw_exec"].map(str::to_owned).into();
         let found = Drivers::new(&config).fingerprint().await;
@@ -267,9 +268,9 @@ mod tests {
     fn only_raw_exec_is_reported_as_unconfined() {
         let dir = tempfile::tempdir().expect("a directory");
         let mut config = Config::new(dir.path().join("state"), dir.path().join("alloc"));
-        config.drivers.docker = None;
-        config.drivers.podman = None;
-        config.drivers.mock = Some(MockOptions::default());
+        config.drivers.switch_off("docker");
+        config.drivers.switch_off("podman");
+        config.drivers.set("mock_driver", MockOptions::default());
         let mut drivers = Drivers::new(&config).by_name;
         drivers.retain(|_, driver| is_unconfined(driver.as_ref()));
         assert_eq!(Vec::from_iter(drivers.into_keys()), ["raw_exec"]);

@@ -12,7 +12,7 @@ use sandbox::mount_table::remove_tree;
 
 use crate::Config;
 use crate::alloc_dir::{AllocPaths, remove_alloc};
-use crate::driver_table::{docker_dir, executors_dir, external_dir, podman_dir};
+use crate::driver_table::{DRIVERS, executors_dir, external_dir};
 use crate::network::remove_leftovers;
 
 /// How long processes in cgroups may take to die.
@@ -55,8 +55,7 @@ pub fn sweep_leftovers(roots: &Roots) -> Vec<String> {
         }
         Err(error) => left.push(format!("{}: {error}", roots.state_dir.display())),
     }
-    left.extend(docker::remove_leftovers(&docker_dir(&roots.state_dir)));
-    left.extend(docker::podman::remove_leftovers(&podman_dir(&roots.state_dir)));
+    left.extend(DRIVERS.iter().flat_map(|row| (row.remove_leftovers)(&roots.state_dir)));
     plugin::remove_leftovers(&external_dir(&roots.state_dir));
     if let Some(parent) = &roots.cgroup_parent {
         sweep_cgroups(parent, &mut left);

@@ -133,11 +133,12 @@ pub(crate) fn filter(options: &BTreeMap<String, String>, kind: &str) -> NameFilt
 /// Applies the options to the settings of the drivers.
 pub(crate) fn apply(options: &BTreeMap<String, String>, settings: &mut DriverSettings) {
     if options.get("driver.raw_exec.enable").is_some_and(|value| is_on(value)) {
-        settings.raw_exec.get_or_insert_with(RawExecSettings::default);
+        let own = settings.if_set::<RawExecSettings>("raw_exec").unwrap_or_default();
+        settings.set("raw_exec", own);
     }
     let filter = filter(options, "driver");
     for row in DRIVERS.iter().filter(|row| !filter.allows(row.keys.driver)) {
-        (row.switch_off)(settings);
+        settings.switch_off(row.keys.driver);
     }
     settings.filter = filter;
     settings.denied_environment = list(options, &["env.denylist", "env.blacklist"]).unwrap_or_default();
@@ -152,6 +153,8 @@ pub(crate) fn apply(options: &BTreeMap<String, String>, settings: &mut DriverSet
 
 #[cfg(test)]
 mod tests {
+    use client::{DockerSettings, ExecSettings, QemuSettings};
+
     use super::*;
 
     fn options(options: &[(&str, &str)]) -> BTreeMap<String, String> {
@@ -167,10 +170,20 @@ mod tests {
     #[test]
     fn drivers_and_users_are_allowed_by_name() {
         let only = settings(&[("driver.allowlist", "docker, raw_exec"), ("driver.raw_exec.enable", "1")]);
-        assert!(only.docker.is_some() && only.raw_exec.is_some());
-        assert!(only.exec.is_none() && only.java.is_none() && only.qemu.is_none());
+        assert!(
+            only.unless_off::<DockerSettings>("docker").is_some()
+                && only.if_set::<RawExecSettings>("raw_exec").is_some()
+        );
+        assert!(
+            only.unless_off::<ExecSettings>("exec").is_none()
+                && only.unless_off::<ExecSettings>("java").is_none()
+                && only.unless_off::<QemuSettings>("qemu").is_none()
+        );
         let without = settings(&[("driver.blacklist", "exec"), ("user.denylist", "root,adm")]);
-        assert!(without.exec.is_none() && without.java.is_some());
+        assert!(
+            without.unless_off::<ExecSettings>("exec").is_none()
+                && without.unless_off::<ExecSettings>("java").is_some()
+        );
         assert_eq!(without.denied_users, ["root", "adm"]);
         assert!(settings(&[("user.checked_drivers", "qemu")]).denied_users.is_empty());
     }

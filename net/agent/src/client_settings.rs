@@ -314,9 +314,7 @@ fn set_driver(
 
 /// Switches a driver off, and says why.
 fn leave_out(name: &str, why: String, settings: &mut DriverSettings) {
-    if let Some(row) = DRIVERS.iter().find(|row| row.keys.driver == name) {
-        (row.switch_off)(settings);
-    }
+    settings.switch_off(name);
     settings.left_out.insert(name.to_owned(), why);
 }
 
@@ -353,6 +351,8 @@ fn chroot_env(config: &AgentConfig) -> Result<BTreeMap<String, String>, String> 
 
 #[cfg(test)]
 mod tests {
+    use client::{DockerSettings, ExecSettings, RawExecSettings};
+
     use super::*;
 
     fn check(plugins: serde_json::Value, client: &[(&str, &str)]) -> DriverSettings {
@@ -373,7 +373,11 @@ mod tests {
     #[test]
     fn drivers_are_set_as_configured() {
         let none = check(serde_json::json!({}), &[]);
-        assert!(none.exec.is_some() && none.raw_exec.is_none() && none.mock.is_none());
+        assert!(
+            none.unless_off::<ExecSettings>("exec").is_some()
+                && none.if_set::<RawExecSettings>("raw_exec").is_none()
+                && none.if_set::<builtin::MockOptions>("mock_driver").is_none()
+        );
         assert_eq!(none.denied_users, ["root"]);
         let plugins = serde_json::json!({
             "exec": {"default_pid_mode": "host", "allow_caps": ["net_raw"]},
@@ -381,8 +385,8 @@ mod tests {
         });
         let client = [("/bin/", "/bin/"), ("/opt/tools", "/tools"), ("user.denylist", "")];
         let given = check(plugins, &client);
-        assert_eq!(given.exec.expect("exec").allow_caps.to_string(), "net_raw");
-        assert_eq!(given.raw_exec.expect("raw_exec").denied_host_uids, "0");
+        assert_eq!(given.unless_off::<ExecSettings>("exec").expect("exec").allow_caps.to_string(), "net_raw");
+        assert_eq!(given.if_set::<RawExecSettings>("raw_exec").expect("raw_exec").denied_host_uids, "0");
         assert_eq!(given.chroot_env["/bin"], "/bin");
         assert!(given.denied_users.is_empty());
     }
@@ -449,7 +453,11 @@ mod tests {
     fn a_driver_with_a_mistake_is_left_out_and_the_others_stay() {
         let check = |plugin: &str, config: serde_json::Value| {
             let mut settings = check(serde_json::json!({ plugin: config }), &[]);
-            let there = (settings.exec.is_some(), settings.docker.is_some(), settings.raw_exec.is_some());
+            let there = (
+                settings.unless_off::<ExecSettings>("exec").is_some(),
+                settings.unless_off::<DockerSettings>("docker").is_some(),
+                settings.if_set::<RawExecSettings>("raw_exec").is_some(),
+            );
             (there, settings.left_out.remove(plugin).expect("a reason"))
         };
         let (there, why) = check("exec", serde_json::json!({"allow_cap": []}));
@@ -462,9 +470,10 @@ mod tests {
         assert_eq!(there, (true, true, false));
         assert!(why.starts_with("it is not built in"), "{why}");
         let odd = self::check(serde_json::json!({"exec": {"allow_caps": ["flying", "net_raw"]}}), &[]);
-        assert_eq!(odd.exec.expect("exec").allow_caps.to_string(), "net_raw");
+        assert_eq!(odd.unless_off::<ExecSettings>("exec").expect("exec").allow_caps.to_string(), "net_raw");
         let exec = self::check(serde_json::json!({}), &[("etc", "/etc")]);
-        assert!(exec.exec.is_none() && exec.java.is_none() && exec.docker.is_some());
+        assert_eq!(["exec", "java"].map(|name| exec.unless_off::<ExecSettings>(name)), [None, None]);
+        assert!(exec.unless_off::<DockerSettings>("docker").is_some());
         assert_eq!(exec.left_out["java"], "client.chroot_env: \"etc\" is not a path below \"/\"");
     }
 }

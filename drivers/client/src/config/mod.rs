@@ -1,22 +1,19 @@
 //! Configuration of a client.
 
+mod drivers;
 mod network;
 mod node;
 mod resources;
 mod sim;
 mod volumes;
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use builtin::{ExecSettings, MockOptions, QemuSettings, RawExecSettings};
-use docker::DockerSettings;
-use docker::podman::PodmanSettings;
 use executor::link::Program;
 use lifecycle::gc::GcOptions;
-use plugin::PluginConfig;
 
+pub use drivers::DriverSettings;
 pub use network::NetworkSettings;
 pub use node::NodeSettings;
 pub use resources::{AddressFamily, DeviceSettings, ResourceSettings};
@@ -199,37 +196,6 @@ impl Default for TemplateSettings {
     }
 }
 
-/// Which drivers there are.
-#[derive(Clone, Debug)]
-pub struct DriverSettings {
-    /// `exec`; `None` switches it off.
-    pub exec: Option<ExecSettings>,
-    /// `java`, which runs in the world of `exec`; `None` switches it off.
-    pub java: Option<ExecSettings>,
-    /// `docker`, where a daemon answers; `None` switches it off.
-    pub docker: Option<DockerSettings>,
-    /// `podman`, where its service answers; `None` switches it off.
-    pub podman: Option<PodmanSettings>,
-    /// Driver and device plugins that are separate programs.
-    pub external: Vec<PluginConfig>,
-    /// The drivers that may be used. Plugins reveal their names only when they run.
-    pub filter: NameFilter,
-    /// `qemu`, where it is installed; `None` switches it off.
-    pub qemu: Option<QemuSettings>,
-    /// What of the host is in the root of an isolated task, host path to path in the root; empty is the default.
-    pub chroot_env: BTreeMap<String, String>,
-    /// Variables of the agent that no task gets to see, besides those that usually hold secrets.
-    pub denied_environment: Vec<String>,
-    /// Users that no isolated task runs as.
-    pub denied_users: Vec<String>,
-    /// `raw_exec`; `None` switches it off.
-    pub raw_exec: Option<RawExecSettings>,
-    /// `mock_driver`; `None` leaves it out.
-    pub mock: Option<MockOptions>,
-    /// What is configured and left out, by name, with the reason: the node says it, and goes on without.
-    pub left_out: BTreeMap<String, String>,
-}
-
 /// An allowlist and a denylist, of drivers or of fingerprints.
 #[derive(Clone, Debug, Default)]
 pub struct NameFilter {
@@ -245,25 +211,5 @@ impl NameFilter {
     pub fn allows(&self, name: &str) -> bool {
         let listed = |names: &Vec<String>| names.iter().any(|listed| listed == name);
         !listed(&self.denied) && self.allowed.as_ref().is_none_or(listed)
-    }
-}
-
-impl Default for DriverSettings {
-    fn default() -> Self {
-        Self {
-            exec: Some(ExecSettings::default()),
-            java: Some(ExecSettings::default()),
-            docker: Some(DockerSettings::default()),
-            podman: Some(PodmanSettings::default()),
-            external: Vec::new(),
-            filter: NameFilter::default(),
-            qemu: Some(QemuSettings::default()),
-            chroot_env: BTreeMap::new(),
-            denied_environment: Vec::new(),
-            denied_users: vec!["root".to_owned()],
-            raw_exec: None,
-            mock: None,
-            left_out: BTreeMap::new(),
-        }
     }
 }

@@ -99,10 +99,10 @@ impl Drop for Host {
 pub(crate) fn config(dir: &Path) -> Config {
     let mut config = Config::new(dir.join("state"), dir.join("allocs"));
     config.executor = Program::subcommand_of(driver::conformance::program());
-    config.drivers.raw_exec = Some(RawExecSettings::default());
+    config.drivers.set("raw_exec", RawExecSettings::default());
     // Whatever daemon the machine has is not the tests'.
-    config.drivers.docker = None;
-    config.drivers.podman = None;
+    config.drivers.switch_off("docker");
+    config.drivers.switch_off("podman");
     config.resources.network_interface = Some("lo".to_owned());
     // Whatever else fills the disk of the machine that tests run on.
     config.gc.disk_percent = 101;

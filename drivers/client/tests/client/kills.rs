@@ -101,9 +101,9 @@ pub(crate) fn disk() -> Vec<u8> {
 pub(crate) fn config(dir: &Path) -> client::Config {
     let mut config = crate::fixture::config(dir);
     // By `DOCKER_HOST`, which the agents inherit.
-    config.drivers.docker = Some(DockerSettings::default());
+    config.drivers.set("docker", DockerSettings::default());
     let image_paths = vec![dir.display().to_string()];
-    config.drivers.qemu = Some(QemuSettings { image_paths, ..QemuSettings::default() });
+    config.drivers.set("qemu", QemuSettings { image_paths, ..QemuSettings::default() });
     config
 }
 
@@ -160,9 +160,9 @@ fn eight_times() {
         end_all(&host, &daemon, alloc, &monitor).await;
 
         let mut config = config(host.dir.path());
-        if let Some(docker) = &mut config.drivers.docker {
-            docker.endpoint = Some(daemon.endpoint());
-        }
+        config
+            .drivers
+            .change("docker", |docker: &mut DockerSettings| docker.endpoint = Some(daemon.endpoint()));
         host.servers.assign(&job(host.dir.path()), &[alloc]);
         let client = host.client_with(config).await;
         host.reach(alloc, ClientStatus::Failed).await;

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use client::{Client, ExecRequest, NetworkSettings, ShutdownMode};
+use client::{Client, DockerSettings, ExecRequest, NetworkSettings, ShutdownMode};
 use docker::fixture::{IMAGE, TestDaemon};
 use model::{Assigned, AssignedPort, DispatchPayload, Job, NetworkAsk, Resources};
 use sandbox::cgroup::Hierarchies;
@@ -111,9 +111,11 @@ impl World {
             prefix: 24,
             ..NetworkSettings::default()
         };
-        config.drivers.docker = daemon.as_ref().and(config.drivers.docker);
-        if let (Some(docker), Some(daemon)) = (&mut config.drivers.docker, &daemon) {
-            docker.endpoint = Some(daemon.endpoint());
+        match &daemon {
+            Some(daemon) => config
+                .drivers
+                .change("docker", |docker: &mut DockerSettings| docker.endpoint = Some(daemon.endpoint())),
+            None => config.drivers.switch_off("docker"),
         }
         let client = host.client_with(config).await;
         Self { host, client, daemon, bridges, isolates: limited && sandbox::isolate::missing().is_none() }

@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, Ipv6Addr, TcpListener, TcpStream, UdpSocket};
 use std::sync::Arc;
 use std::time::Duration;
 
-use client::{Client, Config, NetworkSettings, ShutdownMode};
+use client::{Client, Config, DockerSettings, NetworkSettings, ShutdownMode};
 use docker::fixture::{IMAGE, TestDaemon};
 use model::document::Any;
 use model::{AllocId, Assigned, AssignedPort, ClientStatus, Dns, Job, NetworkAsk, Service, ServiceInstance};
@@ -265,8 +265,10 @@ fn container() {
             prefix: 24,
             ..NetworkSettings::default()
         };
-        let docker = config.drivers.docker.get_or_insert_default();
-        docker.endpoint = Some(daemon.endpoint());
+        config.drivers.set("docker", DockerSettings::default());
+        config
+            .drivers
+            .change("docker", |docker: &mut DockerSettings| docker.endpoint = Some(daemon.endpoint()));
         let client = host.client_with(config).await;
         let ask = "until wget -q -O - http://127.0.0.1:8080/ 2>/dev/null || curl -s http://127.0.0.1:8080/; do sleep 0.05; done; exec sleep 60";
         let mut job = shell("service", 0, ask);

@@ -87,7 +87,7 @@ fn mocked() {
     block_on(async {
         let host = Host::new();
         let mut config = host.config();
-        config.drivers.mock = Some(builtin::MockOptions::default());
+        config.drivers.set("mock_driver", builtin::MockOptions::default());
         let _client = host.client_with(config).await;
         for (advertise, auto) in [(false, "auto 127.0.0.1:8080"), (true, "auto 127.0.0.9:80")] {
             let alloc = id();

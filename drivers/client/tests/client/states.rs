@@ -34,7 +34,7 @@ fn previous(alloc: AllocId) -> AllocId {
 
 fn config(dir: &Path) -> Config {
     let mut config = crate::fixture::config(dir);
-    config.drivers.mock = Some(builtin::MockOptions::default());
+    config.drivers.set("mock_driver", builtin::MockOptions::default());
     config
 }
 

@@ -6,7 +6,7 @@ use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use client::{NetworkSettings, RawExecSettings, ShutdownMode};
+use client::{DockerSettings, NetworkSettings, PodmanSettings, RawExecSettings, ShutdownMode};
 use model::{JobKind, Nanos};
 use server::WorkerSettings;
 use tokio::net::TcpListener;
@@ -219,16 +219,14 @@ impl Stage {
         client.cgroup_parent = Some(cgroup(self.pid, actor.number));
         client.network = network(self.pid, actor.number);
         client.resources.network_interface = Some("lo".to_owned());
-        client.drivers.raw_exec = Some(RawExecSettings::default());
-        client.drivers.mock = Some(builtin::MockOptions::default());
+        client.drivers.set("raw_exec", RawExecSettings::default());
+        client.drivers.set("mock_driver", builtin::MockOptions::default());
         // A laptop's images are its owner's, and so are the files that tasks mount.
-        if let Some(docker) = &mut client.drivers.docker {
+        client.drivers.change("docker", |docker: &mut DockerSettings| {
             docker.volumes = true;
             docker.remove_images = false;
-        }
-        if let Some(podman) = &mut client.drivers.podman {
-            podman.containers.volumes = true;
-        }
+        });
+        client.drivers.change("podman", |podman: &mut PodmanSettings| podman.containers.volumes = true);
         client.ephemeral = !self.persist;
         // A laptop's disk is often nearly full; ended tasks should keep their logs all the same.
         client.gc.disk_percent = FULL_DISK;

@@ -1,0 +1,80 @@
+//! Settings of the drivers.
+//!
+//! Those of a built-in driver are kept by its name; its row in `DRIVERS` knows their type.
+
+use std::any::Any;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use plugin::PluginConfig;
+
+use super::NameFilter;
+
+/// Which drivers there are.
+#[derive(Clone, Debug)]
+pub struct DriverSettings {
+    /// The built-in drivers that were set, and with `None` those that were switched off.
+    built_in: BTreeMap<String, Option<Arc<dyn Any + Send + Sync>>>,
+    /// Driver and device plugins that are separate programs.
+    pub external: Vec<PluginConfig>,
+    /// The drivers that may be used. Plugins reveal their names only when they run.
+    pub filter: NameFilter,
+    /// What of the host is in the root of an isolated task, host path to path in the root; empty is the default.
+    pub chroot_env: BTreeMap<String, String>,
+    /// Variables of the agent that no task gets to see, besides those that usually hold secrets.
+    pub denied_environment: Vec<String>,
+    /// Users that no isolated task runs as.
+    pub denied_users: Vec<String>,
+    /// What is configured and left out, by name, with the reason: the node says it, and goes on without.
+    pub left_out: BTreeMap<String, String>,
+}
+
+impl DriverSettings {
+    /// Switches a built-in driver on, with settings of the type that its row reads.
+    pub fn set(&mut self, driver: &str, settings: impl Any + Send + Sync) {
+        self.built_in.insert(driver.to_owned(), Some(Arc::new(settings)));
+    }
+
+    /// Switches a built-in driver off.
+    pub fn switch_off(&mut self, driver: &str) {
+        self.built_in.insert(driver.to_owned(), None);
+    }
+
+    /// Returns the settings of a driver that is off unless it was set.
+    #[must_use]
+    pub fn if_set<T: Any + Clone>(&self, driver: &str) -> Option<T> {
+        self.built_in.get(driver)?.as_deref()?.downcast_ref::<T>().cloned()
+    }
+
+    /// Returns the settings of a driver that is on unless it was switched off.
+    #[must_use]
+    pub fn unless_off<T: Any + Clone + Default>(&self, driver: &str) -> Option<T> {
+        if self.built_in.contains_key(driver) { self.if_set(driver) } else { Some(T::default()) }
+    }
+
+    /// Changes the settings of such a driver, unless it was switched off.
+    pub fn change<T: Any + Clone + Default + Send + Sync>(
+        &mut self,
+        driver: &str,
+        change: impl FnOnce(&mut T),
+    ) {
+        if let Some(mut settings) = self.unless_off::<T>(driver) {
+            change(&mut settings);
+            self.set(driver, settings);
+        }
+    }
+}
+
+impl Default for DriverSettings {
+    fn default() -> Self {
+        Self {
+            built_in: BTreeMap::new(),
+            external: Vec::new(),
+            filter: NameFilter::default(),
+            chroot_env: BTreeMap::new(),
+            denied_environment: Vec::new(),
+            denied_users: vec!["root".to_owned()],
+            left_out: BTreeMap::new(),
+        }
+    }
+}
