@@ -1,7 +1,8 @@
 //! The drivers that ship inside the binary.
 //!
-//! Each is a folder with the same files: `config.rs` (the job's block), `driver.rs` (the trait), `handle.rs` (what
-//! finds a task again), `fingerprint.rs`, `tests.rs`. None of them decides about restarts or allocations.
+//! Each is a folder with the same files: `config.rs` (the job's block), `driver.rs` (the trait
+//! `Driver`, or `ProcessKind` for a [`ProcessDriver`]), `fingerprint.rs`, `tests.rs`.
+//! None of them decides about restarts or allocations.
 
 #![forbid(unsafe_code)]
 
@@ -16,6 +17,6 @@ pub mod raw_exec;
 pub use exec::{Exec, ExecOptions, ExecSettings};
 pub use java::java;
 pub use mock::{Mock, MockOptions};
-pub use process::{limits as task_limits, sweep_executors};
+pub use process::{ProcessDriver, limits as task_limits};
 pub use qemu::{Qemu, QemuOptions, QemuSettings};
 pub use raw_exec::{RawExec, RawExecOptions, RawExecSettings};

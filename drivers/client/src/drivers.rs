@@ -7,14 +7,14 @@ use std::sync::Arc;
 use builtin::{Mock, MockOptions};
 use driver::signal::Signal;
 use driver::{
-    Driver, ExecRequest, ExecSession, Fingerprint, FsIsolation, Health, TaskError, TaskHandle, TaskId,
-    TaskStats,
+    Driver, ExecRequest, ExecSession, Fingerprint, FsIsolation, Health, KeepAlloc, TaskError, TaskHandle,
+    TaskId, TaskStats,
 };
 use model::{AllocId, DriverInfo, Name};
 use plugin::Plugins;
 use tokio::sync::watch;
 
-use crate::driver_table::{DRIVERS, Offered, executors_dir};
+use crate::driver_table::{DRIVERS, Offered};
 use crate::{Config, NameFilter, clock};
 
 /// Drivers that simulated nodes claim to have; all of them are the mock driver.
@@ -24,8 +24,6 @@ const SIMULATED: [&str; 3] = ["mock_driver", "exec", "docker"];
 #[derive(Default)]
 pub(crate) struct Drivers {
     by_name: BTreeMap<&'static str, Arc<dyn Driver>>,
-    /// Where executors keep their state; `None` on a simulated node, which has none.
-    executors: Option<PathBuf>,
     /// What is configured and cannot be had, with the reason.
     left_out: BTreeMap<String, String>,
     /// A driver that the node does not list unless it is detected.
@@ -52,7 +50,6 @@ impl Drivers {
         let unasked = podman.is_some_and(|podman| !podman.configured);
         Self {
             by_name: made.collect(),
-            executors: Some(executors_dir(&config.state_dir)),
             left_out,
             optional: unasked.then_some(docker::podman::KEYS.driver),
             plugins: None,
@@ -202,21 +199,19 @@ impl Drivers {
 
     /// Kills every task of allocations that `keep` does not want.
     pub(crate) async fn sweep(&self, keep: impl Fn(AllocId) -> bool + Send + Sync + 'static) {
-        let keep = Arc::new(move |alloc: &str| alloc.parse().is_ok_and(&keep));
+        let keep: KeepAlloc = Arc::new(move |alloc: &str| alloc.parse().is_ok_and(&keep));
         for driver in self.all() {
-            driver.remove_leftovers(&*keep).await;
-        }
-        let Some(executors) = self.executors.clone() else { return };
-        match builtin::sweep_executors(executors, move |alloc| keep(alloc)).await {
-            Ok(report) => {
-                for name in report.removed {
-                    tracing::info!(task = name, "ended a task that the servers have forgotten");
+            match driver.remove_leftovers(Arc::clone(&keep)).await {
+                Ok(report) => {
+                    for name in report.removed {
+                        tracing::info!(task = name, "ended a task that the servers have forgotten");
+                    }
+                    for (name, error) in report.failed {
+                        tracing::warn!(task = name, %error, "cannot end a forgotten task");
+                    }
                 }
-                for (name, error) in report.failed {
-                    tracing::warn!(task = name, %error, "cannot end a forgotten task");
-                }
+                Err(error) => tracing::warn!(%error, "cannot list the executors"),
             }
-            Err(error) => tracing::warn!(%error, "cannot list the executors"),
         }
     }
 }

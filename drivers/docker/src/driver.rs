@@ -9,8 +9,8 @@ use driver::config::ConfigErrors;
 use driver::signal::{Signal, UnknownSignal};
 use driver::{
     BoxFuture, Capabilities, ConfigMap, Driver, ExecRequest, ExecSession, ExitResult, Fingerprint,
-    FsIsolation, Health, RecoverError, StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId,
-    TaskStats,
+    FsIsolation, Health, KeepAlloc, Leftovers, RecoverError, StartError, StopRequest, TaskConfig, TaskError,
+    TaskHandle, TaskId, TaskStats,
 };
 
 use crate::config::Config;
@@ -94,9 +94,9 @@ impl Driver for Docker {
         self.tasks.find(id)
     }
 
-    fn remove_leftovers<'a>(&'a self, keep: &'a (dyn Fn(&str) -> bool + Send + Sync)) -> BoxFuture<'a, ()> {
+    fn remove_leftovers(&self, keep: KeepAlloc) -> BoxFuture<'_, std::io::Result<Leftovers>> {
         Box::pin(async move {
-            match self.sweep(keep).await {
+            match self.sweep(&*keep).await {
                 Ok(removed) => {
                     for task in removed {
                         tracing::info!(task, "removed a container that the servers have forgotten");
@@ -104,6 +104,7 @@ impl Driver for Docker {
                 }
                 Err(reason) => tracing::debug!(reason, "no containers are looked for"),
             }
+            Ok(Leftovers::default())
         })
     }
 

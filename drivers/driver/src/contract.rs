@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -69,6 +70,18 @@ impl DriverNetwork {
     }
 }
 
+/// Says whether the tasks of an allocation, given by its id, are still wanted.
+pub type KeepAlloc = Arc<dyn Fn(&str) -> bool + Send + Sync>;
+
+/// The tasks of earlier agents that a driver has tried to remove.
+#[derive(Debug, Default)]
+pub struct Leftovers {
+    /// Those that are gone now.
+    pub removed: Vec<String>,
+    /// Those that are still there, each with the reason.
+    pub failed: Vec<(String, String)>,
+}
+
 /// Runs tasks of one kind.
 ///
 /// A driver holds the tasks that it started or recovered, by id, until they are destroyed. Every method may be called
@@ -108,11 +121,14 @@ pub trait Driver: Send + Sync {
         None
     }
 
-    /// Removes what earlier agents left of allocations whose ids `keep` refuses, and logs it. What runs under an executor is
-    /// removed by the client.
-    fn remove_leftovers<'a>(&'a self, keep: &'a (dyn Fn(&str) -> bool + Send + Sync)) -> BoxFuture<'a, ()> {
-        let _ = keep;
-        Box::pin(async {})
+    /// Removes what earlier agents left of allocations whose ids `keep` refuses. Returns what the client is to log; a driver
+    /// that logs for itself returns nothing.
+    ///
+    /// # Errors
+    /// When the tasks cannot be listed.
+    fn remove_leftovers(&self, keep: KeepAlloc) -> BoxFuture<'_, std::io::Result<Leftovers>> {
+        drop(keep);
+        Box::pin(async { Ok(Leftovers::default()) })
     }
 
     /// Takes over a task that an earlier agent started; one that has ended meanwhile counts as found, and

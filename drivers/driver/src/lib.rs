@@ -19,7 +19,9 @@ mod stats;
 mod task;
 mod task_name;
 
-pub use contract::{BoxFuture, Capabilities, Driver, DriverNetwork, FsIsolation, StopRequest};
+pub use contract::{
+    BoxFuture, Capabilities, Driver, DriverNetwork, FsIsolation, KeepAlloc, Leftovers, StopRequest,
+};
 pub use error::{RecoverError, StartError, TaskError};
 pub use exec::{ExecExit, ExecRequest, ExecSession, TerminalSize};
 pub use exit::{ExitResult, exit_code};

@@ -3,17 +3,16 @@
 use std::collections::BTreeMap;
 
 use driver::config::ConfigErrors;
-use driver::signal::Signal;
 use driver::{
-    BoxFuture, Capabilities, ConfigMap, Driver, ExecRequest, ExecSession, ExitResult, Fingerprint,
-    FsIsolation, RecoverError, StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
+    BoxFuture, Capabilities, ConfigMap, ExecRequest, ExecSession, Fingerprint, FsIsolation, StartError,
+    TaskConfig, TaskError, TaskHandle, TaskId,
 };
 
 use super::ExecOptions;
 use super::config::Config;
 use super::fingerprint::fingerprint;
 use super::{command, rights, spec};
-use crate::process::Tasks;
+use crate::process::{ProcessDriver, ProcessKind, Tasks};
 
 /// A kind of program that runs in the world of `exec`.
 #[derive(Debug)]
@@ -30,11 +29,13 @@ const EXEC: Kind =
     Kind { name: "exec", decode: Config::decode, fingerprint: || Box::pin(async { fingerprint(EXEC.name) }) };
 
 /// The `exec` driver, and every driver that differs from it only in what it runs.
+pub type Exec = ProcessDriver<ExecKind>;
+
+/// Programs in a root, namespaces and rights of their own.
 #[derive(Debug)]
-pub struct Exec {
+pub struct ExecKind {
     kind: Kind,
     options: ExecOptions,
-    tasks: Tasks,
 }
 
 impl Exec {
@@ -46,18 +47,12 @@ impl Exec {
 
     /// Makes a driver for another kind of program.
     pub(crate) fn of_kind(kind: Kind, options: ExecOptions) -> Self {
-        let tasks = Tasks::new(kind.name, options.executor.clone(), options.state_root.clone());
-        Self { kind, options, tasks }
-    }
-
-    async fn start_task(&self, task: TaskConfig) -> Result<TaskHandle, StartError> {
-        let config = (self.kind.decode)(&task.config)?;
-        let options = self.options.clone();
-        self.tasks.start(task, move |task| spec::of(&options, &config, task)).await
+        let (executor, state_root) = (options.executor.clone(), options.state_root.clone());
+        Self::of(ExecKind { kind, options }, executor, state_root)
     }
 }
 
-impl Driver for Exec {
+impl ProcessKind for ExecKind {
     fn name(&self) -> &'static str {
         self.kind.name
     }
@@ -78,43 +73,24 @@ impl Driver for Exec {
         (self.kind.decode)(config).map(drop)
     }
 
-    fn start(&self, task: TaskConfig) -> BoxFuture<'_, Result<TaskHandle, StartError>> {
-        Box::pin(self.start_task(task))
-    }
-
-    fn find(&self, id: &TaskId) -> Option<TaskHandle> {
-        self.tasks.find(id)
-    }
-
-    fn recover<'a>(&'a self, handle: &'a TaskHandle) -> BoxFuture<'a, Result<(), RecoverError>> {
-        Box::pin(self.tasks.recover(handle))
-    }
-
-    fn wait<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<ExitResult, TaskError>> {
-        Box::pin(self.tasks.wait(id))
-    }
-
-    fn stop<'a>(&'a self, id: &'a TaskId, request: StopRequest) -> BoxFuture<'a, Result<(), TaskError>> {
-        Box::pin(self.tasks.stop(id, request))
-    }
-
-    fn signal<'a>(&'a self, id: &'a TaskId, signal: Signal) -> BoxFuture<'a, Result<(), TaskError>> {
-        Box::pin(self.tasks.signal(id, signal))
+    fn start<'a>(
+        &'a self,
+        tasks: &'a Tasks,
+        task: TaskConfig,
+    ) -> BoxFuture<'a, Result<TaskHandle, StartError>> {
+        Box::pin(async move {
+            let config = (self.kind.decode)(&task.config)?;
+            let options = self.options.clone();
+            tasks.start(task, move |task| spec::of(&options, &config, task)).await
+        })
     }
 
     fn exec<'a>(
         &'a self,
+        tasks: &'a Tasks,
         id: &'a TaskId,
         request: ExecRequest,
     ) -> BoxFuture<'a, Result<ExecSession, TaskError>> {
-        Box::pin(self.tasks.exec(id, request, |program| command::candidates(program, &BTreeMap::new())))
-    }
-
-    fn stats<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<TaskStats, TaskError>> {
-        Box::pin(self.tasks.stats(id))
-    }
-
-    fn destroy<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<(), TaskError>> {
-        Box::pin(self.tasks.destroy(id))
+        Box::pin(tasks.exec(id, request, |program| command::candidates(program, &BTreeMap::new())))
     }
 }

@@ -21,8 +21,8 @@ mod spec;
 mod tests;
 
 pub(crate) use config::Config;
-pub use driver::Exec;
 pub(crate) use driver::Kind;
+pub use driver::{Exec, ExecKind};
 pub(crate) use fingerprint::fingerprint;
 pub use options::ExecOptions;
 pub use settings::ExecSettings;

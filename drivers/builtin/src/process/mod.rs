@@ -3,6 +3,7 @@
 mod cgroup;
 mod command;
 mod denied;
+mod driver;
 mod handle;
 #[cfg(test)]
 mod names;
@@ -10,9 +11,10 @@ mod runnable;
 mod tasks;
 mod user;
 
+pub use self::driver::ProcessDriver;
+pub(crate) use self::driver::ProcessKind;
 pub use cgroup::limits;
 pub(crate) use cgroup::own_group;
 pub(crate) use runnable::make_runnable;
-pub use tasks::sweep_executors;
 pub(crate) use tasks::{Tasks, logs, network, text};
 pub(crate) use user::{DeniedIds, check as check_user};

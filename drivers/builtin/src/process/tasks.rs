@@ -8,10 +8,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use driver::signal::Signal;
 use driver::{
-    CpuStats, ExecRequest, ExecSession, ExitResult, MAX_PROCESSES, MemoryStats, ProcessStats, RecoverError,
-    StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
+    CpuStats, ExecRequest, ExecSession, ExitResult, KeepAlloc, Leftovers, MAX_PROCESSES, MemoryStats,
+    ProcessStats, RecoverError, StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId,
+    TaskStats,
 };
-use executor::link::{self, Attached, LaunchError, Program, SweepReport};
+use executor::link::{self, Attached, LaunchError, Program};
 use executor::{LaunchSpec, LogSpec, ProcessUsage, StartFailure, Usage, chain};
 use sandbox::network::Entry;
 use tokio::sync::Semaphore;
@@ -31,27 +32,23 @@ pub(crate) struct Tasks {
     starts: Semaphore,
 }
 
-/// Kills and forgets every task under an executor whose allocation `keep` refuses, whichever driver started it. To be called
-/// before the first start.
-///
-/// # Errors
-/// When the directory of the executors cannot be listed.
-pub async fn sweep_executors(
-    state_root: PathBuf,
-    keep: impl Fn(&str) -> bool + Send + 'static,
-) -> std::io::Result<SweepReport> {
-    // Names begin with the id of the allocation, whose characters are never escaped.
-    let keeps = move |name: &str| name.split_once('.').is_some_and(|(alloc, _)| keep(alloc));
-    tokio::task::spawn_blocking(move || link::sweep(&state_root, keeps))
-        .await
-        .map_err(std::io::Error::other)?
-}
-
 impl Tasks {
     /// Holds no task yet. `state_root` may be shared with other drivers: tasks differ by name.
     pub(crate) fn new(driver: &'static str, executor: Program, state_root: PathBuf) -> Self {
         let (held, starts) = (Mutex::new(BTreeMap::new()), Semaphore::new(STARTS));
         Self { driver, executor, state_root, held, starts }
+    }
+
+    /// Kills and forgets every task under an executor whose allocation `keep` refuses, whichever driver started it: that one may
+    /// be switched off by now.
+    pub(crate) async fn sweep(&self, keep: KeepAlloc) -> std::io::Result<Leftovers> {
+        let state_root = self.state_root.clone();
+        // Names begin with the id of the allocation, whose characters are never escaped.
+        let keeps = move |name: &str| name.split_once('.').is_some_and(|(alloc, _)| keep(alloc));
+        let swept = tokio::task::spawn_blocking(move || link::sweep(&state_root, keeps)).await;
+        let report = swept.map_err(std::io::Error::other)??;
+        let failed = report.failed.into_iter().map(|(name, error)| (name, error.to_string())).collect();
+        Ok(Leftovers { removed: report.removed, failed })
     }
 
     /// Returns a handle of a task whose executor's state is still there.

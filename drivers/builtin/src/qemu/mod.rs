@@ -16,7 +16,7 @@ mod spec;
 #[cfg(test)]
 mod tests;
 
-pub use driver::Qemu;
+pub use driver::{Qemu, QemuKind};
 pub use options::QemuOptions;
 pub use settings::QemuSettings;
 

@@ -1,46 +1,38 @@
 //! The driver: tasks by way of executors.
 
 use driver::config::ConfigErrors;
-use driver::signal::Signal;
 use driver::{
-    BoxFuture, Capabilities, ConfigMap, Driver, ExecRequest, ExecSession, ExitResult, Fingerprint,
-    FsIsolation, RecoverError, StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
+    BoxFuture, Capabilities, ConfigMap, ExecRequest, ExecSession, Fingerprint, FsIsolation, StartError,
+    TaskConfig, TaskError, TaskHandle, TaskId,
 };
 
 use super::RawExecOptions;
 use super::config::Config;
 use super::fingerprint::fingerprint;
 use super::{command, spec};
-use crate::process::Tasks;
+use crate::process::{ProcessDriver, ProcessKind, Tasks};
 
 const NAME: &str = "raw_exec";
 
 /// The `raw_exec` driver.
+pub type RawExec = ProcessDriver<RawExecKind>;
+
+/// Programs of the host, without isolation.
 #[derive(Debug)]
-pub struct RawExec {
+pub struct RawExecKind {
     options: RawExecOptions,
-    tasks: Tasks,
 }
 
 impl RawExec {
     /// Makes a driver that holds no task yet.
     #[must_use]
     pub fn new(options: RawExecOptions) -> Self {
-        let tasks = Tasks::new(NAME, options.executor.clone(), options.state_root.clone());
-        Self { options, tasks }
-    }
-
-    async fn start_task(&self, task: TaskConfig) -> Result<TaskHandle, StartError> {
-        let config = Config::decode(&task.config)?;
-        if !self.options.enabled {
-            return Err(StartError::Fatal("driver raw_exec is disabled on this node".to_owned()));
-        }
-        let options = self.options.clone();
-        self.tasks.start(task, move |task| spec::of(&options, &config, task)).await
+        let (executor, state_root) = (options.executor.clone(), options.state_root.clone());
+        Self::of(RawExecKind { options }, executor, state_root)
     }
 }
 
-impl Driver for RawExec {
+impl ProcessKind for RawExecKind {
     fn name(&self) -> &'static str {
         NAME
     }
@@ -57,43 +49,27 @@ impl Driver for RawExec {
         Config::decode(config).map(drop)
     }
 
-    fn start(&self, task: TaskConfig) -> BoxFuture<'_, Result<TaskHandle, StartError>> {
-        Box::pin(self.start_task(task))
-    }
-
-    fn find(&self, id: &TaskId) -> Option<TaskHandle> {
-        self.tasks.find(id)
-    }
-
-    fn recover<'a>(&'a self, handle: &'a TaskHandle) -> BoxFuture<'a, Result<(), RecoverError>> {
-        Box::pin(self.tasks.recover(handle))
-    }
-
-    fn wait<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<ExitResult, TaskError>> {
-        Box::pin(self.tasks.wait(id))
-    }
-
-    fn stop<'a>(&'a self, id: &'a TaskId, request: StopRequest) -> BoxFuture<'a, Result<(), TaskError>> {
-        Box::pin(self.tasks.stop(id, request))
-    }
-
-    fn signal<'a>(&'a self, id: &'a TaskId, signal: Signal) -> BoxFuture<'a, Result<(), TaskError>> {
-        Box::pin(self.tasks.signal(id, signal))
+    fn start<'a>(
+        &'a self,
+        tasks: &'a Tasks,
+        task: TaskConfig,
+    ) -> BoxFuture<'a, Result<TaskHandle, StartError>> {
+        Box::pin(async move {
+            let config = Config::decode(&task.config)?;
+            if !self.options.enabled {
+                return Err(StartError::Fatal("driver raw_exec is disabled on this node".to_owned()));
+            }
+            let options = self.options.clone();
+            tasks.start(task, move |task| spec::of(&options, &config, task)).await
+        })
     }
 
     fn exec<'a>(
         &'a self,
+        tasks: &'a Tasks,
         id: &'a TaskId,
         request: ExecRequest,
     ) -> BoxFuture<'a, Result<ExecSession, TaskError>> {
-        Box::pin(self.tasks.exec(id, request, command::candidates))
-    }
-
-    fn stats<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<TaskStats, TaskError>> {
-        Box::pin(self.tasks.stats(id))
-    }
-
-    fn destroy<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<(), TaskError>> {
-        Box::pin(self.tasks.destroy(id))
+        Box::pin(tasks.exec(id, request, command::candidates))
     }
 }

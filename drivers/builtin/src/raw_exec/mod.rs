@@ -12,7 +12,7 @@ mod spec;
 #[cfg(test)]
 pub(crate) mod tests;
 
-pub use driver::RawExec;
+pub use driver::{RawExec, RawExecKind};
 pub use options::RawExecOptions;
 pub use settings::RawExecSettings;
 

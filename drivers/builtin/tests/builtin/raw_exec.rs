@@ -1,5 +1,6 @@
 //! The suite that every driver passes, and what is particular to `raw_exec`.
 
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use builtin::RawExec;
@@ -120,8 +121,7 @@ fn a_start_sweeps_what_an_earlier_agent_forgot() {
         let stale = earlier.start(host.shell("exec sleep 60")).await.expect("start");
         let driver = RawExec::new(host.options());
         let kept_alloc = kept.id.alloc.clone();
-        let state_root = host.options().state_root;
-        let swept = builtin::sweep_executors(state_root, move |alloc| alloc == kept_alloc).await;
+        let swept = driver.remove_leftovers(Arc::new(move |alloc: &str| alloc == kept_alloc)).await;
         let report = swept.expect("sweep");
         assert_eq!((report.removed.len(), report.failed.len()), (1, 0));
         assert!(matches!(driver.recover(&stale).await, Err(RecoverError::Lost { .. })));

@@ -8,8 +8,8 @@ use driver::config::ConfigErrors;
 use driver::signal::{Signal, UnknownSignal};
 use driver::{
     BoxFuture, Capabilities, ConfigMap, Driver, ExecRequest, ExecSession, ExitResult, Fingerprint,
-    FsIsolation, Health, RecoverError, StartError, StopRequest, TaskConfig, TaskError, TaskHandle, TaskId,
-    TaskStats,
+    FsIsolation, Health, KeepAlloc, Leftovers, RecoverError, StartError, StopRequest, TaskConfig, TaskError,
+    TaskHandle, TaskId, TaskStats,
 };
 use executor::link::Program;
 use futures::future::join_all;
@@ -145,7 +145,7 @@ impl Driver for Podman {
         self.services.iter().find_map(|service| service.tasks.find(id))
     }
 
-    fn remove_leftovers<'a>(&'a self, keep: &'a (dyn Fn(&str) -> bool + Send + Sync)) -> BoxFuture<'a, ()> {
+    fn remove_leftovers(&self, keep: KeepAlloc) -> BoxFuture<'_, std::io::Result<Leftovers>> {
         Box::pin(async move {
             let records = self.services.iter().flat_map(|service| service.tasks.records.all());
             let forgotten: Vec<TaskId> =
@@ -159,6 +159,7 @@ impl Driver for Podman {
                     Err(error) => tracing::warn!(%error, "cannot remove a forgotten container"),
                 }
             }
+            Ok(Leftovers::default())
         })
     }
 

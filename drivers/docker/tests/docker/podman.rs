@@ -200,7 +200,7 @@ async fn outage(host: &mut Host) {
     assert_eq!(driver.wait(&task.id).await.expect("exit").exit_code, 6);
     assert!(stdout(&task) == (1..=50_000).map(|number| format!("{number}\n")).collect::<String>() + "end");
     drop(driver);
-    host.driver().remove_leftovers(&|_| false).await;
+    host.driver().remove_leftovers(Arc::new(|_: &str| false)).await.expect("sweep");
     assert_eq!(host.leftovers(&task), [""; 0]);
 }
 

@@ -10,8 +10,8 @@ use driver::config::ConfigErrors;
 use driver::signal::{Signal, UnknownSignal};
 use driver::{
     BoxFuture, Capabilities, ConfigMap, Driver, ExecRequest, ExecSession, ExitResult, Fingerprint,
-    FsIsolation, HandleError, Health, RecoverError, StartError, StopRequest, TaskConfig, TaskError,
-    TaskHandle, TaskId, TaskStats,
+    FsIsolation, HandleError, Health, KeepAlloc, Leftovers, RecoverError, StartError, StopRequest,
+    TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
 };
 use executor::now_ns;
 use prost::Message;
@@ -184,7 +184,7 @@ impl Driver for ExternalDriver {
         self.handle(&Record::get(&self.plugin.dir, id).filter(|record| !record.discarded)?).ok()
     }
 
-    fn remove_leftovers<'a>(&'a self, keep: &'a (dyn Fn(&str) -> bool + Send + Sync)) -> BoxFuture<'a, ()> {
+    fn remove_leftovers(&self, keep: KeepAlloc) -> BoxFuture<'_, std::io::Result<Leftovers>> {
         Box::pin(async move {
             for Record { task, .. } in Record::all(&self.plugin.dir) {
                 if !keep(&task.alloc) && self.watch(&task).is_err() {
@@ -194,6 +194,7 @@ impl Driver for ExternalDriver {
                     }
                 }
             }
+            Ok(Leftovers::default())
         })
     }
 
