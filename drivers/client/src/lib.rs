@@ -10,11 +10,11 @@
 //! 1. `background`, `clock`, `identity`, `lock`, `outage`, `progress`, `redaction`, `setup_error`, `alloc_dir`
 //! 2. `message`, `notes`, `server_link`, `reports`, `foreign`, `node_record`, `tls`, `http`, `remote`
 //! 3. `config`, `driver_table`, `drivers`, `devices`
-//! 4. `shared`, `state_db`, `task`, `credentials`, `templates`, `watchers`, `services`, `network`, `csi`
+//! 4. `state_db`, `shared`, `csi`, `task`, `watchers`, `credentials`, `templates`, `services`, `network`
 //! 5. `setup`, `postponed`, `stats`, `gc`, `migrate`, `volumes`, `node`, `external`, `sweep`
 //! 6. `session`, `engine`, `client`, `start`
 //!
-//! The exception is line 4, whose modules import each other: `Shared` holds their state, and `state_db` their records.
+//! `cargo xtask tidy` refuses an import circle.
 //!
 //! Must never do: decide what a task does next (the machines do), speak a network protocol (`net/agent` does), touch
 //! a file, group or process outside the directories and the cgroup of its configuration.
@@ -93,7 +93,7 @@ pub use progress::{AllocWait, TaskCounts};
 pub use remote::{ConsulSettings, RemoteError, RetryPolicy, VaultSettings};
 pub use sandbox::mount_table::remove_tree;
 pub use server_link::{DataAnswer, DataRequest, LinkError, Registered, Registration, ServerLink};
-pub use services::{CheckResult, CheckStatus};
+pub use shared::checks::{CheckResult, CheckStatus};
 pub use start::StartError;
 pub use state_db::{NodeVolume, StateError, kept_state};
 pub use stats::{AllocStats, CpuCore, DiskStats, HostMemory, HostStats, TaskUsage, UsageOfTask};

@@ -2,6 +2,7 @@
 //!
 //! Limits: it compiles nothing. It reads the files that git tracks or would track, and the size of the last release build.
 
+mod circles;
 mod manifest;
 pub(crate) mod size;
 mod source;
@@ -31,13 +32,19 @@ impl fmt::Display for Finding {
 pub(crate) fn tidy() -> Result<()> {
     let mut findings = Vec::new();
     let files = tracked_files()?;
+    let mut sources = Vec::new();
     for path in &files {
         let read = || std::fs::read_to_string(root().join(path)).with_context(|| path.display().to_string());
         if path.extension().is_some_and(|extension| extension == "rs") {
-            source::check(path, &read()?, &mut findings);
+            let text = read()?;
+            source::check(path, &text, &mut findings);
+            sources.push((path.clone(), text));
         } else if path.file_name().is_some_and(|name| name == "Cargo.toml") {
             manifest::check(path, &read()?, &mut findings);
         }
+    }
+    for folder in circles::CRATES {
+        circles::check(Path::new(folder), &sources, &mut findings);
     }
     findings.extend(size::check(&size::program()));
     for finding in &findings {

@@ -7,18 +7,16 @@ use std::time::Duration;
 use driver::FsIsolation;
 use model::{Identity, IdentityName, Name, Secret, Task};
 
-use super::IssuedIdentity;
 use crate::LinkError;
 use crate::alloc_dir::{Outside, inside};
 use crate::clock;
 use crate::notes::Notes;
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
-use crate::task::AllocContext;
-use crate::templates::{Rights, write_file};
+use crate::shared::credentials::{DEFAULT, wanted};
+use crate::state_db::IssuedIdentity;
+use crate::task::{AllocContext, Rights, write_file};
 
-/// Name of the identity that every task has.
-pub(super) const DEFAULT: &str = "default";
 /// Time between two calls when no server answers.
 const RETRY: Duration = Duration::from_secs(1);
 
@@ -51,11 +49,6 @@ pub(super) enum CredentialError {
     /// The client is shutting down.
     #[error("the client is shutting down")]
     ShuttingDown,
-}
-
-/// The identities that a task wants to see; the others are only names.
-pub(super) fn wanted(task: &Task) -> impl Iterator<Item = &Identity> {
-    task.identity.iter().chain(&task.identities).filter(|identity| identity.env || identity.file)
 }
 
 /// Has every identity signed that a task wants to see, and gives them to it. Waits for a server.

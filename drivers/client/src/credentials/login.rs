@@ -8,12 +8,12 @@ use std::time::Duration;
 
 use model::{CONSUL_IDENTITY, Secret, VAULT_IDENTITY};
 
-use super::access::VaultToken;
 use super::identities::{CredentialError, sign};
 use crate::clock;
 use crate::notes::Notes;
 use crate::remote::{Backoff, ConsulSettings, Lease, Pacer, RemoteError, RetryPolicy, chance};
 use crate::shared::Shared;
+use crate::shared::access::VaultToken;
 use crate::task::AllocContext;
 
 /// Retries of a login that is refused.

@@ -9,21 +9,17 @@
 //! ```
 //! Tokens are in memory, in the client's own state for the next agent, and where their task wants them; never in a log.
 
-mod access;
 mod identities;
 mod login;
 mod plugins;
 mod renew;
 mod secrets;
 mod socket;
-mod store;
 mod tokens;
 
-pub(crate) use access::{Access, Issued};
 pub(crate) use identities::fetch as fetch_identities;
 pub(crate) use plugins::describe as describe_providers;
 pub(crate) use renew::{follow, is_followed};
 pub(crate) use secrets::fetch as fetch_secrets;
-pub(crate) use socket::{SOCKET, open as open_socket};
-pub(crate) use store::{IssuedIdentity, TaskCredentials};
+pub(crate) use socket::open as open_socket;
 pub(crate) use tokens::{fetch as fetch_tokens, release as release_tokens, resume as resume_tokens};

@@ -7,13 +7,13 @@ use executor::chain;
 use lifecycle::task::Event;
 use model::{Identity, Name, Nanos, Task, TaskEventKind, Timestamp};
 
-use super::identities::{renew, wanted};
+use super::identities::renew;
 use super::socket;
 use crate::clock;
 use crate::notes::Notes;
 use crate::shared::Shared;
-use crate::task::AllocContext;
-use crate::templates::send_signal;
+use crate::shared::credentials::wanted;
+use crate::task::{AllocContext, send_signal};
 
 /// Shortest time between two renewals, whatever a job asks for.
 const SHORTEST: Duration = Duration::from_secs(1);

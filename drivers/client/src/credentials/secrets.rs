@@ -13,8 +13,7 @@ use crate::notes::Notes;
 use crate::remote::{Backoff, RemoteError};
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
-use crate::task::{AllocContext, NO_SECRETS, Scene, Scope};
-use crate::templates::ask;
+use crate::task::{AllocContext, NO_SECRETS, Scene, Scope, ask};
 use crate::watchers::read_secret;
 
 /// References that one event names.
@@ -104,7 +103,7 @@ async fn from_vault(
     secret: &SecretBlock,
     path: &str,
 ) -> Result<Value, RemoteError> {
-    let access = context.access(shared, notes.task());
+    let access = context.access(&shared.db, notes.task());
     let query = VaultQuery {
         operation: VaultOperation::Read,
         path: path.trim_matches('/').to_owned(),

@@ -8,10 +8,8 @@ use sandbox::beneath::{Links, Root};
 use tokio::net::UnixListener;
 
 use crate::shared::Shared;
+use crate::shared::credentials::SOCKET;
 use crate::task::AllocContext;
-
-/// Name of the socket in the task's secrets.
-pub(crate) const SOCKET: &str = "api.sock";
 
 /// Opens the socket of a task, in the place of one that an earlier agent or run left, and has the API served there.
 pub(crate) async fn open(shared: &Arc<Shared>, context: &AllocContext, task: &str) -> io::Result<()> {

@@ -11,7 +11,6 @@ use model::{CONSUL_IDENTITY, Task};
 use serde_json::Value;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::access::{Access, VaultToken};
 use super::identities::{CredentialError, write_tokens};
 use super::login::Login;
 use crate::background::Background;
@@ -20,6 +19,7 @@ use crate::notes::Notes;
 use crate::remote::{Backoff, Lease, RemoteError, VaultServer, chance};
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
+use crate::shared::access::{Access, VaultToken};
 use crate::task::AllocContext;
 
 /// How long a denied request says nothing about a new token: a standby may not have seen it yet.
@@ -38,7 +38,7 @@ pub(crate) async fn fetch(
     notes: &Notes,
 ) -> Result<(), SetupError> {
     let Some(task) = context.task(notes.task()) else { return Ok(()) };
-    let access = context.access(shared, &task.name);
+    let access = context.access(&shared.db, &task.name);
     let login = Login { shared, context, notes };
     let failed =
         |error: CredentialError| SetupError::new(&error, !matches!(error, CredentialError::Disabled(_)));
@@ -64,7 +64,7 @@ pub(crate) async fn fetch(
 pub(crate) fn resume(shared: &Arc<Shared>, context: &Arc<AllocContext>, notes: &Notes) {
     let block = context.task(notes.task()).and_then(|task| task.vault.as_ref());
     if block.is_some_and(|block| !block.allow_token_expiration) {
-        let access = context.access(shared, notes.task());
+        let access = context.access(&shared.db, notes.task());
         let work = keep_valid(Arc::clone(shared), Arc::clone(context), notes.clone(), Arc::clone(&access));
         access.renewer().get_or_insert_with(|| Background(tokio::spawn(work)));
     }

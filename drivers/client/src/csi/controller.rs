@@ -7,8 +7,8 @@ use model::{
 };
 
 use super::endpoint::Endpoint;
-use super::plugins::Plugin;
 use super::proto;
+use crate::shared::csi_plugins::Plugin;
 
 /// Makes one call.
 pub(super) async fn call(

@@ -11,7 +11,8 @@ use std::path::{Path, PathBuf};
 use model::{AllocId, CsiPlugin, VolumeRequest};
 use sha2::{Digest, Sha256};
 
-use crate::task::AllocContext;
+use crate::shared::context::AllocContext;
+use crate::shared::csi_mounts::{MountRecord, Mounts};
 
 /// The socket that a plugin creates in its directory.
 pub(super) const SOCKET: &str = "csi.sock";
@@ -45,6 +46,14 @@ pub(super) fn staging(namespace: &str, volume: &str, ask: &VolumeRequest) -> Str
 /// Where a volume is published for an allocation, relative to the base directory.
 pub(super) fn target(alloc: AllocId, volume: &str, ask: &VolumeRequest) -> String {
     format!("per-alloc/{alloc}/{}/{}", escape(volume), usage(ask))
+}
+
+impl Mounts {
+    /// Where a volume of an allocation is on the host, once it is published.
+    pub(crate) fn path_of(&self, alloc: &AllocContext, ask: &VolumeRequest) -> Option<PathBuf> {
+        let record = self.get(&target(alloc.id, &ask.source_of(alloc.index), ask));
+        record.filter(MountRecord::is_published).map(|record| record.host_path())
+    }
 }
 
 fn usage(ask: &VolumeRequest) -> String {

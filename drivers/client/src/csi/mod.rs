@@ -15,15 +15,12 @@ mod node;
 mod plugin_task;
 mod plugins;
 mod proto;
-mod records;
 mod requests;
 mod supervise;
 mod unmount;
 
 pub(crate) use mount::{mount_all, repair};
 pub(crate) use plugin_task::{add_to_task, endpoint_variable};
-pub(crate) use plugins::Plugins;
-pub(crate) use records::{MountRecord, Mounts};
 pub(crate) use requests::answer;
 pub(crate) use supervise::supervise;
 pub(crate) use unmount::{end_alloc, run, unmount_leftovers};

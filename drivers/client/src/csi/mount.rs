@@ -17,11 +17,11 @@ use tokio::time::{Instant, sleep};
 
 use super::layout;
 use super::node::NodeService;
-use super::records::{MountArguments, MountProgress, MountRecord};
 use crate::notes::Notes;
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
-use crate::task::AllocContext;
+use crate::shared::context::AllocContext;
+use crate::shared::csi_mounts::{MountArguments, MountProgress, MountRecord};
 
 const DEADLINE: Duration = Duration::from_secs(10 * 60);
 /// Time between two requests for a claim.

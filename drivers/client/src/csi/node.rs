@@ -7,10 +7,10 @@ use model::{CsiError, CsiPlugin, CsiVolume, NodeCapability};
 
 use super::controller::capacity_range;
 use super::endpoint::Endpoint;
-use super::plugins::Plugin;
 use super::proto;
-use super::records::{MountArguments, MountRecord};
 use crate::shared::Shared;
+use crate::shared::csi_mounts::{MountArguments, MountRecord};
+use crate::shared::csi_plugins::Plugin;
 
 /// The plugin that serves one mount.
 pub(super) struct NodeService<'a> {

@@ -9,7 +9,7 @@ use model::Task;
 use sandbox::mount_table::unshared_mount_of;
 
 use super::layout::{self, SOCKET};
-use crate::task::AllocContext;
+use crate::shared::context::AllocContext;
 
 /// Longest path that a Unix socket can be bound to.
 const MAX_SOCKET_PATH: usize = 107;

@@ -1,28 +1,13 @@
-//! The plugin tasks of this node, and their announcement to the servers.
+//! The sockets of plugin tasks, and their announcement to the servers.
 
-use std::path::PathBuf;
-use std::sync::{Mutex, PoisonError};
+use std::sync::PoisonError;
 
 use model::document::GoMap;
-use model::{AllocId, CsiError, CsiNodePlugin, CsiPlugin, MountOptions, Name, Timestamp};
+use model::{CsiPlugin, MountOptions, Name};
 
 use super::endpoint::{CALL_TIMEOUT, Endpoint};
 use crate::shared::Shared;
-
-/// A plugin task.
-#[derive(Clone)]
-pub(super) struct Plugin {
-    pub(super) alloc: AllocId,
-    /// When its allocation was created.
-    pub(super) created: Timestamp,
-    pub(super) config: CsiPlugin,
-    pub(super) socket: PathBuf,
-    /// Its base directory on the host.
-    pub(super) base: PathBuf,
-    /// Whether it sees that directory at `stage_publish_base_dir`.
-    pub(super) isolated: bool,
-    pub(super) info: CsiNodePlugin,
-}
+use crate::shared::csi_plugins::Plugin;
 
 impl Plugin {
     /// Its socket, for requests that carry these secrets and mount options.
@@ -35,22 +20,6 @@ impl Plugin {
             timeout: CALL_TIMEOUT,
             secrets: secrets.values().chain(flags).cloned().collect(),
         }
-    }
-}
-
-/// The plugin tasks whose allocations have not ended. Of several with one id the last serves: the newest healthy one.
-#[derive(Default)]
-pub(crate) struct Plugins(Mutex<Vec<Plugin>>);
-
-impl Plugins {
-    /// The healthy plugin of an id that runs a service.
-    pub(super) fn serving(&self, id: &str, service: fn(&CsiPlugin) -> bool) -> Result<Plugin, CsiError> {
-        let plugins = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let found =
-            plugins.iter().rfind(|one| one.config.id == id && service(&one.config) && one.info.healthy);
-        found
-            .cloned()
-            .ok_or_else(|| CsiError::transient(format!("CSI plugin {id} is not healthy on the node")))
     }
 }
 

@@ -16,12 +16,13 @@ use model::{
 use tokio::time::Instant;
 
 use super::endpoint::Endpoint;
-use super::plugins::{self, Plugin};
+use super::plugins;
 use super::{layout, proto};
 use crate::clock;
 use crate::notes::Notes;
 use crate::shared::Shared;
-use crate::task::AllocContext;
+use crate::shared::context::AllocContext;
+use crate::shared::csi_plugins::Plugin;
 
 /// Time between two probes of a healthy plugin.
 const INTERVAL: Duration = Duration::from_secs(15);

@@ -17,10 +17,10 @@ use tokio::time::Instant;
 
 use super::mount::inspect;
 use super::node::NodeService;
-use super::records::{MountProgress, MountRecord};
 use super::{layout, plugins};
 use crate::shared::Shared;
-use crate::task::AllocContext;
+use crate::shared::context::AllocContext;
+use crate::shared::csi_mounts::{MountProgress, MountRecord};
 
 const PATIENCE: Duration = Duration::from_secs(120);
 const FORGET_AFTER: Duration = Duration::from_secs(24 * 3600);

@@ -5,7 +5,7 @@
 use lifecycle::task::Event;
 use model::{Name, TaskEventKind};
 
-use crate::credentials::TaskCredentials;
+use crate::shared::credentials::TaskCredentials;
 
 /// Replaces the tokens and secrets of `task` by their references, in every text of an event.
 pub(super) fn redact(given: &TaskCredentials, task: &str, event: &mut Event) {

@@ -11,45 +11,16 @@ use std::time::Duration;
 
 use model::{Dns, Name, NetworkStatus};
 use sandbox::network::INNER;
-use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use tokio::io::AsyncWriteExt;
 
 use super::make::MakeError;
 use crate::NetworkSettings;
+use crate::shared::networks::{Config, Made, Subject};
 
 const PATIENCE: Duration = Duration::from_secs(30);
 const MAX_FILES: usize = 256;
 const MAX_PLUGINS: usize = 32;
-
-/// A network as its file describes it.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) struct Config {
-    name: String,
-    version: String,
-    plugins: Vec<Map<String, Value>>,
-}
-
-/// Whose network it is.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) struct Subject {
-    /// The allocation.
-    pub(super) id: String,
-    /// Path of its namespace.
-    pub(super) namespace: PathBuf,
-    /// Arguments of the job.
-    pub(super) arguments: BTreeMap<String, String>,
-    /// Ports as the plugins want them.
-    pub(super) ports: Vec<Value>,
-}
-
-/// A network that plugins have made, or have begun to.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) struct Made {
-    config: Config,
-    subject: Subject,
-    result: Value,
-}
 
 /// Reads the networks that are described, by name; files are read in the order of their names, and the first one counts.
 pub(super) fn configs(dir: &Path) -> BTreeMap<String, Config> {

@@ -1,24 +1,21 @@
 //! Making and removing networks, one at a time.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr};
-use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::path::Path;
+use std::sync::Arc;
 
-use driver::TaskNetwork;
 use model::{AllocId, Name, NetworkStatus, Node, NodeNetwork};
 use sandbox::network::{self as host, Attachment, Attachment6, INNER};
-use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::request::{Mode, NetworkRequest};
-use super::rules::PortMap;
 use super::{cni, files, forward, ipam, rules};
 use crate::NetworkSettings;
 use crate::shared::Shared;
-use crate::state_db::StateDb;
+use crate::shared::networks::{Made, Network, Networks, PortMap, Subject, dir};
 use crate::task::AllocContext;
 
 /// Why an allocation gets no network.
@@ -67,71 +64,7 @@ pub(crate) enum MakeError {
     NotRecorded,
 }
 
-/// The network of an allocation.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct Network {
-    namespace: Option<PathBuf>,
-    hostname: Option<String>,
-    hosts: Option<PathBuf>,
-    resolv_conf: Option<PathBuf>,
-    /// On the bridge.
-    address: Option<Ipv4Addr>,
-    ports: Vec<PortMap>,
-    cni: Option<cni::Made>,
-    /// What the servers are told.
-    pub(crate) status: Option<NetworkStatus>,
-}
-
-impl Network {
-    /// As tasks join it.
-    pub(crate) fn of_tasks(&self) -> TaskNetwork {
-        TaskNetwork {
-            namespace: self.namespace.clone(),
-            hostname: self.hostname.clone(),
-            hosts: self.hosts.clone(),
-            resolv_conf: self.resolv_conf.clone(),
-        }
-    }
-}
-
-/// The networks of this node.
-#[derive(Debug)]
-pub(crate) struct Networks {
-    dir: PathBuf,
-    known: Mutex<BTreeMap<AllocId, Network>>,
-    changing: tokio::sync::Mutex<()>,
-}
-
 impl Networks {
-    /// Those that an earlier agent recorded. Blocks.
-    pub(crate) fn read(state_dir: &Path, db: &StateDb) -> Self {
-        let known = Mutex::new(db.read_networks());
-        Self { dir: dir(state_dir), known, changing: tokio::sync::Mutex::default() }
-    }
-
-    /// The network of an allocation; `None` when it has the host's as it is.
-    pub(crate) fn of(&self, alloc: AllocId) -> Option<Network> {
-        self.lock().get(&alloc).cloned()
-    }
-
-    /// The allocations that have one.
-    pub(crate) fn allocs(&self) -> Vec<AllocId> {
-        self.lock().keys().copied().collect()
-    }
-
-    /// Leads no port to an allocation any more, from when the rules are written next.
-    pub(crate) fn close_ports(&self, alloc: AllocId) {
-        if let Some(network) = self.lock().get_mut(&alloc) {
-            network.ports.clear();
-        }
-    }
-
-    /// Keeps others from changing networks meanwhile.
-    pub(super) async fn changing(&self) -> tokio::sync::MutexGuard<'_, ()> {
-        self.changing.lock().await
-    }
-
     /// Adds to a node the modes that its allocations can ask for, and the plugins that are installed.
     pub(crate) async fn describe(
         settings: &NetworkSettings,
@@ -165,10 +98,6 @@ impl Networks {
             mbits: 0,
             alias: none(),
         }));
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<AllocId, Network>> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// What is to be made, with an address that nobody else has. One that is known keeps its own.
@@ -249,11 +178,6 @@ fn forget_senders(ports: &[PortMap]) {
     }
 }
 
-/// Where namespaces are kept.
-fn dir(state_dir: &Path) -> PathBuf {
-    state_dir.join("network")
-}
-
 /// Name of the host's end of an allocation's link.
 fn outer(alloc: AllocId) -> String {
     format!("nv{:012x}", alloc.0 >> 80)
@@ -329,13 +253,13 @@ async fn make(
                 json!({ "hostPort": port, "containerPort": to, "protocol": protocol, "hostIP": host })
             })
         };
-        let subject = cni::Subject {
+        let subject = Subject {
             id: alloc.to_string(),
             namespace: namespace.clone(),
             arguments: wanted.arguments.clone(),
             ports: wanted.ports.iter().flat_map(port).collect(),
         };
-        let planned = cni::Made::planned(config, subject);
+        let planned = Made::planned(config, subject);
         network.cni = Some(planned.clone());
         keep(shared, alloc, &network);
         shared.db.synced().await.map_err(|_| MakeError::NotRecorded)?;
@@ -417,7 +341,7 @@ fn write_files(
         network.hosts = Some(write("hosts", files::hosts(address, name))?);
     }
     let bridge = network.address.map(|_| bridge);
-    let of_plugins = network.cni.as_ref().and_then(cni::Made::dns);
+    let of_plugins = network.cni.as_ref().and_then(Made::dns);
     let resolvers = match wanted.dns.as_ref().or(of_plugins.as_ref()) {
         Some(dns) => Some(files::resolvers(dns)),
         None if network.status.is_some() => files::reachable_resolvers(bridge),
@@ -446,7 +370,7 @@ async fn tear_down(shared: &Arc<Shared>, alloc: AllocId) {
         tracing::warn!(%alloc, %error, "a network was not removed cleanly");
     }
     shared.drivers.remove_network(alloc).await;
-    shared.db.put_network(alloc, None);
+    shared.db.put_network(alloc, None::<&Network>);
 }
 
 /// Removes link, rules, namespace and files, each whatever became of the one before. Blocks.

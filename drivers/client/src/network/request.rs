@@ -6,8 +6,8 @@ use std::net::{IpAddr, Ipv4Addr};
 use model::{Dns, Node, TaskGroup};
 
 use super::make::MakeError;
-use super::rules::PortMap;
 use crate::NetworkSettings;
+use crate::shared::networks::PortMap;
 use crate::task::{AllocContext, NO_SECRETS, Scope, own_ports, service_environment};
 
 /// Where a network comes from.

@@ -2,29 +2,12 @@
 
 use std::fmt::Write;
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
-
-use serde::{Deserialize, Serialize};
 
 use super::{files, tools};
 use crate::NetworkSettings;
-
-/// A port of the host that leads into a network.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct PortMap {
-    /// Address on the host; with none of either kind it is every one.
-    pub(super) host: Option<Ipv4Addr>,
-    /// The same of IPv6.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) host_v6: Option<Ipv6Addr>,
-    /// Port on the host.
-    pub(super) port: u16,
-    /// Address within.
-    pub(super) address: Ipv4Addr,
-    /// Port within.
-    pub(super) to: u16,
-}
+use crate::shared::networks::PortMap;
 
 impl PortMap {
     /// A port of one address of the host, or of every one, that leads to `address` and `to`.

@@ -10,22 +10,22 @@
 //! at a time.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
-use model::{AllocId, AllocUpdate, IdentityName, Name, RunState, SERVICE_ID_PREFIX, ServiceInstance};
+use model::{AllocId, AllocUpdate, Name, RunState, SERVICE_ID_PREFIX, ServiceInstance};
 use serde_json::{Value, json};
 use text::percent_encode;
-use tokio::sync::{Notify, mpsc};
+use tokio::sync::mpsc;
 
-use super::consul_tokens::ConsulTokens;
-use super::{CheckSpec, CheckStatus};
+use super::CheckSpec;
 use crate::message::Message;
 use crate::notes::Notes;
 use crate::remote::{ConsulSettings, RemoteError, consul_attributes};
 use crate::shared::Shared;
-use crate::state_db::StateDb;
+use crate::shared::checks::CheckStatus;
+use crate::shared::consul::{Consul, ConsulService, OfConsul, Refusal, RegisteredState, WantedCheck};
 
 /// Time between two looks at the results of checks.
 const TICK: Duration = Duration::from_secs(1);
@@ -38,77 +38,7 @@ const PATIENCE: (Duration, Duration) = (Duration::from_secs(5), Duration::from_m
 /// Says in the metadata of a service which node it is from.
 const NODE: &str = "nomadctl-node";
 
-/// What the agent is to have, and what it was told.
-#[derive(Debug, Default)]
-pub(crate) struct Consul {
-    wanted: Mutex<BTreeMap<AllocId, Vec<ConsulService>>>,
-    changed: Notify,
-    pub(crate) tokens: ConsulTokens,
-    told: tokio::sync::Mutex<RegisteredState>,
-}
-
-/// What only Consul keeps of a service.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct OfConsul {
-    /// The task that hears of problems.
-    pub(crate) task: Name,
-    /// Metadata.
-    pub(crate) meta: BTreeMap<String, String>,
-    /// Further addresses by name, with their ports.
-    pub(crate) addresses: BTreeMap<String, (String, u16)>,
-    /// Weights in the answers of its DNS: while passing, and while warning.
-    pub(crate) weights: Option<(i64, i64)>,
-    /// Lets others change the tags.
-    pub(crate) enable_tag_override: bool,
-    /// What it is to the mesh; empty for a plain service.
-    pub(crate) kind: String,
-    /// The identity that it logs in with; without one the agent's token is used.
-    pub(crate) identity: Option<IdentityName>,
-}
-
-/// A service with its checks.
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct ConsulService {
-    instance: ServiceInstance,
-    rest: OfConsul,
-    checks: Vec<WantedCheck>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct WantedCheck {
-    id: Name,
-    name: Name,
-    /// What it counts as before it was made.
-    initial: Name,
-    notes: Name,
-    /// How long Consul believes a result.
-    ttl: Duration,
-}
-
-/// A service that the agent refuses.
-#[derive(Debug)]
-struct Refusal {
-    /// What it refused; none when that is to go.
-    wanted: Option<ConsulService>,
-    wait: Duration,
-    next: Instant,
-}
-
-#[derive(Debug, Default)]
-struct RegisteredState {
-    /// By the ids of services; none of what an earlier client registered.
-    services: BTreeMap<Name, Option<ConsulService>>,
-    refused: BTreeMap<Name, Refusal>,
-    checks: BTreeMap<Name, (&'static str, Instant)>,
-    looked: Option<Instant>,
-}
-
 impl Consul {
-    /// Starts with the tokens that an earlier agent has recorded.
-    pub(crate) fn new(db: &StateDb) -> Self {
-        Self { tokens: ConsulTokens::load(db), ..Self::default() }
-    }
-
     /// Takes the services that are Consul's out of a report for the servers.
     pub(crate) fn take(
         &self,
@@ -143,10 +73,6 @@ impl Consul {
         if before.unwrap_or_default() != own {
             self.changed.notify_one();
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<AllocId, Vec<ConsulService>>> {
-        self.wanted.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -253,7 +179,8 @@ async fn register(
 ) -> Result<(), RemoteError> {
     let id = &service.instance.id;
     if let Some(identity) = &service.rest.identity
-        && let Err(error) = shared.consul.tokens.login(shared, settings, alloc, id, identity).await
+        && let Err(error) =
+            shared.consul.tokens.login(&*shared.link, &shared.db, settings, alloc, id, identity).await
     {
         return Err(isolated(settings, error).await);
     }

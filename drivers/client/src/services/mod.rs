@@ -5,17 +5,13 @@
 
 mod check;
 pub(crate) mod consul;
-mod consul_tokens;
 mod grpc;
 mod offer;
 mod redirect;
-mod results;
 mod script;
 mod watch;
 
+pub(crate) use crate::shared::consul::OfConsul;
 pub(crate) use check::CheckSpec;
-pub(crate) use consul::OfConsul;
 pub(crate) use offer::{Offered, Place, notes, offers, want_addresses_of_drivers};
-pub(crate) use results::Results;
-pub use results::{CheckResult, CheckStatus};
 pub(crate) use watch::Watch;

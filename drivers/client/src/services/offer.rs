@@ -13,8 +13,8 @@ use model::{
 use sha2::{Digest, Sha256};
 
 use super::check::{CheckKind, CheckSpec};
-use super::consul::OfConsul;
 use super::script::Script;
+use crate::shared::consul::OfConsul;
 use crate::task::{AllocContext, NO_SECRETS, Scope, known_ports, service_environment};
 use crate::tls::{Tls, Trust};
 

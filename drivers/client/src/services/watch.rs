@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use lifecycle::alloc::Event;
-use model::{AllocId, Name};
+use model::{AllocId, Name, Timestamp};
 
 use super::CheckSpec;
 use super::check::{Outcome, make};
 use crate::clock;
 use crate::shared::Shared;
+use crate::shared::checks::{CheckResult, CheckStatus, Results};
 
 /// A check that is made again and again.
 pub(crate) struct Watch {
@@ -62,6 +63,33 @@ impl Watch {
     /// Waits until it is time for the next one.
     pub(crate) async fn rest(&self) {
         tokio::time::sleep(self.spec.interval).await;
+    }
+}
+
+impl Results {
+    /// Notes what a check found; none as long as it has not been made.
+    fn note(&self, alloc: AllocId, spec: &CheckSpec, outcome: Option<Outcome>, at: Timestamp) {
+        let status = match &outcome {
+            None => CheckStatus::Pending,
+            Some(outcome) if outcome.passing => CheckStatus::Success,
+            Some(_) => CheckStatus::Failure,
+        };
+        let Outcome { warning, status_code, output, .. } =
+            outcome.unwrap_or_else(|| Outcome::failed(String::new()));
+        let result = CheckResult {
+            id: Name::clone(&spec.id),
+            check: Name::clone(&spec.name),
+            service: Name::clone(&spec.service),
+            task: Name::clone(&spec.task),
+            group: Name::clone(&spec.group),
+            counts: spec.counts,
+            status,
+            warning,
+            status_code,
+            output,
+            at,
+        };
+        self.lock().entry(alloc).or_default().insert(Name::clone(&spec.id), result);
     }
 }
 

@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use driver::DriverNetwork;
 use model::{AllocId, Name, RunState, TaskStates};
 
-use crate::credentials::TaskCredentials;
-use crate::task::AllocContext;
+use super::context::AllocContext;
+use super::credentials::TaskCredentials;
 use crate::{AllocWait, TaskCounts};
 
 /// What others may see of an allocation, while the engine owns it.

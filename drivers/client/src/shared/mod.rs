@@ -1,8 +1,18 @@
-//! Shared state of a client's loops.
+//! Shared state of a client's loops, a file for each table. The modules above it do the work and keep their results here.
 
+pub(crate) mod access;
 mod allocs;
+pub(crate) mod checks;
+pub(crate) mod consul;
+pub(crate) mod consul_tokens;
 mod contact;
+pub(crate) mod context;
+pub(crate) mod credentials;
+pub(crate) mod csi_mounts;
+pub(crate) mod csi_plugins;
+pub(crate) mod networks;
 mod throttles;
+pub(crate) mod watchers;
 
 use std::sync::Arc;
 
@@ -12,18 +22,19 @@ use tokio::sync::watch;
 pub(crate) use allocs::Seen;
 
 use self::allocs::AllocViews;
+use self::checks::Results;
+use self::consul::Consul;
 use self::contact::Contact;
+use self::csi_mounts::Mounts;
+use self::csi_plugins::Plugins;
+use self::networks::Networks;
 use self::throttles::Throttles;
 use crate::alloc_dir::AllocPaths;
-use crate::csi;
 use crate::devices::Devices;
 use crate::drivers::Drivers;
-use crate::network::Networks;
 use crate::node_record::NodeRecord;
 use crate::remote::VaultServer;
 use crate::reports::Reports;
-use crate::services::Results;
-use crate::services::consul::Consul;
 use crate::state_db::StateDb;
 use crate::{Config, ServerLink};
 
@@ -43,8 +54,8 @@ pub(crate) struct Shared {
     pub(crate) consul: Consul,
     /// Vault, with settings that may be newer than those in `config`.
     pub(crate) vault: Option<VaultServer>,
-    pub(crate) csi_plugins: csi::Plugins,
-    pub(crate) csi_mounts: csi::Mounts,
+    pub(crate) csi_plugins: Plugins,
+    pub(crate) csi_mounts: Mounts,
     /// Allocations whose directories are to be removed once nothing is mounted in them.
     pub(crate) postponed: watch::Sender<Vec<AllocPaths>>,
     pub(crate) networks: Networks,
@@ -77,8 +88,8 @@ impl Shared {
             node: parts.node,
             drivers: parts.drivers,
             devices: parts.devices,
-            csi_plugins: csi::Plugins::default(),
-            csi_mounts: csi::Mounts::read(&parts.db),
+            csi_plugins: Plugins::default(),
+            csi_mounts: Mounts::read(&parts.db),
             postponed: watch::Sender::default(),
             db: parts.db,
             reports: Reports::default(),

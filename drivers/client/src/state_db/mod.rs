@@ -6,6 +6,7 @@
 //! in memory, too, so that a file whose disk was full can be written anew.
 
 mod file;
+mod identity;
 #[cfg(test)]
 mod names;
 mod open;
@@ -15,6 +16,7 @@ mod show;
 mod volume;
 mod write;
 
+pub(crate) use identity::IssuedIdentity;
 pub use open::StateError;
 pub(crate) use read::Recorded;
 pub use show::kept_state;

@@ -4,12 +4,11 @@ use driver::TaskHandle;
 use model::{Job, TaskStates};
 use testkit::Names;
 
-use super::NodeVolume;
 use super::read::{StoredAlloc, StoredRestarts};
-use crate::credentials::IssuedIdentity;
-use crate::csi::MountRecord;
-use crate::network::Network;
+use super::{IssuedIdentity, NodeVolume};
 use crate::node_record::Dynamic;
+use crate::shared::csi_mounts::MountRecord;
+use crate::shared::networks::Network;
 
 #[test]
 fn the_state_of_every_released_client_can_be_read() {

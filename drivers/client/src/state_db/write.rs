@@ -9,9 +9,10 @@ use lifecycle::restart::RestartWindow;
 use model::link::Assignment;
 use model::{AllocId, Job, Name, TaskStates};
 use serde::Serialize;
+use serde::de::DeserializeOwned;
 use tokio::sync::{Notify, oneshot, watch};
 
-use super::NodeVolume;
+use super::{IssuedIdentity, NodeVolume};
 use crate::node_record::Dynamic;
 
 use super::file::{Entries, StateFile, Writes};
@@ -19,10 +20,6 @@ use super::open::StateError;
 use super::read::{
     Recorded, StoredAlloc, StoredRestarts, cluster, cluster_key, csi_mounts, networks, recorded, volumes,
 };
-use crate::credentials::IssuedIdentity;
-use crate::csi::MountRecord;
-use crate::network::Network;
-use crate::templates::Change;
 
 pub(super) type Waiting = oneshot::Sender<Result<(), NotRecorded>>;
 
@@ -98,22 +95,22 @@ impl StateDb {
     }
 
     /// Returns the networks that are recorded, by allocation.
-    pub(crate) fn read_networks(&self) -> BTreeMap<AllocId, Network> {
+    pub(crate) fn read_networks<T: DeserializeOwned>(&self) -> BTreeMap<AllocId, T> {
         self.0.as_ref().map(|inner| networks(&inner.lock().entries)).unwrap_or_default()
     }
 
     /// Records the network of an allocation, or forgets it.
-    pub(crate) fn put_network(&self, alloc: AllocId, network: Option<&Network>) {
+    pub(crate) fn put_network(&self, alloc: AllocId, network: Option<&impl Serialize>) {
         self.put(format!("network/{alloc}"), network.and_then(encode));
     }
 
     /// Returns the mounts of CSI volumes that are recorded, by target.
-    pub(crate) fn read_csi_mounts(&self) -> BTreeMap<String, MountRecord> {
+    pub(crate) fn read_csi_mounts<T: DeserializeOwned>(&self) -> BTreeMap<String, T> {
         self.0.as_ref().map(|inner| csi_mounts(&inner.lock().entries)).unwrap_or_default()
     }
 
     /// Records the mount of a CSI volume, or forgets it.
-    pub(crate) fn put_csi_mount(&self, target: &str, record: Option<&MountRecord>) {
+    pub(crate) fn put_csi_mount(&self, target: &str, record: Option<&impl Serialize>) {
         self.put(format!("csi/{target}"), record.and_then(encode));
     }
 
@@ -189,13 +186,18 @@ impl StateDb {
         }
     }
 
-    /// Records what changed templates still owe a task, or that it is done.
-    pub(crate) fn put_owed(&self, alloc: AllocId, task: &str, owed: Option<&Change>) {
-        self.put(format!("owed/{alloc}/{task}"), owed.and_then(encode));
+    /// Records what changed templates still owe a task.
+    pub(crate) fn put_owed(&self, alloc: AllocId, task: &str, owed: &impl Serialize) {
+        self.put(format!("owed/{alloc}/{task}"), encode(owed));
+    }
+
+    /// Records that changed templates owe a task nothing any more.
+    pub(crate) fn remove_owed(&self, alloc: AllocId, task: &str) {
+        self.put(format!("owed/{alloc}/{task}"), None);
     }
 
     /// Returns what changed templates still owe a task.
-    pub(crate) fn owed(&self, alloc: AllocId, task: &str) -> Option<Change> {
+    pub(crate) fn owed<T: DeserializeOwned>(&self, alloc: AllocId, task: &str) -> Option<T> {
         let content = self.0.as_ref()?.lock();
         msgpack::from_slice(content.entries.get(&format!("owed/{alloc}/{task}"))?).ok()
     }
@@ -206,7 +208,7 @@ impl StateDb {
     }
 
     /// Returns recorded tokens.
-    pub(crate) fn tokens<T: serde::de::DeserializeOwned>(&self, key: &str) -> Option<T> {
+    pub(crate) fn tokens<T: DeserializeOwned>(&self, key: &str) -> Option<T> {
         serde_json::from_slice(self.0.as_ref()?.lock().entries.get(&format!("tokens/{key}"))?).ok()
     }
 
@@ -225,7 +227,7 @@ impl StateDb {
             self.remove_handle(alloc, &task);
             self.put(format!("identities/{alloc}/{task}"), None);
             self.put(format!("tokens/{alloc}/{task}"), None);
-            self.put_owed(alloc, &task, None);
+            self.remove_owed(alloc, &task);
         }
         if let Some(job) = job {
             self.put(job_key(job), None);

@@ -9,7 +9,7 @@ use std::net::IpAddr;
 use driver::{FsIsolation, Resources, TaskDirs};
 use model::{AssignedPort, NetworkStatus, Node, Task, TaskGroup};
 
-use super::context::AllocContext;
+use super::AllocContext;
 use super::interpolate::{NO_SECRETS, Scope, clean};
 use super::ports::{known_ports, own_ports};
 use crate::devices::variables;

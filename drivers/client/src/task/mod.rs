@@ -1,17 +1,25 @@
 //! One task of an allocation, from its block to what a driver starts.
 
-mod context;
 mod env;
+pub(crate) mod env_file;
+pub(crate) mod file;
 mod interpolate;
 mod long_metadata;
+mod look_up;
 mod ports;
 mod resolve;
+mod signal;
+mod template_error;
 mod unsupported;
 
-pub(crate) use context::AllocContext;
+pub(crate) use crate::shared::context::AllocContext;
 pub(crate) use env::{DENIED_ENVIRONMENT, service_environment};
+pub(crate) use file::{Rights, write as write_file};
 pub(crate) use interpolate::{NO_SECRETS, Scope};
 pub(crate) use long_metadata::note_of_long_metadata;
+pub(crate) use look_up::ask;
 pub(crate) use ports::{known_ports, own_ports};
 pub(crate) use resolve::{ResolveError, Scene, resolve};
+pub(crate) use signal::send_signal;
+pub(crate) use template_error::TemplateError;
 pub(crate) use unsupported::{unsupported_in_group, unsupported_in_task};

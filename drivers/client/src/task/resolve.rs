@@ -10,16 +10,17 @@ use driver::{
 };
 use model::{AssignedPort, Node, Task, VolumeMount};
 
-use super::context::AllocContext;
 use super::env::{Inputs, environment};
+use super::env_file::env_of_templates;
 use super::interpolate::Scope;
 use super::long_metadata::take_long;
 use super::ports::{known_ports, publish_own_ports};
+use super::{AllocContext, TemplateError};
 use crate::Config;
 use crate::csi;
-use crate::network::Network;
 use crate::shared::Shared;
-use crate::templates::{TemplateError, env_of_templates};
+use crate::shared::csi_mounts::Mounts;
+use crate::shared::networks::Network;
 
 /// Files kept per stream, and their size in MB, when the job says nothing.
 const LOG_FILES: (i64, i64) = (10, 10);
@@ -215,7 +216,7 @@ fn labels(node: &Node, alloc: &AllocContext, task: &str) -> BTreeMap<String, Str
 
 /// The volumes that a task mounts, with their paths on this node.
 fn mounts(
-    csi: &csi::Mounts,
+    csi: &Mounts,
     alloc: &AllocContext,
     task: &Task,
     scope: &Scope<'_>,
@@ -255,7 +256,7 @@ fn mounts(
 }
 
 /// The mounted volumes of a task that are block devices, which it must be allowed to open.
-fn block_devices(csi: &csi::Mounts, alloc: &AllocContext, task: &Task) -> Vec<Device> {
+fn block_devices(csi: &Mounts, alloc: &AllocContext, task: &Task) -> Vec<Device> {
     let asks = task.volume_mounts.iter().filter_map(|mount| alloc.task_group()?.volumes.get(&mount.volume));
     let paths =
         asks.filter(|ask| ask.attachment_mode == "block-device").filter_map(|ask| csi.path_of(alloc, ask));

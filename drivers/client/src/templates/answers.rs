@@ -8,16 +8,15 @@ use model::lookup::{Finding, FoundService, LookUp, Question};
 use model::{Name, SERVICE_ID_PREFIX};
 use render::{Answer, Instance, Need, Place, ServiceName, VariableName};
 
-use super::plan::{Plan, TemplateError};
-use crate::credentials::Access;
+use super::plan::Plan;
 use crate::shared::Shared;
-use crate::task::AllocContext;
-use crate::watchers::{self, Problem, certificate_file, is_watched};
+use crate::shared::access::Access;
+use crate::shared::watchers::{Problem, certificate_file};
+use crate::task::{AllocContext, TemplateError, ask};
+use crate::watchers::{self, is_watched};
 
 /// How often files are looked at.
 const FILES_EVERY: Duration = Duration::from_secs(1);
-/// Time between two calls when no server answers.
-const RETRY: Duration = Duration::from_secs(1);
 
 /// What is known.
 #[derive(Clone)]
@@ -222,19 +221,6 @@ fn question(need: &Need) -> Option<Question> {
         }),
         Need::Variables(place) => Some(Question::Variables(named(place, "@"))),
         Need::File(_) | Need::Address(_) | Need::Consul(_) | Need::Vault(_) => None,
-    }
-}
-
-/// Asks until a server answers: without its data a task cannot start, and a running one keeps what it has.
-pub(crate) async fn ask(shared: &Shared, look_up: LookUp) -> model::lookup::Findings {
-    loop {
-        match shared.link.look_up(look_up.clone()).await {
-            Ok(found) => return found,
-            Err(error) => {
-                tracing::debug!(alloc = %look_up.alloc, %error, "cannot look up what templates read");
-            }
-        }
-        tokio::time::sleep(RETRY).await;
     }
 }
 

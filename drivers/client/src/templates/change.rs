@@ -7,17 +7,16 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use driver::signal::Signal;
 use driver::{ExecRequest, TaskId};
 use lifecycle::task::Event;
-use model::{ChangeScript, Name, TaskEventKind, Template};
+use model::{ChangeScript, Name, Template};
 use serde::{Deserialize, Serialize};
 use tokio::net::unix::pipe;
 
 use super::plan::Plan;
 use crate::notes::{Notes, hook_failure, template_event};
 use crate::shared::Shared;
-use crate::task::AllocContext;
+use crate::task::{AllocContext, send_signal};
 
 /// What changed templates ask for, all together.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -88,16 +87,16 @@ impl Change {
 /// What the last agent still owed a task that was taken over from it; a task that has just started is owed nothing.
 pub(super) async fn owed(shared: &Arc<Shared>, context: &AllocContext, task: &str, started: bool) -> Change {
     if started {
-        shared.db.put_owed(context.id, task, None);
+        shared.db.remove_owed(context.id, task);
         return Change::default();
     }
     let (db, alloc, task) = (shared.db.clone(), context.id, task.to_owned());
-    shared.block(move || db.owed(alloc, &task)).await.flatten().unwrap_or_default()
+    shared.block(move || db.owed::<Change>(alloc, &task)).await.flatten().unwrap_or_default()
 }
 
 /// Records what a task is owed.
 pub(super) async fn owe(shared: &Shared, context: &AllocContext, task: &str, change: &Change) {
-    shared.db.put_owed(context.id, task, Some(change));
+    shared.db.put_owed(context.id, task, change);
     // Without a record only a restart of the agent loses something; the log has the reason.
     let _ = shared.db.synced().await;
 }
@@ -121,25 +120,7 @@ pub(super) async fn carry_out(shared: &Arc<Shared>, context: &AllocContext, note
     for script in change.scripts {
         run(shared, context, notes, &script).await;
     }
-    shared.db.put_owed(context.id, notes.task(), None);
-}
-
-/// Sends a signal to a task, and says why.
-pub(crate) async fn send_signal(
-    shared: &Shared,
-    context: &AllocContext,
-    notes: &Notes,
-    signal: &str,
-    reason: &str,
-) {
-    notes.note(TaskEventKind::Signaling { signal: Name::from(signal), reason: Name::from(reason) }).await;
-    let sent = match signal.parse::<Signal>() {
-        Ok(signal) => shared.drivers.signal(context.id, notes.task(), signal).await,
-        Err(error) => Err(error.to_string()),
-    };
-    if let Err(error) = sent {
-        notes.note(template_event(format!("cannot send {signal}: {error}"))).await;
-    }
+    shared.db.remove_owed(context.id, notes.task());
 }
 
 /// Runs the scripts that want to run after the first rendering, too.

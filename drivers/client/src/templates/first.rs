@@ -8,14 +8,14 @@ use executor::chain;
 use model::{Name, Nanos, TaskEventKind};
 use render::{Need, Rendered};
 
+use super::MAX_ROUNDS;
 use super::answers::TemplateData;
 use super::missing::{Missing, note_own_services};
-use super::plan::{Plan, Planned, TemplateError};
-use super::{MAX_ROUNDS, Rights, env_file, file};
+use super::plan::{Plan, Planned};
 use crate::notes::{Notes, hook_failure};
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
-use crate::task::AllocContext;
+use crate::task::{AllocContext, Rights, TemplateError, env_file, file};
 use crate::watchers;
 
 /// Renders every template of a task.
@@ -24,7 +24,7 @@ pub(crate) async fn render_first(
     context: &Arc<AllocContext>,
     notes: &Notes,
 ) -> Result<(), SetupError> {
-    let mut known = TemplateData::before_start(context.access(shared, notes.task())).await;
+    let mut known = TemplateData::before_start(context.access(&shared.db, notes.task())).await;
     let rendered = render_until_complete(shared, context, notes, &mut known).await;
     note_own_services(context, notes, &known).await;
     rendered.map_err(|error| {

@@ -5,11 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use render::{Answer, ConsulEndpoint, Need, Rendered, VaultOperation};
 
 use super::answers::TemplateData;
-use super::plan::TemplateError;
 use crate::notes::{Notes, template_event};
 use crate::redaction::redacted;
 use crate::remote::{RemoteError, strings};
-use crate::task::AllocContext;
+use crate::task::{AllocContext, TemplateError};
 
 /// Needs that one event names.
 const MAX_NAMED: usize = 5;

@@ -11,11 +11,11 @@ use super::answers::TemplateData;
 use super::change::{Change, carry_out, owe, owed, run_first};
 use super::first::{adopt_token, needs_of, render_known, write};
 use super::missing::Missing;
-use super::plan::{Plan, Planned, TemplateError, waits};
+use super::plan::{Plan, Planned, waits};
 use crate::credentials::fetch_secrets;
 use crate::notes::{Notes, template_event};
 use crate::shared::Shared;
-use crate::task::AllocContext;
+use crate::task::{AllocContext, TemplateError};
 use crate::watchers;
 
 /// How long a template that cannot be rendered any more is left alone.
@@ -24,7 +24,7 @@ const RETRY: Duration = Duration::from_secs(10);
 /// Renders again whenever something changes, until it is dropped. `started` says that the task has just started, and was
 /// not taken over from an earlier agent.
 pub(crate) async fn watch(shared: Arc<Shared>, context: Arc<AllocContext>, notes: Notes, started: bool) {
-    let mut known = TemplateData::new(context.access(&shared, notes.task()));
+    let mut known = TemplateData::new(context.access(&shared.db, notes.task()));
     if !started {
         watchers::resume(&shared, &known.access).await;
     }

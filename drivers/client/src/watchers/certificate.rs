@@ -4,8 +4,8 @@ use model::{Nanos, Timestamp};
 use serde_json::{Value, json};
 use x509_parser::pem::parse_x509_pem;
 
-use crate::credentials::Issued;
 use crate::remote::{Lease, chance};
+use crate::shared::access::Issued;
 
 /// Sorts the PEM blocks of a new certificate. Its life counts from now: Vault backdates it, which would make a
 /// short-lived one due at once.

@@ -11,45 +11,18 @@ mod vault;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use render::{Answer, Need, VaultOperation};
+use render::{Answer, Need};
 use serde_json::Value;
-use tokio::sync::watch;
 
 pub(crate) use vault::read as read_secret;
 
 use crate::background::Background;
-use crate::credentials::Access;
 use crate::remote::{Backoff, RemoteError};
 use crate::shared::Shared;
+use crate::shared::access::Access;
+use crate::shared::watchers::{Entry, Problem, Table, certificate_file};
 
 const MAX_WATCHERS: usize = 1_000;
-
-/// The watchers of one task.
-#[derive(Default)]
-pub(crate) struct Watchers(watch::Sender<Table>);
-
-#[derive(Default)]
-struct Table {
-    entries: BTreeMap<Need, Entry>,
-    /// Counts the changes.
-    version: u64,
-    closed: bool,
-}
-
-struct Entry {
-    /// None until the first attempt has ended.
-    answer: Option<Answer>,
-    problem: Option<Problem>,
-    watcher: Background,
-}
-
-/// Why a need has no answer, or an old one.
-#[derive(Clone, Debug)]
-pub(crate) struct Problem {
-    pub(crate) error: RemoteError,
-    /// Whether the retries are used up.
-    pub(crate) is_final: bool,
-}
 
 /// All that the watchers knew at one moment.
 #[derive(Default)]
@@ -62,12 +35,6 @@ pub(crate) struct Snapshot {
 /// Whether a need is answered by a watcher.
 pub(crate) const fn is_watched(need: &Need) -> bool {
     matches!(need, Need::Consul(_) | Need::Vault(_))
-}
-
-/// The destination of the template that a certificate is for.
-pub(crate) fn certificate_file(need: &Need) -> Option<&str> {
-    let Need::Vault(query) = need else { return None };
-    if let VaultOperation::Certificate(file) = &query.operation { Some(file) } else { None }
 }
 
 /// Starts the watchers that are missing, and waits until each has made its first attempt. `rendered` has the present
@@ -147,34 +114,6 @@ pub(crate) fn prune(access: &Access, needs: &BTreeSet<Need>, complete: bool) {
     });
     if complete {
         vault::forget_others(access, needs);
-    }
-}
-
-impl Watchers {
-    /// Waits until something is newer than the snapshot of this version.
-    pub(crate) async fn changed(&self, version: u64) {
-        // The sender is this very value.
-        let _ = self.0.subscribe().wait_for(|table| table.version != version).await;
-    }
-
-    /// Stops the watchers of secrets and switches the token, in one step. The next rendering starts new ones.
-    pub(crate) fn restart_vault(&self, switch: impl FnOnce()) {
-        self.0.send_modify(|table| {
-            table
-                .entries
-                .retain(|need, _| !matches!(need, Need::Vault(_)) || certificate_file(need).is_some());
-            table.version += 1;
-            switch();
-        });
-    }
-
-    /// Stops all watchers for good.
-    pub(crate) fn close(&self) {
-        self.0.send_if_modified(|table| {
-            table.entries.clear();
-            table.closed = true;
-            false
-        });
     }
 }
 

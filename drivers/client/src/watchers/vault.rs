@@ -11,9 +11,9 @@ use serde_json::{Value, json};
 use super::kv::versioned_path;
 use super::{Watcher, certificate};
 use crate::clock;
-use crate::credentials::{Access, Issued};
 use crate::remote::{Backoff, Lease, RemoteError, Vault, chance};
 use crate::shared::Shared;
+use crate::shared::access::{Access, Issued};
 
 /// How long Vault may take to renew a lease.
 const RENEW_TIMEOUT: Duration = Duration::from_secs(15);

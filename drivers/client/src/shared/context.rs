@@ -5,9 +5,10 @@ use std::sync::Arc;
 use driver::TaskId;
 use model::{AllocId, Assigned, Job, Name, Task, TaskGroup};
 
+use super::access::Access;
+use super::credentials::TaskCredentials;
 use crate::alloc_dir::AllocPaths;
-use crate::credentials::{Access, TaskCredentials};
-use crate::shared::Shared;
+use crate::state_db::StateDb;
 
 /// An allocation, as its tasks need it.
 #[derive(Clone, Debug)]
@@ -40,8 +41,8 @@ impl AllocContext {
     }
 
     /// The access of one of its tasks to Vault and Consul.
-    pub(crate) fn access(&self, shared: &Shared, task: &str) -> Arc<Access> {
-        self.given.access(&shared.db, self.id, task)
+    pub(crate) fn access(&self, db: &StateDb, task: &str) -> Arc<Access> {
+        self.given.access(db, self.id, task)
     }
 
     /// What a driver calls one of its tasks.

@@ -8,10 +8,11 @@ use model::Template;
 use rustix::fs::{Gid, Mode, Uid, fchmod, fchown, renameat};
 use sandbox::beneath::{Links, Root};
 
-use super::MAX_FILE;
+/// Longest file that a template reads, or is.
+const MAX_FILE: u64 = 16 << 20;
 
 /// Reads a text below a root.
-pub(super) fn read(root: &Root, path: &Path, links: Links) -> io::Result<String> {
+pub(crate) fn read(root: &Root, path: &Path, links: Links) -> io::Result<String> {
     let mut bytes = Vec::new();
     let file = root.open_file(path, links)?;
     if file.take(MAX_FILE + 1).read_to_end(&mut bytes)? as u64 > MAX_FILE {
@@ -33,7 +34,7 @@ pub(crate) struct Rights {
 
 impl Rights {
     /// Those that a template asks for.
-    pub(super) fn of(spec: &Template) -> Self {
+    pub(crate) fn of(spec: &Template) -> Self {
         let id = |id: Option<i64>| id.and_then(|id| u32::try_from(id).ok());
         let mode = u32::from_str_radix(&spec.perms, 8).unwrap_or(0o644);
         Self { mode, uid: id(spec.uid), gid: id(spec.gid) }

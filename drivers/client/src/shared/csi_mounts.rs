@@ -4,47 +4,45 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-use model::{AllocId, CsiAccess, CsiError, CsiGrant, Name, VolumeRequest};
+use model::{AllocId, CsiAccess, CsiError, CsiGrant, Name};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{OwnedMutexGuard, watch};
 
-use super::layout;
 use crate::state_db::StateDb;
-use crate::task::AllocContext;
 
 /// One volume of one allocation.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct MountRecord {
-    pub(super) alloc: AllocId,
+    pub(crate) alloc: AllocId,
     /// Namespace and id of the volume.
-    pub(super) volume: (Name, Name),
-    pub(super) plugin: String,
+    pub(crate) volume: (Name, Name),
+    pub(crate) plugin: String,
     /// The plugin's id for the volume.
-    pub(super) remote_id: String,
+    pub(crate) remote_id: String,
     /// The plugin's base directory on the host.
-    pub(super) base: PathBuf,
+    pub(crate) base: PathBuf,
     /// Relative to `base`; none if the plugin does not stage.
-    pub(super) staging: Option<String>,
+    pub(crate) staging: Option<String>,
     /// Relative to `base`. It is the key of the record.
-    pub(super) target: String,
-    pub(super) read_only: bool,
-    pub(super) progress: MountProgress,
+    pub(crate) target: String,
+    pub(crate) read_only: bool,
+    pub(crate) progress: MountProgress,
     /// Whether the allocation has ended, so that the volume is to be unmounted.
-    pub(super) ended: bool,
+    pub(crate) ended: bool,
     /// Whether the agent has unmounted it itself. The record then stays only until the plugin has been told.
-    pub(super) forced: bool,
+    pub(crate) forced: bool,
     /// What the volume was mounted with. It has secrets, so it is not written to disk.
     #[serde(skip)]
-    pub(super) arguments: Option<Arc<MountArguments>>,
+    pub(crate) arguments: Option<Arc<MountArguments>>,
     /// Why the last attempt to unmount it failed.
     #[serde(skip)]
-    pub(super) error: Option<CsiError>,
+    pub(crate) error: Option<CsiError>,
 }
 
 /// How far a mount may have got.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) enum MountProgress {
+pub(crate) enum MountProgress {
     /// It may be staged, and is not published.
     #[default]
     Staging,
@@ -58,17 +56,17 @@ pub(super) enum MountProgress {
 
 /// The arguments of the calls that mount a volume.
 #[derive(Debug)]
-pub(super) struct MountArguments {
-    pub(super) grant: CsiGrant,
-    pub(super) access: CsiAccess,
+pub(crate) struct MountArguments {
+    pub(crate) grant: CsiGrant,
+    pub(crate) access: CsiAccess,
 }
 
 impl MountRecord {
-    pub(super) fn host_path(&self) -> PathBuf {
+    pub(crate) fn host_path(&self) -> PathBuf {
         self.base.join(&self.target)
     }
 
-    pub(super) fn is_published(&self) -> bool {
+    pub(crate) fn is_published(&self) -> bool {
         matches!(self.progress, MountProgress::Mounted | MountProgress::Linked)
     }
 }
@@ -78,7 +76,7 @@ type VolumeLock = tokio::sync::Mutex<()>;
 /// All records, by target.
 pub(crate) struct Mounts {
     db: StateDb,
-    pub(super) records: watch::Sender<BTreeMap<String, MountRecord>>,
+    pub(crate) records: watch::Sender<BTreeMap<String, MountRecord>>,
     locks: Mutex<BTreeMap<(Name, Name), Weak<VolumeLock>>>,
 }
 
@@ -88,28 +86,22 @@ impl Mounts {
         Self { db: db.clone(), records: watch::Sender::new(db.read_csi_mounts()), locks: Mutex::default() }
     }
 
-    /// Where a volume of an allocation is on the host, once it is published.
-    pub(crate) fn path_of(&self, alloc: &AllocContext, ask: &VolumeRequest) -> Option<PathBuf> {
-        let record = self.get(&layout::target(alloc.id, &ask.source_of(alloc.index), ask));
-        record.filter(MountRecord::is_published).map(|record| record.host_path())
-    }
-
     /// Waits until no volume is mounted.
     pub(crate) async fn all_released(&self) {
         let _ =
             self.records.subscribe().wait_for(|records| records.values().all(|record| record.forced)).await;
     }
 
-    pub(super) fn get(&self, target: &str) -> Option<MountRecord> {
+    pub(crate) fn get(&self, target: &str) -> Option<MountRecord> {
         self.records.borrow().get(target).cloned()
     }
 
-    pub(super) fn select(&self, wanted: impl Fn(&MountRecord) -> bool) -> Vec<MountRecord> {
+    pub(crate) fn select(&self, wanted: impl Fn(&MountRecord) -> bool) -> Vec<MountRecord> {
         self.records.borrow().values().filter(|record| wanted(record)).cloned().collect()
     }
 
     /// The other mounts with the same staging directory.
-    pub(super) fn staged_with(&self, record: &MountRecord) -> Vec<MountRecord> {
+    pub(crate) fn staged_with(&self, record: &MountRecord) -> Vec<MountRecord> {
         self.select(|other| {
             !other.forced
                 && other.target != record.target
@@ -118,7 +110,7 @@ impl Mounts {
     }
 
     /// Adds, replaces or removes a record.
-    pub(super) fn replace(&self, target: &str, new: impl FnOnce(Option<MountRecord>) -> Option<MountRecord>) {
+    pub(crate) fn replace(&self, target: &str, new: impl FnOnce(Option<MountRecord>) -> Option<MountRecord>) {
         self.records.send_modify(|records| {
             let record = new(records.remove(target));
             self.db.put_csi_mount(target, record.as_ref());
@@ -126,12 +118,12 @@ impl Mounts {
         });
     }
 
-    pub(super) fn set_progress(&self, target: &str, progress: MountProgress) {
+    pub(crate) fn set_progress(&self, target: &str, progress: MountProgress) {
         self.replace(target, |old| Some(MountRecord { progress, ..old? }));
     }
 
     /// Waits for the turn of a volume: plugins expect one call for it at a time.
-    pub(super) async fn lock(&self, volume: &(Name, Name)) -> OwnedMutexGuard<()> {
+    pub(crate) async fn lock(&self, volume: &(Name, Name)) -> OwnedMutexGuard<()> {
         let lock = {
             let mut locks = self.locks.lock().unwrap_or_else(PoisonError::into_inner);
             locks.retain(|_, lock| lock.strong_count() > 0);

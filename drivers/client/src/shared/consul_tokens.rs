@@ -9,8 +9,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use model::{AllocId, IdentityName, Name, Secret};
 use serde::{Deserialize, Serialize};
 
+use crate::ServerLink;
 use crate::remote::{ConsulSettings, RemoteError};
-use crate::shared::Shared;
 use crate::state_db::StateDb;
 
 const KEY: &str = "consul";
@@ -28,24 +28,25 @@ struct Recorded {
 }
 
 impl ConsulTokens {
-    pub(super) fn load(db: &StateDb) -> Self {
+    pub(crate) fn load(db: &StateDb) -> Self {
         Self(Mutex::new(db.tokens(KEY).unwrap_or_default()))
     }
 
     /// Consul with the token of a service, or with the agent's if the service has none.
-    pub(super) fn session(&self, agent: &ConsulSettings, service: &str) -> ConsulSettings {
+    pub(crate) fn session(&self, agent: &ConsulSettings, service: &str) -> ConsulSettings {
         agent.with_token(self.lock().services.get(service).unwrap_or(&agent.token).clone())
     }
 
     /// The services that have a token.
-    pub(super) fn services(&self) -> Vec<Name> {
+    pub(crate) fn services(&self) -> Vec<Name> {
         self.lock().services.keys().cloned().collect()
     }
 
     /// Gets a token for a service that has none.
-    pub(super) async fn login(
+    pub(crate) async fn login(
         &self,
-        shared: &Shared,
+        link: &dyn ServerLink,
+        db: &StateDb,
         agent: &ConsulSettings,
         alloc: AllocId,
         service: &Name,
@@ -55,19 +56,19 @@ impl ConsulTokens {
             return Ok(());
         }
         // Results of checks wait meanwhile, so our own servers get little time.
-        let signing = shared.link.identities(alloc, vec![identity.clone()]);
+        let signing = link.identities(alloc, vec![identity.clone()]);
         let signed = tokio::time::timeout(std::time::Duration::from_secs(2), signing).await;
         let signed = signed.ok().and_then(Result::ok).and_then(|mut signed| signed.pop());
         let signed = signed.ok_or_else(|| RemoteError::not_found("no server has signed its identity"))?;
         let token = agent.login(&agent.service_auth_method, &signed.token, service).await?;
-        self.update(&shared.db, |all| drop(all.services.insert(Name::clone(service), token)));
+        self.update(db, |all| drop(all.services.insert(Name::clone(service), token)));
         // The log says why if it cannot be recorded.
-        let _ = shared.db.synced().await;
+        let _ = db.synced().await;
         Ok(())
     }
 
     /// Queues the token of a service for its logout.
-    pub(super) fn retire_service(&self, db: &StateDb, service: &str) {
+    pub(crate) fn retire_service(&self, db: &StateDb, service: &str) {
         let token = self.lock().services.remove(service);
         token.into_iter().for_each(|token| self.retire(db, token));
     }
@@ -81,7 +82,7 @@ impl ConsulTokens {
     }
 
     /// Works off the queue.
-    pub(super) async fn log_out(&self, db: &StateDb, agent: &ConsulSettings) -> Result<(), RemoteError> {
+    pub(crate) async fn log_out(&self, db: &StateDb, agent: &ConsulSettings) -> Result<(), RemoteError> {
         loop {
             let Some(token) = self.lock().retired.front().cloned() else { return Ok(()) };
             agent.logout(&token).await?;

@@ -10,10 +10,10 @@ use render::{Answer, Need};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
+use super::watchers::Watchers;
 use crate::background::Background;
 use crate::remote::{Lease, Vault, VaultServer};
 use crate::state_db::StateDb;
-use crate::watchers::Watchers;
 
 /// The access of one task.
 pub(crate) struct Access {
@@ -34,9 +34,9 @@ pub(crate) struct Access {
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Tokens {
-    pub(super) vault: Option<VaultToken>,
+    pub(crate) vault: Option<VaultToken>,
     /// The token before, which the task may use until it expires.
-    pub(super) replaced: Option<VaultToken>,
+    pub(crate) replaced: Option<VaultToken>,
     /// Whether the task has yet to be told of its Vault token.
     pub(crate) vault_changed: bool,
     pub(crate) consul: Option<Secret>,
@@ -46,10 +46,10 @@ pub(crate) struct Tokens {
 
 /// A token of Vault.
 #[derive(Clone, Serialize, Deserialize)]
-pub(super) struct VaultToken {
-    pub(super) token: Secret,
-    pub(super) namespace: String,
-    pub(super) lease: Lease,
+pub(crate) struct VaultToken {
+    pub(crate) token: Secret,
+    pub(crate) namespace: String,
+    pub(crate) lease: Lease,
 }
 
 /// A response of Vault with its schedule.
@@ -61,7 +61,7 @@ pub(crate) struct Issued {
 
 impl Access {
     /// The access of a task, with what an earlier agent has recorded.
-    pub(super) fn load(db: &StateDb, alloc: AllocId, task: &str) -> Arc<Self> {
+    pub(crate) fn load(db: &StateDb, alloc: AllocId, task: &str) -> Arc<Self> {
         let key = format!("{alloc}/{task}");
         Arc::new(Self {
             watchers: Watchers::default(),
@@ -101,7 +101,7 @@ impl Access {
         is_new
     }
 
-    pub(super) fn vault_token(&self) -> Option<VaultToken> {
+    pub(crate) fn vault_token(&self) -> Option<VaultToken> {
         self.get(|tokens| tokens.vault.clone())
     }
 
@@ -111,7 +111,7 @@ impl Access {
     }
 
     /// The variables by which the task finds its tokens.
-    pub(super) fn environment(&self, task: &Task) -> Vec<(String, String)> {
+    pub(crate) fn environment(&self, task: &Task) -> Vec<(String, String)> {
         let mut env = Vec::new();
         if let Some(held) = self.vault_token().filter(|_| task.vault.as_ref().is_some_and(|vault| vault.env))
         {
@@ -128,7 +128,7 @@ impl Access {
     }
 
     /// Replaces the tokens in a message by the names of their variables.
-    pub(super) fn redact(&self, mut message: String) -> String {
+    pub(crate) fn redact(&self, mut message: String) -> String {
         let tokens = [
             (self.vault_token().map(|held| held.token), "${VAULT_TOKEN}"),
             (self.get(|tokens| tokens.consul.clone()), "${CONSUL_HTTP_TOKEN}"),
@@ -142,18 +142,18 @@ impl Access {
     }
 
     /// What keeps the Vault token valid.
-    pub(super) fn renewer(&self) -> MutexGuard<'_, Option<Background>> {
+    pub(crate) fn renewer(&self) -> MutexGuard<'_, Option<Background>> {
         self.renewer.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Stops renewing and watching. The tokens stay recorded.
-    pub(super) fn stop(&self) {
+    pub(crate) fn stop(&self) {
         *self.renewer() = None;
         self.watchers.close();
     }
 
     /// Stops, forgets the tokens, and returns them.
-    pub(super) fn end(&self) -> Option<Tokens> {
+    pub(crate) fn end(&self) -> Option<Tokens> {
         self.stop();
         let tokens = self.lock().take().filter(|tokens| tokens.vault.is_some() || tokens.consul.is_some())?;
         self.db.put_tokens(&self.key, None::<&Tokens>);

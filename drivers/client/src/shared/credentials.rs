@@ -4,24 +4,22 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use model::{AllocId, Name, SignedIdentity, Task, Timestamp};
-use serde::{Deserialize, Serialize};
+use model::{AllocId, Identity, Name, Task};
 use tokio::task::JoinHandle;
 
-use super::identities::{DEFAULT, wanted};
-use super::{Access, SOCKET};
+use super::access::Access;
 use crate::background::Background;
 use crate::redaction::replace_secrets;
-use crate::state_db::StateDb;
+use crate::state_db::{IssuedIdentity, StateDb};
 
-/// A workload identity that was issued to a task.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename = "Held")]
-pub(crate) struct IssuedIdentity {
-    /// The identity.
-    pub(crate) signed: SignedIdentity,
-    /// When it came, by the clock of this host: servers may have another one.
-    pub(crate) since: Timestamp,
+/// Name of the identity that every task has.
+pub(crate) const DEFAULT: &str = "default";
+/// Name of the socket in the task's secrets.
+pub(crate) const SOCKET: &str = "api.sock";
+
+/// The identities that a task wants to see; the others are only names.
+pub(crate) fn wanted(task: &Task) -> impl Iterator<Item = &Identity> {
+    task.identity.iter().chain(&task.identities).filter(|identity| identity.env || identity.file)
 }
 
 /// What the tasks of an allocation were given. Clones share it.
@@ -52,7 +50,7 @@ impl TaskCredentials {
     }
 
     /// The identity of a task with that name.
-    pub(super) fn identity(&self, task: &str, name: &str) -> Option<IssuedIdentity> {
+    pub(crate) fn identity(&self, task: &str, name: &str) -> Option<IssuedIdentity> {
         self.lock().get(task)?.identities.iter().find(|held| *held.signed.name.identity == *name).cloned()
     }
 
@@ -67,7 +65,7 @@ impl TaskCredentials {
     }
 
     /// Remembers what serves the API to a task; whatever did so before ends.
-    pub(super) fn serve(&self, task: &str, serving: JoinHandle<()>) {
+    pub(crate) fn serve(&self, task: &str, serving: JoinHandle<()>) {
         self.lock().entry(Name::from(task)).or_default().serving = Some(Background(serving));
     }
 
@@ -94,7 +92,7 @@ impl TaskCredentials {
     }
 
     /// Takes it away; a task that is started again gets a new one.
-    pub(super) fn take_access(&self, task: &str) -> Option<Arc<Access>> {
+    pub(crate) fn take_access(&self, task: &str) -> Option<Arc<Access>> {
         self.lock().get_mut(task)?.access.take()
     }
 

@@ -7,9 +7,6 @@ use std::sync::{Mutex, PoisonError};
 
 use model::{AllocId, Name, Timestamp};
 
-use super::CheckSpec;
-use super::check::Outcome;
-
 /// How a check went.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CheckStatus {
@@ -75,37 +72,12 @@ impl Results {
         }
     }
 
-    /// Notes what a check found; none as long as it has not been made.
-    pub(super) fn note(&self, alloc: AllocId, spec: &CheckSpec, outcome: Option<Outcome>, at: Timestamp) {
-        let status = match &outcome {
-            None => CheckStatus::Pending,
-            Some(outcome) if outcome.passing => CheckStatus::Success,
-            Some(_) => CheckStatus::Failure,
-        };
-        let Outcome { warning, status_code, output, .. } =
-            outcome.unwrap_or_else(|| Outcome::failed(String::new()));
-        let result = CheckResult {
-            id: Name::clone(&spec.id),
-            check: Name::clone(&spec.name),
-            service: Name::clone(&spec.service),
-            task: Name::clone(&spec.task),
-            group: Name::clone(&spec.group),
-            counts: spec.counts,
-            status,
-            warning,
-            status_code,
-            output,
-            at,
-        };
-        self.lock().entry(alloc).or_default().insert(Name::clone(&spec.id), result);
-    }
-
     /// Returns the results of an allocation, by id of the check.
     pub(crate) fn of(&self, alloc: AllocId) -> Vec<CheckResult> {
         self.lock().get(&alloc).map(|results| results.values().cloned().collect()).unwrap_or_default()
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<AllocId, BTreeMap<Name, CheckResult>>> {
+    pub(crate) fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<AllocId, BTreeMap<Name, CheckResult>>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

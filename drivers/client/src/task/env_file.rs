@@ -8,8 +8,8 @@ use std::str::Chars;
 
 use sandbox::beneath::{Links, Root};
 
+use super::TemplateError;
 use super::file::read;
-use super::plan::TemplateError;
 use crate::alloc_dir::{AllocPaths, inside};
 
 /// Reads the variables of every `env` template; `destinations` are as the job has them, with references replaced.
@@ -29,7 +29,7 @@ pub(crate) fn env_of_templates(
 }
 
 /// Reads an environment, or names the line that is none.
-pub(super) fn parse(text: &str) -> Result<BTreeMap<String, String>, usize> {
+pub(crate) fn parse(text: &str) -> Result<BTreeMap<String, String>, usize> {
     let mut env = BTreeMap::new();
     for (number, line) in (1..).zip(text.lines()) {
         let line = line.trim();

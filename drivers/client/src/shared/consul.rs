@@ -1,0 +1,87 @@
+//! The services that the Consul agent of this host is to have, and those that it was told of.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use model::{AllocId, IdentityName, Name, ServiceInstance};
+use tokio::sync::Notify;
+
+use super::consul_tokens::ConsulTokens;
+use crate::state_db::StateDb;
+
+/// What the agent is to have, and what it was told.
+#[derive(Debug, Default)]
+pub(crate) struct Consul {
+    wanted: Mutex<BTreeMap<AllocId, Vec<ConsulService>>>,
+    pub(crate) changed: Notify,
+    pub(crate) tokens: ConsulTokens,
+    pub(crate) told: tokio::sync::Mutex<RegisteredState>,
+}
+
+/// What only Consul keeps of a service.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct OfConsul {
+    /// The task that hears of problems.
+    pub(crate) task: Name,
+    /// Metadata.
+    pub(crate) meta: BTreeMap<String, String>,
+    /// Further addresses by name, with their ports.
+    pub(crate) addresses: BTreeMap<String, (String, u16)>,
+    /// Weights in the answers of its DNS: while passing, and while warning.
+    pub(crate) weights: Option<(i64, i64)>,
+    /// Lets others change the tags.
+    pub(crate) enable_tag_override: bool,
+    /// What it is to the mesh; empty for a plain service.
+    pub(crate) kind: String,
+    /// The identity that it logs in with; without one the agent's token is used.
+    pub(crate) identity: Option<IdentityName>,
+}
+
+/// A service with its checks.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ConsulService {
+    pub(crate) instance: ServiceInstance,
+    pub(crate) rest: OfConsul,
+    pub(crate) checks: Vec<WantedCheck>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct WantedCheck {
+    pub(crate) id: Name,
+    pub(crate) name: Name,
+    /// What it counts as before it was made.
+    pub(crate) initial: Name,
+    pub(crate) notes: Name,
+    /// How long Consul believes a result.
+    pub(crate) ttl: Duration,
+}
+
+/// A service that the agent refuses.
+#[derive(Debug)]
+pub(crate) struct Refusal {
+    /// What it refused; none when that is to go.
+    pub(crate) wanted: Option<ConsulService>,
+    pub(crate) wait: Duration,
+    pub(crate) next: Instant,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct RegisteredState {
+    /// By the ids of services; none of what an earlier client registered.
+    pub(crate) services: BTreeMap<Name, Option<ConsulService>>,
+    pub(crate) refused: BTreeMap<Name, Refusal>,
+    pub(crate) checks: BTreeMap<Name, (&'static str, Instant)>,
+    pub(crate) looked: Option<Instant>,
+}
+
+impl Consul {
+    /// Starts with the tokens that an earlier agent has recorded.
+    pub(crate) fn new(db: &StateDb) -> Self {
+        Self { tokens: ConsulTokens::load(db), ..Self::default() }
+    }
+
+    pub(crate) fn lock(&self) -> MutexGuard<'_, BTreeMap<AllocId, Vec<ConsulService>>> {
+        self.wanted.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
