@@ -46,7 +46,7 @@ mod var;
 mod version;
 mod volume;
 mod web;
-mod whatif;
+mod what_if;
 
 use clap::{Parser, Subcommand};
 
@@ -75,7 +75,7 @@ use self::tls::TlsCommand;
 use self::unlicensed::{LicenseCommand, RecommendationCommand, SentinelCommand};
 use self::var::VarCommand;
 use self::volume::VolumeCommand;
-use self::whatif::WhatIfCommand;
+use self::what_if::WhatIfCommand;
 use crate::CommandResult;
 use crate::context::Context;
 
