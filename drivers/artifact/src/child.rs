@@ -11,7 +11,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::process::{Signal, kill_current_process_group};
 
 use crate::error::FetchError;
-use crate::request::{Answer, MAX_LINE, Request};
+use crate::request::{FetchOutcome, MAX_LINE, Request};
 use crate::source::Source;
 use crate::{confine, fetch};
 
@@ -29,7 +29,7 @@ pub(crate) fn run() -> i32 {
     });
     match fetched {
         Ok(()) => {
-            answer(&Answer::Fetched);
+            answer(&FetchOutcome::Fetched);
             0
         }
         Err(error) => {
@@ -46,7 +46,7 @@ fn read_request() -> Result<Request, FetchError> {
     serde_json::from_str(&line).map_err(|error| FetchError::Unusable(format!("bad request: {error}")))
 }
 
-fn answer(answer: &Answer) {
+fn answer(answer: &FetchOutcome) {
     if ANSWERED.swap(true, Ordering::SeqCst) {
         return;
     }

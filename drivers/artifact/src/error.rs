@@ -2,7 +2,7 @@
 
 use std::io;
 
-use crate::request::Answer;
+use crate::request::FetchOutcome;
 
 /// Why something could not be fetched.
 #[derive(Debug, thiserror::Error)]
@@ -52,8 +52,8 @@ impl FetchError {
     }
 
     /// What the agent hears.
-    pub(crate) fn answer(&self) -> Answer {
+    pub(crate) fn answer(&self) -> FetchOutcome {
         let recoverable = matches!(self, Self::Unavailable(_) | Self::Io { .. });
-        Answer::Failed { message: text::with_causes(self), recoverable }
+        FetchOutcome::Failed { message: text::with_causes(self), recoverable }
     }
 }

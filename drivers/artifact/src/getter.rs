@@ -13,7 +13,7 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::Command;
 
 use crate::install::{InstallError, take_over};
-use crate::request::{Answer, Limits, MAX_LINE, Mode, Request};
+use crate::request::{FetchOutcome, Limits, MAX_LINE, Mode, Request};
 
 /// How artifacts are fetched on this host.
 #[derive(Clone, Debug)]
@@ -127,7 +127,7 @@ pub async fn fetch(
     let made = staging.clone();
     blocking(move || prepare(&made, identity)).await?.map_err(InstallError::io("the staging directory"))?;
     let answer = ask(getter, &staging, &request).await.map_err(ArtifactError::Child)?;
-    if let Answer::Failed { message, recoverable } = answer {
+    if let FetchOutcome::Failed { message, recoverable } = answer {
         blocking(move || std::fs::remove_dir_all(staging))
             .await?
             .map_err(InstallError::io("what was left"))?;
@@ -162,7 +162,7 @@ fn prepare(staging: &Path, identity: Option<(u32, u32)>) -> io::Result<()> {
     Ok(())
 }
 
-async fn ask(getter: &Getter, staging: &Path, request: &Request) -> io::Result<Answer> {
+async fn ask(getter: &Getter, staging: &Path, request: &Request) -> io::Result<FetchOutcome> {
     let mut command = std::process::Command::new(&getter.program);
     command.arg0("nomadctl").arg(crate::SUBCOMMAND).current_dir(staging).process_group(0);
     command.env_clear().env("PATH", "/usr/local/bin:/usr/bin:/bin");

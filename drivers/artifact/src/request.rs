@@ -80,7 +80,7 @@ pub(crate) struct Request {
 
 /// The answer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Answer {
+pub(crate) enum FetchOutcome {
     /// It lies in the staging directory.
     Fetched,
     /// It does not.

@@ -28,7 +28,7 @@ pub(crate) enum AskError {
 }
 
 /// What came back.
-pub(crate) struct Answer {
+pub(crate) struct HttpAnswer {
     pub(crate) status: StatusCode,
     /// Where it sends whoever asks.
     pub(crate) location: Option<String>,
@@ -44,7 +44,7 @@ pub(crate) async fn ask(
     tls: Option<&Tls>,
     request: Request<Full<Bytes>>,
     kept: fn(StatusCode) -> usize,
-) -> Result<Answer, AskError> {
+) -> Result<HttpAnswer, AskError> {
     match tls {
         None if address.starts_with('/') => over(UnixStream::connect(address).await?, request, kept).await,
         None => over(TcpStream::connect(address).await?, request, kept).await,
@@ -56,7 +56,7 @@ async fn over<S: AsyncRead + AsyncWrite + Unpin + Send + 'static>(
     stream: S,
     request: Request<Full<Bytes>>,
     kept: fn(StatusCode) -> usize,
-) -> Result<Answer, AskError> {
+) -> Result<HttpAnswer, AskError> {
     let (mut sender, connection) =
         http1::Builder::new().max_buf_size(MAX_HEADERS).handshake(TokioIo::new(stream)).await?;
     // The connection ends with the request: both are dropped together.
@@ -65,7 +65,7 @@ async fn over<S: AsyncRead + AsyncWrite + Unpin + Send + 'static>(
         let status = response.status();
         let location = response.headers().get(LOCATION).and_then(|location| location.to_str().ok());
         let location = location.map(str::to_owned);
-        Ok::<_, hyper::Error>(Answer {
+        Ok::<_, hyper::Error>(HttpAnswer {
             status,
             location,
             headers: response.headers().clone(),

@@ -45,7 +45,7 @@ struct Entry {
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Answer {
+struct HelperCredentials {
     username: String,
     secret: String,
 }
@@ -151,7 +151,7 @@ async fn from_helper(helper: &str, server: &str) -> Result<Option<DockerCredenti
         let unknown = text.contains("credentials not found");
         return if unknown { Ok(None) } else { Err(failed(&text.trim())) };
     }
-    let answer: Answer = serde_json::from_str(&text).map_err(|error| failed(&error))?;
+    let answer: HelperCredentials = serde_json::from_str(&text).map_err(|error| failed(&error))?;
     let is_token = answer.username == TOKEN;
     let (token, password) = if is_token { (Some(answer.secret), None) } else { (None, Some(answer.secret)) };
     Ok(Some(DockerCredentials {

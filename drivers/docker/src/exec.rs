@@ -36,7 +36,7 @@ type Output = Pin<Box<dyn Stream<Item = Result<LogOutput, Error>> + Send>>;
 type Input = Pin<Box<dyn AsyncWrite + Send>>;
 
 /// Where a command runs.
-pub(crate) struct Place {
+pub(crate) struct ExecTarget {
     pub(crate) connection: Connection,
     pub(crate) container: String,
     pub(crate) task: TaskId,
@@ -48,7 +48,7 @@ pub(crate) struct Place {
 ///
 /// # Errors
 /// The daemon's words, such as that there is no such program.
-pub(crate) async fn start(place: Place, request: ExecRequest) -> Result<ExecSession, TaskError> {
+pub(crate) async fn start(place: ExecTarget, request: ExecRequest) -> Result<ExecSession, TaskError> {
     let failed = |reason: String| TaskError::Failed { id: place.task.clone(), reason };
     let made = match request.terminal {
         Some(size) => Streams::terminal(size.rows, size.columns),
@@ -160,7 +160,7 @@ async fn first_words(output: &mut Output) -> String {
     }
 }
 
-async fn exit(place: &Place, exec: &str) -> Result<ExecExit, TaskError> {
+async fn exit(place: &ExecTarget, exec: &str) -> Result<ExecExit, TaskError> {
     let api = &place.connection.api;
     let mut code = None;
     for _ in 0..TOGETHER {

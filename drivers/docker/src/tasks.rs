@@ -24,7 +24,7 @@ use tokio::task::JoinSet;
 use crate::config::Config;
 use crate::container::{self, Parts};
 use crate::daemon::{Connection, Daemon, is_missing, reason, status};
-use crate::exec::{self, Place};
+use crate::exec::{self, ExecTarget};
 use crate::exit::now_ns;
 use crate::image::Images;
 use crate::launch::{Blueprint, Launch};
@@ -218,7 +218,7 @@ impl Tasks {
         if request.command.first().is_none_or(String::is_empty) {
             return Err(failed(id, "no command to run".to_owned()));
         }
-        let place = Place {
+        let place = ExecTarget {
             connection: self.connection(id).await?,
             container: held.record.container.clone(),
             task: id.clone(),

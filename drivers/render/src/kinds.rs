@@ -9,13 +9,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use gotmpl::Value;
 
-use crate::need::{Place, VariableName};
+use crate::need::{NamespacedName, VariableName};
 
 /// What is known of the values of one rendering.
 #[derive(Default)]
 pub(crate) struct Kinds {
     kinds: Mutex<BTreeMap<usize, Kind>>,
-    variables: Mutex<BTreeMap<Place, Value>>,
+    variables: Mutex<BTreeMap<NamespacedName, Value>>,
     /// Metadata by namespace and path.
     metadata: Mutex<BTreeMap<(String, String), Value>>,
 }
@@ -29,7 +29,12 @@ struct Kind {
 
 impl Kinds {
     /// Returns the items of a variable, made once.
-    pub(crate) fn variable(&self, place: &Place, namespace: &str, items: &BTreeMap<String, String>) -> Value {
+    pub(crate) fn variable(
+        &self,
+        place: &NamespacedName,
+        namespace: &str,
+        items: &BTreeMap<String, String>,
+    ) -> Value {
         let mut variables = lock(&self.variables);
         let made = variables.entry(place.clone()).or_insert_with(|| {
             let name = VariableName { namespace: namespace.to_owned(), path: place.name.clone() };

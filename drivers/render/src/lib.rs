@@ -23,7 +23,7 @@ mod tests;
 
 pub use binary::{from_bytes, to_bytes};
 pub use go_time::go_time;
-pub use need::{Answer, Instance, Need, Place, ServiceName, VariableName};
+pub use need::{Instance, NamespacedName, Need, NeedValue, ServiceName, VariableName};
 pub use query::{ConsulEndpoint, ConsulQuery, VaultOperation, VaultQuery};
 pub use sprig::sprig_functions;
 pub use template::{RenderError, Rendered, Template, render};

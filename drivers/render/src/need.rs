@@ -12,13 +12,13 @@ pub enum Need {
     /// The text of a file; the template waits until it exists.
     File(String),
     /// The items of a variable; the template waits until it exists.
-    Variable(Place),
+    Variable(NamespacedName),
     /// Whether there is a variable.
-    VariableExists(Place),
+    VariableExists(NamespacedName),
     /// The paths of variables below a prefix.
-    Variables(Place),
+    Variables(NamespacedName),
     /// The instances of a service.
-    Service(Place),
+    Service(NamespacedName),
     /// The names of all services of a namespace; empty means the task's own.
     Services(String),
     /// An address of the host, as a template of go-sockaddr chooses it.
@@ -31,14 +31,14 @@ pub enum Need {
 
 /// A name, and where it is looked for.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Place {
+pub struct NamespacedName {
     /// The namespace; empty means the task's own.
     pub namespace: String,
     /// The name, or the path.
     pub name: String,
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for NamespacedName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.name)?;
         if self.namespace.is_empty() { Ok(()) } else { write!(f, "@{}", self.namespace) }
@@ -64,7 +64,7 @@ impl fmt::Display for Need {
 
 /// What is known of a [`Need`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Answer {
+pub enum NeedValue {
     /// There is none.
     Missing,
     /// The task may not know.

@@ -8,7 +8,7 @@ use gotmpl::parse::Parser;
 use gotmpl::{TemplateError, Value};
 
 use crate::kinds::Kinds;
-use crate::need::{Answer, Need};
+use crate::need::{Need, NeedValue};
 use crate::query::{ConsulEndpoint, VaultOperation};
 use crate::records::{Records, Shape};
 use crate::sprig::Arguments;
@@ -68,7 +68,7 @@ pub enum RenderError {
 /// What the functions of one rendering share.
 pub(crate) struct World {
     pub(crate) env: Arc<BTreeMap<String, String>>,
-    answers: Arc<BTreeMap<Need, Answer>>,
+    answers: Arc<BTreeMap<Need, NeedValue>>,
     read: Mutex<Read>,
     pub(crate) scratch: Mutex<BTreeMap<Arc<str>, Value>>,
     pub(crate) kinds: Kinds,
@@ -99,7 +99,7 @@ impl World {
     }
 
     /// Returns what is known of a need, and remembers that it was read.
-    pub(crate) fn answer(&self, need: Need) -> Option<&Answer> {
+    pub(crate) fn answer(&self, need: Need) -> Option<&NeedValue> {
         let answer = self.answers.get(&need);
         let mut read = self.read();
         if answer.is_none() {
@@ -119,8 +119,8 @@ impl World {
             return Ok(None);
         }
         match self.answer(need.clone()) {
-            Some(Answer::Json(response)) => return Ok(Some(response)),
-            Some(Answer::Refused(reason)) => return Err(self.public(of.failed(reason))),
+            Some(NeedValue::Json(response)) => return Ok(Some(response)),
+            Some(NeedValue::Refused(reason)) => return Err(self.public(of.failed(reason))),
             Some(_) => self.miss(need.clone()),
             None => {}
         }
@@ -168,7 +168,7 @@ impl World {
 pub fn render(
     template: &Template,
     env: &Arc<BTreeMap<String, String>>,
-    answers: &Arc<BTreeMap<Need, Answer>>,
+    answers: &Arc<BTreeMap<Need, NeedValue>>,
     denied: &[String],
 ) -> Result<Rendered, RenderError> {
     let world = Arc::new(World {

@@ -6,10 +6,11 @@ use std::sync::Arc;
 use serde_json::json;
 
 use crate::{
-    Answer, ConsulEndpoint, ConsulQuery, Instance, Need, Place, ServiceName, Template, VariableName, render,
+    ConsulEndpoint, ConsulQuery, Instance, NamespacedName, Need, NeedValue, ServiceName, Template,
+    VariableName, render,
 };
 
-fn answers() -> BTreeMap<Need, Answer> {
+fn answers() -> BTreeMap<Need, NeedValue> {
     let instance = |id: &str, port| Instance {
         id: id.to_owned(),
         name: "web".to_owned(),
@@ -24,11 +25,11 @@ fn answers() -> BTreeMap<Need, Answer> {
     };
     let items = [("password", "<x>"), ("user", "u")].map(|(key, value)| (key.to_owned(), value.to_owned()));
     let variable = VariableName { namespace: "default".to_owned(), path: "nomad/jobs/j".to_owned() };
-    let own = |name: &str| Place { name: name.to_owned(), ..Place::default() };
-    let prod = |name: &str| Place { namespace: "prod".to_owned(), name: name.to_owned() };
+    let own = |name: &str| NamespacedName { name: name.to_owned(), ..NamespacedName::default() };
+    let prod = |name: &str| NamespacedName { namespace: "prod".to_owned(), name: name.to_owned() };
     let other = BTreeMap::from([("user".to_owned(), "p".to_owned())]);
     let consul = |endpoint, name, response| {
-        (Need::Consul(ConsulQuery::parse(endpoint, name).unwrap()), Answer::Json(Arc::new(response)))
+        (Need::Consul(ConsulQuery::parse(endpoint, name).unwrap()), NeedValue::Json(Arc::new(response)))
     };
     let entry = |node: &str, status: &str| {
         json!({
@@ -43,22 +44,22 @@ fn answers() -> BTreeMap<Need, Answer> {
         consul(ConsulEndpoint::Keys, "none", json!(null)),
         consul(ConsulEndpoint::Keys, "app", json!(keys)),
         consul(ConsulEndpoint::Service, "web", json!([entry("b", "passing"), entry("a", "warning")])),
-        (Need::Variable(own("nomad/jobs/j")), Answer::Items(items.into())),
-        (Need::Variable(prod("nomad/jobs/j")), Answer::Items(other)),
-        (Need::Variable(own("none")), Answer::Missing),
-        (Need::VariableExists(own("none")), Answer::Missing),
-        (Need::Variables(own("nomad/jobs")), Answer::Variables(vec![variable])),
-        (Need::Variables(prod("")), Answer::Variables(Vec::new())),
-        (Need::Service(own("web")), Answer::Service(vec![instance("s1", 80), instance("s2", 81)])),
-        (Need::Service(prod("web")), Answer::Service(vec![instance("s3", 82)])),
+        (Need::Variable(own("nomad/jobs/j")), NeedValue::Items(items.into())),
+        (Need::Variable(prod("nomad/jobs/j")), NeedValue::Items(other)),
+        (Need::Variable(own("none")), NeedValue::Missing),
+        (Need::VariableExists(own("none")), NeedValue::Missing),
+        (Need::Variables(own("nomad/jobs")), NeedValue::Variables(vec![variable])),
+        (Need::Variables(prod("")), NeedValue::Variables(Vec::new())),
+        (Need::Service(own("web")), NeedValue::Service(vec![instance("s1", 80), instance("s2", 81)])),
+        (Need::Service(prod("web")), NeedValue::Service(vec![instance("s3", 82)])),
         (
             Need::Services(String::new()),
-            Answer::Services(vec![ServiceName { name: "web".to_owned(), tags: Vec::new() }]),
+            NeedValue::Services(vec![ServiceName { name: "web".to_owned(), tags: Vec::new() }]),
         ),
-        (Need::Services("prod".to_owned()), Answer::Services(Vec::new())),
-        (Need::File("local/f".to_owned()), Answer::Text("text".to_owned())),
-        (Need::Address("GetPrivateIP".to_owned()), Answer::Text("10.0.0.9".to_owned())),
-        (Need::Address("Nonsense".to_owned()), Answer::Refused("no such word".to_owned())),
+        (Need::Services("prod".to_owned()), NeedValue::Services(Vec::new())),
+        (Need::File("local/f".to_owned()), NeedValue::Text("text".to_owned())),
+        (Need::Address("GetPrivateIP".to_owned()), NeedValue::Text("10.0.0.9".to_owned())),
+        (Need::Address("Nonsense".to_owned()), NeedValue::Refused("no such word".to_owned())),
     ])
 }
 

@@ -5,7 +5,7 @@ use testkit::Names;
 
 use crate::Identity;
 use crate::profile::Profile;
-use crate::swap::{Answer, Question};
+use crate::swap::{GossipResponse, Question};
 
 #[test]
 fn gossip_of_every_release_is_understood() {
@@ -13,6 +13,6 @@ fn gossip_of_every_release_is_understood() {
         .by_number::<Identity>()
         .by_number::<Profile>()
         .by_number::<Question>()
-        .by_number::<Answer>()
+        .by_number::<GossipResponse>()
         .check("gossip");
 }

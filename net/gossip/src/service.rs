@@ -18,7 +18,7 @@ use crate::keyring::KeyOrder;
 use crate::links::{self, Line};
 use crate::running::{Input, Pool, Running};
 use crate::shared_keys::SharedKeys;
-use crate::swap::{Answer, Question, Swap};
+use crate::swap::{GossipResponse, Question, Swap};
 use crate::{Identity, IdentityError, MAX_DATAGRAM, Member, Pace, Profile, Status};
 
 /// Messages that wait for the loop.
@@ -137,7 +137,7 @@ impl Gossip {
         self.tell(Input::Look { region: region.as_str().to_owned(), answer: mine }).await;
         let ours = ours.await.map_err(|_| JoinError("this server stops".to_owned()))?;
         let asked = ask(&line, &self.keyring, &Question::Swap(Box::new(ours))).await.map_err(JoinError)?;
-        let Answer::Swap(theirs) = asked else {
+        let GossipResponse::Swap(theirs) = asked else {
             return Err(JoinError("it gave an unexpected answer".to_owned()));
         };
         let this = theirs.wan.this.clone();
@@ -194,8 +194,8 @@ impl Gossip {
                     let to = Identity::new(profile.id, 0, &profile.region, &profile.address);
                     let line = links::dial(&endpoint, &to.map_err(|error| error.to_string())?).await?;
                     match ask(&line, &keys, &Question::Keys(order)).await? {
-                        Answer::Keys(answer) => answer,
-                        Answer::Swap(_) => Err("it gave an unexpected answer".to_owned()),
+                        GossipResponse::Keys(answer) => answer,
+                        GossipResponse::Swap(_) => Err("it gave an unexpected answer".to_owned()),
                     }
                 };
                 (name, done.await)
@@ -256,12 +256,12 @@ async fn answer(
     let opened = keys.open(sealed).ok_or_else(|| refused("the gossip keys differ (server.encrypt)"))?;
     let question: Question = postcard::from_bytes(&opened).map_err(|_| refused("no question"))?;
     let answer = match question {
-        Question::Keys(order) => Answer::Keys(keys.obey(&order)),
+        Question::Keys(order) => GossipResponse::Keys(keys.obey(&order)),
         Question::Swap(swap) => {
             let (answer, ours) = oneshot::channel();
             let told = Input::Told { region: region.to_owned(), swap: *swap, answer: Some(answer) };
             inputs.send(told).await.map_err(|_| Refusal::new(503, "this server stops"))?;
-            Answer::Swap(Box::new(ours.await.map_err(|_| refused("the view is not its sender's"))?))
+            GossipResponse::Swap(Box::new(ours.await.map_err(|_| refused("the view is not its sender's"))?))
         }
     };
     let encoded = postcard::to_stdvec(&answer).map_err(|error| Refusal::new(500, error.to_string()))?;
@@ -269,7 +269,11 @@ async fn answer(
 }
 
 /// Asks another server something on a stream.
-pub(crate) async fn ask(line: &Line, keys: &SharedKeys, question: &Question) -> Result<Answer, String> {
+pub(crate) async fn ask(
+    line: &Line,
+    keys: &SharedKeys,
+    question: &Question,
+) -> Result<GossipResponse, String> {
     let encoded = postcard::to_stdvec(question).map_err(|error| error.to_string())?;
     let sealed = keys.seal(&encoded);
     let call = wire::frame::call_bytes(line, &sealed, MAX_VIEW);
@@ -283,7 +287,7 @@ pub(crate) async fn ask(line: &Line, keys: &SharedKeys, question: &Question) -> 
 /// Swaps views with a server and returns its own.
 pub(crate) async fn swap(line: &Line, keys: &SharedKeys, ours: Swap) -> Result<Swap, String> {
     match ask(line, keys, &Question::Swap(Box::new(ours))).await? {
-        Answer::Swap(theirs) => Ok(*theirs),
-        Answer::Keys(_) => Err("it gave an unexpected answer".to_owned()),
+        GossipResponse::Swap(theirs) => Ok(*theirs),
+        GossipResponse::Keys(_) => Err("it gave an unexpected answer".to_owned()),
     }
 }

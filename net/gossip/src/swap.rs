@@ -38,7 +38,8 @@ pub(crate) enum Question {
 
 /// What it gets.
 #[derive(Clone, Serialize, Deserialize)]
-pub(crate) enum Answer {
+#[serde(rename = "Answer")]
+pub(crate) enum GossipResponse {
     Swap(Box<Swap>),
     Keys(Result<Vec<String>, String>),
 }

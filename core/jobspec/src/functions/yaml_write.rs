@@ -7,13 +7,13 @@ use crate::values::Value;
 /// Returns the YAML document of a value.
 pub(super) fn write_yaml(value: &Value) -> String {
     let mut text = String::new();
-    write_value(value, 0, Place::Line, &mut text);
+    write_value(value, 0, LinePrefix::Line, &mut text);
     text
 }
 
 /// What stands before a value on its line.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Place {
+enum LinePrefix {
     /// Nothing: the value starts the line.
     Line,
     /// `key:`; a list or mapping starts on the next line.
@@ -22,7 +22,7 @@ enum Place {
     Item,
 }
 
-fn write_value(value: &Value, indent: usize, place: Place, text: &mut String) {
+fn write_value(value: &Value, indent: usize, place: LinePrefix, text: &mut String) {
     let inline = match value {
         Value::Null => "null".to_owned(),
         Value::Bool(flag) => flag.to_string(),
@@ -32,11 +32,11 @@ fn write_value(value: &Value, indent: usize, place: Place, text: &mut String) {
         Value::Mapping(_, entries) if entries.is_empty() => "{}".to_owned(),
         Value::Sequence(_, items) => {
             // Lists below a key are not indented further than the key.
-            let indent = if place == Place::Key { indent.saturating_sub(2) } else { indent };
+            let indent = if place == LinePrefix::Key { indent.saturating_sub(2) } else { indent };
             for (at, item) in items.iter().enumerate() {
                 lead(at, indent, place, text);
                 text.push('-');
-                write_value(item, indent + 2, Place::Item, text);
+                write_value(item, indent + 2, LinePrefix::Item, text);
             }
             return;
         }
@@ -45,12 +45,12 @@ fn write_value(value: &Value, indent: usize, place: Place, text: &mut String) {
                 lead(at, indent, place, text);
                 text.push_str(&quoted(name));
                 text.push(':');
-                write_value(value, indent + 2, Place::Key, text);
+                write_value(value, indent + 2, LinePrefix::Key, text);
             }
             return;
         }
     };
-    if place != Place::Line {
+    if place != LinePrefix::Line {
         text.push(' ');
     }
     text.push_str(&inline);
@@ -58,10 +58,10 @@ fn write_value(value: &Value, indent: usize, place: Place, text: &mut String) {
 }
 
 /// Starts an entry: on the line of its `-`, or on a line of its own.
-fn lead(at: usize, indent: usize, place: Place, text: &mut String) {
+fn lead(at: usize, indent: usize, place: LinePrefix, text: &mut String) {
     match (at, place) {
-        (0, Place::Item) => text.push(' '),
-        (0, Place::Key) => {
+        (0, LinePrefix::Item) => text.push(' '),
+        (0, LinePrefix::Key) => {
             text.push('\n');
             text.push_str(&" ".repeat(indent));
         }

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use super::mistake::{Place, mistake};
+use super::mistake::{ParseFailure, mistake};
 use super::split::{Scan, Token, TokenKind, scan};
 use crate::diagnostic::Diagnostic;
 use crate::source::SourceMap;
@@ -46,7 +46,7 @@ pub(super) fn explain(
             caused by incorrect brace nesting elsewhere in this file.";
         return Diagnostic::error(place(brace..brace + 1), "Unclosed configuration block", detail);
     }
-    if let Some(found) = mistake(&Place { text, at, message, scan: &scan }) {
+    if let Some(found) = mistake(&ParseFailure { text, at, message, scan: &scan }) {
         return Diagnostic::error(place(found.range), found.summary, found.detail).help(found.help);
     }
     let token = token_at(&scan, text, at);

@@ -9,7 +9,7 @@ use hcl_edit::parser::parse_expr;
 use super::split::{Scan, TokenKind, skip_template};
 
 /// Where the parser gave up, and what it said.
-pub(super) struct Place<'a> {
+pub(super) struct ParseFailure<'a> {
     pub(super) text: &'a str,
     pub(super) at: usize,
     pub(super) message: &'a str,
@@ -29,7 +29,7 @@ const ESCAPE: &str =
     "write `$${` instead of `${` for text that somebody else reads, such as a shell; `%%{` for `%{`";
 
 /// Returns the mistake at a place, if it is one of those that are known.
-pub(super) fn mistake(place: &Place<'_>) -> Option<Mistake> {
+pub(super) fn mistake(place: &ParseFailure<'_>) -> Option<Mistake> {
     character(place)
         .or_else(|| template(place))
         .or_else(|| name(place))
@@ -38,7 +38,7 @@ pub(super) fn mistake(place: &Place<'_>) -> Option<Mistake> {
         .or_else(|| header(place))
 }
 
-impl<'a> Place<'a> {
+impl<'a> ParseFailure<'a> {
     fn rest(&self) -> &'a str {
         &self.text[self.at..]
     }
@@ -99,7 +99,7 @@ impl<'a> Place<'a> {
 }
 
 /// Characters that no HCL has outside of texts.
-fn character(place: &Place<'_>) -> Option<Mistake> {
+fn character(place: &ParseFailure<'_>) -> Option<Mistake> {
     let next = place.next()?;
     let (detail, help) = match next {
         '\'' => (
@@ -121,7 +121,7 @@ fn character(place: &Place<'_>) -> Option<Mistake> {
 }
 
 /// Text for a shell or another program that is taken for a template.
-fn template(place: &Place<'_>) -> Option<Mistake> {
+fn template(place: &ParseFailure<'_>) -> Option<Mistake> {
     // A directive that is none is noticed where another one should end, or where its argument begins.
     if place.message.contains("`endif`") || place.message.contains("`endfor`") {
         return foreign_sequence(place, place.before().rfind("%{").unwrap_or(place.at));
@@ -141,7 +141,7 @@ fn template(place: &Place<'_>) -> Option<Mistake> {
 }
 
 /// The first sequence after a place that is no template.
-fn foreign_sequence(place: &Place<'_>, from: usize) -> Option<Mistake> {
+fn foreign_sequence(place: &ParseFailure<'_>, from: usize) -> Option<Mistake> {
     /// Sequences that are looked at.
     const MOST_SEQUENCES: usize = 1_000;
     let (mut at, mut seen) = (from, 0);
@@ -181,7 +181,7 @@ fn foreign_sequence(place: &Place<'_>, from: usize) -> Option<Mistake> {
 }
 
 /// Names of arguments that are none.
-fn name(place: &Place<'_>) -> Option<Mistake> {
+fn name(place: &ParseFailure<'_>) -> Option<Mistake> {
     let rest = place.rest();
     let line = rest.lines().next().unwrap_or("");
     let before = place.before().trim_end_matches([' ', '\t']);
@@ -227,7 +227,7 @@ fn is_name_part(char: char) -> bool {
 }
 
 /// Commas and line breaks that are missing or too many.
-fn separator(place: &Place<'_>) -> Option<Mistake> {
+fn separator(place: &ParseFailure<'_>) -> Option<Mistake> {
     let ends_argument =
         place.message.starts_with("expected newline or eof") || place.message.contains("invalid block body");
     if place.next() == Some(',') && ends_argument {
@@ -251,7 +251,7 @@ fn separator(place: &Place<'_>) -> Option<Mistake> {
 }
 
 /// Backslashes of paths and patterns.
-fn escape(place: &Place<'_>) -> Option<Mistake> {
+fn escape(place: &ParseFailure<'_>) -> Option<Mistake> {
     let known = place.message.contains("invalid escape sequence") || place.message.contains("hex code");
     let start = place.before().rfind('\\').filter(|_| known)?;
     let sequence: String = place.text[start..].chars().take(2).collect();
@@ -261,7 +261,7 @@ fn escape(place: &Place<'_>) -> Option<Mistake> {
 }
 
 /// What stands between the type of a block and its brace.
-fn header(place: &Place<'_>) -> Option<Mistake> {
+fn header(place: &ParseFailure<'_>) -> Option<Mistake> {
     let rest = place.rest();
     if place.message != "expected `{`" {
         return None;

@@ -19,12 +19,12 @@ pub(super) fn open<'a>(coding: Coding, from: impl BufRead + 'a) -> Result<Box<dy
     })
 }
 
-type Frame<R> = ruzstd::decoding::StreamingDecoder<R, ruzstd::decoding::FrameDecoder>;
+type ZstdFrameDecoder<R> = ruzstd::decoding::StreamingDecoder<R, ruzstd::decoding::FrameDecoder>;
 
 /// Zstandard frames, one after another. A frame may ask for a window of 128 MB.
 struct Frames<R: BufRead> {
     source: Option<R>,
-    frame: Option<Frame<R>>,
+    frame: Option<ZstdFrameDecoder<R>>,
 }
 
 impl<R: BufRead> Read for Frames<R> {
@@ -32,7 +32,9 @@ impl<R: BufRead> Read for Frames<R> {
         loop {
             if let Some(frame) = &mut self.frame {
                 match frame.read(buffer)? {
-                    0 if !buffer.is_empty() => self.source = self.frame.take().map(Frame::into_inner),
+                    0 if !buffer.is_empty() => {
+                        self.source = self.frame.take().map(ZstdFrameDecoder::into_inner)
+                    }
                     read => return Ok(read),
                 }
             }
@@ -40,7 +42,7 @@ impl<R: BufRead> Read for Frames<R> {
             if source.fill_buf()?.is_empty() {
                 return Ok(0);
             }
-            let frame = Frame::new(source).map_err(|error| io::Error::other(error.to_string()))?;
+            let frame = ZstdFrameDecoder::new(source).map_err(|error| io::Error::other(error.to_string()))?;
             self.frame = Some(frame);
         }
     }

@@ -15,7 +15,7 @@ use super::run::Engine;
 use super::runner::Runner;
 use crate::clock;
 use crate::network;
-use crate::services::{self, CheckSpec, OfConsul, Offered, Place};
+use crate::services::{self, CheckSpec, OfConsul, Offered, ServiceContext};
 use crate::shared::Shared;
 use crate::task::AllocContext;
 
@@ -267,8 +267,13 @@ fn offers(shared: &Shared, context: &AllocContext, canary: bool) -> Offered {
     services::offers(&place(shared, context, &shared.node.current(), canary))
 }
 
-fn place<'a>(shared: &'a Shared, alloc: &'a AllocContext, node: &'a Node, canary: bool) -> Place<'a> {
-    Place {
+fn place<'a>(
+    shared: &'a Shared,
+    alloc: &'a AllocContext,
+    node: &'a Node,
+    canary: bool,
+) -> ServiceContext<'a> {
+    ServiceContext {
         alloc,
         node,
         region: &shared.config.region,

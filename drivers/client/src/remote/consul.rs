@@ -13,7 +13,7 @@ use model::{Name, Secret};
 use serde_json::{Value, json};
 
 use super::exchange::{Peer, RemoteError, decode};
-use crate::http::Answer;
+use crate::http::HttpAnswer;
 use crate::tls::{Tls, Trust};
 
 const NAME: &str = "Consul";
@@ -133,7 +133,7 @@ impl ConsulSettings {
         path: &str,
         body: &Value,
         wait: Duration,
-    ) -> Result<Answer, RemoteError> {
+    ) -> Result<HttpAnswer, RemoteError> {
         let host = if self.address.starts_with('/') { "localhost" } else { &self.address };
         let tls = self.tls.then(|| Tls {
             name: host.rsplit_once(':').map_or(host, |(host, _)| host).trim_matches(['[', ']']).to_owned(),

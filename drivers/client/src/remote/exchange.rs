@@ -11,7 +11,7 @@ use hyper::body::Bytes;
 use hyper::http::request::Builder;
 use serde_json::Value;
 
-use crate::http::{self, Answer};
+use crate::http::{self, HttpAnswer};
 use crate::redaction::redacted;
 use crate::tls::Tls;
 
@@ -66,7 +66,7 @@ impl Peer<'_> {
         request: Builder,
         headers: &[(&str, &str)],
         body: &Value,
-    ) -> Result<Answer, RemoteError> {
+    ) -> Result<HttpAnswer, RemoteError> {
         let Self { name, address, timeout, .. } = self;
         let failed = |reason: String| {
             RemoteError::Unavailable(format!("{name} at {address} is unreachable: {reason}"))
@@ -91,7 +91,7 @@ impl Peer<'_> {
 }
 
 /// Returns the JSON of a successful response, null if it is empty. An error has the strings of `secret` removed.
-pub(super) fn decode(name: &str, answer: &Answer, secret: &Value) -> Result<Value, RemoteError> {
+pub(super) fn decode(name: &str, answer: &HttpAnswer, secret: &Value) -> Result<Value, RemoteError> {
     let json = if answer.body.is_empty() { Ok(Value::Null) } else { serde_json::from_slice(&answer.body) };
     let status = answer.status;
     if status.is_success() {
@@ -137,7 +137,8 @@ mod tests {
 
     fn failure(status: u16, body: &str) -> RemoteError {
         let status = StatusCode::from_u16(status).unwrap();
-        let answer = Answer { status, location: None, headers: hyper::HeaderMap::new(), body: body.into() };
+        let answer =
+            HttpAnswer { status, location: None, headers: hyper::HeaderMap::new(), body: body.into() };
         decode("Vault", &answer, &json!({ "data": { "password": "hunter2" } })).unwrap_err()
     }
 

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use url::{Position, Url};
 
 use super::exchange::{Peer, RemoteError, decode, encode_path};
-use crate::http::Answer;
+use crate::http::HttpAnswer;
 use crate::tls::{Tls, Trust};
 
 const NAME: &str = "Vault";
@@ -148,7 +148,7 @@ impl Vault<'_> {
         decode(NAME, &self.send(method, path, body).await?, body)
     }
 
-    async fn send(&self, method: &str, path: &str, body: &Value) -> Result<Answer, RemoteError> {
+    async fn send(&self, method: &str, path: &str, body: &Value) -> Result<HttpAnswer, RemoteError> {
         let (path, query) = path.split_at(path.find('?').unwrap_or(path.len()));
         let settings = self.server.settings();
         let url = format!("{}/v1/{}{query}", settings.address.trim_end_matches('/'), encode_path(path));
@@ -164,7 +164,7 @@ impl Vault<'_> {
         }
     }
 
-    async fn send_to(&self, method: &str, url: &Url, body: &Value) -> Result<Answer, RemoteError> {
+    async fn send_to(&self, method: &str, url: &Url, body: &Value) -> Result<HttpAnswer, RemoteError> {
         let (settings, host) = (self.server.settings(), url.host_str().unwrap_or_default());
         let name = if settings.tls_server_name.is_empty() { host } else { &settings.tls_server_name };
         let tls = (url.scheme() == "https").then(|| Tls {

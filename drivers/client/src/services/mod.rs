@@ -13,5 +13,5 @@ mod watch;
 
 pub(crate) use crate::shared::consul::OfConsul;
 pub(crate) use check::CheckSpec;
-pub(crate) use offer::{Offered, Place, notes, offers, want_addresses_of_drivers};
+pub(crate) use offer::{Offered, ServiceContext, notes, offers, want_addresses_of_drivers};
 pub(crate) use watch::Watch;

@@ -19,7 +19,7 @@ use crate::task::{AllocContext, NO_SECRETS, Scope, known_ports, service_environm
 use crate::tls::{Tls, Trust};
 
 /// What the services of an allocation are worked out from.
-pub(crate) struct Place<'a> {
+pub(crate) struct ServiceContext<'a> {
     /// The allocation.
     pub(crate) alloc: &'a AllocContext,
     /// Its node.
@@ -49,7 +49,7 @@ pub(crate) struct Offered {
 
 /// A service of an allocation with what it belongs to.
 struct Owned<'a> {
-    place: &'a Place<'a>,
+    place: &'a ServiceContext<'a>,
     /// The task; none for the group.
     task: Option<&'a str>,
     /// The ports that it may name.
@@ -60,7 +60,7 @@ struct Owned<'a> {
 
 /// Returns what an allocation offers, and how the checks of it are made. What cannot be offered is left out;
 /// [`notes`] says so.
-pub(crate) fn offers(place: &Place<'_>) -> Offered {
+pub(crate) fn offers(place: &ServiceContext<'_>) -> Offered {
     let mut offered = Offered::default();
     each(place, |owned| {
         if offered.offers.len() >= MAX_SERVICES {
@@ -81,7 +81,7 @@ pub(crate) fn offers(place: &Place<'_>) -> Offered {
 }
 
 /// Says, in one sentence a task, which services are registered otherwise than the job says, or not at all.
-pub(crate) fn notes(place: &Place<'_>) -> BTreeMap<Name, String> {
+pub(crate) fn notes(place: &ServiceContext<'_>) -> BTreeMap<Name, String> {
     let mut notes: BTreeMap<Name, String> = BTreeMap::new();
     let group = place.alloc.task_group();
     let tasks = group.map(|group| group.tasks.as_slice()).unwrap_or_default();
@@ -100,7 +100,7 @@ pub(crate) fn notes(place: &Place<'_>) -> BTreeMap<Name, String> {
     let addresses = contained
         .map(|task| (Name::from(task.name.as_str()), DriverNetwork::at(IpAddr::from([0, 0, 0, 0]))))
         .collect();
-    each(&Place { network, addresses, ..*place }, |owned| {
+    each(&ServiceContext { network, addresses, ..*place }, |owned| {
         let name = &owned.service.name;
         let mut said = match owned.instance() {
             Err(reason) => vec![format!("service {name:?} is not registered: {reason}")],
@@ -141,7 +141,7 @@ fn mocks_network(task: &Task) -> bool {
     task.driver == "mock_driver" && config.is_some_and(|config| config.get("driver_ip").is_some())
 }
 
-fn each(place: &Place<'_>, mut found: impl FnMut(&Owned<'_>)) {
+fn each(place: &ServiceContext<'_>, mut found: impl FnMut(&Owned<'_>)) {
     let (alloc, node, region) = (place.alloc, place.node, place.region);
     let Some(group) = alloc.task_group() else { return };
     let tasks = group.tasks.iter().filter(|task| !task.services.is_empty());

@@ -5,7 +5,7 @@ use hyper::body::Bytes;
 use hyper::{Request, StatusCode};
 use url::Url;
 
-use crate::http::{Answer, AskError};
+use crate::http::{AskError, HttpAnswer};
 use crate::tls::Tls;
 
 /// One request.
@@ -36,7 +36,7 @@ impl Step {
     }
 
     /// The request that an answer asks for; none when the answer is the last.
-    pub(super) fn after(&self, answer: &Answer) -> Option<Self> {
+    pub(super) fn after(&self, answer: &HttpAnswer) -> Option<Self> {
         let again = match answer.status {
             StatusCode::MOVED_PERMANENTLY | StatusCode::FOUND | StatusCode::SEE_OTHER => false,
             StatusCode::TEMPORARY_REDIRECT | StatusCode::PERMANENT_REDIRECT => true,
@@ -89,7 +89,7 @@ mod tests {
             body: "body".to_owned(),
         };
         let after = |status, location: &str| {
-            let answer = Answer {
+            let answer = HttpAnswer {
                 headers: hyper::HeaderMap::new(),
                 status,
                 location: Some(location.to_owned()),

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use model::{AllocId, Secret, Task};
-use render::{Answer, Need};
+use render::{Need, NeedValue};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
@@ -22,7 +22,7 @@ pub(crate) struct Access {
     /// Notified when Vault denies a request: the token may have been revoked.
     pub(crate) denied: Notify,
     /// The last rendered lists of Consul services that have the task's own allocation in them.
-    pub(crate) own_services: tokio::sync::Mutex<BTreeMap<Need, Answer>>,
+    pub(crate) own_services: tokio::sync::Mutex<BTreeMap<Need, NeedValue>>,
     renewer: Mutex<Option<Background>>,
     /// None once the task is dead, so that a late answer is not recorded.
     tokens: Mutex<Option<Tokens>>,

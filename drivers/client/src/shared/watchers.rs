@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use render::{Answer, Need, VaultOperation};
+use render::{Need, NeedValue, VaultOperation};
 use tokio::sync::watch;
 
 use crate::background::Background;
@@ -22,7 +22,7 @@ pub(crate) struct Table {
 
 pub(crate) struct Entry {
     /// None until the first attempt has ended.
-    pub(crate) answer: Option<Answer>,
+    pub(crate) answer: Option<NeedValue>,
     pub(crate) problem: Option<Problem>,
     pub(crate) watcher: Background,
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use model::lookup::{Finding, FoundService, LookUp, Question};
 use model::{Name, SERVICE_ID_PREFIX};
-use render::{Answer, Instance, Need, Place, ServiceName, VariableName};
+use render::{Instance, NamespacedName, Need, NeedValue, ServiceName, VariableName};
 
 use super::plan::Plan;
 use crate::shared::Shared;
@@ -21,7 +21,7 @@ const FILES_EVERY: Duration = Duration::from_secs(1);
 /// What is known.
 #[derive(Clone)]
 pub(super) struct TemplateData {
-    answers: Arc<BTreeMap<Need, Answer>>,
+    answers: Arc<BTreeMap<Need, NeedValue>>,
     /// Index that the servers' answers are as new as; 0 without any.
     index: u64,
     pub(super) access: Arc<Access>,
@@ -30,7 +30,7 @@ pub(super) struct TemplateData {
     /// Version of the watchers' answers.
     version: u64,
     /// Answers that stand in for those of the watchers.
-    pinned: BTreeMap<Need, Answer>,
+    pinned: BTreeMap<Need, NeedValue>,
 }
 
 impl TemplateData {
@@ -61,7 +61,7 @@ impl TemplateData {
         };
         let mut lists = BTreeMap::new();
         for (need, answer) in self.answers.iter() {
-            if let Answer::Json(list) = answer
+            if let NeedValue::Json(list) = answer
                 && list.as_array().is_some_and(|entries| entries.iter().any(is_own))
             {
                 lists.insert(need.clone(), answer.clone());
@@ -73,7 +73,7 @@ impl TemplateData {
     }
 
     /// Everything that is known.
-    pub(super) fn answers(&self) -> Arc<BTreeMap<Need, Answer>> {
+    pub(super) fn answers(&self) -> Arc<BTreeMap<Need, NeedValue>> {
         Arc::clone(&self.answers)
     }
 
@@ -150,7 +150,7 @@ impl TemplateData {
         plan: &Arc<Plan>,
         needs: &BTreeSet<Need>,
         wait: bool,
-    ) -> Result<(BTreeMap<Need, Answer>, u64), TemplateError> {
+    ) -> Result<(BTreeMap<Need, NeedValue>, u64), TemplateError> {
         let files: Vec<String> = needs.iter().filter_map(file).collect();
         let asked: Vec<(&Need, Question)> =
             needs.iter().filter_map(|need| Some((need, question(need)?))).collect();
@@ -177,7 +177,7 @@ impl TemplateData {
             let plan = Arc::clone(plan);
             let read = move || {
                 let answer = |path: String| {
-                    let text = plan.file(&path).map_or(Answer::Missing, Answer::Text);
+                    let text = plan.file(&path).map_or(NeedValue::Missing, NeedValue::Text);
                     (Need::File(path), text)
                 };
                 files.into_iter().map(answer).collect::<Vec<_>>()
@@ -195,15 +195,15 @@ fn file(need: &Need) -> Option<String> {
 }
 
 /// Answers what is asked of go-sockaddr, which has templates of its own.
-fn address(need: &Need, expand: fn(&str) -> Result<String, String>) -> Option<Answer> {
+fn address(need: &Need, expand: fn(&str) -> Result<String, String>) -> Option<NeedValue> {
     let Need::Address(chain) = need else { return None };
-    Some(expand(&format!("{{{{ {chain} }}}}")).map_or_else(Answer::Refused, Answer::Text))
+    Some(expand(&format!("{{{{ {chain} }}}}")).map_or_else(NeedValue::Refused, NeedValue::Text))
 }
 
 /// What the servers are asked. Another namespace stands behind the name, where the first release takes it for a part of
 /// the name and finds nothing: a question of a new kind would have it refuse all of them.
 fn question(need: &Need) -> Option<Question> {
-    let named = |place: &Place, mark: &str| {
+    let named = |place: &NamespacedName, mark: &str| {
         let of_another = !place.namespace.is_empty();
         let rest = if of_another { format!("{mark}{}", place.namespace) } else { String::new() };
         Name::from(format!("{}{rest}", place.name))
@@ -224,11 +224,11 @@ fn question(need: &Need) -> Option<Question> {
     }
 }
 
-fn known(need: &Need, finding: Finding, namespace: &str) -> Answer {
+fn known(need: &Need, finding: Finding, namespace: &str) -> NeedValue {
     let texts = |names: Vec<Name>| names.iter().map(ToString::to_string).collect();
     match finding {
-        Finding::Denied => Answer::Denied,
-        Finding::Variable(found) => found.map_or(Answer::Missing, |items| Answer::Items(items.0)),
+        Finding::Denied => NeedValue::Denied,
+        Finding::Variable(found) => found.map_or(NeedValue::Missing, |items| NeedValue::Items(items.0)),
         Finding::Variables(paths) => {
             let namespace = match need {
                 Need::Variables(place) if !place.namespace.is_empty() => &place.namespace,
@@ -236,12 +236,12 @@ fn known(need: &Need, finding: Finding, namespace: &str) -> Answer {
             };
             let variable =
                 |path: Name| VariableName { namespace: namespace.to_owned(), path: path.to_string() };
-            Answer::Variables(paths.into_iter().map(variable).collect())
+            NeedValue::Variables(paths.into_iter().map(variable).collect())
         }
         Finding::Services(found) => {
             let service =
                 |(name, tags): (Name, Vec<Name>)| ServiceName { name: name.to_string(), tags: texts(tags) };
-            Answer::Services(found.into_iter().map(service).collect())
+            NeedValue::Services(found.into_iter().map(service).collect())
         }
         Finding::Service(found) => {
             let name = if let Need::Service(place) = need { place.name.as_str() } else { "" };
@@ -257,7 +257,7 @@ fn known(need: &Need, finding: Finding, namespace: &str) -> Answer {
                 node: found.node.to_string(),
                 datacenter: found.datacenter.to_string(),
             };
-            Answer::Service(found.into_iter().map(instance).collect())
+            NeedValue::Service(found.into_iter().map(instance).collect())
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use render::{Answer, ConsulEndpoint, Need, Rendered, VaultOperation};
+use render::{ConsulEndpoint, Need, NeedValue, Rendered, VaultOperation};
 
 use super::answers::TemplateData;
 use crate::notes::{Notes, template_event};
@@ -58,12 +58,12 @@ impl Missing {
 }
 
 /// Removes what templates have read from Vault and from variables: they can build a path out of it.
-fn without_secrets(answers: &BTreeMap<Need, Answer>, text: &str) -> String {
+fn without_secrets(answers: &BTreeMap<Need, NeedValue>, text: &str) -> String {
     let mut secrets = Vec::new();
     for (need, answer) in answers {
-        if let Answer::Items(items) = answer {
+        if let NeedValue::Items(items) = answer {
             secrets.extend(items.values().map(String::as_str));
-        } else if let (Need::Vault(query), Answer::Json(response)) = (need, answer)
+        } else if let (Need::Vault(query), NeedValue::Json(response)) = (need, answer)
             && query.operation != VaultOperation::List
         {
             secrets.extend(strings(&response["data"]));
@@ -83,7 +83,7 @@ pub(super) async fn note_own_services(context: &AllocContext, notes: &Notes, kno
             .any(|service| service.name == name)
     };
     for (need, answer) in known.answers().iter() {
-        if let (Need::Consul(query), Answer::Json(instances)) = (need, answer)
+        if let (Need::Consul(query), NeedValue::Json(instances)) = (need, answer)
             && query.endpoint == ConsulEndpoint::Service
             && instances.get(0).is_none()
             && is_own(&query.name)
@@ -99,7 +99,7 @@ pub(super) async fn note_own_services(context: &AllocContext, notes: &Notes, kno
 mod tests {
     use std::sync::Arc;
 
-    use render::{Place, VaultQuery};
+    use render::{NamespacedName, VaultQuery};
     use serde_json::json;
 
     use super::*;
@@ -109,12 +109,12 @@ mod tests {
         let vault = |operation| {
             Need::Vault(VaultQuery { operation, path: "secret/app".to_owned(), data: BTreeMap::new() })
         };
-        let response = |data| Answer::Json(Arc::new(json!({ "data": data })));
+        let response = |data| NeedValue::Json(Arc::new(json!({ "data": data })));
         let items = BTreeMap::from([("word".to_owned(), "hunter2-long".to_owned())]);
         let answers = BTreeMap::from([
             (vault(VaultOperation::Read), response(json!({ "data": { "word": "hunter2", "short": "kv" } }))),
             (vault(VaultOperation::List), response(json!({ "keys": ["listed"] }))),
-            (Need::Variable(Place::default()), Answer::Items(items)),
+            (Need::Variable(NamespacedName::default()), NeedValue::Items(items)),
         ]);
         assert_eq!(
             without_secrets(&answers, "kv.block(listed/hunter2), file(/hunter2-long)"),

@@ -11,7 +11,7 @@ mod vault;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use render::{Answer, Need};
+use render::{Need, NeedValue};
 use serde_json::Value;
 
 pub(crate) use vault::read as read_secret;
@@ -27,7 +27,7 @@ const MAX_WATCHERS: usize = 1_000;
 /// All that the watchers knew at one moment.
 #[derive(Default)]
 pub(crate) struct Snapshot {
-    pub(crate) answers: BTreeMap<Need, Answer>,
+    pub(crate) answers: BTreeMap<Need, NeedValue>,
     pub(crate) problems: BTreeMap<Need, Problem>,
     pub(crate) version: u64,
 }
@@ -52,7 +52,7 @@ pub(crate) async fn observe(
                 continue;
             }
             if let Some(reason) = refusal(shared, access, table, need) {
-                snapshot.answers.insert(need.clone(), Answer::Refused(reason));
+                snapshot.answers.insert(need.clone(), NeedValue::Refused(reason));
                 continue;
             }
             // Beside another watcher for the same file, the certificate in it was issued for other arguments.
@@ -145,7 +145,7 @@ impl Watcher {
     }
 
     fn publish(&self, response: Value) {
-        let answer = Answer::Json(Arc::new(response));
+        let answer = NeedValue::Json(Arc::new(response));
         self.update(|entry| {
             entry.problem.take().is_some() | (entry.answer.replace(answer.clone()) != Some(answer))
         });
@@ -157,7 +157,7 @@ impl Watcher {
         let problem = Problem { error, is_final: backoff.is_exhausted() };
         let kind = |problem: &Problem| (problem.error.status(), problem.is_final);
         self.update(|entry| {
-            entry.answer.get_or_insert(Answer::Missing);
+            entry.answer.get_or_insert(NeedValue::Missing);
             let is_new = entry.problem.as_ref().map(kind) != Some(kind(&problem));
             if is_new {
                 entry.problem = Some(problem);

@@ -4,17 +4,21 @@
 
 use gotmpl::TemplateError;
 
-use crate::need::Place;
+use crate::need::NamespacedName;
 use crate::sprig::Arguments;
 use crate::template::World;
 
 /// Reads `path@namespace.region`; the path may be the beginning of one.
-pub(super) fn variable(world: &World, of: &Arguments<'_>, text: &str) -> Result<Place, TemplateError> {
+pub(super) fn variable(
+    world: &World,
+    of: &Arguments<'_>,
+    text: &str,
+) -> Result<NamespacedName, TemplateError> {
     let text = text.trim();
     let (path, rest) = text.split_once('@').unwrap_or((text, ""));
     let (namespace, region) = rest.split_once('.').unwrap_or((rest, ""));
     check_region(world, of, region)?;
-    Ok(Place { namespace: namespace.to_owned(), name: path.trim_start_matches('/').to_owned() })
+    Ok(NamespacedName { namespace: namespace.to_owned(), name: path.trim_start_matches('/').to_owned() })
 }
 
 /// Reads `tag.name?ns=namespace@region` into the service and the tag; both may be empty.
@@ -22,7 +26,7 @@ pub(super) fn service(
     world: &World,
     of: &Arguments<'_>,
     text: &str,
-) -> Result<(Place, String), TemplateError> {
+) -> Result<(NamespacedName, String), TemplateError> {
     let (text, region) = text.split_once('@').unwrap_or((text, ""));
     check_region(world, of, region)?;
     let (name, query) = text.split_once('?').unwrap_or((text, "ns="));
@@ -33,7 +37,7 @@ pub(super) fn service(
         ))
     })?;
     let (tag, name) = name.rsplit_once('.').unwrap_or(("", name));
-    Ok((Place { namespace: namespace.to_owned(), name: name.to_owned() }, tag.to_owned()))
+    Ok((NamespacedName { namespace: namespace.to_owned(), name: name.to_owned() }, tag.to_owned()))
 }
 
 fn check_region(world: &World, of: &Arguments<'_>, region: &str) -> Result<(), TemplateError> {

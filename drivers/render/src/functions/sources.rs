@@ -6,7 +6,7 @@ use gotmpl::{TemplateError, Value};
 use sha2::{Digest, Sha256};
 
 use super::places;
-use crate::need::{Answer, Instance, Need};
+use crate::need::{Instance, Need, NeedValue};
 use crate::sprig::Arguments;
 use crate::template::World;
 
@@ -26,7 +26,7 @@ pub(super) const FUNCTIONS: [(&str, Source); 11] = [
     ("file", |world, of| {
         let need = Need::File(of.text(0)?);
         match world.answer(need.clone()) {
-            Some(Answer::Text(found)) => return Ok(text(found)),
+            Some(NeedValue::Text(found)) => return Ok(text(found)),
             Some(_) => world.miss(need),
             None => {}
         }
@@ -36,12 +36,12 @@ pub(super) const FUNCTIONS: [(&str, Source); 11] = [
         let place = places::variable(world, of, &of.text(0)?)?;
         let need = Need::Variable(place.clone());
         match world.answer(need.clone()) {
-            Some(Answer::Items(items)) => {
+            Some(NeedValue::Items(items)) => {
                 let own = world.env.get("NOMAD_NAMESPACE").map_or("", String::as_str);
                 let namespace = if place.namespace.is_empty() { own } else { &place.namespace };
                 return Ok(world.kinds.variable(&place, namespace, items));
             }
-            Some(Answer::Denied) => return Err(world.public(of.failed("permission denied"))),
+            Some(NeedValue::Denied) => return Err(world.public(of.failed("permission denied"))),
             Some(_) => world.miss(need),
             None => {}
         }
@@ -49,7 +49,7 @@ pub(super) const FUNCTIONS: [(&str, Source); 11] = [
     }),
     ("nomadVarExists", |world, of| {
         let found = world.answer(Need::VariableExists(places::variable(world, of, &of.text(0)?)?));
-        Ok(Value::Bool(matches!(found, Some(Answer::Items(_)))))
+        Ok(Value::Bool(matches!(found, Some(NeedValue::Items(_)))))
     }),
     ("nomadVarList", |world, of| variables(world, of, false)),
     ("nomadVarListSafe", |world, of| variables(world, of, true)),
@@ -62,7 +62,7 @@ pub(super) const FUNCTIONS: [(&str, Source); 11] = [
                 of.failed(format!("{asked:?} is not understood: only \"?ns=\" and a namespace may be given"))
             );
         }
-        let Some(Answer::Services(services)) = world.answer(Need::Services(place.namespace)) else {
+        let Some(NeedValue::Services(services)) = world.answer(Need::Services(place.namespace)) else {
             return Ok(list([]));
         };
         Ok(list(services.iter().map(|service| {
@@ -73,8 +73,8 @@ pub(super) const FUNCTIONS: [(&str, Source); 11] = [
     ("sockaddr", |world, of| {
         let words: Vec<String> = of.values.iter().map(ToString::to_string).collect();
         match world.answer(Need::Address(words.join(" "))) {
-            Some(Answer::Text(found)) => Ok(text(found)),
-            Some(Answer::Refused(reason)) => Err(of.failed(reason)),
+            Some(NeedValue::Text(found)) => Ok(text(found)),
+            Some(NeedValue::Refused(reason)) => Err(of.failed(reason)),
             _ => Ok(text("")),
         }
     }),
@@ -84,7 +84,7 @@ fn variables(world: &World, of: &Arguments<'_>, must_have_some: bool) -> Result<
     let prefix = if of.values.is_empty() { String::new() } else { of.text(0)? };
     let need = Need::Variables(places::variable(world, of, &prefix)?);
     let Some(answer) = world.answer(need.clone()) else { return Ok(list([])) };
-    let Answer::Variables(found) = answer else { return Ok(list([])) };
+    let NeedValue::Variables(found) = answer else { return Ok(list([])) };
     if must_have_some && found.is_empty() {
         world.miss(need);
     }
@@ -95,7 +95,7 @@ fn variables(world: &World, of: &Arguments<'_>, must_have_some: bool) -> Result<
 fn service(world: &World, of: &Arguments<'_>) -> Result<Value, TemplateError> {
     let chooses = of.values.len() == 3;
     let (place, tag) = places::service(world, of, &of.text(if chooses { 2 } else { 0 })?)?;
-    let Some(Answer::Service(found)) = world.answer(Need::Service(place)) else { return Ok(list([])) };
+    let Some(NeedValue::Service(found)) = world.answer(Need::Service(place)) else { return Ok(list([])) };
     let tagged = |instance: &&Instance| tag.is_empty() || instance.tags.contains(&tag);
     let mut found: Vec<&Instance> = found.iter().filter(tagged).collect();
     if chooses {

@@ -10,7 +10,7 @@ use super::{Arguments, Function};
 /// Longest list that a function makes.
 const MAX_ITEMS: usize = 1_000_000;
 
-type Answer = Result<Value, TemplateError>;
+type SprigResult = Result<Value, TemplateError>;
 
 pub(super) const FUNCTIONS: [(&str, Function); 22] = [
     ("list", |of| Ok(Value::List(of.values.into()))),
@@ -111,7 +111,7 @@ fn same(a: &Value, b: &Value) -> bool {
     format!("{a:?}") == format!("{b:?}")
 }
 
-fn numbers(of: &Arguments<'_>, start: i64, end: i64) -> Answer {
+fn numbers(of: &Arguments<'_>, start: i64, end: i64) -> SprigResult {
     let count = usize::try_from(end.saturating_sub(start)).unwrap_or(0);
     if count > MAX_ITEMS {
         return Err(of.failed(format!("a list of {count} numbers; at most {MAX_ITEMS} are made")));

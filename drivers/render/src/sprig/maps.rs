@@ -8,7 +8,7 @@ use gotmpl::{TemplateError, Value};
 use super::arguments::text_of;
 use super::{Arguments, Function};
 
-type Answer = Result<Value, TemplateError>;
+type SprigResult = Result<Value, TemplateError>;
 type Entries = BTreeMap<Arc<str>, Value>;
 
 pub(super) const FUNCTIONS: [(&str, Function); 15] = [
@@ -41,20 +41,20 @@ pub(super) const FUNCTIONS: [(&str, Function); 15] = [
     }),
 ];
 
-fn dict(of: &Arguments<'_>) -> Answer {
+fn dict(of: &Arguments<'_>) -> SprigResult {
     let entry =
         |pair: &[Value]| (text_of(&pair[0]).into(), pair.get(1).cloned().unwrap_or(Value::String("".into())));
     Ok(Value::Map(Arc::new(of.values.chunks(2).map(entry).collect())))
 }
 
-fn chosen(of: &Arguments<'_>, named: bool) -> Answer {
+fn chosen(of: &Arguments<'_>, named: bool) -> SprigResult {
     let names: Vec<String> = of.rest(1).iter().map(text_of).collect();
     let kept = of.map(0)?.iter().filter(|(key, _)| names.iter().any(|name| **name == ***key) == named);
     Ok(Value::Map(Arc::new(kept.map(|(key, value)| (Arc::clone(key), value.clone())).collect())))
 }
 
 /// All entries; of the same key the one in the earliest map of the order.
-fn merged(of: &Arguments<'_>, order: impl Iterator<Item = usize>) -> Answer {
+fn merged(of: &Arguments<'_>, order: impl Iterator<Item = usize>) -> SprigResult {
     let mut all = Entries::new();
     for at in order {
         for (key, value) in of.map(at)? {
@@ -65,7 +65,7 @@ fn merged(of: &Arguments<'_>, order: impl Iterator<Item = usize>) -> Answer {
 }
 
 /// `dig "a" "b" DEFAULT MAP`
-fn dig(of: &Arguments<'_>) -> Answer {
+fn dig(of: &Arguments<'_>) -> SprigResult {
     let count = of.values.len();
     if count < 3 {
         return Err(of.failed("at least a key, a default and a map are needed"));

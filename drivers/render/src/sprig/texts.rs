@@ -5,7 +5,7 @@ use regex::Regex;
 
 use super::{Arguments, Function};
 
-type Answer = Result<Value, TemplateError>;
+type SprigResult = Result<Value, TemplateError>;
 
 pub(super) const FUNCTIONS: [(&str, Function); 34] = [
     ("upper", |of| of.answer(of.text(0)?.to_uppercase())),
@@ -116,20 +116,20 @@ fn words(text: &str) -> Vec<String> {
     words
 }
 
-fn repeat(of: &Arguments<'_>) -> Answer {
+fn repeat(of: &Arguments<'_>) -> SprigResult {
     let (times, text) = (usize::try_from(of.int(0)?).unwrap_or(0), of.text(1)?);
     of.check_length(times.saturating_mul(text.len()))?;
     of.answer(text.repeat(times))
 }
 
-fn substr(of: &Arguments<'_>) -> Answer {
+fn substr(of: &Arguments<'_>) -> SprigResult {
     let text: Vec<char> = of.text(2)?.chars().collect();
     let place = |at: i64, otherwise: usize| usize::try_from(at).map_or(otherwise, |at| at.min(text.len()));
     let (start, end) = (place(of.int(0)?, 0), place(of.int(1)?, text.len()));
     of.answer(text.get(start..end).unwrap_or_default().iter().collect())
 }
 
-fn trunc(of: &Arguments<'_>) -> Answer {
+fn trunc(of: &Arguments<'_>) -> SprigResult {
     let (length, text) = (of.int(0)?, of.text(1)?);
     let kept = usize::try_from(length.unsigned_abs()).unwrap_or(usize::MAX);
     let count = text.chars().count();
@@ -139,7 +139,7 @@ fn trunc(of: &Arguments<'_>) -> Answer {
     of.answer(text.chars().skip(count.saturating_sub(kept)).collect())
 }
 
-fn abbrev(of: &Arguments<'_>) -> Answer {
+fn abbrev(of: &Arguments<'_>) -> SprigResult {
     let (width, text) = (usize::try_from(of.int(0)?).unwrap_or(0), of.text(1)?);
     if width < 4 || text.chars().count() <= width {
         return of.answer(text);
@@ -154,7 +154,7 @@ fn indent(of: &Arguments<'_>) -> Result<String, TemplateError> {
     Ok(format!("{lead}{}", text.replace('\n', &format!("\n{lead}"))))
 }
 
-fn wrap(of: &Arguments<'_>) -> Answer {
+fn wrap(of: &Arguments<'_>) -> SprigResult {
     let (width, text) = (usize::try_from(of.int(0)?).unwrap_or(0), of.text(1)?);
     let mut lines = vec![String::new()];
     for word in text.split_whitespace() {

@@ -6,7 +6,7 @@
 use libc::{c_long, sock_filter};
 
 use super::CapabilitySet;
-use super::rules::{Answer, LAST_CALL, OLD_RULES, RULES, Rule, SYS_ADMIN};
+use super::rules::{LAST_CALL, OLD_RULES, RULES, Rule, SYS_ADMIN, SyscallRefusal};
 
 #[cfg(target_arch = "x86_64")]
 const ARCHITECTURE: u32 = 0xc000_003e;
@@ -66,8 +66,8 @@ pub(super) fn program(most: CapabilitySet) -> Vec<sock_filter> {
     ];
     for rule in RULES.iter().chain(OLD_RULES).filter(|rule| applies(rule, most)) {
         let answer = match rule.answer {
-            Answer::NotPermitted => error(libc::EPERM),
-            Answer::NotThere => error(libc::ENOSYS),
+            SyscallRefusal::NotPermitted => error(libc::EPERM),
+            SyscallRefusal::NotThere => error(libc::ENOSYS),
         };
         program.extend([jump(JUMP_EQUAL, number(rule.call), 0, 1), answer]);
     }

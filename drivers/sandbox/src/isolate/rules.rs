@@ -7,7 +7,7 @@ use libc::c_long;
 
 /// What a task gets for an answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Answer {
+pub(super) enum SyscallRefusal {
     /// `EPERM`.
     NotPermitted,
     /// `ENOSYS`: programs then do it in another way.
@@ -18,7 +18,7 @@ pub(super) enum Answer {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Rule {
     pub(super) call: c_long,
-    pub(super) answer: Answer,
+    pub(super) answer: SyscallRefusal,
     /// Number of the capability that lifts it.
     pub(super) unless: Option<u32>,
 }
@@ -40,15 +40,15 @@ const PERFMON: u32 = 38;
 const BPF: u32 = 39;
 
 const fn unless(capability: u32, call: c_long) -> Rule {
-    Rule { call, answer: Answer::NotPermitted, unless: Some(capability) }
+    Rule { call, answer: SyscallRefusal::NotPermitted, unless: Some(capability) }
 }
 
 const fn never(call: c_long) -> Rule {
-    Rule { call, answer: Answer::NotPermitted, unless: None }
+    Rule { call, answer: SyscallRefusal::NotPermitted, unless: None }
 }
 
 const fn absent(call: c_long) -> Rule {
-    Rule { call, answer: Answer::NotThere, unless: None }
+    Rule { call, answer: SyscallRefusal::NotThere, unless: None }
 }
 
 /// Refused on every architecture. `clone`, `ioctl`, `socket` and `personality` are looked at by argument instead.

@@ -11,7 +11,7 @@ use futures::future::join_all;
 use wire::endpoint::Newcomer;
 use wire::{Role, with_causes};
 
-use super::message::{ANSWERED, ASKED, Answer, Application, Certified, Question, This};
+use super::message::{ANSWERED, ASKED, Application, Certified, Question, This, TrustResponse};
 use super::{Trust, authority};
 
 impl Trust {
@@ -24,30 +24,30 @@ impl Trust {
         }
     }
 
-    async fn answer(&self, address: IpAddr, question: Question) -> Answer {
+    async fn answer(&self, address: IpAddr, question: Question) -> TrustResponse {
         match question {
             Question::Who => {}
             Question::Redeem { .. } => {
-                return Answer::Refused("this server takes join tokens over HTTP".to_owned());
+                return TrustResponse::Refused("this server takes join tokens over HTTP".to_owned());
             }
             Question::Certify(application) => match self.certify(address, &application).await {
-                Ok(certified) => return Answer::Certified(Box::new(certified)),
+                Ok(certified) => return TrustResponse::Certified(Box::new(certified)),
                 Err(reason) => {
                     let (role, name) = (application.role, &application.name);
                     tracing::warn!(%address, name, %role, reason, "a host without a certificate was refused");
-                    return Answer::Refused(reason);
+                    return TrustResponse::Refused(reason);
                 }
             },
             Question::Federate { region, authority } => {
                 return self
                     .receive_guest(address, &region, authority)
-                    .map_or_else(Answer::Refused, Answer::Federated);
+                    .map_or_else(TrustResponse::Refused, TrustResponse::Federated);
             }
             Question::Call { region, port } => {
                 if region == self.region && self.rules.is_near(address) && !*self.trusted.borrow() {
                     if !follows_call(&self.told_addresses().await, address) {
                         tracing::warn!(%address, "a server of another cluster has called this one, which stays with those that it was told");
-                        return Answer::Refused(format!(
+                        return TrustResponse::Refused(format!(
                             "its configuration names the servers that it joins (server_join.retry_join: {}), and this one is not \
                              among them: add it there and restart that agent",
                             self.told.join(", ")
@@ -57,7 +57,8 @@ impl Trust {
                 }
             }
         }
-        self.introduce().map_or_else(|| Answer::Refused("this agent is no server".to_owned()), Answer::This)
+        self.introduce()
+            .map_or_else(|| TrustResponse::Refused("this agent is no server".to_owned()), TrustResponse::This)
     }
 
     /// Where the servers are that the configuration names.

@@ -10,7 +10,7 @@ use std::sync::{MutexGuard, PoisonError};
 use wire::{Region, with_causes};
 
 use super::Trust;
-use super::message::{Answer, Question};
+use super::message::{Question, TrustResponse};
 
 /// Regions that are trusted in this way.
 const MAX_GUESTS: usize = 16;
@@ -36,7 +36,7 @@ impl Trust {
         };
         let question = Question::Federate { region: self.region.clone(), authority };
         // Where it is refused, the join fails with the advice for all other regions.
-        let Ok(Answer::Federated(theirs)) = self.ask(address, &question).await else { return Ok(()) };
+        let Ok(TrustResponse::Federated(theirs)) = self.ask(address, &question).await else { return Ok(()) };
         self.trust_guest(region, theirs)
     }
 

@@ -79,7 +79,8 @@ pub(super) const ANSWERED: &str = "a certificate";
 
 /// What the server answers.
 #[derive(Serialize, Deserialize)]
-pub(super) enum Answer {
+#[serde(rename = "Answer")]
+pub(super) enum TrustResponse {
     /// Who it is.
     This(This),
     /// The certificate.

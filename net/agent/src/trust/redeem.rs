@@ -9,7 +9,7 @@ use wire::ca::JoinToken;
 use wire::endpoint::Newcomer;
 use wire::{Endpoint, EndpointConfig, Region, Role, with_causes};
 
-use super::message::{Answer, NEEDS_TOKEN, Question};
+use super::message::{NEEDS_TOKEN, Question, TrustResponse};
 use crate::certificates::{issue, new_ca};
 use crate::config::AgentConfig;
 use crate::new_hosts::NewHosts;
@@ -27,11 +27,11 @@ pub(crate) async fn receive(hosts: &NewHosts, newcomer: Newcomer) {
     let address = newcomer.address().ip().to_canonical();
     let answer = |question| async move {
         let Question::Redeem { token, request, proof } = question else {
-            return Answer::Refused(NEEDS_TOKEN.to_owned());
+            return TrustResponse::Refused(NEEDS_TOKEN.to_owned());
         };
         match hosts.certify(&NewHost { token, request, proof, address: Some(address) }) {
-            Ok(Certified { certificate, ca, proof }) => Answer::Redeemed { certificate, ca, proof },
-            Err(error) => Answer::Refused(error.text().to_owned()),
+            Ok(Certified { certificate, ca, proof }) => TrustResponse::Redeemed { certificate, ca, proof },
+            Err(error) => TrustResponse::Refused(error.text().to_owned()),
         }
     };
     if let Err(error) = newcomer.converse(answer).await {
@@ -55,9 +55,9 @@ pub async fn redeem(address: &str, token: &JoinToken, request: &str) -> Result<C
     let proof = token.prove(&["request", request]);
     let question = Question::Redeem { token: token.id.clone(), request: request.to_owned(), proof };
     match endpoint.ask_stranger(server, &question).await.map_err(|error| with_causes(&error))?.0 {
-        Answer::Redeemed { certificate, ca, proof } => Ok(Certified { certificate, ca, proof }),
-        Answer::Refused(reason) => Err(reason),
-        Answer::This(_) | Answer::Certified(_) | Answer::Federated(_) => {
+        TrustResponse::Redeemed { certificate, ca, proof } => Ok(Certified { certificate, ca, proof }),
+        TrustResponse::Refused(reason) => Err(reason),
+        TrustResponse::This(_) | TrustResponse::Certified(_) | TrustResponse::Federated(_) => {
             Err("it gave an unexpected answer".to_owned())
         }
     }

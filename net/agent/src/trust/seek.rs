@@ -15,7 +15,7 @@ use wire::{Backoff, DialError, Role, with_causes};
 use super::Trust;
 use super::authority::{Authority, name_of};
 use super::membership::{FILE, Membership, each, fingerprint};
-use super::message::{ANSWERED, ASKED, Answer, Application, NEEDS_TOKEN, Question, This};
+use super::message::{ANSWERED, ASKED, Application, NEEDS_TOKEN, Question, This, TrustResponse};
 
 /// Longest pause between two looks.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -122,15 +122,19 @@ impl Trust {
 
     async fn who(&self, address: SocketAddr) -> Result<Met, String> {
         match self.ask(address, &Question::Who).await? {
-            Answer::This(this) => Ok(Met { address, this }),
-            Answer::Refused(reason) => Err(reason),
-            Answer::Certified(_) | Answer::Redeemed { .. } | Answer::Federated(_) => {
+            TrustResponse::This(this) => Ok(Met { address, this }),
+            TrustResponse::Refused(reason) => Err(reason),
+            TrustResponse::Certified(_) | TrustResponse::Redeemed { .. } | TrustResponse::Federated(_) => {
                 Err("it gave an unexpected answer".to_owned())
             }
         }
     }
 
-    pub(super) async fn ask(&self, address: SocketAddr, question: &Question) -> Result<Answer, String> {
+    pub(super) async fn ask(
+        &self,
+        address: SocketAddr,
+        question: &Question,
+    ) -> Result<TrustResponse, String> {
         let asked = self.endpoint.ask_stranger(address, question).await;
         asked.map(|(answer, _)| answer).map_err(|error| explain(&error))
     }
@@ -154,9 +158,9 @@ impl Trust {
         let asked = self.endpoint.ask_stranger(met.address, &question).await;
         let (answer, stranger) = asked.map_err(|error| explain(&error))?;
         let certified = match answer {
-            Answer::Certified(certified) => *certified,
-            Answer::Refused(reason) => return Err(reason),
-            Answer::This(_) | Answer::Redeemed { .. } | Answer::Federated(_) => {
+            TrustResponse::Certified(certified) => *certified,
+            TrustResponse::Refused(reason) => return Err(reason),
+            TrustResponse::This(_) | TrustResponse::Redeemed { .. } | TrustResponse::Federated(_) => {
                 return Err("it gave an unexpected answer".to_owned());
             }
         };
@@ -273,7 +277,7 @@ impl Trust {
                 return Err("it does not ask this server for a certificate: its log says why".to_owned());
             }
             let call = Question::Call { region: self.region.clone(), port };
-            if let Answer::Refused(reason) = self.ask(met.address, &call).await? {
+            if let TrustResponse::Refused(reason) = self.ask(met.address, &call).await? {
                 return Err(reason);
             }
             tokio::time::sleep(LOOK).await;

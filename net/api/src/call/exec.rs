@@ -65,7 +65,7 @@ pub enum ExecError {
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Frame {
+struct ExecOutputFrame {
     stdout: Piece,
     stderr: Piece,
     exited: bool,
@@ -133,7 +133,7 @@ impl ExecReceiver {
 
 fn read(text: &[u8]) -> Result<Option<ExecOutput>, ExecError> {
     let unreadable = |error: &dyn std::fmt::Display| ExecError::Broken(format!("unreadable frame: {error}"));
-    let frame: Frame = serde_json::from_slice(text).map_err(|error| unreadable(&error))?;
+    let frame: ExecOutputFrame = serde_json::from_slice(text).map_err(|error| unreadable(&error))?;
     let bytes = |piece: &Piece| STANDARD.decode(&piece.data).map_err(|error| unreadable(&error));
     if frame.exited {
         return Ok(Some(ExecOutput::Exited(frame.result.exit_code)));

@@ -8,7 +8,7 @@ use model::{AllocId, SecretId};
 use sha2::{Digest, Sha256};
 
 use super::files::{on_disk, pieces};
-use super::locate::{Place, alloc_id, place, place_for_heir};
+use super::locate::{CallTarget, alloc_id, place, place_for_heir};
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
@@ -47,8 +47,8 @@ async fn snapshot<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
         place(&mut call, id).await
     };
     let local = match found? {
-        Place::Elsewhere(reply) => return Ok(reply),
-        Place::Here(local) => local,
+        CallTarget::Elsewhere(reply) => return Ok(reply),
+        CallTarget::Here(local) => local,
     };
     let archive = on_disk(move || local.data(id)).await?;
     let archive = archive.ok_or_else(|| {

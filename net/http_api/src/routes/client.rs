@@ -6,7 +6,7 @@ use http::StatusCode;
 use serde_json::{Value, json};
 
 use super::body::field;
-use super::locate::{Place, alloc_id, place_of_node};
+use super::locate::{CallTarget, alloc_id, place_of_node};
 use crate::authorize::{Capability, Scope};
 use crate::cluster::{Cluster, NodeMetadata};
 use crate::route::{Filter, Handler, Method, Reach, handler};
@@ -46,16 +46,16 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 /// `GET /v1/client/stats?node_id=…`
 async fn stats<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     match place_of_node(&mut call, StatusCode::NOT_FOUND).await? {
-        Place::Elsewhere(reply) => Ok(reply),
-        Place::Here(local) => Reply::json(&local.host_stats()),
+        CallTarget::Elsewhere(reply) => Ok(reply),
+        CallTarget::Here(local) => Reply::json(&local.host_stats()),
     }
 }
 
 /// `GET /v1/client/gc?node_id=…`, with any method
 async fn gc<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     match place_of_node(&mut call, StatusCode::INTERNAL_SERVER_ERROR).await? {
-        Place::Elsewhere(reply) => Ok(reply),
-        Place::Here(local) => {
+        CallTarget::Elsewhere(reply) => Ok(reply),
+        CallTarget::Here(local) => {
             local.collect_garbage(None).await.map_err(ApiError::internal)?;
             Ok(Reply::empty())
         }
@@ -67,8 +67,8 @@ async fn stop_foreign<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> 
     let alloc = call.query.raw.text("alloc_id").to_owned();
     let alloc = if alloc.is_empty() { None } else { Some(alloc_id(&alloc)?) };
     match place_of_node(&mut call, StatusCode::NOT_FOUND).await? {
-        Place::Elsewhere(reply) => Ok(reply),
-        Place::Here(local) => {
+        CallTarget::Elsewhere(reply) => Ok(reply),
+        CallTarget::Here(local) => {
             let stopped = local.stop_foreign(alloc).await.map_err(ApiError::bad_request)?;
             Reply::json(&json!({ "Stopped": stopped }))
         }
@@ -79,8 +79,8 @@ async fn stop_foreign<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> 
 /// connection and its secret, so that these are as of now.
 async fn identity<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let local = match place_of_node(&mut call, StatusCode::INTERNAL_SERVER_ERROR).await? {
-        Place::Elsewhere(reply) => return Ok(reply),
-        Place::Here(local) => local,
+        CallTarget::Elsewhere(reply) => return Ok(reply),
+        CallTarget::Here(local) => local,
     };
     let (agent, region, node) = (call.backend.agent(), call.backend.region(), local.node());
     let pool = match agent.config["Client"]["NodePool"].as_str() {
@@ -111,16 +111,16 @@ async fn renew_identity<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError
     }
     call.put_back(bytes);
     match place_of_node(&mut call, StatusCode::INTERNAL_SERVER_ERROR).await? {
-        Place::Elsewhere(reply) => Ok(reply),
-        Place::Here(_) => Reply::json(&json!({})),
+        CallTarget::Elsewhere(reply) => Ok(reply),
+        CallTarget::Here(_) => Reply::json(&json!({})),
     }
 }
 
 /// `GET /v1/client/metadata?node_id=…`
 async fn metadata<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     match place_of_node(&mut call, StatusCode::INTERNAL_SERVER_ERROR).await? {
-        Place::Elsewhere(reply) => Ok(reply),
-        Place::Here(local) => show(&local.metadata()),
+        CallTarget::Elsewhere(reply) => Ok(reply),
+        CallTarget::Here(local) => show(&local.metadata()),
     }
 }
 
@@ -136,8 +136,8 @@ async fn apply_metadata<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError
     }
     call.put_back(bytes);
     match place_of_node(&mut call, StatusCode::INTERNAL_SERVER_ERROR).await? {
-        Place::Elsewhere(reply) => Ok(reply),
-        Place::Here(local) => show(&local.apply_metadata(changes).await.map_err(ApiError::bad_request)?),
+        CallTarget::Elsewhere(reply) => Ok(reply),
+        CallTarget::Here(local) => show(&local.apply_metadata(changes).await.map_err(ApiError::bad_request)?),
     }
 }
 

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::body::field;
-use super::locate::{Place, alloc_id, namespace_of, place, unknown_alloc};
+use super::locate::{CallTarget, alloc_id, namespace_of, place, unknown_alloc};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
@@ -43,8 +43,8 @@ async fn stats<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let id = alloc_id(call.param("id"))?;
     let task = Some(call.query.raw.text("task").to_owned()).filter(|task| !task.is_empty());
     match place(&mut call, id).await? {
-        Place::Elsewhere(reply) => Ok(reply),
-        Place::Here(local) => {
+        CallTarget::Elsewhere(reply) => Ok(reply),
+        CallTarget::Here(local) => {
             if let Some(task) = &task
                 && local.is_running(id, task).is_none()
             {
@@ -59,8 +59,8 @@ async fn stats<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
 async fn checks<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let id = alloc_id(call.param("id"))?;
     match place(&mut call, id).await? {
-        Place::Elsewhere(reply) => Ok(reply),
-        Place::Here(local) => Reply::json(&local.checks(id)),
+        CallTarget::Elsewhere(reply) => Ok(reply),
+        CallTarget::Here(local) => Reply::json(&local.checks(id)),
     }
 }
 
@@ -68,8 +68,8 @@ async fn checks<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
 async fn gc<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let id = alloc_id(call.param("id"))?;
     match place(&mut call, id).await? {
-        Place::Elsewhere(reply) => Ok(reply),
-        Place::Here(local) => {
+        CallTarget::Elsewhere(reply) => Ok(reply),
+        CallTarget::Here(local) => {
             local.collect_garbage(Some(id)).await.map_err(ApiError::internal)?;
             Ok(Reply::empty())
         }
@@ -94,8 +94,8 @@ async fn pause<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
 async fn restart<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let id = alloc_id(call.param("id"))?;
     let local = match place(&mut call, id).await? {
-        Place::Elsewhere(reply) => return Ok(reply),
-        Place::Here(local) => local,
+        CallTarget::Elsewhere(reply) => return Ok(reply),
+        CallTarget::Here(local) => local,
     };
     let body = call.take_optional_json().await?.unwrap_or(Value::Null);
     let task = field(&body, "TaskName").and_then(Value::as_str).filter(|task| !task.is_empty());
@@ -115,8 +115,8 @@ async fn signal<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
         .map_err(|error| ApiError::bad_request(format!("Failed to decode body: {}", error.text())))?;
     call.put_back(bytes);
     let local = match place(&mut call, id).await? {
-        Place::Elsewhere(reply) => return Ok(reply),
-        Place::Here(local) => local,
+        CallTarget::Elsewhere(reply) => return Ok(reply),
+        CallTarget::Here(local) => local,
     };
     let text = |name: &str| {
         field(&body, name).and_then(Value::as_str).filter(|text| !text.is_empty()).map(str::to_owned)

@@ -12,7 +12,7 @@ use http::{HeaderName, Uri};
 use model::{Alloc, AllocId, ClientStatus, DriverInfo};
 use state::State;
 
-use super::locate::{Place, alloc_id, namespace_of, place, unknown_alloc};
+use super::locate::{CallTarget, alloc_id, namespace_of, place, unknown_alloc};
 use super::reading::job_key;
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, On, Scope, TOKEN_HEADER, Token};
@@ -158,8 +158,8 @@ async fn without_socket<C: Cluster>(
 ) -> Result<Reply, ApiError> {
     let (wanted, place) = prepare(&mut call, find).await?;
     let local = match place {
-        Place::Elsewhere(reply) => return Ok(reply),
-        Place::Here(local) => local,
+        CallTarget::Elsewhere(reply) => return Ok(reply),
+        CallTarget::Here(local) => local,
     };
     let frames = body::collect_at_most(call.unread_body(), MAX_MESSAGE).await?;
     let owner = Owner { alloc: wanted.alloc, token: call.authorized.caller().token.clone() };
@@ -199,11 +199,11 @@ async fn converse<C: Cluster>(mut call: Call<C>, mut socket: WebSocket, find: Fi
     };
     let namespace = namespace_of(&call, wanted.alloc);
     let session: BoxFuture<'_, Result<(), (WebSocket, ApiError)>> = match place {
-        Place::Elsewhere(reply) => match reply.body {
+        CallTarget::Elsewhere(reply) => match reply.body {
             ReplyBody::Response(response) => Box::pin(relay(socket, *response)),
             _ => return refuse(socket, &ApiError::internal("the node gave no answer")).await,
         },
-        Place::Here(local) => {
+        CallTarget::Here(local) => {
             let (alloc, manner) = (wanted.alloc, wanted.manner);
             match local.exec(alloc, wanted.task, wanted.command, wanted.terminal).await {
                 Ok(command) if wanted.screen => Box::pin(attend(socket, emulate(command), manner)),
@@ -243,7 +243,10 @@ async fn greet<C: Cluster>(call: &mut Call<C>, socket: &mut WebSocket) -> Result
 }
 
 /// Finds out what is wanted and where it runs, and whether the caller may have it.
-async fn prepare<C: Cluster>(call: &mut Call<C>, find: Find<C>) -> Result<(SessionRequest, Place), ApiError> {
+async fn prepare<C: Cluster>(
+    call: &mut Call<C>,
+    find: Find<C>,
+) -> Result<(SessionRequest, CallTarget), ApiError> {
     let wanted = find(call)?;
     check_on_host(call, &call.backend.snapshot(), &wanted)?;
     point_at(call, &wanted)?;

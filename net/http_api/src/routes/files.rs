@@ -11,7 +11,7 @@ use http::header::{CONTENT_SECURITY_POLICY, HeaderValue, X_CONTENT_TYPE_OPTIONS,
 use model::AllocId;
 use serde_json::{Value, json};
 
-use super::locate::{Place, alloc_id, namespace_of, place};
+use super::locate::{CallTarget, alloc_id, namespace_of, place};
 use super::logs::switch;
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
@@ -119,8 +119,8 @@ async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let id = alloc_id(call.param("id"))?;
     let path = call.query.raw.get("path").unwrap_or("/").to_owned();
     let local = match place(&mut call, id).await? {
-        Place::Elsewhere(reply) => return Ok(reply),
-        Place::Here(local) => local,
+        CallTarget::Elsewhere(reply) => return Ok(reply),
+        CallTarget::Here(local) => local,
     };
     let files = on_disk(move || local.list(id, &path)).await?;
     Reply::json(&files.iter().map(describe).collect::<Vec<_>>())
@@ -131,8 +131,8 @@ async fn stat<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let id = alloc_id(call.param("id"))?;
     let path = path(&call)?;
     let local = match place(&mut call, id).await? {
-        Place::Elsewhere(reply) => return Ok(reply),
-        Place::Here(local) => local,
+        CallTarget::Elsewhere(reply) => return Ok(reply),
+        CallTarget::Here(local) => local,
     };
     let (file, kind) = on_disk(move || {
         let file = local.stat(id, &path)?;
@@ -159,8 +159,8 @@ async fn cat<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
         let id = alloc_id(call.param("id"))?;
         let path = path(&call)?;
         match place(&mut call, id).await? {
-            Place::Elsewhere(reply) => Ok(reply),
-            Place::Here(local) => contents(local, id, path, 0, u64::MAX).await,
+            CallTarget::Elsewhere(reply) => Ok(reply),
+            CallTarget::Here(local) => contents(local, id, path, 0, u64::MAX).await,
         }
     };
     asked.await.or_else(as_contents)
@@ -181,8 +181,8 @@ async fn read_at<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
         let limit = if call.query.raw.text("limit").is_empty() { 0 } else { number("limit")? };
         let limit = if limit == 0 { u64::MAX } else { limit };
         match place(&mut call, id).await? {
-            Place::Elsewhere(reply) => Ok(reply),
-            Place::Here(local) => contents(local, id, path, offset, limit).await,
+            CallTarget::Elsewhere(reply) => Ok(reply),
+            CallTarget::Here(local) => contents(local, id, path, offset, limit).await,
         }
     };
     asked.await.or_else(as_contents)
@@ -229,8 +229,8 @@ async fn stream_file<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let follow = switch(&call, "follow", true)?;
     let position = Position::of(&call.query.raw)?;
     let reply = match place(&mut call, id).await? {
-        Place::Elsewhere(reply) => reply,
-        Place::Here(local) => {
+        CallTarget::Elsewhere(reply) => reply,
+        CallTarget::Here(local) => {
             let wanted = Follow {
                 alloc: id,
                 source: Source::File(path),

@@ -95,7 +95,7 @@ pub(super) async fn stop<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         commit(&call, command, &key, eval).await?
     } else {
         // What is not there is stopped already.
-        Answer { index: state.index, job_modify_index: 0, eval: None }
+        CommittedWrite { index: state.index, job_modify_index: 0, eval: None }
     };
     let mut body = answer.body();
     body["JobModifyIndex"] = answer.index.into();
@@ -172,13 +172,13 @@ pub(super) async fn plan<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiErro
 }
 
 /// A committed write of a job.
-pub(super) struct Answer {
+pub(super) struct CommittedWrite {
     pub(super) index: u64,
     job_modify_index: u64,
     eval: Option<EvalId>,
 }
 
-impl Answer {
+impl CommittedWrite {
     pub(super) fn body(&self) -> Value {
         json!({
             "EvalCreateIndex": self.eval.map_or(0, |_| self.index),
@@ -194,12 +194,12 @@ pub(super) async fn commit<C: Cluster>(
     command: Command,
     key: &JobKey,
     eval: EvalId,
-) -> Result<Answer, ApiError> {
+) -> Result<CommittedWrite, ApiError> {
     let applied = call.backend.propose(command).await?;
     applied.reply.as_ref().map_err(not_applied)?;
     let state = call.backend.snapshot();
     let job_modify_index = state.job(key).map_or(applied.index, |job| job.job_modify_index);
-    Ok(Answer { index: applied.index, job_modify_index, eval: state.eval(eval).map(|_| eval) })
+    Ok(CommittedWrite { index: applied.index, job_modify_index, eval: state.eval(eval).map(|_| eval) })
 }
 
 /// Reads a body that holds a job.

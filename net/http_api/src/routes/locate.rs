@@ -12,7 +12,7 @@ use crate::cluster::{Cluster, LocalClient};
 use crate::{ApiError, Call, Destination, Position, Reply};
 
 /// Where a call is answered.
-pub(super) enum Place {
+pub(super) enum CallTarget {
     /// Here.
     Here(Arc<dyn LocalClient>),
     /// By another agent, whose answer this is.
@@ -20,7 +20,7 @@ pub(super) enum Place {
 }
 
 /// Finds the agent that has an allocation, and passes the call on unless it is this one.
-pub(super) async fn place<C: Cluster>(call: &mut Call<C>, id: AllocId) -> Result<Place, ApiError> {
+pub(super) async fn place<C: Cluster>(call: &mut Call<C>, id: AllocId) -> Result<CallTarget, ApiError> {
     if call.backend.position() != Position::Client {
         let state = call.backend.snapshot();
         let alloc = state.alloc(id).ok_or_else(|| unknown_alloc(id))?;
@@ -30,11 +30,14 @@ pub(super) async fn place<C: Cluster>(call: &mut Call<C>, id: AllocId) -> Result
 }
 
 /// As [`place`], for a caller whose right was found out by other means than a token.
-pub(super) async fn place_for_heir<C: Cluster>(call: &mut Call<C>, id: AllocId) -> Result<Place, ApiError> {
+pub(super) async fn place_for_heir<C: Cluster>(
+    call: &mut Call<C>,
+    id: AllocId,
+) -> Result<CallTarget, ApiError> {
     let local = call.backend.local_client().filter(|local| local.knows(id));
     if call.backend.position() == Position::Client {
         return match local {
-            Some(local) => Ok(Place::Here(local)),
+            Some(local) => Ok(CallTarget::Here(local)),
             // A server asks only who had it.
             None if call.authorized.caller().forwarded.is_some() => Err(without_files(id)),
             None => ask_server(call, || unknown_alloc(id)).await,
@@ -44,7 +47,7 @@ pub(super) async fn place_for_heir<C: Cluster>(call: &mut Call<C>, id: AllocId) 
     let alloc = state.alloc(id).ok_or_else(|| unknown_alloc(id))?;
     let own_node = call.backend.local_client().is_some_and(|client| client.node() == alloc.node);
     match local {
-        Some(local) => Ok(Place::Here(local)),
+        Some(local) => Ok(CallTarget::Here(local)),
         // A server that is also its client would only ask itself.
         None if own_node => Err(without_files(id)),
         None => ask_node(call, alloc.node).await,
@@ -58,12 +61,12 @@ pub(super) async fn place_for_heir<C: Cluster>(call: &mut Call<C>, id: AllocId) 
 pub(super) async fn place_of_node<C: Cluster>(
     call: &mut Call<C>,
     unknown: StatusCode,
-) -> Result<Place, ApiError> {
+) -> Result<CallTarget, ApiError> {
     let local = call.backend.local_client();
     let wanted = call.query.raw.text("node_id").to_owned();
     match local {
         Some(local) if wanted.is_empty() || local.node().to_string() == wanted => {
-            return Ok(Place::Here(local));
+            return Ok(CallTarget::Here(local));
         }
         _ if wanted.is_empty() => {
             return Err(ApiError::bad_request("No local Node and node_id not provided"));
@@ -79,23 +82,23 @@ pub(super) async fn place_of_node<C: Cluster>(
     ask_node(call, node).await
 }
 
-async fn ask_node<C: Cluster>(call: &mut Call<C>, node: NodeId) -> Result<Place, ApiError> {
+async fn ask_node<C: Cluster>(call: &mut Call<C>, node: NodeId) -> Result<CallTarget, ApiError> {
     let request = request(call);
     let response = call.backend.to_node(node, request).await?;
-    Ok(Place::Elsewhere(Reply::new(ReplyBody::Response(Box::new(response)))))
+    Ok(CallTarget::Elsewhere(Reply::new(ReplyBody::Response(Box::new(response)))))
 }
 
 /// Has a server find it, unless a server has just asked this agent.
 async fn ask_server<C: Cluster>(
     call: &mut Call<C>,
     unknown: impl FnOnce() -> ApiError,
-) -> Result<Place, ApiError> {
+) -> Result<CallTarget, ApiError> {
     if call.authorized.caller().forwarded.is_some() {
         return Err(unknown());
     }
     let request = request(call);
     let response = call.backend.forward(Destination::Server, request).await?;
-    Ok(Place::Elsewhere(Reply::new(ReplyBody::Response(Box::new(response)))))
+    Ok(CallTarget::Elsewhere(Reply::new(ReplyBody::Response(Box::new(response)))))
 }
 
 /// The request as it came, to be passed on.

@@ -1,7 +1,7 @@
 //! `/v1/client/fs/logs/:id`: the rotated logs of a task, as one stream of frames or of plain text.
 
 use super::files::{file_error, lasting};
-use super::locate::{Place, alloc_id, place};
+use super::locate::{CallTarget, alloc_id, place};
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
@@ -58,8 +58,8 @@ async fn logs<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let plain = switch(&call, "plain", false)? || !sought.is_empty();
     let position = Position::of(&call.query.raw)?;
     let reply = match place(&mut call, id).await? {
-        Place::Elsewhere(reply) => reply,
-        Place::Here(local) => {
+        CallTarget::Elsewhere(reply) => reply,
+        CallTarget::Here(local) => {
             if local.is_running(id, &task).is_none() {
                 return Err(ApiError::bad_request(format!("unknown task name {task:?}")));
             }
