@@ -137,6 +137,9 @@ pub struct Eval {
     pub modify_time: Timestamp,
 }
 
+// With `Eq`, an `Arc` that two snapshots share is equal by its address alone.
+impl Eq for Eval {}
+
 impl Eval {
     /// A pending evaluation with nothing but its cause.
     #[must_use]

@@ -312,6 +312,7 @@ fn watch_over(
     }
     if backend.server.is_some() {
         tasks.spawn(crate::csi_publisher::run(Arc::clone(backend)));
+        tasks.spawn(routes::keep_job_index(Arc::clone(backend)));
     }
     if let Some(authority) = federation::authority(config)? {
         backend.follow(authority);

@@ -17,6 +17,7 @@ use http_api::authorize::{self, AclSettings, Caller, Identity, Permit, Token};
 use http_api::cluster::{AgentInfo, Cluster, Events, LocalClient, SearchLimits, ServerInfo};
 use http_api::csi::VolumeLocks;
 use http_api::query::Consistency;
+use http_api::routes::SharedJobIndex;
 use http_api::{ApiError, Backend, Contact, Destination, Position, Watch, forward};
 use model::{JobLimits, Nanos, NodeId, Timestamp};
 use serde_json::json;
@@ -78,6 +79,7 @@ pub(crate) struct AgentBackend {
     /// What tokens are worth here.
     pub(crate) tokens: Tokens,
     pub(crate) volume_locks: VolumeLocks,
+    pub(crate) job_index: SharedJobIndex,
     /// What a client agent has instead of a state: nothing.
     pub(crate) empty: Snapshot,
 }
@@ -113,6 +115,7 @@ impl AgentBackend {
             pool: Pool::new(endpoint, MAX_PEERS),
             tokens: Tokens::default(),
             volume_locks: VolumeLocks::default(),
+            job_index: SharedJobIndex::default(),
             empty: Arc::new(State::new()),
         }
     }
@@ -473,6 +476,10 @@ impl Cluster for AgentBackend {
 
     fn volume_locks(&self) -> &VolumeLocks {
         &self.volume_locks
+    }
+
+    fn job_index(&self) -> &SharedJobIndex {
+        &self.job_index
     }
 
     fn local_client(&self) -> Option<Arc<dyn LocalClient>> {

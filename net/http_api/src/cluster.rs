@@ -23,7 +23,7 @@ use state::{Applied, Command, Snapshot};
 
 use crate::authorize::{AclSettings, Identity};
 use crate::csi::VolumeLocks;
-use crate::routes::MadeVolume;
+use crate::routes::{MadeVolume, SharedJobIndex};
 use crate::{ApiError, Backend, Diagnostics, Operations, Secrets, TaskCommand};
 
 /// A server of this region.
@@ -138,6 +138,9 @@ pub trait Cluster:
 
     /// Returns the locks of CSI volumes.
     fn volume_locks(&self) -> &VolumeLocks;
+
+    /// Returns the index of jobs that pages are made from.
+    fn job_index(&self) -> &SharedJobIndex;
 
     /// Returns this agent's own client, if it is one.
     fn local_client(&self) -> Option<Arc<dyn LocalClient>>;

@@ -101,6 +101,12 @@ pub(crate) fn condition_of(state: &State, work: JobWork<'_>, now: Timestamp) -> 
     (Mark::Ok, "running")
 }
 
+/// Tells whether the condition of a job may change by the clock alone.
+pub(crate) fn has_restarted_lately(work: JobWork<'_>, now: Timestamp) -> bool {
+    let mut tasks = work.allocs().flat_map(|alloc| alloc.tasks.values());
+    tasks.any(|task| task.restarts > 0 && now.since(task.last_restart) < RECENT)
+}
+
 /// The newest job that a periodic one has launched; their ids end with the time.
 fn last_launch<'a>(state: &'a State, job: &Job) -> Option<&'a Job> {
     if !job.is_periodic() {

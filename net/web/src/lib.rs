@@ -15,6 +15,7 @@
 mod condition;
 mod files;
 mod frame;
+mod job_index;
 mod look;
 mod pages;
 mod policy;
@@ -27,6 +28,7 @@ mod why;
 pub use api::view::{ExplainView, PlanResponse, WhatIfView};
 pub use files::{BUILD, FILES, File, file, fingerprint};
 pub use frame::Page;
+pub use job_index::JobIndex;
 pub use pages::*;
 pub use policy::policy;
 pub use question::Question;

@@ -1,8 +1,12 @@
 //! The reader of a page: what they may see, and where they are.
 
+use std::borrow::Cow;
+
 use model::{Alloc, Job, Node, TaskEvent, Timestamp};
 use serde_json::Value;
 use state::State;
+
+use crate::JobIndex;
 
 /// Something that a reader may or may not do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,6 +79,8 @@ pub struct Reader<'a> {
     pub namespace: &'a str,
     /// What they typed into the filter of a list, if it is an expression.
     pub expression: Option<Expression<'a>>,
+    /// The index of the snapshot's jobs, if one is kept.
+    pub jobs: Option<&'a JobIndex>,
     /// The present.
     pub now: Timestamp,
     /// Says what a task event is, and what happened.
@@ -86,6 +92,16 @@ impl Reader<'_> {
     #[must_use]
     pub fn may(&self, right: Right<'_>) -> bool {
         (self.may)(right)
+    }
+
+    /// The index of jobs that is kept, or else a new one.
+    pub(crate) fn job_index(&self, state: &State) -> Cow<'_, JobIndex> {
+        if let Some(kept) = self.jobs {
+            return Cow::Borrowed(kept);
+        }
+        let mut index = JobIndex::default();
+        index.update(state, self.now);
+        Cow::Owned(index)
     }
 
     /// Tells whether they have a capability in a namespace.

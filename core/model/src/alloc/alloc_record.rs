@@ -118,6 +118,9 @@ pub struct DeploymentHealth {
     pub modify_index: u64,
 }
 
+// With `Eq`, an `Arc` that two snapshots share is equal by its address alone.
+impl Eq for Alloc {}
+
 impl Alloc {
     /// `<job>.<group>[<index>]`; system jobs use the job's name, others its id.
     #[must_use]

@@ -91,6 +91,9 @@ impl JobStatus {
     }
 }
 
+// With `Eq`, an `Arc` that two snapshots share is equal by its address alone.
+impl Eq for Job {}
+
 impl Job {
     /// What it is known by.
     #[must_use]

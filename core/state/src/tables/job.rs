@@ -18,6 +18,12 @@ impl State {
         self.jobs.values()
     }
 
+    /// How many jobs there are.
+    #[must_use]
+    pub fn job_count(&self) -> usize {
+        self.jobs.len()
+    }
+
     /// Every system and sysbatch job in its current version, by namespace and id.
     pub fn system_jobs(&self) -> impl Iterator<Item = &Arc<Job>> {
         self.system_jobs.iter().filter_map(|key| self.jobs.get(key))

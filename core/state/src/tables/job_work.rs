@@ -2,9 +2,12 @@
 //!
 //! Limits: listing all jobs is a merge join of three tables that have the same order, with no lookup by key.
 
+use std::collections::BTreeSet;
 use std::iter::Peekable;
 use std::sync::Arc;
 
+use imbl::OrdMap;
+use imbl::ordmap::DiffItem;
 use model::{Alloc, Deployment, EvalStatus, Job, JobKey};
 
 use super::{JobLinks, JobSummary};
@@ -63,6 +66,35 @@ impl State {
             state: self,
         })
     }
+
+    /// The jobs whose [`JobWork`] may differ in another state, including those that only one of the two has. What two
+    /// snapshots share is skipped, so the cost follows the number of changes between them.
+    #[must_use]
+    pub fn jobs_that_differ(&self, other: &State) -> BTreeSet<JobKey> {
+        let mut keys = BTreeSet::new();
+        keys.extend(differing(&self.jobs, &other.jobs).map(|(key, _)| key.clone()));
+        keys.extend(differing(&self.job_summaries, &other.job_summaries).map(|(key, _)| key.clone()));
+        keys.extend(differing(&self.allocs, &other.allocs).map(|(_, alloc)| self.key_of(&alloc.job)));
+        keys.extend(differing(&self.deployments, &other.deployments).map(|(_, one)| one.job.clone()));
+        let evals =
+            differing(&self.evals, &other.evals).filter(|(_, eval)| eval.status == EvalStatus::Blocked);
+        keys.extend(evals.map(|(_, eval)| eval.job.clone()));
+        keys
+    }
+}
+
+/// The entries of either table that the other does not have.
+fn differing<'a, K: Ord + Clone, V: Eq + Clone>(
+    one: &'a OrdMap<K, V>,
+    other: &'a OrdMap<K, V>,
+) -> impl Iterator<Item = (&'a K, &'a V)> {
+    one.diff(other).flat_map(|item| {
+        let (first, second) = match item {
+            DiffItem::Add(key, value) | DiffItem::Remove(key, value) => ((key, value), None),
+            DiffItem::Update { old, new } => (old, Some(new)),
+        };
+        std::iter::once(first).chain(second)
+    })
 }
 
 /// Skips the entries before `key`, and takes its value if it has one.
@@ -99,5 +131,24 @@ mod tests {
         for work in state.jobs_with_work() {
             assert_eq!(work.summary, state.work_of(work.job).summary);
         }
+    }
+
+    #[test]
+    fn two_states_differ_in_the_jobs_that_were_touched() {
+        let job = |at: usize| Arc::new(testkit::job(&format!("j{at:03}")));
+        let before = (0..500).map(job).fold(Builder::new(), Builder::job).node(testkit::node(1)).build();
+        let mut blocked = testkit::eval(1, &job(300));
+        blocked.status = EvalStatus::Blocked;
+        let mut after = before.clone();
+        after.put_job(job(500));
+        after.put_job(Arc::new(Job { stop: true, ..Job::clone(&job(7)) }));
+        after.remove_job(&job(100).key());
+        after.put_alloc(&job(200).key(), Arc::new(testkit::alloc(&job(200), 0, &testkit::node(1))));
+        after.put_eval(blocked);
+        after.put_eval(testkit::eval(2, &job(400)));
+        let touched = BTreeSet::from([7, 100, 200, 300, 500].map(|at| job(at).key()));
+        assert_eq!(after.jobs_that_differ(&before), touched);
+        assert_eq!(before.jobs_that_differ(&after), touched);
+        assert!(after.jobs_that_differ(&after.clone()).is_empty());
     }
 }

@@ -71,6 +71,7 @@ mod volumes;
 pub use alloc_data::{HEIR, heir_proof};
 pub use node_volumes::MadeVolume;
 pub(crate) use node_volumes::ask_node;
+pub use pages::{SharedJobIndex, keep_job_index};
 
 pub(crate) use body::field;
 pub(crate) use errors::refused;

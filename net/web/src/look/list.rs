@@ -37,6 +37,7 @@ struct Grid<'a> {
     noun: &'static str,
     len: usize,
     id: ByRow<'a, String>,
+    weight: ByRow<'a, usize>,
     columns: Vec<Column<'a>>,
     selection: Option<(ByRow<'a, Markup>, Markup)>,
     expression: Option<ByRow<'a, Result<bool, String>>>,
@@ -64,6 +65,7 @@ impl<'a, T> List<'a, T> {
                 noun,
                 len: rows.len(),
                 id,
+                weight: Box::new(|_| 1),
                 columns: Vec::new(),
                 selection: None,
                 expression: None,
@@ -166,6 +168,13 @@ impl<'a, T> List<'a, T> {
         self
     }
 
+    /// Lets a row count for others that were left out. Those must have its values in every menu, and belong on later pages.
+    pub(crate) fn weighted(mut self, weight: fn(&T) -> usize) -> Self {
+        let rows = self.rows;
+        self.grid.weight = Box::new(move |at: usize| weight(&rows[at]));
+        self
+    }
+
     /// Lets the reader filter by an expression about the `record` of each row.
     pub(crate) fn records(mut self, reader: &Reader<'a>, record: fn(&'a T) -> Record<'a>) -> Self {
         let rows = self.rows;
@@ -197,6 +206,10 @@ impl<'a> Grid<'a> {
 
     fn named(&self, name: &str) -> Option<&Column<'a>> {
         self.columns.iter().find(|column| column.name == name)
+    }
+
+    fn total(&self, rows: &[usize]) -> usize {
+        rows.iter().map(|at| (self.weight)(*at)).sum()
     }
 
     /// Positions of the rows that match the filter text.
@@ -256,7 +269,7 @@ impl<'a> Grid<'a> {
                 @else if let Some(problem) = &problem { p .error { (problem) } }
                 @else if rows.is_empty() { p .none { "No " (self.noun) " match. " a href="?" { "Show all" } } }
                 @else { (self.table(cut(&rows, question))) }
-                (pager(rows.len(), question))
+                (pager(self.total(&rows), question))
                 @if let Some((_, actions)) = &self.selection { div #selection { b {} (actions) } }
             }
         }
@@ -266,12 +279,13 @@ impl<'a> Grid<'a> {
         let chosen = self.question.text(&column.name);
         let mut counts: BTreeMap<Cow<'_, str>, usize> = BTreeMap::new();
         for at in rows {
-            *counts.entry((column.key)(*at).1).or_default() += 1;
+            *counts.entry((column.key)(*at).1).or_default() += (self.weight)(*at);
         }
         counts.entry(Cow::Borrowed(chosen)).or_default();
         counts.remove("");
+        let total = self.total(rows);
         html! {
-            @if !chosen.is_empty() || counts.values().any(|count| *count < rows.len()) {
+            @if !chosen.is_empty() || counts.values().any(|count| *count < total) {
                 select id={ "menu-" (column.name) } name=(column.name) aria-label=(column.title) {
                     option value="" { (column.title) ": all" }
                     @for (value, count) in counts.iter().take(MAX_OPTIONS) {

@@ -5,32 +5,19 @@ use std::collections::BTreeMap;
 use maud::{Markup, Render, html};
 use model::{ClientStatus, Job, JobKey, Timestamp};
 use state::State;
-use state::tables::JobWork;
 
 use super::job_actions;
-use crate::condition::{checked_services, condition_of, counts, sentence};
+use crate::condition::{checked_services, condition, counts, sentence};
 use crate::frame::{Section, page};
+use crate::job_index::{JobIndex, Pick, Row};
 use crate::look::{List, Mark, bar, heading, job_link, status};
 use crate::{Page, Question, Reader, Record, Right};
-
-/// A job with its condition.
-pub(super) struct Row<'a> {
-    pub(super) job: &'a Job,
-    pub(super) mark: Mark,
-    pub(super) word: &'static str,
-}
-
-impl<'a> Row<'a> {
-    fn of(state: &State, reader: &Reader<'_>, work: JobWork<'a>) -> Self {
-        let (mark, word) = condition_of(state, work, reader.now);
-        Self { job: work.job, mark, word }
-    }
-}
 
 /// The list of jobs. Launched jobs appear only when it is filtered by text.
 #[must_use]
 pub fn jobs(state: &State, reader: &Reader<'_>, question: &Question) -> Page {
-    let rows = visible(state, reader, !question.text("q").is_empty());
+    let index = reader.job_index(state);
+    let rows = visible(&index, reader, !question.text("q").is_empty(), needed(question));
     let main = html! {
         (heading("Jobs", html! {}, run_button(state, reader)))
         @if rows.is_empty() { (first_steps()) } @else { (chips(question, &rows)) (list(state, reader, question, &rows)) }
@@ -38,29 +25,41 @@ pub fn jobs(state: &State, reader: &Reader<'_>, question: &Question) -> Page {
     page(state, reader, Section::Jobs, "Jobs", &main)
 }
 
+/// The jobs of each class that can be on the page that is asked for, or on one before it.
+fn needed(question: &Question) -> Pick {
+    if !question.text("q").is_empty() {
+        return Pick::All;
+    }
+    let count = question.page().saturating_add(1).saturating_mul(question.rows());
+    let sort = question.text("sort");
+    match sort.trim_start_matches('-') {
+        "" | "status" | "namespace" | "type" | "pool" | "datacenter" => Pick::First(count),
+        "submitted" if sort.starts_with('-') => Pick::Newest(count),
+        "submitted" => Pick::Oldest(count),
+        _ => Pick::All,
+    }
+}
+
 /// The jobs that a periodic or parameterized one has launched, the newest first.
 pub(super) fn children(state: &State, reader: &Reader<'_>, question: &Question, parent: &JobKey) -> Markup {
-    let children = state.job_children(parent).filter_map(|key| state.job(key));
-    let mut rows: Vec<_> = children.map(|job| Row::of(state, reader, state.work_of(job))).collect();
+    let mut rows = Vec::new();
+    for job in state.job_children(parent).filter_map(|key| state.job(key)) {
+        let (mark, word) = condition(state, job, reader.now);
+        rows.push(Row { job, mark, word, weight: 1 });
+    }
     rows.sort_by_key(|row| std::cmp::Reverse(row.job.create_index));
     list(state, reader, question, &rows)
 }
 
 /// The jobs that the reader may list, those that need attention first.
-pub(super) fn visible<'a>(state: &'a State, reader: &Reader<'_>, with_children: bool) -> Vec<Row<'a>> {
-    let mut seen: (&str, bool) = ("", false);
-    let mut rows = Vec::new();
-    for work in state.jobs_with_work().filter(|work| with_children || work.job.parent_id.is_empty()) {
-        if seen.0 != work.job.namespace {
-            let namespace = work.job.namespace.as_str();
-            seen = (namespace, reader.shows(namespace) && reader.may(Right::ListJobs(namespace)));
-        }
-        if seen.1 {
-            rows.push(Row::of(state, reader, work));
-        }
-    }
-    rows.sort_by_key(|row| row.mark);
-    rows
+pub(super) fn visible<'a>(
+    index: &'a JobIndex,
+    reader: &Reader<'_>,
+    with_children: bool,
+    pick: Pick,
+) -> Vec<Row<'a>> {
+    let shows = |namespace: &str| reader.shows(namespace) && reader.may(Right::ListJobs(namespace));
+    index.rows(&shows, with_children, pick)
 }
 
 pub(super) fn run_button(state: &State, reader: &Reader<'_>) -> Markup {
@@ -79,13 +78,14 @@ pub(super) fn first_steps() -> Markup {
 /// The statuses with their counts, each a filter.
 fn chips(question: &Question, rows: &[Row<'_>]) -> Markup {
     let mut counts: BTreeMap<(Mark, &str), usize> = BTreeMap::new();
-    for alike in rows.chunk_by(|one, next| (one.mark, one.word) == (next.mark, next.word)) {
-        *counts.entry((alike[0].mark, alike[0].word)).or_default() += alike.len();
+    for row in rows {
+        *counts.entry((row.mark, row.word)).or_default() += row.weight;
     }
+    let all: usize = counts.values().sum();
     let current = |word: &str| (question.text("status") == word).then_some("true");
     html! {
         nav #statuses .chips aria-label="Filter by status" {
-            a href=(question.with("status", "")) aria-current=[current("")] { "All " (rows.len()) }
+            a href=(question.with("status", "")) aria-current=[current("")] { "All " (all) }
             @for ((mark, word), count) in counts {
                 a href=(question.with("status", word)) aria-current=[current(word)] { (status(mark, &format!("{count} {word}"))) }
             }
@@ -120,6 +120,7 @@ fn list(state: &State, reader: &Reader<'_>, question: &Question, rows: &[Row<'_>
     let differ = |same: fn(&Job, &Job) -> bool| rows.iter().any(|row| !same(row.job, rows[0].job));
     let datacenters = |row: &Row<'_>| row.job.datacenters.join(", ");
     List::new(question, "jobs", rows, |row| format!("{}@{}", row.job.id, row.job.namespace))
+        .weighted(|row| row.weight)
         .records(reader, |row| Record::Job(row.job))
         .status(|row| (row.mark, row.word))
         .column("Job", |row| format!("{} {}", row.job.name, row.job.id), |row| name(state, reader, row))

@@ -7,8 +7,9 @@ use state::State;
 
 use super::activity;
 use super::clients::{Totals, by_status_and_name};
-use super::jobs::{self, Row};
+use super::jobs;
 use crate::frame::{Section, page};
+use crate::job_index::{Pick, Row};
 use crate::look::{Mark, bar, encode, figure, heading, node_link, of_node, shape, status, table};
 use crate::{Page, Reader, Right};
 
@@ -17,7 +18,8 @@ const MAX_PROBLEMS: usize = 10;
 /// The first page.
 #[must_use]
 pub fn overview(state: &State, reader: &Reader<'_>) -> Page {
-    let jobs = jobs::visible(state, reader, false);
+    let index = reader.job_index(state);
+    let jobs = jobs::visible(&index, reader, false, Pick::All);
     let troubled = &jobs[..jobs.partition_point(|row| row.mark < Mark::Ok)];
     let sees_nodes = reader.may(Right::ReadNodes);
     let mut nodes: Vec<_> = state.nodes().filter(|node| sees_nodes && of_node(node).0 != Mark::Ok).collect();

@@ -1,5 +1,6 @@
 //! Pages as text: what a reader sees, line by line, without the markup.
 
+mod job_index;
 mod jobs;
 mod lists;
 
@@ -22,6 +23,7 @@ fn read(may: &dyn Fn(Right<'_>) -> bool, page: impl FnOnce(&Reader<'_>) -> Page)
         settings: &serde_json::Value::Null,
         namespace: "*",
         expression: None,
+        jobs: None,
         now: NOW,
         words: |event| (String::new(), format!("{:?}", event.kind)),
     })

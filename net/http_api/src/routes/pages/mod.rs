@@ -4,6 +4,7 @@
 
 mod cache;
 mod follow;
+mod job_index;
 mod render;
 mod rest;
 
@@ -20,11 +21,15 @@ use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
 use crate::{ApiError, Call, Reply, Route};
 
+pub use job_index::{SharedJobIndex, keep_job_index};
+
 /// How a page is made.
 #[derive(Clone, Copy)]
 enum Source {
     /// From the state alone; it always exists.
     List(fn(&State, &Reader<'_>, &Question) -> Page),
+    /// From the state and the index of its jobs.
+    Jobs(fn(&State, &Reader<'_>, &Question) -> Page),
     /// From the state alone; the address may name something that does not exist.
     Lookup(fn(&State, &Reader<'_>, &Question) -> Result<Page, Missing>),
     /// About the reader's own token; no other page depends on more than its rights.
@@ -55,7 +60,7 @@ const ALL: &[Table] = &Table::ALL;
 /// The pages, each with the capability that its data needs elsewhere in the API.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     use Scope::{Cluster, Namespace, Object, Open};
-    use Source::{List, Lookup};
+    use Source::{Jobs, List, Lookup};
     let cache = Arc::new(cache::Cache::default());
     let page = |path, capability, scope, tables: &'static [Table], source: Source| {
         let cache = Arc::clone(&cache);
@@ -71,8 +76,8 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         }
     };
     vec![
-        page("/v1/ui/overview", LIST, Namespace, WORK, List(|state, reader, _| web::overview(state, reader))),
-        page("/v1/ui/jobs", LIST, Namespace, WORK, List(web::jobs)),
+        page("/v1/ui/overview", LIST, Namespace, WORK, Jobs(|state, reader, _| web::overview(state, reader))),
+        page("/v1/ui/jobs", LIST, Namespace, WORK, Jobs(web::jobs)),
         page("/v1/ui/job/*id", READ, Namespace, ALL, Source::Job),
         page("/v1/ui/allocation/:id", READ, Object, &[Table::Allocs, Table::Services], Source::Allocation),
         page("/v1/ui/services", READ, Namespace, &[Table::Allocs, Table::Services], Lookup(web::services)),

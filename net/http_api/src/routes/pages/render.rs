@@ -38,6 +38,8 @@ pub(super) async fn render<C: Cluster>(
     let permit = RUNNING.acquire().await;
     let work = tokio::task::spawn_blocking(move || {
         let _permit = permit;
+        let now = backend.now();
+        let jobs = matches!(source, Source::Jobs(_)).then(|| backend.job_index().for_page(&state, now));
         // What does not read as an expression is words to look for.
         let filter = Filter::parse(address.question.text("q")).ok();
         let matches = |record: Record<'_>| match &filter {
@@ -53,11 +55,13 @@ pub(super) async fn render<C: Cluster>(
             settings: &backend.agent().config["UI"],
             namespace: &address.namespace,
             expression: filter.is_some().then_some(expression),
-            now: backend.now(),
+            jobs: jobs.as_deref(),
+            now,
             words: views::event_words,
         };
         let page = draw(&state, &reader, &address.question)
             .unwrap_or_else(|what| web::missing(&state, &reader, what));
+        drop(jobs);
         let hash = web::fingerprint(&(&*web::BUILD, &page.html));
         let body = json!({ "build": *web::BUILD, "hash": hash, "title": page.title, "html": page.html });
         (hash, Compressed::new(body.to_string().as_bytes()))
@@ -81,7 +85,9 @@ async fn prepare<C: Cluster>(
     source: Source,
 ) -> Result<Draw, ApiError> {
     Ok(match source {
-        Source::List(page) => Box::new(move |state, reader, question| Ok(page(state, reader, question))),
+        Source::List(page) | Source::Jobs(page) => {
+            Box::new(move |state, reader, question| Ok(page(state, reader, question)))
+        }
         Source::Lookup(page) => Box::new(page),
         Source::Account => {
             Box::new(|state, reader, question| Ok(web::sign_in(state, reader, question.text("why"))))

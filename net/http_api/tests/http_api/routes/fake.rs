@@ -46,6 +46,7 @@ pub(super) struct Fake {
     acl: AclSettings,
     logins: login::Pending,
     volume_locks: http_api::csi::VolumeLocks,
+    job_index: http_api::routes::SharedJobIndex,
     keyring: Keyring,
     /// Where the keyring is.
     _dir: tempfile::TempDir,
@@ -60,6 +61,7 @@ impl Fake {
             acl,
             logins: login::Pending::default(),
             volume_locks: http_api::csi::VolumeLocks::default(),
+            job_index: http_api::routes::SharedJobIndex::default(),
             keyring: Keyring::open(dir.path()).unwrap(),
             _dir: dir,
             state: watch::Sender::new(Arc::new(State::default())),
@@ -167,6 +169,10 @@ impl Cluster for Fake {
 
     fn volume_locks(&self) -> &http_api::csi::VolumeLocks {
         &self.volume_locks
+    }
+
+    fn job_index(&self) -> &http_api::routes::SharedJobIndex {
+        &self.job_index
     }
 
     fn logins(&self) -> &login::Pending {

@@ -1,0 +1,69 @@
+//! The index of jobs that all pages of a server share.
+//!
+//! Limits: with [`MANY`] jobs or more it is kept current all the time, since building it would hold up the first page;
+//! that takes at most one part in [`FACTOR`] of the time. With fewer it is dropped when no page has used it for [`KEPT`].
+
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use model::Timestamp;
+use state::State;
+use tokio::time::{Instant, sleep};
+use web::JobIndex;
+
+use crate::cluster::Cluster;
+
+const MANY: usize = 10_000;
+const KEPT: Duration = Duration::from_secs(60);
+const FACTOR: u32 = 20;
+/// The shortest pause between two updates in the background.
+const PAUSE: Duration = Duration::from_secs(1);
+
+/// The index of jobs of a server; [`keep_job_index`] looks after it.
+#[derive(Debug, Default)]
+pub struct SharedJobIndex {
+    index: Mutex<JobIndex>,
+    was_used: AtomicBool,
+}
+
+impl SharedJobIndex {
+    /// Locks the index for a page of this snapshot. It may block for long.
+    pub(super) fn for_page(&self, state: &State, now: Timestamp) -> MutexGuard<'_, JobIndex> {
+        self.was_used.store(true, Relaxed);
+        self.updated(state, now)
+    }
+
+    fn updated(&self, state: &State, now: Timestamp) -> MutexGuard<'_, JobIndex> {
+        // After an update that panicked, the next one begins anew.
+        let mut index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
+        index.update(state, now);
+        index
+    }
+
+    fn clear(&self) {
+        if let Ok(mut index) = self.index.try_lock() {
+            *index = JobIndex::default();
+        }
+    }
+}
+
+/// Keeps the index of jobs current or empty, for ever, so that it holds on to no old snapshot.
+pub async fn keep_job_index<C: Cluster>(cluster: Arc<C>) {
+    let mut kept_until = Instant::now();
+    loop {
+        let start = Instant::now();
+        if cluster.job_index().was_used.swap(false, Relaxed) {
+            kept_until = start + KEPT;
+        }
+        if start < kept_until || cluster.snapshot().job_count() >= MANY {
+            let cluster = Arc::clone(&cluster);
+            let update = move || drop(cluster.job_index().updated(&cluster.snapshot(), cluster.now()));
+            // A page that needs the index reports the failure.
+            let _ = tokio::task::spawn_blocking(update).await;
+        } else {
+            cluster.job_index().clear();
+        }
+        sleep(PAUSE.max(start.elapsed() * FACTOR)).await;
+    }
+}
