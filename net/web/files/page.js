@@ -32,6 +32,18 @@ function route() {
   return to(Object.hasOwn(ALIASES, section) ? ALIASES[section] : section, parts.join("/"));
 }
 
+// A page that keeps changing comes as frames: four bytes of length, then gzip. Of those that are there, the last counts.
+async function* pagesOf(response) {
+  if (response.headers.get("Content-Type").includes("json")) return yield response.json();
+  const reader = response.body.getReader();
+  for (let part, rest = []; !(part = await reader.read()).done; ) {
+    let frame, end;
+    rest = rest.concat([...part.value]);
+    while ((end = 4 + rest.slice(0, 4).reduce((sum, byte) => sum * 256 + byte, 0)) <= rest.length) frame = rest.splice(0, end).slice(4);
+    if (frame) yield new Response(new Response(new Uint8Array(frame)).body.pipeThrough(new DecompressionStream("gzip"))).json();
+  }
+}
+
 let following = new AbortController();
 let [shown, pointedAt, announcedAt] = ["", 0, 0];
 
@@ -44,19 +56,20 @@ async function show() {
     try {
       const wait = isCrowded() || failures ? "1ms" : leaderless ? "500ms" : "50s";
       const page = refused ? `/v1/ui/sign-in?why=${refused}` : route();
-      const response = await request(`${page}&stale&index=1&wait=${wait}&have=${have}`, { signal });
-      const { title, html, hash, build } = await response.json();
+      const response = await request(`${page}&stale&index=1&wait=${wait}&follow=${!!have}&have=${have}`, { signal });
       synchronise(response.headers.get("Date"));
-      // Rows do not move while the pointer is on its way to one.
-      for (let tries = 0; have && tries < 20 && Date.now() - pointedAt < 500; tries++) await sleep(100);
-      if (signal.aborted) return;
-      if (html) draw(title, html, location.pathname + query().get("region") + refused);
-      $("#holder")?.replaceChildren(decodeURIComponent(response.headers.get("X-Token-Name") || "Your token"));
-      [have, failures, leaderless] = [hash, 0, response.headers.get("X-Nomad-KnownLeader") === "false"];
-      heard = serverTime() - Number(response.headers.get("X-Nomad-LastContact"));
-      if (leaderless) setStatus("wait", "no leader", heard);
-      else setStatus("ok", isCrowded() ? "every 5 s" : "live");
-      reloadFor(build);
+      for await (const { title, html, hash, build } of pagesOf(response)) {
+        // Rows do not move while the pointer is on its way to one.
+        for (let tries = 0; have && tries < 20 && Date.now() - pointedAt < 500; tries++) await sleep(100);
+        if (signal.aborted) return;
+        if (html) draw(title, html, location.pathname + query().get("region") + refused);
+        $("#holder")?.replaceChildren(decodeURIComponent(response.headers.get("X-Token-Name") || "Your token"));
+        [have, failures, leaderless] = [hash, 0, response.headers.get("X-Nomad-KnownLeader") === "false"];
+        heard = serverTime() - Number(response.headers.get("X-Nomad-LastContact"));
+        if (leaderless) setStatus("wait", "no leader", heard);
+        else setStatus("ok", isCrowded() ? "every 5 s" : "live");
+        reloadFor(build);
+      }
       if (isCrowded()) await sleep(5000);
     } catch (error) {
       if (signal.aborted) return;

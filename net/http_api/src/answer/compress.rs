@@ -27,6 +27,10 @@ impl Compressed {
         Self(deflate(body, Compression::default()).expect("writing to memory does not fail"))
     }
 
+    pub(crate) fn as_gzip(&self) -> &[u8] {
+        &self.0
+    }
+
     /// Makes a reply of it, unpacked for a client that does not take gzip.
     pub(crate) fn reply(&self, content_type: &'static str, request: &HeaderMap) -> Result<Reply, ApiError> {
         if accepted(request) {

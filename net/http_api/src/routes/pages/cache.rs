@@ -5,7 +5,8 @@
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use tokio::sync::watch;
+use bytes::Bytes;
+use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 use web::{Account, Question};
 
@@ -27,12 +28,16 @@ pub(super) struct Address {
 
 /// A page as it was last rendered.
 pub(super) struct Rendered {
-    /// The rights it was rendered for; it is never given to a reader with others.
-    pub(super) permit: Option<acl::Permit>,
     /// The newest index of the tables that it is made of.
     pub(super) index: u64,
     pub(super) hash: String,
     pub(super) body: Compressed,
+    /// The same as a part of a stream.
+    pub(super) frame: Bytes,
+    /// Since when the page has had this hash.
+    pub(super) since: Instant,
+    /// Whether it had the one before only briefly.
+    pub(super) is_busy: bool,
     /// When its snapshot was about to be taken.
     pub(super) taken: Instant,
     pub(super) rest: Rest,
@@ -50,28 +55,65 @@ impl Rendered {
 }
 
 /// The place of one page.
-#[derive(Default)]
 pub(super) struct Slot {
+    pub(super) address: Address,
+    /// The rights it is rendered for; it is never given to a reader with others.
+    permit: Option<acl::Permit>,
     /// Its last rendering. All who wait hear of the next at once, instead of passing a lock from one to the other.
     pub(super) page: watch::Sender<Option<Arc<Rendered>>>,
+    /// Wakes those who wait for a rendering that differs.
+    changed: Notify,
     /// Held by whoever renders.
     pub(super) turn: tokio::sync::Mutex<()>,
+    /// Held by the one reader who watches the state for all.
+    pub(super) lookout: tokio::sync::Mutex<()>,
+}
+
+impl Slot {
+    pub(super) fn publish(&self, page: &Arc<Rendered>) {
+        let before = self.page.send_replace(Some(Arc::clone(page)));
+        if before.is_none_or(|before| before.hash != page.hash) {
+            self.changed.notify_waiters();
+        }
+    }
+
+    /// Waits for a rendering with another hash.
+    pub(super) async fn other_than(&self, hash: &str) -> Arc<Rendered> {
+        loop {
+            let changed = self.changed.notified();
+            let last = self.page.borrow().clone();
+            if let Some(page) = last.filter(|page| page.hash != hash) {
+                return page;
+            }
+            changed.await;
+        }
+    }
 }
 
 #[derive(Default)]
 pub(super) struct Cache(Mutex<HashMap<Address, Arc<Slot>>>);
 
 impl Cache {
-    pub(super) fn slot(&self, address: &Address) -> Arc<Slot> {
+    /// Returns the place of a page. When a policy has changed, its readers get a new one.
+    pub(super) fn slot(&self, address: Address, permit: Option<&acl::Permit>) -> Arc<Slot> {
         let mut slots = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(slot) = slots.get(address) {
+        if let Some(slot) = slots.get(&address).filter(|slot| slot.permit.as_ref() == permit) {
             return Arc::clone(slot);
         }
         let is_idle = |slot: &Arc<Slot>| Arc::strong_count(slot) == 1;
         if slots.values().filter(|slot| is_idle(slot)).count() >= MAX_IDLE {
             slots.retain(|_, slot| !is_idle(slot));
         }
-        Arc::clone(slots.entry(address.clone()).or_default())
+        let slot = Arc::new(Slot {
+            address: address.clone(),
+            permit: permit.cloned(),
+            page: watch::Sender::new(None),
+            changed: Notify::new(),
+            turn: tokio::sync::Mutex::new(()),
+            lookout: tokio::sync::Mutex::new(()),
+        });
+        slots.insert(address, Arc::clone(&slot));
+        slot
     }
 }
 
@@ -87,10 +129,12 @@ mod tests {
         let at = |seconds| start + Duration::from_secs(seconds);
         let (hash, body) = (String::new(), Compressed::new(b""));
         let page = Rendered {
-            permit: None,
             index: 1,
             hash,
             body,
+            frame: Bytes::new(),
+            since: at(1),
+            is_busy: false,
             taken: at(1),
             rest: Rest::long(at(1), Duration::ZERO),
             expires: at(60),

@@ -2,6 +2,8 @@
 //!
 //! Limits: pages are rendered beside the runtime, [`AT_ONCE`] at a time.
 
+use std::time::{Duration, Instant};
+
 use serde_json::{Value, json};
 use state::{Snapshot, State};
 use tokio::sync::Semaphore;
@@ -25,14 +27,23 @@ static RUNNING: Semaphore = Semaphore::const_new(AT_ONCE);
 
 type Draw = Box<dyn FnOnce(&State, &Reader<'_>, &Question) -> Result<Page, Missing> + Send>;
 
-/// Returns the hash of the page and the body of its response.
+/// A page with the body of its response.
+pub(super) struct Drawn {
+    pub(super) hash: String,
+    pub(super) body: Compressed,
+    /// What it would cost to render again: neither waiting for a thread nor keeping the index of jobs counts.
+    pub(super) took: Duration,
+}
+
 pub(super) async fn render<C: Cluster>(
     call: &Call<C>,
     state: &Snapshot,
     address: &Address,
     source: Source,
-) -> Result<(String, Compressed), ApiError> {
+) -> Result<Drawn, ApiError> {
+    let start = Instant::now();
     let draw = prepare(call, state, &address.question, source).await?;
+    let prepared = start.elapsed();
     let (backend, authorized) = (call.backend.clone(), call.authorized.clone());
     let (state, address) = (state.clone(), address.clone());
     let permit = RUNNING.acquire().await;
@@ -40,6 +51,7 @@ pub(super) async fn render<C: Cluster>(
         let _permit = permit;
         let now = backend.now();
         let jobs = matches!(source, Source::Jobs(_)).then(|| backend.job_index().for_page(&state, now));
+        let start = Instant::now();
         // What does not read as an expression is words to look for.
         let filter = Filter::parse(address.question.text("q")).ok();
         let matches = |record: Record<'_>| match &filter {
@@ -64,7 +76,8 @@ pub(super) async fn render<C: Cluster>(
         drop(jobs);
         let hash = web::fingerprint(&(&*web::BUILD, &page.html));
         let body = json!({ "build": *web::BUILD, "hash": hash, "title": page.title, "html": page.html });
-        (hash, Compressed::new(body.to_string().as_bytes()))
+        let body = Compressed::new(body.to_string().as_bytes());
+        Drawn { hash, body, took: prepared + start.elapsed() }
     });
     work.await.map_err(|_| ApiError::internal("the page could not be rendered"))
 }

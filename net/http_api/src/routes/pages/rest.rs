@@ -12,11 +12,11 @@ use tokio::time::Instant;
 const FACTOR: u32 = 20;
 const USUAL: Duration = Duration::from_millis(100);
 const LONGEST: Duration = Duration::from_secs(5);
-/// The rest while there is credit.
+/// The rest while there is credit, unless the readers are many.
 const SHORTEST: Duration = Duration::from_millis(25);
 const CREDIT: Duration = Duration::from_secs(2);
-/// Answers compete with scheduling: at four times this rate, 500 readers slowed it by half on two busy cores.
-const PER_READER: Duration = Duration::from_millis(1);
+/// Answers compete with scheduling. Up to 500 readers get a page at the [`USUAL`] pace.
+const PER_READER: Duration = Duration::from_micros(200);
 
 /// The rest after a rendering.
 #[derive(Clone, Copy, Debug)]
@@ -37,7 +37,8 @@ impl Rest {
         let crowd = PER_READER * u32::try_from(readers).unwrap_or(u32::MAX);
         let owed = (cost * FACTOR).max(crowd).clamp(USUAL, LONGEST);
         let settled = previous.map_or(now, |previous| previous.settled.clamp(now, now + CREDIT)) + owed;
-        Rest { cost, settled, until: now + (settled - now).saturating_sub(CREDIT).max(SHORTEST) }
+        let shortest = crowd.clamp(SHORTEST, USUAL);
+        Rest { cost, settled, until: now + (settled - now).saturating_sub(CREDIT).max(shortest) }
     }
 
     /// The rest after a simulation, which is never short.
@@ -64,10 +65,13 @@ mod tests {
 
     #[test]
     fn a_few_changes_show_at_once_and_many_at_the_pace_of_the_page() {
-        for (took, readers, pace) in [(1, 1, 100), (1, 500, 500), (10, 1, 200), (1, 100_000, 5_000)] {
+        for (took, readers, pace) in
+            [(1, 1, 100), (1, 500, 100), (1, 2_500, 500), (10, 1, 200), (1, 100_000, 5_000)]
+        {
             assert_eq!(rests(&[took; 50], readers)[49], pace);
         }
-        assert_eq!(rests(&[10; 4], 500), [25; 4]);
+        assert_eq!(rests(&[10; 4], 100), [25; 4]);
+        assert_eq!(rests(&[10; 4], 500), [100; 4]);
     }
 
     #[test]

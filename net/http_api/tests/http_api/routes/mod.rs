@@ -14,6 +14,7 @@ mod large_jobs;
 mod matrix;
 mod members;
 mod operator;
+mod pages;
 mod plans;
 mod populate;
 mod quotas;

@@ -1,0 +1,62 @@
+//! Pages of the web interface: readers who wait for the next one.
+
+use std::io::Read as _;
+
+use axum::body::Body;
+use futures::FutureExt as _;
+use http_body_util::BodyExt as _;
+use serde_json::Value;
+
+use super::populate::World;
+
+const JOBS: &str = "/v1/ui/jobs?namespace=*&stale&index=1&wait=50s";
+
+fn shows(page: &Value, job: &str) -> bool {
+    page["html"].as_str().unwrap().contains(&format!("row-{job}@default"))
+}
+
+/// The address for a reader who has the present page.
+async fn next_of(world: &World) -> String {
+    format!("{JOBS}&have={}", world.get(JOBS).await.json()["hash"].as_str().unwrap())
+}
+
+async fn next_frame(body: &mut Body) -> Option<Value> {
+    let frame = body.frame().await?.unwrap().into_data().unwrap();
+    assert_eq!(frame[..4], u32::try_from(frame.len() - 4).unwrap().to_be_bytes());
+    let mut page = String::new();
+    flate2::read::GzDecoder::new(&frame[4..]).read_to_string(&mut page).unwrap();
+    Some(serde_json::from_str(&page).unwrap())
+}
+
+#[tokio::test]
+async fn readers_hear_of_a_change_after_the_one_who_watched_for_them_has_left() {
+    let world = World::empty();
+    let next = next_of(&world).await;
+    let mut readers = [(); 3].map(|()| Box::pin(world.get(&next)));
+    assert!(readers.iter_mut().all(|reader| reader.as_mut().now_or_never().is_none()));
+    let [first, second, third] = readers;
+    drop(first);
+    world.run_file("web").await;
+    let (second, third) = tokio::join!(second, third);
+    assert!(shows(&second.json(), "web") && second.text == third.text);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_page_that_keeps_changing_is_streamed_until_it_is_quiet() {
+    let world = World::empty();
+    let next = format!("{}&follow=true", next_of(&world).await);
+    // Opening the page renders it at once, so that the clock stands still until the stream waits.
+    world.run_file("web").await;
+    world.get(JOBS).await;
+    let mut body = world.open(&next).await;
+    assert!(shows(&next_frame(&mut body).await.unwrap(), "web"));
+    world.run_file("too-big").await;
+    world.get(JOBS).await;
+    assert!(shows(&next_frame(&mut body).await.unwrap(), "too-big"));
+    assert_eq!(next_frame(&mut body).await, None);
+
+    // A single change after a quiet time is an ordinary answer.
+    let next = format!("{}&follow=true", next_of(&world).await);
+    world.run_file("batch-fail").await;
+    assert!(shows(&world.get(&next).await.json(), "batch-fail"));
+}
