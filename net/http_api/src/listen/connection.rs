@@ -1,27 +1,60 @@
 //! One connection over a byte stream.
 //!
-//! Purpose: HTTP/1.1 with upgrades on any stream, the same for TCP, TLS and unix sockets.
+//! Purpose: HTTP/1.1 with upgrades on any stream, the same for TCP, TLS and unix sockets. While a page of the web interface
+//! waits for a change, its connection is parked: taken out of hyper, whose buffers are most of what it costs.
 //! Limits: heads of 64 KiB within 120 s; a client that goes away cancels its handler. A connection is closed after a
-//! request in chunks, so that no request can be smuggled past a proxy.
+//! request in chunks, so that no request can be smuggled past a proxy. Blocking queries are not parked, since thousands
+//! of them are answered at once and would all need new buffers then.
 
 use std::convert::Infallible;
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Poll, ready};
 use std::time::Duration;
 
 use axum::body::Body;
 use axum::response::Response;
-use http::{HeaderValue, Request, Uri, header};
-use hyper::body::Incoming;
+use futures::future::BoxFuture;
+use http::{HeaderValue, Method, Request, Uri, Version, header};
+use hyper::body::{Body as _, Incoming};
 use hyper::server::conn::http1;
-use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tower::{Service, ServiceExt};
 use wire::http::ListenerKind;
 
+use super::rewind::Rewind;
+
 /// Largest request head in bytes.
 const MAX_HEAD: usize = 64 << 10;
 /// How long a client may take to send it, and how long an idle connection is kept.
 const HEAD_LIMIT: Duration = Duration::from_secs(120);
+/// Stands for the request of a parked connection, so that hyper has something to send its response to.
+const STAND_IN: &[u8] = b"GET / HTTP/1.1\r\n\r\n";
+
+type Answer = BoxFuture<'static, Result<Response, Infallible>>;
+
+/// What a parked connection takes out of hyper and brings back.
+#[derive(Default)]
+struct Handover {
+    /// The answer that is being waited for, if the connection may be parked meanwhile.
+    waiting: Option<Answer>,
+    /// The response to [`STAND_IN`].
+    response: Option<Response>,
+}
+
+/// The service as hyper sees it.
+struct Requests<S> {
+    service: S,
+    via: ListenerKind,
+    handover: Arc<Mutex<Handover>>,
+}
+
+fn lock(handover: &Mutex<Handover>) -> MutexGuard<'_, Handover> {
+    handover.lock().unwrap_or_else(PoisonError::into_inner)
+}
 
 /// Serves a connection until it ends.
 pub(super) async fn serve<S, I>(io: I, service: S, via: ListenerKind)
@@ -30,31 +63,117 @@ where
     S::Future: Send,
     I: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
-    let service = service_fn(move |request: Request<Incoming>| {
-        let mut request = request.map(Body::new);
-        request.extensions_mut().insert(via.clone());
-        if request.uri().query().is_some_and(|query| query.contains("index=")) {
-            copy_head(&mut request);
-        }
-        let in_chunks = request.headers().contains_key(header::TRANSFER_ENCODING);
-        let answer = service.clone().oneshot(request);
-        async move {
-            let mut response = answer.await?;
-            if in_chunks {
-                response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
-            }
-            Ok::<_, Infallible>(response)
-        }
-    });
-    let connection = http1::Builder::new()
+    let (mut stream, handover) = (Box::new(Rewind::new(io)), Arc::<Mutex<Handover>>::default());
+    loop {
+        let requests =
+            Requests { service: service.clone(), via: via.clone(), handover: Arc::clone(&handover) };
+        let Some((parked, answer)) = Box::pin(serve_until_parked(stream, requests)).await else { return };
+        stream = parked;
+        let response = tokio::select! {
+            biased;
+            response = answer => response.ok(),
+            () = stream.closed() => return,
+        };
+        lock(&handover).response = response;
+        stream.put_back(STAND_IN);
+    }
+}
+
+/// Returns the stream with the answer that it waits for; nothing when the connection has ended.
+async fn serve_until_parked<S, I>(
+    stream: Box<Rewind<I>>,
+    requests: Requests<S>,
+) -> Option<(Box<Rewind<I>>, Answer)>
+where
+    S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + 'static,
+    S::Future: Send,
+    I: AsyncRead + AsyncWrite + Unpin + Send + 'static,
+{
+    let (handover, is_writing) = (Arc::clone(&requests.handover), Arc::clone(&stream.is_writing));
+    let mut connection = http1::Builder::new()
         .max_buf_size(MAX_HEAD)
         .timer(TokioTimer::new())
         .header_read_timeout(HEAD_LIMIT)
-        .serve_connection(TokioIo::new(io), service)
+        .serve_connection(TokioIo::new(stream), requests)
         .with_upgrades();
-    if let Err(error) = connection.await {
-        tracing::debug!(%error, "a connection has ended early");
+    let answer = poll_fn(|cx| match Pin::new(&mut connection).poll(cx) {
+        Poll::Ready(Ok(())) => Poll::Ready(None),
+        Poll::Ready(Err(error)) => {
+            tracing::debug!(%error, "a connection has ended early");
+            Poll::Ready(None)
+        }
+        // The end of an earlier response would be lost with hyper's buffers.
+        Poll::Pending if is_writing.load(Relaxed) => Poll::Pending,
+        Poll::Pending => {
+            lock(&handover).waiting.take().map_or(Poll::Pending, |answer| Poll::Ready(Some(answer)))
+        }
+    })
+    .await?;
+    let parts = connection.into_parts()?;
+    let mut stream = parts.io.into_inner();
+    stream.put_back(&parts.read_buf);
+    Some((stream, answer))
+}
+
+impl<S> hyper::service::Service<Request<Incoming>> for Requests<S>
+where
+    S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + 'static,
+    S::Future: Send,
+{
+    type Response = Response;
+    type Error = Infallible;
+    type Future = Answer;
+
+    fn call(&self, request: Request<Incoming>) -> Answer {
+        if let Some(response) = lock(&self.handover).response.take() {
+            return Box::pin(std::future::ready(Ok(response)));
+        }
+        let mut request = request.map(Body::new);
+        request.extensions_mut().insert(self.via.clone());
+        let waits = request.uri().query().is_some_and(|query| query.contains("index="));
+        if waits {
+            copy_head(&mut request);
+        }
+        let parks = waits && request.uri().path().starts_with("/v1/ui/") && is_like_stand_in(&request);
+        let in_chunks = request.headers().contains_key(header::TRANSFER_ENCODING);
+        let answer: Answer = Box::pin(self.service.clone().oneshot(request));
+        if in_chunks {
+            return Box::pin(closing(answer));
+        }
+        if !parks {
+            return answer;
+        }
+        lock(&self.handover).waiting = Some(answer);
+        Box::pin(unless_parked(Arc::clone(&self.handover)))
     }
+}
+
+/// Tells whether hyper would send the response to a request as it does that to [`STAND_IN`], and then go on alike.
+fn is_like_stand_in(request: &Request<Body>) -> bool {
+    let headers = request.headers();
+    request.method() == Method::GET
+        && request.version() == Version::HTTP_11
+        && request.body().is_end_stream()
+        && !headers.contains_key(header::UPGRADE)
+        && headers.get_all(header::CONNECTION).iter().all(|value| value == "keep-alive")
+}
+
+async fn closing(answer: Answer) -> Result<Response, Infallible> {
+    let mut response = answer.await?;
+    response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
+    Ok(response)
+}
+
+/// Waits for the answer where it can be taken away.
+async fn unless_parked(handover: Arc<Mutex<Handover>>) -> Result<Response, Infallible> {
+    poll_fn(|cx| {
+        let mut held = lock(&handover);
+        let Some(answer) = held.waiting.as_mut() else { return Poll::Pending };
+        let response = ready!(answer.as_mut().poll(cx));
+        held.waiting = None;
+        Poll::Ready(response)
+    })
+    .await
 }
 
 /// Gives a request that may wait for long its own copy of its head. As it comes, the head points into the connection's read
@@ -73,8 +192,75 @@ fn copy_head(request: &mut Request<Body>) {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
+    use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
+    use tokio::sync::{mpsc, oneshot};
 
     use super::*;
+
+    const PAGE: &str = "GET /v1/ui/jobs?index=1 HTTP/1.1\r\nconnection: keep-alive\r\n\r\n";
+    const LAST: &str = "GET /last HTTP/1.1\r\nconnection: close\r\n\r\n";
+
+    /// A connection through a narrow pipe; each request comes out with its path and the place for its response's body.
+    fn connect() -> (DuplexStream, mpsc::UnboundedReceiver<(String, oneshot::Sender<String>)>) {
+        let ((client, server), (requests, received)) = (tokio::io::duplex(1_024), mpsc::unbounded_channel());
+        let service = tower::service_fn(move |request: Request<Body>| {
+            let (sender, body) = oneshot::channel::<String>();
+            requests.send((request.uri().path().to_owned(), sender)).unwrap();
+            async move { Ok::<_, Infallible>(Response::new(Body::from(body.await.unwrap()))) }
+        });
+        tokio::spawn(serve(server, service, ListenerKind::Unix));
+        (client, received)
+    }
+
+    #[tokio::test]
+    async fn parking_loses_neither_the_response_before_nor_the_request_after() {
+        for first in ["short".to_owned(), "long".repeat(2_000)] {
+            let (mut client, mut requests) = connect();
+            client
+                .write_all(format!("GET /first HTTP/1.1\r\n\r\n{PAGE}{PAGE}{LAST}").as_bytes())
+                .await
+                .unwrap();
+            let expected =
+                [("/first", &*first), ("/v1/ui/jobs", "one"), ("/v1/ui/jobs", "two"), ("/last", "three")];
+            let answering = async {
+                for (path, body) in expected {
+                    let (asked, sender) = requests.recv().await.unwrap();
+                    assert_eq!(asked, path);
+                    sender.send(body.to_owned()).unwrap();
+                }
+            };
+            let mut all = String::new();
+            let ((), read) = tokio::join!(answering, client.read_to_string(&mut all));
+            read.unwrap();
+            let responses = all.split("HTTP/1.1 200 OK").skip(1);
+            let bodies: Vec<&str> = responses.map(|one| one.split_once("\r\n\r\n").unwrap().1).collect();
+            assert_eq!(bodies, expected.map(|(_, body)| body));
+        }
+    }
+
+    #[tokio::test]
+    async fn a_parked_request_ends_with_its_client_and_not_with_what_that_sends() {
+        let (mut client, mut requests) = connect();
+        client.write_all(PAGE.as_bytes()).await.unwrap();
+        let (_, sender) = requests.recv().await.unwrap();
+        client.write_all(PAGE.as_bytes()).await.unwrap();
+        tokio::task::yield_now().await;
+        sender.send(String::new()).unwrap();
+        let (path, mut sender) = requests.recv().await.unwrap();
+        assert_eq!(path, "/v1/ui/jobs");
+        drop(client);
+        sender.closed().await;
+    }
+
+    #[tokio::test]
+    async fn a_page_that_waits_gives_up_its_place_in_hyper() {
+        let (mut client, server) = tokio::io::duplex(1_024);
+        client.write_all(PAGE.as_bytes()).await.unwrap();
+        let service =
+            tower::service_fn(|_: Request<Body>| std::future::pending::<Result<Response, Infallible>>());
+        let requests = Requests { service, via: ListenerKind::Unix, handover: Arc::default() };
+        assert!(serve_until_parked(Box::new(Rewind::new(server)), requests).await.is_some());
+    }
 
     #[test]
     fn a_copied_head_is_the_same_and_lets_go_of_the_read_buffer() {

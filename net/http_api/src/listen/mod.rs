@@ -7,6 +7,7 @@
 
 mod connection;
 mod quic;
+mod rewind;
 mod task;
 mod tcp;
 mod tls;

@@ -1,0 +1,82 @@
+//! A byte stream that takes back what was read from it, and tells whether all that was written has been flushed.
+//!
+//! Purpose: lets one HTTP connection end and another go on with the same stream.
+
+use std::io::{IoSlice, Result};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::task::{Context, Poll, ready};
+
+use bytes::Bytes;
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf};
+
+pub(super) struct Rewind<I> {
+    io: I,
+    /// Is read before anything else.
+    unread: Bytes,
+    /// Whether a write was tried since the last complete flush.
+    pub(super) is_writing: Arc<AtomicBool>,
+}
+
+impl<I: AsyncRead + Unpin> Rewind<I> {
+    pub(super) fn new(io: I) -> Self {
+        Self { io, unread: Bytes::new(), is_writing: Arc::default() }
+    }
+
+    /// Has a copy of these bytes read next.
+    pub(super) fn put_back(&mut self, bytes: &[u8]) {
+        self.unread = Bytes::from([bytes, &self.unread[..]].concat());
+    }
+
+    /// Completes when the other side has gone; never once it has sent more, which is kept.
+    pub(super) async fn closed(&mut self) {
+        let mut next = [0_u8];
+        if self.unread.is_empty() {
+            let Ok(1) = self.io.read(&mut next).await else { return };
+            self.put_back(&next);
+        }
+        std::future::pending::<()>().await;
+    }
+}
+
+impl<I: AsyncRead + Unpin> AsyncRead for Rewind<I> {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, into: &mut ReadBuf<'_>) -> Poll<Result<()>> {
+        if self.unread.is_empty() {
+            return Pin::new(&mut self.io).poll_read(cx, into);
+        }
+        let count = self.unread.len().min(into.remaining());
+        into.put_slice(&self.unread.split_to(count));
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl<I: AsyncWrite + Unpin> AsyncWrite for Rewind<I> {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<Result<usize>> {
+        self.is_writing.store(true, Relaxed);
+        Pin::new(&mut self.io).poll_write(cx, bytes)
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        parts: &[IoSlice<'_>],
+    ) -> Poll<Result<usize>> {
+        self.is_writing.store(true, Relaxed);
+        Pin::new(&mut self.io).poll_write_vectored(cx, parts)
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        self.io.is_write_vectored()
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Result<()>> {
+        ready!(Pin::new(&mut self.io).poll_flush(cx))?;
+        self.is_writing.store(false, Relaxed);
+        Poll::Ready(Ok(()))
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Result<()>> {
+        Pin::new(&mut self.io).poll_shutdown(cx)
+    }
+}
