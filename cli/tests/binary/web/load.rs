@@ -1,17 +1,13 @@
 //! Sizes and costs: of the first page, of large clusters, and of many readers.
 
-use std::io::Read as _;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
 use super::browser::Browser;
-use super::site::{Site, client, register_mock, text};
+use super::crowd::{self, Followers, Sighting};
+use super::site::{Site, register_mock, text};
 use super::{figure, is_full};
-use crate::cluster::SETTLE;
-use crate::process::eventually;
 
 /// Opens a page, and returns the milliseconds from the start of the navigation until it was painted.
 fn paint_time(browser: &Browser, path: &str) -> f64 {
@@ -79,8 +75,12 @@ pub(super) fn first_page() {
 
 pub(super) fn many_jobs() {
     let (site, jobs) = (Site::dev("-servers 1 -clients 0"), if is_full() { 187_000 } else { 1_200 });
-    site.register_many("job", jobs, 0);
+    let start = Instant::now();
+    crowd::register(&site, jobs, 0, Duration::ZERO);
+    // Counting evaluations takes long enough to hold up the scheduler, so the last one is waited for first.
+    site.await_value(&format!("/v1/job/job-{:06}/evaluations", jobs - 1), "/0/Status", "complete");
     site.await_scheduler();
+    println!("    {jobs} jobs registered and evaluated in {:.1?}", start.elapsed());
     let browser = Browser::start(site.address());
     browser.open("servers");
     figure(&format!("list of {jobs} jobs, ms"), paint_time(&browser, "jobs"), 500.0);
@@ -140,57 +140,6 @@ pub(super) fn many_nodes() {
     browser.assert_clean(&[]);
 }
 
-/// Readers that follow the list of jobs as the script does, until this is dropped.
-struct Followers {
-    stop: Arc<AtomicBool>,
-    pages: Arc<AtomicUsize>,
-}
-
-impl Followers {
-    fn start(site: &Site, count: usize) -> Self {
-        let followers = Self { stop: Arc::default(), pages: Arc::default() };
-        for _ in 0..count {
-            let url = format!(
-                "{}/v1/ui/jobs?namespace=*&sort=-submitted&stale&index=1&wait=50s&have=",
-                site.address()
-            );
-            let (stop, pages) = (Arc::clone(&followers.stop), Arc::clone(&followers.pages));
-            std::thread::spawn(move || {
-                let (client, mut have) = (client(), String::new());
-                while let Some(hash) =
-                    next_hash(&client, &format!("{url}{have}")).filter(|_| !stop.load(Relaxed))
-                {
-                    have = hash;
-                    pages.fetch_add(1, Relaxed);
-                }
-            });
-        }
-        followers.await_pages(count);
-        followers
-    }
-
-    fn await_pages(&self, count: usize) {
-        eventually(SETTLE, || (self.pages.load(Relaxed) >= count).then_some(()));
-    }
-}
-
-impl Drop for Followers {
-    fn drop(&mut self) {
-        self.stop.store(true, Relaxed);
-    }
-}
-
-/// Unpacks only the start of a page: the readers share the machine with the server that is measured.
-fn next_hash(client: &ureq::Agent, url: &str) -> Option<String> {
-    let body =
-        client.get(url).header("Accept-Encoding", "gzip").call().ok()?.body_mut().read_to_vec().ok()?;
-    let mut start = String::new();
-    if flate2::read::GzDecoder::new(&*body).take(60).read_to_string(&mut start).is_err() {
-        start = String::from_utf8(body).ok()?;
-    }
-    Some(start.split_once("\"hash\":\"")?.1[..16].to_owned())
-}
-
 /// Processor seconds and resident KiB of the cluster.
 fn usage(site: &Site) -> (f64, f64) {
     let stat = std::fs::read_to_string(format!("/proc/{}/stat", site.cluster.process.pid())).unwrap();
@@ -200,27 +149,54 @@ fn usage(site: &Site) -> (f64, f64) {
     ((field(14) + field(15)) / 100.0, field(24) * 4.0)
 }
 
-/// Registers jobs at 1,000 a second.
-fn register_steadily(address: &str, prefix: &str, jobs: u64) {
-    let start = Instant::now();
-    std::thread::scope(|scope| {
-        for first in 0..16 {
-            scope.spawn(move || {
-                for at in (first..jobs).step_by(16) {
-                    std::thread::sleep(Duration::from_millis(at).saturating_sub(start.elapsed()));
-                    register_mock(address, "", &format!("{prefix}-{at}"), 1);
-                }
-            });
-        }
-    });
+/// Registers jobs of one allocation at 1,000 a second and waits until they run. Returns when they were confirmed.
+fn place(site: &Site, jobs: usize) -> Vec<f64> {
+    let confirmed = crowd::register(site, jobs, 1, Duration::from_millis(1));
+    // Several schedulers work at once, so the last job need not be the last to run.
+    for at in jobs - 32..jobs {
+        site.await_value(&format!("/v1/job/job-{at:06}/summary"), "/Summary/g/Running", 1);
+    }
+    confirmed
 }
 
-/// Returns the seconds until jobs are registered and placed, and the resident KiB of the cluster afterwards.
-fn place(site: &Site, jobs: u64) -> (f64, f64) {
-    let start = Instant::now();
-    register_steadily(site.address(), "job", jobs);
-    site.await_value(&format!("/v1/job/job-{}/summary", jobs - 1), "/Summary/g/Running", 1);
-    (start.elapsed().as_secs_f64(), usage(site).1)
+fn percentile(mut values: Vec<f64>, percent: usize) -> f64 {
+    values.sort_by(f64::total_cmp);
+    values[(values.len() * percent).div_ceil(100) - 1]
+}
+
+/// The 95th percentile of the milliseconds from the confirmation of a job until a reader's list counts it, over all readers
+/// and every tenth job. `earlier` jobs were there before.
+fn usual_delay(confirmed: &[f64], earlier: usize, readers: &[Vec<Sighting>]) -> f64 {
+    let mut delays = Vec::new();
+    for seen in readers {
+        for (at, time) in confirmed.iter().enumerate().step_by(10) {
+            delays.push(seen[seen.partition_point(|(_, jobs)| *jobs <= earlier + at)].0 - time);
+        }
+    }
+    percentile(delays, 95)
+}
+
+/// What placing jobs on a new cluster took.
+struct Round {
+    seconds: f64,
+    processor: f64,
+    /// Resident KiB at the end.
+    memory: f64,
+    /// See [`usual_delay`]; 0 without readers.
+    delay: f64,
+}
+
+fn round(site: &Site, jobs: usize, readers: usize) -> Round {
+    let followers = (readers > 0).then(|| Followers::start(site, readers));
+    let (start, before) = (Instant::now(), usage(site).0);
+    let confirmed = place(site, jobs);
+    let (seconds, (after, memory)) = (start.elapsed().as_secs_f64(), usage(site));
+    let delay = followers.map_or(0.0, |followers| usual_delay(&confirmed, 0, &followers.await_jobs(jobs)));
+    let (rate, processor) = (jobs as f64 / seconds, after - before);
+    println!(
+        "    {readers} readers: {jobs} jobs placed at {rate:.0} a second, in {processor:.2} s of processor"
+    );
+    Round { seconds, processor, memory, delay }
 }
 
 /// Milliseconds from the answer to a registration until its row is in the page.
@@ -230,52 +206,64 @@ fn delay(site: &Site, browser: &Browser, id: &str) -> f64 {
         "new MutationObserver(() => {watch}).observe($('main'), {{ childList: true, subtree: true }})"
     ));
     register_mock(site.address(), "", id, 0);
-    let committed = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs_f64() * 1e3;
+    let committed = crowd::clock();
     Value::as_f64(&browser.until(&format!("window['{id}']"))).unwrap() - committed
 }
 
-/// The 95th percentile of [`delay`], over as many jobs as `goes_on` wants after the first.
-fn usual_delay(site: &Site, browser: &Browser, prefix: &str, goes_on: impl Fn(usize) -> bool) -> f64 {
-    let numbers = (0..).take_while(|at| *at == 0 || goes_on(*at));
-    let mut delays: Vec<f64> = numbers.map(|at| delay(site, browser, &format!("{prefix}{at}"))).collect();
-    delays.sort_by(f64::total_cmp);
-    delays[(delays.len() * 95).div_ceil(100) - 1]
-}
+/// Notes when the list of jobs changes, with the number of jobs in it.
+const NOTE_SIGHTINGS: &str = "(window.seen = [], new MutationObserver(() => \
+    seen.push([Date.now(), Number($('#statuses a').textContent.slice(4))])) \
+    .observe($('main'), { childList: true, characterData: true, subtree: true }))";
 
 pub(super) fn followers() {
-    let (count, jobs, nodes, probes) = if is_full() { (500, 5_000, 1_000, 20) } else { (25, 200, 50, 3) };
+    let (count, jobs, nodes, rounds) = if is_full() { (500, 5_000, 1_000, 3) } else { (25, 200, 50, 1) };
     let cluster = || Site::dev(&format!("-servers 1 -clients 0 -sim-nodes {nodes}"));
-    let (alone, memory_alone) = place(&cluster(), jobs);
+    let (mut alone, mut followed) = (Vec::new(), Vec::new());
+    for _ in 0..rounds {
+        alone.push(round(&cluster(), jobs, 0));
+        followed.push(round(&cluster(), jobs, count));
+    }
+    // Goals are checked when a cluster is dropped, so this one is there before the first figure.
     let site = cluster();
-    let (_first, browser) = (Followers::start(&site, count / 5), Browser::start(site.address()));
-    browser.open("jobs");
-    let calm = usual_delay(&site, &browser, "probe", |at| at < probes);
-    figure(&format!("commit to visible with {} pages, 95th percentile, ms", count / 5), calm, 150.0);
-    browser.visit("about:blank");
+    let medians =
+        |of: fn(&Round) -> f64| [&alone, &followed].map(|all| percentile(all.iter().map(of).collect(), 50));
+    let [without, with] = medians(|round| round.processor);
+    println!("    readers add {:.1} % to the processor time of the cluster", (with / without - 1.0) * 100.0);
+    let [without, with] = medians(|round| round.seconds);
+    println!(
+        "    of 1,000 jobs a second, {:.0} are placed without readers, {:.0} with",
+        jobs as f64 / without,
+        jobs as f64 / with
+    );
+    figure("placement slowed by readers, %", (with / without - 1.0) * 100.0, 5.0);
+    let [without, with] = medians(|round| round.memory);
+    figure("memory for each page during placement, KiB", (with - without) / count as f64, 32.0);
+    figure("commit to readers during placement, 95th percentile, ms", medians(|round| round.delay)[1], 150.0);
+    with_a_browser(&site, count, jobs);
+}
 
-    let (quiet, before, added) = (idle_load(&site), usage(&site).1, count - count / 5);
-    let more = Followers::start(&site, added);
-    figure("1,000 idle pages, % of a core", (idle_load(&site) - quiet) * 1e3 / added as f64, 5.0);
-    figure("memory for each idle page, KiB", (usage(&site).1 - before) / added as f64, 32.0);
-    let (followed, memory) = place(&site, jobs);
-    let pages = (more.pages.load(Relaxed) - added).max(1);
-    more.await_pages(2 * added);
-    println!("    {jobs} jobs placed in {alone:.2} s without readers, {followed:.2} s with {count}");
-    figure("placement slowed by readers, %", (followed / alone - 1.0) * 100.0, 5.0);
-    figure("memory for each page during placement, KiB", (memory - memory_alone) / count as f64, 32.0);
+/// A calm cluster, and then a round of its own, since the browser takes processor time from the placement.
+fn with_a_browser(site: &Site, count: usize, jobs: usize) {
+    let probes = if is_full() { 20 } else { 3 };
+    let (_first, browser) = (Followers::start(site, count / 5), Browser::start(site.address()));
+    browser.open("jobs?sort=-submitted");
+    let calm = (0..probes).map(|at| delay(site, &browser, &format!("probe{at}"))).collect();
     figure(
-        "between updates of the page that all follow, ms",
-        followed * 1e3 * added as f64 / pages as f64,
+        &format!("commit to visible with {} pages, 95th percentile, ms", count / 5),
+        percentile(calm, 95),
         150.0,
     );
 
-    // In a round of its own, since the browser takes processor time from the placement.
-    browser.open("jobs?q=busy");
-    let address = site.address();
-    let busy = std::thread::scope(|scope| {
-        let load = scope.spawn(|| register_steadily(address, "more", jobs));
-        usual_delay(&site, &browser, "busy", |at| at < 40 && !load.is_finished())
-    });
+    let (quiet, before, added) = (idle_load(site), usage(site).1, count - count / 5);
+    let _more = Followers::start(site, added);
+    figure("1,000 idle pages, % of a core", (idle_load(site) - quiet) * 1e3 / added as f64, 5.0);
+    figure("memory for each idle page, KiB", (usage(site).1 - before) / added as f64, 32.0);
+
+    browser.eval(NOTE_SIGHTINGS);
+    let confirmed = place(site, jobs);
+    browser.see(&format!("All {}", probes + jobs));
+    let seen: Vec<Sighting> = serde_json::from_value(browser.eval("seen")).unwrap();
+    let busy = usual_delay(&confirmed, probes, &[seen]);
     figure("commit to visible during placement, 95th percentile, ms", busy, 150.0);
     browser.assert_clean(&[]);
 }

@@ -9,6 +9,7 @@ mod access;
 mod browser;
 mod changes;
 mod chromium;
+mod crowd;
 mod keyboard;
 mod layout;
 mod live;

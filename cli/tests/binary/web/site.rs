@@ -14,7 +14,7 @@ use crate::work_dir::WorkDir;
 static HTTP: LazyLock<ureq::Agent> = LazyLock::new(client);
 
 /// An HTTP client with connections of its own.
-pub(super) fn client() -> ureq::Agent {
+fn client() -> ureq::Agent {
     let config = ureq::Agent::config_builder().proxy(None).http_status_as_error(false);
     let config = config.max_idle_connections(64).max_idle_connections_per_host(64);
     config.timeout_global(Some(Duration::from_secs(120))).build().into()
@@ -75,13 +75,18 @@ pub(super) fn parameterized() -> String {
     job("report", script, "", "dispatch_payload {\n file = \"input\"\n}").replace(UPDATE, head)
 }
 
-/// Registers a job whose tasks are simulated.
-pub(super) fn register_mock(address: &str, token: &str, id: &str, count: usize) {
+/// The request for a job whose tasks are simulated.
+pub(super) fn mock_job(id: &str, count: usize) -> Value {
     let task = json!({
         "Name": "t", "Driver": "mock_driver", "Config": { "run_for": "2h" }, "Resources": { "CPU": 100, "MemoryMB": 64 },
     });
     let group = json!({ "Name": "g", "Count": count, "Tasks": [task], "Update": { "MaxParallel": 0 } });
-    let body = json!({ "Job": { "ID": id, "TaskGroups": [group] } });
+    json!({ "Job": { "ID": id, "TaskGroups": [group] } })
+}
+
+/// Registers such a job.
+pub(super) fn register_mock(address: &str, token: &str, id: &str, count: usize) {
+    let body = mock_job(id, count);
     // An overloaded server asks its callers to try again.
     eventually(SETTLE, || http("POST", &format!("{address}/v1/jobs"), token, &body).ok());
 }

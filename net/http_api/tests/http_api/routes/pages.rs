@@ -58,5 +58,6 @@ async fn a_page_that_keeps_changing_is_streamed_until_it_is_quiet() {
     // A single change after a quiet time is an ordinary answer.
     let next = format!("{}&follow=true", next_of(&world).await);
     world.run_file("batch-fail").await;
+    world.get(JOBS).await;
     assert!(shows(&world.get(&next).await.json(), "batch-fail"));
 }
