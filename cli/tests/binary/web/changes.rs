@@ -120,7 +120,9 @@ pub(super) fn release() {
     await_release(&site, &browser, 1, "running");
     let failing = text(&site.get("/v1/job/web/deployment")["ID"]);
     browser.screenshots("release");
-    browser.confirm("Go back to version 0");
+    browser.click("Go back to version 0");
+    browser.until("/MinHealthyTime: +\"1m0?s?\" => \"100ms\"/.test($('dialog[open] .diff').textContent)");
+    browser.submit();
     await_release(&site, &browser, 2, "successful");
     site.await_value(&format!("/v1/deployment/{failing}"), "/Status", "cancelled");
 

@@ -54,6 +54,11 @@ impl Action {
         Self { preview: allowed.then(|| format!("/v1/ui/whatif?{query}")), ..self }
     }
 
+    /// Shows the excerpt of another page in the dialog. It is fetched when the dialog opens.
+    pub(crate) fn excerpt(self, page: String) -> Self {
+        Self { preview: Some(page), ..self }
+    }
+
     /// Opens a page after the call has succeeded.
     pub(crate) fn then(self, page: impl Into<String>) -> Self {
         Self { then: Some(page.into()), ..self }
@@ -89,7 +94,7 @@ impl Action {
                 @if let Some(question) = &self.confirm { h2 { (self.label) } p { (question) } }
                 (self.fields)
                 @if self.command.is_some() { pre .source.command tabindex="0" {} }
-                @if let Some(source) = &self.preview { div data-preview=(source) { p .muted { "Simulating …" } } }
+                @if let Some(source) = &self.preview { div data-preview=(source) { p .muted { "Loading …" } } }
                 p .error role="alert" {}
                 div .buttons {
                     @if self.confirm.is_some() { output {} button type="button" data-click="close" { "Cancel" } }

@@ -98,9 +98,11 @@ pub(super) fn scale(reader: &Reader<'_>, job: &Job, group: &TaskGroup) -> Option
     (reader.may_change("scale-job", &job.namespace) && !job.stop && !job.kind().is_system()).then_some(action)
 }
 
-/// Runs an earlier version again.
+/// Runs an earlier version again, after showing what that changes.
 pub(super) fn revert(key: &JobKey, version: u64) -> Action {
+    let (id, namespace) = (encode(&key.id), encode(&key.namespace));
     Action::post(&format!("Go back to version {version}"), job_api(key, "/revert"))
         .body(json!({ "JobID": &*key.id, "JobVersion": version }))
         .confirm(format!("Run version {version} of job {:?} again?", key.id))
+        .excerpt(format!("/v1/ui/job/{id}?namespace={namespace}&view=versions&back={version}"))
 }

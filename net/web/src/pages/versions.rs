@@ -19,7 +19,17 @@ pub(super) fn versions(state: &State, reader: &Reader<'_>, question: &Question, 
     let mut all: Vec<&Arc<Job>> = state.job_versions(key).collect();
     all.sort_by_key(|job| std::cmp::Reverse(job.version));
     let newest = all.first().map_or(0, |job| job.version);
-    let base = all.iter().find(|job| job.version.to_string() == question.text("against"));
+    let named = |name: &str| all.iter().find(|job| job.version.to_string() == question.text(name));
+    // The dialog of a revert asks for what it would change.
+    if let Some((current, wanted)) = all.first().zip(named("back")) {
+        return html! {
+            div .excerpt {
+                p .muted { "Changes from the current version " (current.version) ":" }
+                (difference(current, wanted))
+            }
+        };
+    }
+    let base = named("against");
     html! {
         @if all.len() > 1 {
             form #filter .filter data-input="filter" { select name="against" aria-label="Compare with" {
