@@ -54,6 +54,14 @@ fn selector(text: &str) -> Value {
     selector
 }
 
+/// The name of the client that an id means, if a selector would find only that client by it; otherwise the text itself.
+fn readable<'a>(state: &'a State, text: &'a str) -> &'a str {
+    let Some(node) = text.parse::<NodeId>().ok().and_then(|id| state.node(id)) else { return text };
+    let is_term = !node.name.is_empty() && !node.name.contains([',', ' ', '=']);
+    let is_unique = state.nodes().filter(|other| other.name == node.name).count() == 1;
+    if is_term && is_unique { &node.name } else { text }
+}
+
 /// The form, and the answer to its [`hypothesis`] or the reason why there is none. `drained` are the clients of a drain.
 #[must_use]
 pub fn what_if(
@@ -64,7 +72,7 @@ pub fn what_if(
     drained: &[NodeId],
 ) -> Page {
     let kind = kind(question);
-    let text = |label: &str, name: &str| field::required(label, name, question.text(name));
+    let text = |label: &str, name: &str| field::required(label, name, readable(state, question.text(name)));
     let count = field::count("Count", "count", question.text("count").parse().unwrap_or(1));
     let kinds = KINDS.map(|(one, name)| (format!("?ask={one}"), name, one == kind));
     let run =

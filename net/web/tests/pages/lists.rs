@@ -84,3 +84,15 @@ fn a_job_that_waits_for_room_leads_to_the_map_of_reasons() {
     let map = text(&read(&|_| true, |reader| web::topology(&state, reader, &question, None)));
     assert!(map.contains("render does not run on any client."), "{map}");
 }
+
+#[test]
+fn a_simulation_names_a_client_unless_another_has_the_same_name() {
+    let id = node().id.to_string();
+    let page = |state: &State| {
+        read(&|_| true, |reader| web::what_if(state, reader, &ask(&[("drain", &id)]), None, &[])).html
+    };
+    assert!(page(&fleet(2)).contains("value=\"node-1\""));
+    let twin = Node { name: node().name, ..testkit::node(2) };
+    let twins = Builder::new().now(NOW).index(9).nodes([node(), twin]).build();
+    assert!(page(&twins).contains(&format!("value=\"{id}\"")));
+}
