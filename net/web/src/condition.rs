@@ -77,9 +77,9 @@ pub(crate) fn condition_of(state: &State, work: JobWork<'_>, now: Timestamp) -> 
         return (Mark::Wait, "waiting for room");
     }
     match work.latest_deployment() {
-        Some(one) if one.status.is_active() => return (Mark::Busy, "releasing"),
+        Some(one) if one.status.is_active() => return (Mark::Busy, "deploying"),
         Some(one) if one.status == DeploymentStatus::Failed && one.job_version == job.version => {
-            return (Mark::Bad, "release failed");
+            return (Mark::Bad, "deployment failed");
         }
         Some(_) | None => {}
     }
@@ -148,12 +148,12 @@ pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> 
     match mark {
         Mark::Bad => {
             let mut failing = state.allocs_of_job(&key).filter(|alloc| fails(job, alloc, now));
-            let release = || {
+            let deployment = || {
                 let failed =
                     state.latest_deployment(&key).filter(|one| one.status == DeploymentStatus::Failed)?;
                 Some(format!("version {}: {}{}", failed.job_version, failed.description, and_held()))
             };
-            failing.find_map(|alloc| trouble(alloc)).or_else(release).or_else(held)
+            failing.find_map(|alloc| trouble(alloc)).or_else(deployment).or_else(held)
         }
         Mark::Wait => why::of_job(state, &key),
         Mark::Busy => {
@@ -164,10 +164,10 @@ pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> 
             let (healthy, total) = deployment.groups.values().fold((0, 0), |(healthy, total), group| {
                 (healthy + group.healthy, total + group.desired_total)
             });
-            let waits = if deployment.requires_promotion() { ", canaries wait to be promoted" } else { "" };
+            let waits = if deployment.requires_promotion() { ", canaries await promotion" } else { "" };
             Some(format!("version {}: {healthy} of {total} healthy{waits}{held}", deployment.job_version))
         }
-        Mark::Lost => Some("a client does not answer".to_owned()),
+        Mark::Lost => Some("a client is not responding".to_owned()),
         Mark::Ok | Mark::Done => None,
     }
 }
@@ -245,7 +245,7 @@ fn last_failure(task: &TaskState) -> Option<String> {
         } else if matches!(kind, TaskEventKind::Killing { .. } | TaskEventKind::Started) {
             requested = *kind != TaskEventKind::Started;
         } else if matches!(kind, TaskEventKind::Restarting { .. }) && !requested {
-            last = last.or_else(|| Some("exited with 0".to_owned()));
+            last = last.or_else(|| Some("exited with code 0".to_owned()));
         } else if matches!(kind, TaskEventKind::AllocUnhealthy { .. }) {
             // It follows from an earlier failure, which says more.
             last = last.or_else(|| failure(kind));
@@ -262,9 +262,9 @@ fn failure(kind: &TaskEventKind) -> Option<String> {
         TaskEventKind::Terminated { oom_killed: true, .. } => Some("ran out of memory".to_owned()),
         TaskEventKind::Terminated { exit_code: 0, signal: 0, .. } => None,
         TaskEventKind::Terminated { signal, .. } if *signal != 0 => {
-            Some(format!("was ended by signal {signal}"))
+            Some(format!("was killed by signal {signal}"))
         }
-        TaskEventKind::Terminated { exit_code, .. } => Some(format!("exited with {exit_code}")),
+        TaskEventKind::Terminated { exit_code, .. } => Some(format!("exited with code {exit_code}")),
         TaskEventKind::SetupFailure { message }
         | TaskEventKind::DriverFailure { message }
         | TaskEventKind::RestoreFailure { message }

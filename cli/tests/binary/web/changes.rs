@@ -83,7 +83,7 @@ pub(super) fn drain() {
 fn await_release(site: &Site, browser: &Browser, version: u64, status: &str) {
     site.await_value("/v1/job/web/deployment", "/JobVersion", version);
     let id = text(&site.await_value("/v1/job/web/deployment", "/Status", status)["ID"]);
-    browser.until(&format!("/version {version}.*{status}/s.test($('#release .title').innerText)"));
+    browser.until(&format!("/version {version}.*{status}/s.test($('#deployment .title').innerText)"));
     eventually(SETTLE, || {
         let printed: Value =
             serde_json::from_str(&site.cli(&format!("deployment status -json {id}"))).unwrap();
@@ -95,7 +95,7 @@ fn await_release(site: &Site, browser: &Browser, version: u64, status: &str) {
         let promoted = if group["Promoted"] == true { ", promoted" } else { "" };
         let canaries =
             if *wanted == 0 { "–".to_owned() } else { format!("{started} of {wanted}{promoted}") };
-        let shown = browser.eval("$$('#release td').slice(1, 5).map((cell) => cell.textContent).join()");
+        let shown = browser.eval("$$('#deployment td').slice(1, 5).map((cell) => cell.textContent).join()");
         (shown == format!("{healthy} of {desired},{placed},{unhealthy},{canaries}")).then_some(())
     });
 }
@@ -113,7 +113,7 @@ pub(super) fn release() {
     let retrying = group("1m").replace(NO_RETRIES, "restart {\n attempts = 2\n delay = \"5m\"\n}");
     site.run(&job("web", &format!("echo last words; {CRASHING}"), &retrying, ""));
     timed("failure shown", 2_000.0, || {
-        browser.see("exited with 3");
+        browser.see("exited with code 3");
         browser.until("$('.tail').textContent.endsWith('address already in use')");
     });
     browser.see("── stdout\nlast words");
@@ -139,7 +139,7 @@ pub(super) fn release() {
     await_release(&site, &browser, 4, "running");
     browser.confirm("Fail");
     await_release(&site, &browser, 4, "failed");
-    browser.see("release failed");
+    browser.see("deployment failed");
 
     browser.click("Versions");
     browser.see(r#""exec sleep 900" => "exec sleep 901""#);
@@ -152,7 +152,7 @@ pub(super) fn release() {
     site.run(&job("web", CRASHING, &group("1m"), ""));
     browser.click("Deployments");
     await_release(&site, &browser, 5, "failed");
-    browser.see("exited with 3");
+    browser.see("exited with code 3");
     browser.see("Go back to version 3");
     browser.assert_clean(&[]);
 }

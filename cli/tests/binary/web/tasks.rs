@@ -90,7 +90,7 @@ pub(super) fn client_data() {
     // A release that waits for a check names it.
     site.run(&job("stuck", TICKING, &CHECKED.replace("task_states", "checks"), ""));
     browser.open("jobs/stuck");
-    browser.until("$('#release #checks').innerText.includes('failure')");
+    browser.until("$('#deployment #checks').innerText.includes('failure')");
     browser.assert_clean(&[]);
 }
 

@@ -12,7 +12,7 @@ pub(crate) enum Mark {
     Wait,
     /// Nobody hears of it.
     Lost,
-    /// It changes: starts, is released, is drained.
+    /// It changes: starts, is deployed, is drained.
     Busy,
     /// It is as it should be.
     Ok,

@@ -1,4 +1,4 @@
-//! Activity: recent changes of jobs, releases, allocations and clients, read from the records that the state still has.
+//! Activity: recent changes of jobs, deployments, allocations and clients, read from the records that the state still has.
 //!
 //! Limits: the newest [`MAX_CHANGES`]. Failures of one job within a minute are one row.
 
@@ -20,7 +20,7 @@ const MINUTE: i64 = 60_000_000_000;
 
 enum Change<'a> {
     Version(&'a Job),
-    Release(&'a Deployment),
+    Deployment(&'a Deployment),
     /// One of the allocations, and how many there are.
     Failures(&'a Alloc, u64),
     Client(&'a Node, &'a NodeEvent),
@@ -80,8 +80,8 @@ fn newest(state: &State, reader: &Reader<'_>, limit: usize) -> Vec<Row> {
             changes.extend(state.job_versions(&job.key()).map(|job| (submitted(job), Change::Version(job))));
         }
     }
-    let releases = state.deployments().filter(|one| reader.shows_jobs(&one.job.namespace));
-    changes.extend(releases.map(|one| (one.modify_time, Change::Release(one))));
+    let deployments = state.deployments().filter(|one| reader.shows_jobs(&one.job.namespace));
+    changes.extend(deployments.map(|one| (one.modify_time, Change::Deployment(one))));
     let mut failures = BTreeMap::new();
     for alloc in state
         .allocs()
@@ -114,10 +114,10 @@ fn describe(state: &State, reader: &Reader<'_>, time: Timestamp, change: &Change
             let text = if job.stop { "Stopped".to_owned() } else { registered };
             row("job", Mark::Done, &job.id, job_path(&job.key()) + "/versions", text)
         }
-        Change::Release(one) => {
+        Change::Deployment(one) => {
             let page = format!("{}/deployments?id={}", job_path(&one.job), one.id);
             row(
-                "release",
+                "deployment",
                 of_deployment(one).0,
                 &one.job.id,
                 page,

@@ -57,7 +57,7 @@ pub(super) fn card(state: &State, reader: &Reader<'_>, one: &Deployment, is_curr
     let (mark, word) = of_deployment(one);
     let allocs = newest_first(state.allocs_of_job(&one.job));
     let failed = allocs.iter().filter(|alloc| alloc.deployment == one.id && health(alloc).0 == Mark::Bad);
-    // A release that hangs on a health check shows no failure until its deadline, and then none that names the check.
+    // A deployment that hangs on a health check shows no failure until its deadline, and then none that names the check.
     let unproven = allocs.iter().find(|alloc| {
         let runs =
             alloc.deployment == one.id && alloc.client == ClientStatus::Running && !alloc.is_terminal();
@@ -68,9 +68,9 @@ pub(super) fn card(state: &State, reader: &Reader<'_>, one: &Deployment, is_curr
         .is_some_and(|summary| summary.groups.values().any(|group| group.queued > 0));
     let heads = ["Group", "Healthy", "#Placed", "#Unhealthy", "Canaries", "Old", "New", "Progress deadline"];
     html! {
-        section #release class={ "card " (mark.name()) } {
+        section #deployment class={ "card " (mark.name()) } {
             div .title {
-                h2 { a .plain href={ (job_path(&one.job)) "/deployments?id=" (one.id) } { "Release of version " (one.job_version) } }
+                h2 { a .plain href={ (job_path(&one.job)) "/deployments?id=" (one.id) } { "Deployment of version " (one.job_version) } }
                 (status(mark, word))
                 span .muted { "started " (when(one.create_time)) }
                 span .id.muted title=(one.id) { (one.id.short()) }
@@ -187,7 +187,7 @@ fn actions(reader: &Reader<'_>, one: &Deployment) -> Markup {
             (call(if paused { "Resume" } else { "Pause" }, "pause").body(json!({ "DeploymentID": id, "Pause": !paused })))
         }
         @if may("fail-deployment") {
-            (call("Fail", "fail").confirm(format!("Mark the release of version {version} as failed? {after}")).dangerous())
+            (call("Fail", "fail").confirm(format!("Mark the deployment of version {version} as failed? {after}")).dangerous())
         }
     }
 }

@@ -19,7 +19,7 @@ pub(super) fn of_job(state: &State, reader: &Reader<'_>, job: &Job) -> Markup {
             .allocs_of_job(&key)
             .any(|alloc| alloc.client == status && alloc.next.is_none() && !alloc.desired.is_terminal())
     };
-    // The scheduler replaces nothing in a release that has failed.
+    // The scheduler replaces nothing in a deployment that has failed.
     let is_given_up =
         state.latest_deployment(&key).is_some_and(|one| one.status == model::DeploymentStatus::Failed);
     let may_force =
@@ -51,7 +51,7 @@ pub(super) fn of_job(state: &State, reader: &Reader<'_>, job: &Job) -> Markup {
                     .confirm(format!("Restart {name}? {ONE_BY_ONE}")))
             }
             @if reader.may_change("deregister-job", namespace) {
-                (Action::delete("Stop", job_api(&key, "")).confirm(format!("Stop {name}? All its allocations end.")))
+                (Action::delete("Stop", job_api(&key, "")).confirm(format!("Stop {name}? All of its allocations are stopped.")))
             }
         }
     }
@@ -73,7 +73,7 @@ pub(super) fn of_selection(state: &State, reader: &Reader<'_>) -> Markup {
                 .confirm(format!("Start {jobs}?"))
                 .for_selection("job start -namespace {namespace} {id}"))
             (Action::delete("Stop", JOB)
-                .confirm(format!("Stop {jobs}? All their allocations end."))
+                .confirm(format!("Stop {jobs}? All of their allocations are stopped."))
                 .for_selection("job stop -namespace {namespace} {id}"))
         }
         @if reader.can_somewhere(state, "submit-job") || reader.can_somewhere(state, "scale-job") {

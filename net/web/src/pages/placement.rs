@@ -45,7 +45,7 @@ pub(super) fn waiting(reader: &Reader<'_>, explained: &ExplainView) -> Markup {
                 (changes(reader, key, group))
                 p {
                     a href=(format!("{}/placement?group={}", job_path(key), encode(&group.group))) {
-                        "Every node with its reason"
+                        "Show the reason for every client"
                     }
                 }
             }
@@ -56,7 +56,7 @@ pub(super) fn waiting(reader: &Reader<'_>, explained: &ExplainView) -> Markup {
 /// The whole answer of the scheduler, group by group.
 pub(super) fn placement(reader: &Reader<'_>, question: &Question, explained: Option<&ExplainView>) -> Markup {
     let Some(explained) = explained else {
-        return html! { p .none { "Nothing is known of its placement." } };
+        return html! { p .none { "No placement information is available." } };
     };
     let chosen = question.text("group");
     let groups: Vec<_> =
@@ -75,7 +75,7 @@ pub(super) fn placement(reader: &Reader<'_>, question: &Question, explained: Opt
                     @else { "It would go to " (node(group_node(group), reader)) "." }
                 }
                 @if !group.preempted.is_empty() {
-                    p { "It would preempt " (group.preempted.len()) " allocations of less priority there." }
+                    p { "It would preempt " (group.preempted.len()) " allocations of lower priority there." }
                 }
                 (sieve(group))
                 (changes(reader, &job_key(explained), group))
@@ -196,7 +196,7 @@ fn grid(reader: &Reader<'_>, group: &GroupExplainedView) -> Markup {
                 }
             }
         } }
-        @if shown < group.nodes_total { p .muted { "The nearest " (shown) " of " (group.nodes_total) " nodes are drawn." } }
+        @if shown < group.nodes_total { p .muted { "The " (shown) " closest of " (group.nodes_total) " clients are drawn." } }
     }
 }
 
@@ -212,7 +212,7 @@ fn nodes(reader: &Reader<'_>, group: &GroupExplainedView) -> Markup {
                 tbody { @for one in group.nodes.iter().take(ROWS) { (row(reader, one)) } }
             } }
             @if shown < group.nodes_total {
-                p .muted { "The first " (shown) " of " (group.nodes_total) " nodes are shown, the nearest ones." }
+                p .muted { "The " (shown) " closest of " (group.nodes_total) " clients are listed." }
             }
         }
     }

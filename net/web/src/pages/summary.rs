@@ -1,4 +1,4 @@
-//! A job's summary: what is wrong, its current release, its groups and its allocations.
+//! A job's summary: what is wrong, its current deployment, its groups and its allocations.
 
 use api::view::ExplainView;
 use maud::{Markup, html};
@@ -24,7 +24,7 @@ pub(super) fn summary(
     let key = job.key();
     let allocs = newest_first(state.allocs_of_job(&key));
     let waits = explained.is_some_and(placement::says_why);
-    let release = state.latest_deployment(&key).filter(|one| {
+    let deployment = state.latest_deployment(&key).filter(|one| {
         let is_open = one.status.is_active() || one.status == DeploymentStatus::Failed;
         is_open && one.job_version == job.version && !(waits && job.version == 0)
     });
@@ -33,7 +33,7 @@ pub(super) fn summary(
     html! {
         (description(reader, job))
         @if let Some(explained) = explained { (placement::waiting(reader, explained)) }
-        @if let Some(release) = release { (deployments::card(state, reader, release, true)) }
+        @if let Some(deployment) = deployment { (deployments::card(state, reader, deployment, true)) }
         @else if let Some(alloc) = failed { section .card.bad { (failure(state, reader, alloc)) } }
         (taken_back(state, job))
         h2 { "Groups" }
@@ -48,7 +48,7 @@ pub(super) fn summary(
     }
 }
 
-/// The release before this version, if it failed: after a revert nothing else on the page tells of it.
+/// The deployment before this version, if it failed: after a revert nothing else on the page tells of it.
 fn taken_back(state: &State, job: &Job) -> Markup {
     let key = job.key();
     let failed = state.deployments_of_job(&key).find(|one| {
@@ -59,7 +59,7 @@ fn taken_back(state: &State, job: &Job) -> Markup {
     html! {
         @if let Some(one) = failed {
             p .card {
-                "The release of version " (one.job_version) " failed " (when(one.modify_time)) ": " (one.description) ". "
+                "The deployment of version " (one.job_version) " failed " (when(one.modify_time)) ": " (one.description) ". "
                 a href={ (job_path(&key)) "/deployments?id=" (one.id) } { "What failed?" }
             }
         }
@@ -116,7 +116,7 @@ fn groups(state: &State, reader: &Reader<'_>, job: &Job) -> Markup {
             tr id={ "group-" (group.name) } {
                 td { a href=(super::job::group_path(&key, &group.name)) { (group.name) } }
                 td {
-                    @if job.kind().is_system() { "each node" } @else { (group.count) }
+                    @if job.kind().is_system() { "every client" } @else { (group.count) }
                     @if let Some(action) = job_actions::scale(reader, job, group) { " " (action) }
                 }
                 td { span .fill { (bar(&parts(&counts, if job.kind().is_system() { 0 } else { group.count }))) (counts.running) } }

@@ -68,7 +68,7 @@ fn many_nodes_are_drawn_below_the_reason_that_stopped_them() {
     assert_eq!(web::explained_nodes(&state, &question, &key), 1_000);
     let page = read(&|_| true, |reader| web::job(&state, reader, &question, &key, Some(&explained)).unwrap());
     assert_eq!(page.html.matches("class=\"cell l0\"").count(), 60);
-    for line in ["memory: 59 clients", "rack = r1: 1 client", "The first 50 of 60 nodes"] {
+    for line in ["memory: 59 clients", "rack = r1: 1 client", "The 50 closest of 60 clients"] {
         assert!(text(&page).contains(line), "{}", text(&page));
     }
 }
@@ -84,5 +84,5 @@ fn restarts_are_set_apart_from_the_exit_code() {
     let id = alloc.id;
     let state = Builder::new().now(NOW).index(9).node(node()).job(job).alloc(alloc).build();
     let page = text(&read(&|_| true, |reader| web::allocation(&state, reader, &ask(&[]), id).unwrap()));
-    assert!(page.contains("exited with 2 (1 restart)"), "{page}");
+    assert!(page.contains("exited with code 2 (1 restart)"), "{page}");
 }

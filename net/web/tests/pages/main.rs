@@ -131,7 +131,7 @@ fn jobs_that_need_attention_come_first_with_the_reason() {
             All 3 ✕1 failing ◆1 waiting for room ●1 running
             Status: all failing (1) running (1) waiting for room (1)
             Status Job Type Pool Priority Running Submitted
-            ✕failing billing task "web" exited with 1 service default 50 0 of 1 –
+            ✕failing billing task "web" exited with code 1 service default 50 0 of 1 –
             ◆waiting for room render Not enough memory on node n1; that node is 96 MiB short service default 50 0 of 1 –
             ●running web service default 50 1 of 1 –
             Restart Start Stop Scale
@@ -190,7 +190,7 @@ fn an_allocation_says_how_it_ended() {
             Jobs / billing /
             billing.web[0]
             ✕failed
-            task "web" exited with 1
+            task "web" exited with code 1
             Summary Logs Files
             ID
             a5b4b456-739e-41be-b99a-93e6d4c1a3cb
@@ -246,15 +246,15 @@ fn a_job_that_cannot_start_says_what_it_waits_for() {
 }
 
 #[test]
-fn a_job_that_was_reverted_leads_to_the_release_that_failed() {
+fn a_job_that_was_reverted_leads_to_the_deployment_that_failed() {
     let version = |version| model::Job { version, ..testkit::job("web") };
     let mut release = testkit::deployment(1, &version(1));
     release.status = model::DeploymentStatus::Failed;
     let at = |current| {
         summary(&Builder::new().now(NOW).index(9).job(version(current)).deployment(release.clone()).build())
     };
-    assert!(at(2).contains("The release of version 1 failed"), "{}", at(2));
-    assert!(!at(3).contains("The release of version 1 failed"));
+    assert!(at(2).contains("The deployment of version 1 failed"), "{}", at(2));
+    assert!(!at(3).contains("The deployment of version 1 failed"));
 }
 
 #[test]
