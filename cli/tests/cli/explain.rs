@@ -44,7 +44,7 @@ fn nodes_are_ranked_with_their_terms_and_the_others_say_all_that_they_lack() {
 
         Nodes that do not take it
         Node ID   Name      Here  Why not
-        99999999  client-2  0     missing drivers: "docker"; 100 of 256 MiB short (memory); ${meta.rack} = r1: it has "r2"; ${meta.zone} = z: it has none
+        99999999  client-2  0     missing drivers: "docker"; memory: 100 MiB short of 256; ${meta.rack} = r1: it has "r2"; ${meta.zone} = z: it has no value
 
         3 of 9 nodes are shown: -all shows every one, -node one of them"#]],
     );
@@ -70,16 +70,16 @@ fn what_would_help_is_said_in_words_the_smallest_first() {
             Job "big", group "g": 2 wanted, 0 placed, 2 waiting
 
             One more allocation asks for 2 cores, 4.0 GiB memory, 300 MiB disk
-            No node takes it: of 4 nodes looked at, 1 filtered and 3 without room
+            No node can run it: 4 nodes checked, 1 ruled out, 3 without room
 
-            What would place it, smallest change first
-              ask for 4000 instead of 4096 MiB of memory in task "t": n1 takes it then
+            What would make it fit, smallest change first
+              ask for 4000 instead of 4096 MiB of memory in task "t": it would then fit on n1
               or free 96 MiB of memory on n1: stop old.cache (11112222, priority 20) and allocation 33334444
               or free port 8080 on n2: stop proxy.g (55556666, priority 50)
-              or ask for 200 instead of 300 MiB of disk: n1 takes it then
-              or go without the constraint "${attr.kernel.name} = windows": it excludes 4 nodes that would fit
+              or ask for 200 instead of 300 MiB of disk: it would then fit on n1
+              or remove the constraint "${attr.kernel.name} = windows": it excludes 4 nodes that would fit
               or give n1 the driver "docker"
-              or let n3 take allocations again: it is drained or ineligible, or another of 3 such nodes
+              or make n3 eligible again: it is draining or ineligible (one of 3 such nodes)
               or allow datacenter "dc2": 1 node there would fit
               or use node pool "gpu": 2 nodes there would fit"#]],
     );
@@ -95,9 +95,9 @@ fn without_a_single_change_and_without_nodes_that_is_said() {
             Job "big", group "a": 1 wanted, 0 placed, 1 waiting
 
             One more allocation asks for 0 MHz, 0 B memory, 0 B disk
-            No node takes it: of 1 node looked at, 0 filtered and 1 without room
+            No node can run it: 1 node checked, 1 without room
 
-            No single change would place it
+            No single change would make it fit
 
             Job "big", group "b": 1 wanted, 0 placed, 1 waiting
 
@@ -113,7 +113,7 @@ fn without_a_single_change_and_without_nodes_that_is_said() {
             Job "agent", group "a": one on every node, 5 placed
 
             One more allocation asks for 0 MHz, 0 B memory, 0 B disk
-            No further node takes it: of 5 nodes looked at, 0 filtered and 5 without room"#]],
+            No other node can run it: 5 nodes checked, 5 without room"#]],
     );
 }
 
@@ -174,8 +174,8 @@ fn an_evaluation_names_the_nearest_misses_where_the_agent_knows_them() {
     let misses = text.split("\n\n").find(|section| section.starts_with("Nearest Misses")).unwrap();
     expect![[r#"
         Nearest Misses
-        Group "g": of 2 nodes looked at, 0 filtered and 2 without room
-          Dimension "memory" exhausted on 2 nodes; the nearest miss is client-2, which is 120 MiB short; asking for 1928 instead of 2048 MiB would do
+        Group "g": 2 nodes checked, 2 without room
+          Not enough memory on 2 nodes; the closest is client-2, which is 120 MiB short; asking for 1928 instead of 2048 MiB would make it fit
         'nomadctl explain eval ccfe8711' says what would help now"#]].assert_eq(misses);
 }
 

@@ -47,9 +47,9 @@ fn who_moves_who_waits_and_how_full_nodes_are_is_shown() {
         low.g[0]    9999aaaa  n2    -   preempted
 
         Job "db", group "data": 3 would wait for room, 1 of them wait already
-          of 2 nodes looked at, 0 filtered and 2 without room
-          What would place it
-            ask for 4000 instead of 4096 MiB of memory in task "t": n2 takes it then
+          2 nodes checked, 2 without room
+          What would make it fit
+            ask for 4000 instead of 4096 MiB of memory in task "t": it would then fit on n2
 
         Waits until its canaries are promoted: canary
 
@@ -81,9 +81,9 @@ fn many_moves_are_counted_by_group_unless_all_are_wanted() {
         -verbose lists every allocation
 
         Job "db", group "data": 3 would wait for room, 1 of them wait already
-          of 2 nodes looked at, 0 filtered and 2 without room
-          What would place it
-            ask for 4000 instead of 4096 MiB of memory in task "t": n2 takes it then"#]]
+          2 nodes checked, 2 without room
+          What would make it fit
+            ask for 4000 instead of 4096 MiB of memory in task "t": it would then fit on n2"#]]
     .assert_eq(&part.join("\n\n"));
     let text = show::what_if(&serde_json::from_value(answer).unwrap(), Length::Full);
     assert_eq!(text.lines().filter(|line| line.contains("702a63f2-1")).count(), 10);

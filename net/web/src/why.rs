@@ -5,6 +5,8 @@ use api::words;
 use model::{AllocMetric, JobKey, Lack, NearMiss};
 use state::State;
 
+use crate::look::with_clients;
+
 /// Returns the main reason why a job is not placed, with the node that came closest.
 pub(crate) fn of_job(state: &State, key: &JobKey) -> Option<String> {
     let evals = state.evals_of_job(key).filter(|eval| !eval.failed.is_empty());
@@ -26,7 +28,8 @@ pub(crate) fn of_group(group: &str, failed: &AllocMetric) -> String {
         nearest_miss: pass.near_misses.iter().map(near_miss).collect(),
         ..Metric::default()
     };
-    words::main_reason(&metric).unwrap_or_else(|| words::why_lines(group, &metric).swap_remove(0))
+    let reason = words::main_reason(&metric);
+    with_clients(&reason.unwrap_or_else(|| words::why_lines(group, &metric).swap_remove(0)))
 }
 
 fn near_miss(miss: &NearMiss) -> NearMissView {

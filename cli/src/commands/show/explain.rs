@@ -85,14 +85,17 @@ pub(super) fn changes(group: &GroupExplainedView, length: Length) -> Option<Stri
         {
             return None;
         }
-        return Some("No single change would place it".to_owned());
+        return Some("No single change would make it fit".to_owned());
     }
     lines[0] = format!("  {}", lines[0]);
     for line in lines.iter_mut().skip(1) {
         *line = format!("  or {line}");
     }
-    let title =
-        if lines.len() == 1 { "What would place it" } else { "What would place it, smallest change first" };
+    let title = if lines.len() == 1 {
+        "What would make it fit"
+    } else {
+        "What would make it fit, smallest change first"
+    };
     Some(format!("{title}\n{}", lines.join("\n")))
 }
 

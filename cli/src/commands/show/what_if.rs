@@ -79,11 +79,7 @@ fn unplaced(group: &UnplacedView, length: Length) -> String {
     };
     let mut text = format!("Job {job:?}, group {name:?}: {queued} would wait for room{before}");
     if let Some(why) = &group.why {
-        let metric = &why.metric;
-        text.push_str(&format!(
-            "\n  of {} nodes looked at, {} filtered and {} without room",
-            metric.nodes_evaluated, metric.nodes_filtered, metric.nodes_exhausted
-        ));
+        text.push_str(&format!("\n  {}", api::words::nodes_checked(&why.metric)));
         if let Some(changes) = changes(why, length) {
             text.extend(changes.lines().map(|line| format!("\n  {line}")));
         }

@@ -41,7 +41,7 @@ pub(super) fn drain() {
     browser.open("clients");
     browser.click(&format!("Select {name}"));
     browser.click("Drain");
-    browser.see(predicted.lines().next().unwrap());
+    browser.see(&predicted.lines().next().unwrap().replace("node", "client"));
     let rows = browser
         .eval("$$('dialog[open] tbody tr').map((row) => [...row.cells].map((cell) => cell.textContent))");
     let printed = |name: &str, pattern: &str| -> Vec<String> {

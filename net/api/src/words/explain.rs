@@ -1,7 +1,7 @@
 //! Explained placements in words: what is asked for, why nothing takes it, and what would help.
 
 use super::{mebibytes, over_quota};
-use crate::view::{ChangeView, GroupExplainedView, LackView, StoppedView};
+use crate::view::{ChangeView, GroupExplainedView, LackView, Metric, StoppedView};
 
 /// How ids are written: short or whole.
 pub type Id = fn(&str) -> &str;
@@ -22,13 +22,20 @@ pub fn nowhere(kind: &str, group: &GroupExplainedView) -> String {
     if metric.nodes_evaluated == 0 {
         return "No ready node is in its pool and datacenters".to_owned();
     }
-    let taker = if runs_everywhere(kind, group) { "No further node takes it" } else { "No node takes it" };
-    format!(
-        "{taker}: of {} looked at, {} filtered and {} without room",
-        nodes_text(metric.nodes_evaluated),
-        metric.nodes_filtered,
-        metric.nodes_exhausted
-    )
+    let none = if runs_everywhere(kind, group) { "No other node" } else { "No node" };
+    format!("{none} can run it: {}", nodes_checked(metric))
+}
+
+/// Says how many nodes were checked, and how many of them were ruled out or had no room.
+#[must_use]
+pub fn nodes_checked(metric: &Metric) -> String {
+    let mut text = format!("{} checked", nodes_text(metric.nodes_evaluated));
+    for (nodes, what) in [(metric.nodes_filtered, "ruled out"), (metric.nodes_exhausted, "without room")] {
+        if nodes > 0 {
+            text.push_str(&format!(", {nodes} {what}"));
+        }
+    }
+    text
 }
 
 /// Returns what one allocation asks for.
@@ -63,7 +70,7 @@ pub fn change_text(change: &ChangeView, id: Id) -> String {
             let whose =
                 if change.task.is_empty() { String::new() } else { format!(" in task {:?}", change.task) };
             let (to, from, unit, what) = (change.to, change.from, &change.unit, resource(change));
-            format!("ask for {to} instead of {from} {unit}{what}{whose}: {node} takes it then")
+            format!("ask for {to} instead of {from} {unit}{what}{whose}: it would then fit on {node}")
         }
         "free" if change.port > 0 => {
             format!("free port {} on {node}{}", change.port, stopping(&change.stopping, id))
@@ -75,18 +82,18 @@ pub fn change_text(change: &ChangeView, id: Id) -> String {
         "drop" => {
             let nodes = nodes_text(change.nodes);
             format!(
-                "go without the constraint {:?}: it excludes {nodes} that would fit",
+                "remove the constraint {:?}: it excludes {nodes} that would fit",
                 change.constraint.trim_end()
             )
         }
         "provide" => format!("give {node} the {} {name:?}", change.what),
         "admit" => {
             let more = if change.nodes > 1 {
-                format!(", or another of {} such nodes", change.nodes)
+                format!(" (one of {} such nodes)", change.nodes)
             } else {
                 String::new()
             };
-            format!("let {node} take allocations again: it is drained or ineligible{more}")
+            format!("make {node} eligible again: it is draining or ineligible{more}")
         }
         "datacenter" => format!("allow datacenter {name:?}: {} there would fit", nodes_text(change.nodes)),
         "pool" => format!("use node pool {name:?}: {} there would fit", nodes_text(change.nodes)),
@@ -120,16 +127,16 @@ fn stopping(allocs: &[StoppedView], id: Id) -> String {
 pub fn lack(lack: &LackView) -> String {
     let reason = lack.reason.trim_end();
     if lack.short > 0 {
-        return format!("{} of {} {} short ({reason})", lack.short, lack.asked, lack.unit);
+        return format!("{reason}: {} {} short of {}", lack.short, lack.unit, lack.asked);
     }
-    if let Some(has) = &lack.has {
+    if let Some(has) = lack.has.as_ref().filter(|has| !has.is_empty()) {
         return format!("{reason}: it has {has:?}");
     }
-    if lack.unset {
-        return format!("{reason}: it has none");
+    if lack.unset || lack.has.is_some() {
+        return format!("{reason}: it has no value");
     }
     if !lack.held_by.is_empty() {
-        return format!("{reason}: job {:?} has it", lack.held_by);
+        return format!("{reason}: used by job {:?}", lack.held_by);
     }
     if lack.without.is_empty() { reason.to_owned() } else { format!("{reason}: {:?}", lack.without) }
 }

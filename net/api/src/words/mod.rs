@@ -12,7 +12,7 @@ mod what_if;
 
 pub use bytes::{ibytes, mebibytes};
 pub use diff::{Detail, job_diff};
-pub use explain::{Id, ask, change_text, lack, nodes_text, nowhere, runs_everywhere};
+pub use explain::{Id, ask, change_text, lack, nodes_checked, nodes_text, nowhere, runs_everywhere};
 pub use names::short_id;
 pub use reasons::{main_reason, near_reason, over_quota, why_lines};
 pub use what_if::what_if_summary;

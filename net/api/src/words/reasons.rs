@@ -4,7 +4,7 @@
 //! and the smallest change that would let it take the allocation.
 //! Limits: counts are those of the evaluation; of the nodes only the closest is known here.
 
-use super::nodes_text;
+use super::{nodes_checked, nodes_text};
 use crate::view::{AskedResources, Metric, NearMiss};
 
 /// Returns the reasons of a failed placement, one line each, most nodes first.
@@ -67,18 +67,20 @@ fn counted_reasons(metric: &Metric) -> Vec<String> {
 #[must_use]
 pub fn near_reason(miss: &NearMiss) -> String {
     let (reason, nodes, name) = (&miss.reason, nodes_text(miss.nodes), &miss.node_name);
-    let mut text = if miss.exhausted {
-        format!("Dimension {reason:?} exhausted on {nodes}")
+    let mut text = if miss.exhausted && matches!(reason.as_str(), "cpu" | "cores" | "memory" | "disk") {
+        format!("Not enough {} on {nodes}", dimension_name(reason))
+    } else if miss.exhausted {
+        format!("No room on {nodes} ({reason})")
     } else {
-        format!("Constraint {reason:?} filtered {nodes}")
+        format!("Constraint {reason:?} rules out {nodes}")
     };
     if let Some(lack) = lack(miss) {
-        text.push_str(&format!("; the nearest miss is {name}, which {lack}"));
+        text.push_str(&format!("; the closest is {name}, which {lack}"));
     }
     match (miss.only_reason, change(miss)) {
-        (0, _) => text.push_str("; even then something else is missing"),
-        (1, Some(change)) => text.push_str(&format!("; {change} would do")),
-        (_, Some(change)) => text.push_str(&format!("; {change} would do there")),
+        (0, _) => text.push_str("; this is not the only obstacle"),
+        (1, Some(change)) => text.push_str(&format!("; {change} would make it fit")),
+        (_, Some(change)) => text.push_str(&format!("; {change} would make it fit there")),
         (_, None) if !miss.exhausted => {
             text.push_str(&format!("; without it {} would fit", nodes_text(miss.only_reason)));
         }
@@ -92,16 +94,16 @@ fn lack(miss: &NearMiss) -> Option<String> {
     if miss.short > 0 {
         return Some(format!("is {} {} short", miss.short, miss.unit));
     }
-    if let Some(value) = &miss.has {
+    if let Some(value) = miss.has.as_ref().filter(|value| !value.is_empty()) {
         return Some(format!("has {value:?}"));
     }
-    if miss.unset {
-        return Some("does not have it".to_owned());
+    if miss.unset || miss.has.is_some() {
+        return Some("has no value for it".to_owned());
     }
     if !miss.held_by.is_empty() {
-        return Some(format!("gave it to job {:?}", miss.held_by));
+        return Some(format!("has reserved it for job {:?}", miss.held_by));
     }
-    (!miss.without.is_empty()).then(|| format!("is without {:?}", miss.without))
+    (!miss.without.is_empty()).then(|| format!("lacks {:?}", miss.without))
 }
 
 /// Returns the smallest change that would make room on the closest node.
@@ -132,12 +134,7 @@ fn headline(group: &str, metric: &Metric) -> String {
             "Group {group:?}: node pool {pool:?} has {nodes}, none ready in the job's datacenters"
         );
     }
-    format!(
-        "Group {group:?}: of {} looked at, {} filtered and {} without room",
-        nodes_text(metric.nodes_evaluated),
-        metric.nodes_filtered,
-        metric.nodes_exhausted
-    )
+    format!("Group {group:?}: {}", nodes_checked(metric))
 }
 
 /// Returns what of the namespace's quota is exceeded; `None` when it is not the quota.
@@ -202,7 +199,7 @@ mod tests {
             "NearestMiss":null}"#);
         assert_eq!(
             text,
-            "Group \"g\": of 9 nodes looked at, 7 filtered and 2 without room\n  5 nodes failed constraint \
+            "Group \"g\": 9 nodes checked, 7 ruled out, 2 without room\n  5 nodes failed constraint \
              \"${attr.cpu.arch} = arm64\"\n  2 nodes not enough memory (task \"t\" asks 1980000 MiB)\n  2 nodes \
              without drivers"
         );
@@ -220,13 +217,13 @@ mod tests {
                "NodeName":"client-3","HeldBy":"web"}]}"#);
         assert_eq!(
             text,
-            "Group \"g\": of 9 nodes looked at, 7 filtered and 2 without room\n  Constraint \
-             \"${attr.kernel.name} = windows\" filtered 5 nodes; the nearest miss is client-1, which has \
-             \"linux\"; without it 4 nodes would fit\n  Constraint \"missing drivers\" filtered 2 nodes; the \
-             nearest miss is client-1, which is without \"docker\"; even then something else is missing\n  \
-             Dimension \"memory\" exhausted on 2 nodes; the nearest miss is client-2, which is 120 MiB short; \
-             asking for 1928 instead of 2048 MiB would do\n  Dimension \"network: reserved port collision \
-             http=80\" exhausted on 1 node; the nearest miss is client-3, which gave it to job \"web\""
+            "Group \"g\": 9 nodes checked, 7 ruled out, 2 without room\n  Constraint \
+             \"${attr.kernel.name} = windows\" rules out 5 nodes; the closest is client-1, which has \
+             \"linux\"; without it 4 nodes would fit\n  Constraint \"missing drivers\" rules out 2 nodes; the \
+             closest is client-1, which lacks \"docker\"; this is not the only obstacle\n  \
+             Not enough memory on 2 nodes; the closest is client-2, which is 120 MiB short; \
+             asking for 1928 instead of 2048 MiB would make it fit\n  No room on 1 node (network: reserved port \
+             collision http=80); the closest is client-3, which has reserved it for job \"web\""
         );
     }
 
@@ -243,6 +240,8 @@ mod tests {
             main(&format!("{room},{driver}")).unwrap(),
             "Not enough CPU on 2 of 3 nodes; a is 5 MHz short"
         );
+        let empty = r#"{"Reason":"${node.class} = big","Nodes":3,"NodeName":"a","Has":""}"#;
+        assert!(main(empty).unwrap().ends_with("; a has no value for it"));
         assert_eq!(main(""), None);
     }
 

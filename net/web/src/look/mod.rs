@@ -14,6 +14,7 @@ mod markdown;
 mod order;
 mod pager;
 mod time;
+mod wording;
 
 pub(crate) use action::Action;
 pub(crate) use allocs::{Of, alloc_table, newest_first};
@@ -31,3 +32,4 @@ pub(crate) use markdown::markdown;
 pub(crate) use order::natural;
 pub(crate) use pager::{cut, pager};
 pub(crate) use time::{clock, when};
+pub(crate) use wording::with_clients;

@@ -61,7 +61,7 @@ fn tally(name: &str, marks: &[Mark], problem: &str) -> Markup {
 }
 
 fn job_figure(jobs: &[Row<'_>]) -> Markup {
-    tally("Jobs", &jobs.iter().map(|row| row.mark).collect::<Vec<_>>(), "to look at")
+    tally("Jobs", &jobs.iter().map(|row| row.mark).collect::<Vec<_>>(), "needing attention")
 }
 
 fn client_figures(state: &State) -> Markup {

@@ -9,7 +9,7 @@ use model::JobKey;
 use state::State;
 
 use super::suggestion;
-use crate::look::{Mark, encode, fill, job_path, many, shape};
+use crate::look::{Mark, encode, fill, job_path, many, shape, with_clients};
 use crate::{Question, ROWS, Reader};
 
 /// Cells in the grids of all groups together.
@@ -40,7 +40,7 @@ pub(super) fn waiting(reader: &Reader<'_>, explained: &ExplainView) -> Markup {
                 h2 {
                     (shape(Mark::Wait)) "Group " (group.group) " is waiting: " (placed(explained, group))
                 }
-                p { (words::nowhere(&explained.kind, group)) ". One allocation asks for " (words::ask(group)) "." }
+                p { (with_clients(&words::nowhere(&explained.kind, group))) ". One allocation asks for " (words::ask(group)) "." }
                 (reasons(group))
                 (changes(reader, key, group))
                 p {
@@ -71,7 +71,7 @@ pub(super) fn placement(reader: &Reader<'_>, question: &Question, explained: Opt
                 }
                 p {
                     "One more allocation asks for " (words::ask(group)) ". "
-                    @if group.node_id.is_empty() { (words::nowhere(&explained.kind, group)) "." }
+                    @if group.node_id.is_empty() { (with_clients(&words::nowhere(&explained.kind, group))) "." }
                     @else { "It would go to " (node(group_node(group), reader)) "." }
                 }
                 @if !group.preempted.is_empty() {
@@ -104,7 +104,7 @@ fn placed(explained: &ExplainView, group: &GroupExplainedView) -> String {
 fn reasons(group: &GroupExplainedView) -> Markup {
     html! {
         @if !group.metric.nearest_miss.is_empty() {
-            ul .reasons { @for miss in &group.metric.nearest_miss { li { (words::near_reason(miss)) } } }
+            ul .reasons { @for miss in &group.metric.nearest_miss { li { (with_clients(&words::near_reason(miss))) } } }
         }
     }
 }
@@ -148,9 +148,9 @@ fn sieve(group: &GroupExplainedView) -> Markup {
 fn changes(reader: &Reader<'_>, key: &JobKey, group: &GroupExplainedView) -> Markup {
     html! {
         @if group.node_id.is_empty() && !group.changes.is_empty() {
-            h3 { "What would place it, smallest change first" }
+            h3 { "What would make it fit, smallest change first" }
             ol .changes { @for change in &group.changes { li {
-                (words::change_text(change, words::short_id)) " "
+                (with_clients(&words::change_text(change, words::short_id))) " "
                 @if let Some(address) = suggestion::address(key, &group.group, change) {
                     @if reader.can("submit-job", &key.namespace) { a .button href=(address) { "Try" } }
                 } @else if !change.node_id.is_empty() && reader.may(crate::Right::ReadNodes) {
@@ -158,7 +158,7 @@ fn changes(reader: &Reader<'_>, key: &JobKey, group: &GroupExplainedView) -> Mar
                 }
             } } }
         } @else if group.node_id.is_empty() && group.metric.nodes_evaluated > 0 && group.live == 0 {
-            p { "No single change would place it." }
+            p { "No single change would make it fit." }
         }
     }
 }

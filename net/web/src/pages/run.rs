@@ -8,7 +8,9 @@ use state::State;
 
 use super::{Missing, suggestion, variables, versions};
 use crate::frame::{Section, page};
-use crate::look::{Action, Mark, breadcrumb, changes, encode, field, job_path, shape, split_namespace};
+use crate::look::{
+    Action, Mark, breadcrumb, changes, encode, field, job_path, shape, split_namespace, with_clients,
+};
 use crate::{Page, Question, Reader, Right};
 
 /// What a new job may begin with.
@@ -126,7 +128,7 @@ pub fn plan(plan: &PlanResponse) -> String {
             section .card.wait {
                 h2 { (shape(Mark::Wait)) "Not all allocations would be placed" }
                 @for (group, metric) in &plan.failed_tg_allocs {
-                    ul .reasons { @for line in why_lines(group, metric) { li { (line.trim()) } } }
+                    ul .reasons { @for line in why_lines(group, metric) { li { (with_clients(line.trim())) } } }
                 }
             }
         }

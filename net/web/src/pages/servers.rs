@@ -73,7 +73,7 @@ fn list(state: &State, reader: &Reader<'_>, servers: &[Server]) -> Page {
         @if !servers.iter().any(|server| server.leader) {
             p .sentence { (status(Mark::Bad, "No leader")) " – nothing can be changed until a majority of voters is reachable." }
         } @else {
-            p { (alive) " of " (voters) " voters are alive. " @match spare {
+            p { "Voters alive: " (alive) " of " (voters) ". " @match spare {
                 0 => "If one fails, the region loses its quorum.",
                 1 => "One can fail without an outage.",
                 _ => { (spare) " can fail without an outage." },

@@ -9,7 +9,9 @@ use state::State;
 
 use super::client::drain;
 use crate::frame::{Section, page};
-use crate::look::{List, Mark, field, fill, heading, job_link, many, shape, split_namespace, table, tabs};
+use crate::look::{
+    List, Mark, field, fill, heading, job_link, many, shape, split_namespace, table, tabs, with_clients,
+};
 use crate::{Page, Question, Reader, Right};
 
 const KINDS: [(&str, &str); 4] =
@@ -127,7 +129,7 @@ fn outcome(view: &WhatIfView) -> Markup {
     html! {
         section class={ "card " (mark.name()) } {
             h2 { (shape(mark)) @if fits { "There is enough room" } @else { "There is not enough room" } }
-            p .text { (words::what_if_summary(view)) }
+            p .text { (with_clients(&words::what_if_summary(view))) }
             @for group in view.unplaced.iter().take(MAX_UNPLACED) { (unplaced(group)) }
             @if !view.awaits_promotion.is_empty() { p { "Waiting for promotion: " (view.awaits_promotion.join(", ")) } }
         }
@@ -144,7 +146,7 @@ fn unplaced(group: &UnplacedView) -> Markup {
             (job_link(&JobKey::new(group.namespace.as_str(), group.job_id.as_str()), &group.job_id)) " › " (group.task_group) ": "
             (group.queued) " would wait"
             @if let Some(reason) = group.why.as_ref().and_then(|why| words::main_reason(&why.metric)) {
-                span .why { (reason) }
+                span .why { (with_clients(&reason)) }
             }
         }
     }
