@@ -2,7 +2,6 @@
 
 // Opens a session, and returns the function that sends to it. On a WebSocket the token goes in the first message.
 function openSession(path, signal, onOutput, onEnd) {
-  const socket = new WebSocket(address(`${path}&ws_handshake=true`, ["region"]).replace(/^http/, "ws"));
   const [decoder, queue] = [new TextDecoder(), []];
   let [outcome, flush] = ["", null];
   const receive = ({ stdout, stderr, exited, result, error }) => {
@@ -30,15 +29,22 @@ function openSession(path, signal, onOutput, onEnd) {
       }
     }
   };
+  const failed = ({ status, message }) => end(status === 405 ? "Upgrade the agents, or set the proxy up as in the manual." : message);
+  const send = (frame) => queue.push(JSON.stringify(frame)) && flush?.();
+  if (!("sockets" in document.body.dataset)) {
+    // The caller's first frames go with the request that opens the session.
+    Promise.resolve().then(overHttp).then(end, failed);
+    return send;
+  }
+  const socket = new WebSocket(address(`${path}&ws_handshake=true`, ["region"]).replace(/^http/, "ws"));
   socket.onopen = () => {
     queue.unshift(JSON.stringify({ version: 1, auth_token: token() }));
     (flush = () => queue.splice(0).forEach((frame) => socket.readyState === 1 && socket.send(frame)))();
   };
   socket.onmessage = ({ data }) => receive(JSON.parse(data));
-  const failed = ({ status, message }) => end(status === 405 ? "Upgrade the agents, or have the proxy pass WebSockets on." : message);
   socket.onclose = ({ reason }) => (flush || signal.aborted ? end(reason) : overHttp().then(end, failed));
   signal.addEventListener("abort", () => socket.close());
-  return (frame) => queue.push(JSON.stringify(frame)) && flush?.();
+  return send;
 }
 
 handlers.runAction = ({ dataset }) => {
@@ -128,7 +134,7 @@ widgets.terminal = async (place, signal) => {
     screen.scrollTop = screen.scrollHeight;
   };
   const typed = ({ isComposing, inputType }) => {
-    if (isComposing) return;
+    if (isComposing || !keyboard.value) return;
     const text = keyboard.value.replaceAll("\n", "\r").replaceAll("\x1b", "");
     type(modes.bracketedPaste && inputType === "insertFromPaste" ? `\x1b[200~${text}\x1b[201~` : text);
     keyboard.value = "";

@@ -29,8 +29,9 @@ const KEYS: [(&str, &str, &str); 15] = [
 ///
 /// Files are named relative to it, so that it works below any prefix of a proxy. A proxy may have decoded `%2F`, which
 /// makes the path look deeper than it is in the browser; hence it goes up one level at most, and files are served at any depth.
+/// `sockets` tells the script that a WebSocket is likely to reach the agent.
 #[must_use]
-pub fn shell(path: &str) -> String {
+pub fn shell(path: &str, sockets: bool) -> String {
     let up = if path.trim_start_matches("/ui/").contains('/') { "../" } else { "" };
     let file = |extension: &str| format!("{up}files/nomadctl-{}.{extension}", *BUILD);
     let page = html! {
@@ -44,7 +45,7 @@ pub fn shell(path: &str) -> String {
                 link rel="stylesheet" href=(file("css"));
                 script type="module" src=(file("js")) {}
             }
-            body {
+            body data-sockets[sockets] {
                 div #page {
                     // Painted while the script asks for the page.
                     header #top { a .brand { "nomadctl" } }
@@ -86,9 +87,10 @@ mod tests {
 
     #[test]
     fn files_are_named_relative_to_the_page_and_nothing_is_inline() {
-        assert!(shell("/ui/jobs").contains("src=\"files/nomadctl-"));
-        assert!(shell("/ui/jobs").contains("<header id=\"top\">"));
-        let deep = shell("/ui/jobs/a/b@default");
+        assert!(shell("/ui/jobs", true).contains("src=\"files/nomadctl-"));
+        assert!(shell("/ui/jobs", true).contains("<header id=\"top\">"));
+        let deep = shell("/ui/jobs/a/b@default", false);
+        assert!(shell("/ui/", true).contains("<body data-sockets>") && deep.contains("<body>"));
         assert!(
             deep.contains("src=\"../files/nomadctl-") && !deep.contains("http") && !deep.contains("style=")
         );

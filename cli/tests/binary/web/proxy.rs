@@ -65,9 +65,7 @@ pub(super) fn below_a_prefix() {
         browser.see("Exited with code 7.");
         // Otherwise the page goes on asking, and its requests would count for the next prefix.
         browser.visit("about:blank");
-        // Input that is on its way when the shell exits finds no session.
-        let of_fallback = ["WebSocket handshake", "&session="];
-        let urls = browser.assert_clean(if prefix == "/ops/nomad" { &[] } else { &of_fallback });
+        let urls = browser.assert_clean(&[]);
         assert!(urls.iter().all(|url| url.starts_with(&format!("http://{listen}{prefix}/"))), "{urls:#?}");
         assert_eq!(urls.iter().any(|url| url.contains("&session=")), prefix != "/ops/nomad", "{urls:#?}");
     }

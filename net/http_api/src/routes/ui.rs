@@ -3,8 +3,9 @@
 use std::sync::LazyLock;
 
 use http::header::{
-    CACHE_CONTROL, CONTENT_SECURITY_POLICY, HeaderValue, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
+    CACHE_CONTROL, CONNECTION, CONTENT_SECURITY_POLICY, HeaderValue, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
 };
+use http::{HeaderMap, Version};
 
 use crate::answer::{Compressed, ReplyBody};
 use crate::cluster::Cluster;
@@ -32,7 +33,8 @@ async fn shell_or_file<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     } else {
         let policy = HeaderValue::try_from(web::policy(&settings["ContentSecurityPolicy"]))
             .map_err(|error| ApiError::internal(format!("ui.content_security_policy: {error}")))?;
-        let reply = Reply::new(ReplyBody::Bytes("text/html; charset=utf-8", web::shell(path).into()))
+        let shell = web::shell(path, passes_upgrades(call.parts.version, &call.parts.headers));
+        let reply = Reply::new(ReplyBody::Bytes("text/html; charset=utf-8", shell.into()))
             .with_header(CONTENT_SECURITY_POLICY, policy)
             // The address may hold a one-time secret while the files are loaded.
             .with_header(REFERRER_POLICY, HeaderValue::from_static("strict-origin"));
@@ -41,4 +43,31 @@ async fn shell_or_file<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     Ok(reply
         .with_header(CACHE_CONTROL, HeaderValue::from_static(caching))
         .with_header(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")))
+}
+
+/// Guesses from an ordinary request whether a WebSocket would get here, since a browser logs a refused one as an error.
+///
+/// Browsers send `Connection: keep-alive`, and a proxy drops that header unless it is set up to pass upgrades on. HTTP/2 has
+/// no such header, but proxies rarely speak it to the agent.
+fn passes_upgrades(version: Version, headers: &HeaderMap) -> bool {
+    let stays_open =
+        headers.get(CONNECTION).is_some_and(|value| !value.as_bytes().eq_ignore_ascii_case(b"close"));
+    version == Version::HTTP_2 || (version == Version::HTTP_11 && stays_open)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_proxy_that_drops_the_connection_header_is_not_asked_for_a_websocket() {
+        let with =
+            |value: &'static str| HeaderMap::from_iter([(CONNECTION, HeaderValue::from_static(value))]);
+        assert!(passes_upgrades(Version::HTTP_11, &with("keep-alive")));
+        assert!(passes_upgrades(Version::HTTP_11, &with("upgrade")));
+        assert!(passes_upgrades(Version::HTTP_2, &HeaderMap::new()));
+        assert!(!passes_upgrades(Version::HTTP_11, &with("close")));
+        assert!(!passes_upgrades(Version::HTTP_11, &HeaderMap::new()));
+        assert!(!passes_upgrades(Version::HTTP_10, &with("keep-alive")));
+    }
 }
