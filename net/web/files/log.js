@@ -33,6 +33,7 @@ async function* frames(response) {
 // Follows the end of a log or file. After a pause or a lost connection it goes on where it was, and marks what it missed.
 function followLog(place, { url, stream, label, tail = TAIL_BYTES }, polled, signal) {
   const [log, decoder, ends] = [$("pre", place), new TextDecoder(), new Map()];
+  let endsLine = true;
   const isPaused = () => document.hidden || $("#pause")?.checked;
   const read = async () => {
     if (isPaused()) return;
@@ -49,7 +50,10 @@ function followLog(place, { url, stream, label, tail = TAIL_BYTES }, polled, sig
       ends.set(File, Offset);
       if (ends.size > 100) ends.delete(ends.keys().next().value);
       const text = (known < 0 ? "… " : "") + decoder.decode(bytes.subarray(Math.max(known, 0)), { stream: true });
-      appendText(log, label ? text.replace(/^(?=.)/gm, label) : text, stream);
+      // Logs hold no times, so this is when the line got here.
+      const prefix = ($("#times")?.checked ? `${absolute(serverTime()).slice(11, 19)} ` : "") + (label ?? "");
+      appendText(log, prefix ? text.replace(/^(?=.)/gm, (_, at) => (at || endsLine ? prefix : "")) : text, stream);
+      endsLine = text.endsWith("\n");
     }
   };
   return poll(signal, polled ? 2000 : 1000, read, (error) => say(place, error.message));

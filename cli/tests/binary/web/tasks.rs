@@ -77,6 +77,8 @@ pub(super) fn client_data() {
     browser.click("Pause");
     browser.until(&format!("$('.log').textContent.length > {length} + 20"));
     assert_eq!(browser.eval("$('.log').textContent.match(/hung up/g).length"), 1);
+    browser.click("Times");
+    browser.until(r"/^\d\d:\d\d:\d\d tick/m.test($('.log').textContent)");
     browser.open(&format!("allocations/{alloc}/server/logs?of=all"));
     browser.until("new Set($('.log').textContent.match(/^\\w{8} tick/gm)).size === 2");
     browser.screenshots("instances");

@@ -68,7 +68,10 @@ pub(super) fn logs(
                 @if let Some(at) = at {
                     (window("Earlier", at.saturating_sub(WINDOW))) (window("Later", at.saturating_add(WINDOW)))
                     a .button href=(question.with("at", "")) { "Follow" }
-                } @else if find.is_empty() { (pause()) }
+                } @else if find.is_empty() {
+                    label .check title="Puts the time of arrival before each new line" { input #times type="checkbox"; "Times" }
+                    (pause())
+                }
                 @for stream in streams {
                     button type="button" data-click="download" data-name={ (task) "." (stream) ".log" }
                         data-source={ (source(alloc, task)) "&plain=true&type=" (stream) } { "Save " (stream) }
