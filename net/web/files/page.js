@@ -6,7 +6,9 @@ const policy = window.trustedTypes?.createPolicy("nomadctl", trusting) ?? trusti
 // The only place where text becomes markup. It is given nothing but what the server's page functions wrote.
 function parse(html) {
   const { content } = element("template", { innerHTML: policy.createHTML(html) });
-  for (const link of $$("a[href^='/'], a[href^='?']", content)) link.href = address(link.getAttribute("href"));
+  // Paths need work only below a prefix, or to carry a region or namespace. A map has up to a thousand.
+  const arePathsWhole = address("/") === `${location.origin}/`;
+  for (const link of $$(arePathsWhole ? "a[href^='?']" : "a[href^='/'], a[href^='?']", content)) link.href = address(link.getAttribute("href"));
   writeTimes(content);
   return content;
 }

@@ -149,6 +149,7 @@ fn timeline(one: &Deployment, allocs: &[&Arc<Alloc>]) -> Markup {
                     text class={ "mark " (mark.name()) } x={ (1 + time.since(one.create_time).0 / step) "%" } y="50%" { (mark.sign()) }
                 }
             }
+            span .minor aria-hidden="true" { "when allocations became healthy or unhealthy" }
             (clock(end))
         }
     }

@@ -267,7 +267,7 @@ fn group(
     let list = list_address(by, name);
     let runs = places.chunk_by(|one, next| kind(one) == kind(next));
     html! {
-        section .map.named[named] {
+        section .map.named[named].runs[each > 1] {
             h2 { (or_none(name)) }
             @if each == 1 { @for place in places.iter() { (cell(place, &shades[place.shade], named)) } }
             @else { @for alike in runs { (run(&list, alike, &shades[alike[0].shade], each)) } }
@@ -301,12 +301,16 @@ fn cell(place: &Place<'_>, shade: &Shade, named: bool) -> Markup {
 }
 
 /// Clients that are alike, as one link with a cell for `each` of them.
+///
+/// A cell is a character over a tiled background, since a thousand elements take several frames to redraw. Only a mark of
+/// status needs an element, which gives it the width that the font may not.
 fn run(list: &str, alike: &[Place<'_>], shade: &Shade, each: usize) -> Markup {
-    let (word, (class, sign)) = (of_node(alike[0].node).1, look(&alike[0], shade));
+    let ((mark, word), (class, sign)) = (of_node(alike[0].node), look(&alike[0], shade));
+    let (sign, cells) = (if sign.is_empty() { "\u{a0}" } else { sign }, alike.len().div_ceil(each));
     let title = format!("{}: {word}, {}", many(alike.len() as u64, "client"), shade.words);
     html! {
         a class={ "run " (class) } href={ (list) "&status=" (word) } title=(title) aria-label=(title) tabindex="-1" {
-            @for _ in 0..alike.len().div_ceil(each) { i { (sign) } }
+            @if mark == Mark::Ok { (sign.repeat(cells)) } @else { @for _ in 0..cells { i { (sign) } } }
         }
     }
 }

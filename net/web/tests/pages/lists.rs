@@ -43,7 +43,8 @@ fn an_expression_takes_the_place_of_the_words_of_a_filter() {
 fn the_map_of_many_clients_takes_a_few_bytes_for_each() {
     let state = fleet(3_000);
     let page = read(&|_| true, |reader| web::topology(&state, reader, &ask(&[]), None));
-    assert_eq!(page.html.matches("<i></i>").count(), 1_000);
+    assert!(page.html.contains(&format!(">{}</a>", "\u{a0}".repeat(1_000))), "{}", page.html);
+    assert!(page.html.matches('<').count() < 500, "{}", page.html);
     assert!(page.html.len() < 6 * 3_000, "{}", page.html.len());
 }
 
