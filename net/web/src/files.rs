@@ -27,8 +27,18 @@ pub struct File {
     extension: &'static str,
     /// Its media type.
     pub kind: &'static str,
-    /// Its content.
-    pub text: &'static str,
+    text: &'static str,
+}
+
+impl File {
+    /// Its content without indentation and lines of comment. Line numbers stay, and no string may span lines.
+    #[must_use]
+    pub fn content(&self) -> String {
+        let is_comment =
+            |line: &str| line.starts_with("//") || (line.starts_with("/*") && line.ends_with("*/"));
+        let lines = self.text.lines().map(str::trim).map(|line| if is_comment(line) { "" } else { line });
+        lines.flat_map(|line| [line, "\n"]).collect()
+    }
 }
 
 /// All files.
@@ -73,6 +83,14 @@ mod tests {
     fn the_files_stay_small() {
         let code = SCRIPT.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with("//"));
         assert!(code.count() <= 900 && STYLE.lines().count() <= 500);
+    }
+
+    #[test]
+    fn comments_are_not_sent() {
+        let file = File { text: "// Why.\nf(() => {\n  /* Why. */\n  g(\"http://a\");\n});\n", ..FILES[0] };
+        assert_eq!(file.content(), "\nf(() => {\n\ng(\"http://a\");\n});\n");
+        let is_whole = |line: &str| line.starts_with("//") || line.matches('`').count().is_multiple_of(2);
+        assert!(SCRIPT.lines().map(str::trim).all(is_whole), "a template string spans lines");
     }
 
     #[test]

@@ -13,7 +13,7 @@ use crate::route::{Method, handler};
 use crate::{ApiError, Call, Reply, Route};
 
 static COMPRESSED: LazyLock<[Compressed; 3]> =
-    LazyLock::new(|| web::FILES.map(|file| Compressed::new(file.text.as_bytes())));
+    LazyLock::new(|| web::FILES.map(|file| Compressed::new(file.content().as_bytes())));
 
 /// Everything below `/ui/`.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
