@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use maud::{Markup, html};
-use model::{Name, Nanos, Node, NodeId, NodeStatus};
+use model::{ClientStatus, Name, Nanos, Node, NodeId, NodeStatus};
 use serde_json::json;
 use state::State;
 
@@ -12,8 +12,8 @@ use super::clients::Totals;
 use super::{Missing, logs};
 use crate::frame::{Section, page};
 use crate::look::{
-    Action, Mark, Of, alloc_table, breadcrumb, clock, encode, field, heading, newest_first, of_node, status,
-    table, tabs, usage_charts, when,
+    Action, Mark, Of, alloc_table, breadcrumb, clock, encode, field, heading, many, newest_first, of_node,
+    status, table, tabs, usage_charts, when,
 };
 use crate::{Page, Question, Reader, Right};
 
@@ -43,7 +43,8 @@ pub fn client(state: &State, reader: &Reader<'_>, question: &Question, id: NodeI
     let log = reader.may(Right::ReadAgents).then_some(("monitor", "Agent log"));
     let parts = [("", "Summary"), ("details", "Drivers and attributes")].into_iter().chain(log);
     let parts = parts.map(|(path, name)| (format!("/ui/clients/{id}/{path}"), name, path == view));
-    let main = html! { div #head { (head(reader, node)) (tabs("Parts of the client", parts)) } (body) };
+    let main =
+        html! { div #head { (head(state, reader, node)) (tabs("Parts of the client", parts)) } (body) };
     Ok(page(state, reader, Section::Clients, &node.name, &main))
 }
 
@@ -60,9 +61,11 @@ fn summary(state: &State, reader: &Reader<'_>, question: &Question, node: &Arc<N
                 (usage_charts(&format!("/v1/client/stats?node_id={}", node.id), totals.cpu.capacity, totals.memory.capacity))
             }
         }
-        p .muted {
-            "The largest allocation that still fits: " (totals.cpu.free()) " MHz, " (totals.memory.free()) " MiB memory, "
-            (totals.disk.free()) " MiB disk."
+        @if of_node(node).0 == Mark::Ok {
+            p .muted {
+                "The largest allocation that still fits: " (totals.cpu.free()) " MHz, " (totals.memory.free()) " MiB memory, "
+                (totals.disk.free()) " MiB disk."
+            }
         }
         h2 { "Allocations" }
         (alloc_table(reader, question, Of::Node, &allocs))
@@ -74,16 +77,17 @@ fn summary(state: &State, reader: &Reader<'_>, question: &Question, node: &Arc<N
     }
 }
 
-fn head(reader: &Reader<'_>, node: &Node) -> Markup {
+fn head(state: &State, reader: &Reader<'_>, node: &Node) -> Markup {
     let (mark, word) = of_node(node);
     html! {
         (breadcrumb("/ui/clients", "Clients"))
         (heading(&node.name, status(mark, word), actions(reader, node)))
         @if let Some(drain) = &node.drain {
+            @let left = state.allocs_on_node(node.id).filter(|alloc| alloc.client == ClientStatus::Running).count();
             p .sentence {
                 "The drain started " (when(drain.started_at))
                 @if !drain.force_deadline.is_never() { " and ends " (when(drain.force_deadline)) " at the latest" }
-                "."
+                ". " (many(left as u64, "allocation")) " still running."
             }
         }
         p .facts {
@@ -97,7 +101,7 @@ fn head(reader: &Reader<'_>, node: &Node) -> Markup {
 fn actions(reader: &Reader<'_>, node: &Node) -> Markup {
     let id = node.id.to_string();
     html! {
-        @if reader.may(Right::Simulate) { a .button href={ "/ui/whatif?drain=" (id) } { "Can it be drained?" } }
+        @if node.drain.is_none() && reader.may(Right::Simulate) { a .button href={ "/ui/whatif?drain=" (id) } { "Can it be drained?" } }
         @if reader.may(Right::WriteNodes) {
             @if node.drain.is_some() {
                 (Action::post("Stop the drain", format!("/v1/node/{id}/drain")).body(json!({ "DrainSpec": null, "MarkEligible": true })))

@@ -1,6 +1,8 @@
 //! Lists: their order and their filters.
 
-use model::Node;
+use std::sync::Arc;
+
+use model::{DrainStrategy, Nanos, Node};
 use state::{Builder, State};
 use web::{Expression, Reader, Record};
 
@@ -96,4 +98,26 @@ fn a_simulation_names_a_client_unless_another_has_the_same_name() {
     let twin = Node { name: node().name, ..testkit::node(2) };
     let twins = Builder::new().now(NOW).index(9).nodes([node(), twin]).build();
     assert!(page(&twins).contains(&format!("value=\"{id}\"")));
+}
+
+#[test]
+fn a_draining_client_says_what_is_left_and_offers_no_room() {
+    let page = |node: Node| {
+        let alloc = testkit::running(testkit::alloc(&Arc::new(testkit::job("web")), 0, &node), NOW);
+        let id = node.id;
+        let state = Builder::new().now(NOW).index(9).node(node).job(testkit::job("web")).alloc(alloc).build();
+        text(&read(&|_| true, |reader| web::client(&state, reader, &ask(&[]), id).expect("it exists")))
+    };
+    let drain = DrainStrategy {
+        deadline: Nanos::from_mins(1),
+        ignore_system_jobs: false,
+        force_deadline: NOW,
+        started_at: NOW,
+        by_itself: false,
+    };
+    let (ready, draining) = (page(node()), page(Node { drain: Some(drain), ..node() }));
+    assert!(draining.contains("at the latest. 1 allocation still running."), "{draining}");
+    for offer in ["Can it be drained?", "still fits"] {
+        assert!(ready.contains(offer) && !draining.contains(offer), "{ready}{draining}");
+    }
 }
