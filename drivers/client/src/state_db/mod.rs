@@ -19,6 +19,6 @@ mod write;
 pub(crate) use identity::IssuedIdentity;
 pub use open::StateError;
 pub(crate) use read::Recorded;
-pub use show::kept_state;
+pub(crate) use show::as_json;
 pub use volume::NodeVolume;
 pub(crate) use write::StateDb;

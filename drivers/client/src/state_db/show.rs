@@ -3,16 +3,15 @@
 use std::path::Path;
 
 use redb::Database;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::open::{FILE, StateError, open_error};
 use super::read::{csi_mounts, entries, recorded, volumes};
 
-/// Reads the state of a client in its state directory. Nothing is changed.
-///
-/// # Errors
-/// There is none, an agent uses it, or it is damaged.
-pub fn kept_state(state_dir: &Path) -> Result<Value, StateError> {
+/// Reads the whole database; the records of CSI mounts have the type `M`.
+pub(crate) fn as_json<M: Serialize + DeserializeOwned>(state_dir: &Path) -> Result<Value, StateError> {
     let path = state_dir.join(FILE);
     let failed = |source: redb::Error| open_error(&path, source);
     let database = Database::open(&path).map_err(|error| failed(error.into()))?;
@@ -26,7 +25,7 @@ pub fn kept_state(state_dir: &Path) -> Result<Value, StateError> {
     };
     Ok(json!({
         "Allocations": recorded(&entries).into_iter().map(alloc).collect::<Vec<_>>(),
-        "CSIMounts": csi_mounts(&entries),
+        "CSIMounts": csi_mounts::<M>(&entries),
         "Volumes": volumes(&entries),
     }))
 }
