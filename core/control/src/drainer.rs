@@ -84,6 +84,8 @@ impl Drainer {
 struct Moves {
     ids: Vec<(AllocId, JobKey, AllocTransition)>,
     budget: BTreeMap<(JobKey, Name), i64>,
+    /// Healthy allocations that stay, by job and group; a job is counted when it is first needed.
+    healthy: BTreeMap<JobKey, BTreeMap<Name, i64>>,
 }
 
 impl Moves {
@@ -185,19 +187,24 @@ fn stays(alloc: &Alloc) -> bool {
 fn may_leave(state: &State, alloc: &Alloc, moves: &mut Moves) -> bool {
     let key = alloc.job_key();
     let budget = moves.budget.entry((key.clone(), alloc.group.clone())).or_insert_with(|| {
-        let group = state.job(&key).and_then(|job| job.group(&alloc.group).cloned());
-        let parallel =
-            group.as_ref().and_then(|group| group.migrate.as_ref()).map_or(1, |rule| rule.max_parallel);
+        let group = state.job(&key).and_then(|job| job.group(&alloc.group));
+        let parallel = group.and_then(|group| group.migrate.as_ref()).map_or(1, |rule| rule.max_parallel);
         let count = group.map_or(0, |group| group.count);
-        let healthy = state
-            .allocs_of_job(&key)
-            .filter(|other| other.group == alloc.group && !other.is_terminal())
-            .filter(|other| !other.transition().should_migrate() && is_healthy(other))
-            .count();
-        parallel - (count - i64::try_from(healthy).unwrap_or(i64::MAX)).max(0)
+        let healthy = moves.healthy.entry(key.clone()).or_insert_with(|| healthy_by_group(state, &key));
+        parallel - (count - healthy.get(&alloc.group).copied().unwrap_or(0)).max(0)
     });
     *budget -= 1;
     *budget >= 0
+}
+
+fn healthy_by_group(state: &State, key: &JobKey) -> BTreeMap<Name, i64> {
+    let mut counts: BTreeMap<Name, i64> = BTreeMap::new();
+    for alloc in state.allocs_of_job(key).filter(|alloc| !alloc.is_terminal()) {
+        if !alloc.transition().should_migrate() && is_healthy(alloc) {
+            *counts.entry(alloc.group.clone()).or_default() += 1;
+        }
+    }
+    counts
 }
 
 /// Healthy by its client's word, which comes once it was well for as long as its group asks.

@@ -125,7 +125,13 @@ impl Job {
     /// The group of that name.
     #[must_use]
     pub fn group(&self, name: &str) -> Option<&TaskGroup> {
-        self.task_groups.iter().find(|group| group.name == name)
+        self.group_position(name).map(|at| &self.task_groups[at])
+    }
+
+    /// Where the group of that name is among its groups.
+    #[must_use]
+    pub fn group_position(&self, name: &str) -> Option<usize> {
+        self.task_groups.position_of(name, |group| group.name.as_str())
     }
 
     /// Whether it launches children on a schedule.

@@ -42,11 +42,11 @@ fn a_thousand_million_allocations_are_refused() {
 }
 
 #[test]
-fn ten_thousand_groups_or_tasks_are_refused() {
+fn more_than_ten_thousand_groups_or_tasks_are_refused() {
     let group =
         |at: usize| json!({"Name": format!("g{at}"), "Count": 1, "Tasks": [{"Name": "t", "Driver": "exec"}]});
-    let text = refused(|job| job["TaskGroups"] = repeated(10_000, group));
-    assert_eq!(text, "job has 10000 task groups; at most 3000 are allowed");
+    let text = refused(|job| job["TaskGroups"] = repeated(10_001, group));
+    assert_eq!(text, "job has 10001 task groups; at most 10000 are allowed");
     let task = |at: usize| json!({"Name": format!("t{at}"), "Driver": "exec"});
     let text = refused(|job| job["TaskGroups"][0]["Tasks"] = repeated(11_000, task));
     assert_eq!(text, "job has 11000 tasks; at most 10000 are allowed");

@@ -1,5 +1,6 @@
 //! Deployments: their status, promotion, and the health of their allocations.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::sync::Arc;
 
@@ -76,7 +77,8 @@ impl Txn<'_> {
         eval: Option<&Eval>,
     ) -> Result<(), ApplyError> {
         let deployment = Arc::clone(self.active_deployment(id)?);
-        let chosen = |group: &Name| groups.is_none_or(|groups| groups.contains(group));
+        let groups: Option<BTreeSet<&Name>> = groups.map(|groups| groups.iter().collect());
+        let chosen = |group: &Name| groups.as_ref().is_none_or(|groups| groups.contains(group));
         self.require_healthy_canaries(&deployment, chosen)?;
         let now = self.now();
         let mut canaries = Vec::new();

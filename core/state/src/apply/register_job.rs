@@ -1,8 +1,9 @@
 //! Registering a job: a new version if its specification changed, and its evaluation in any case.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Job, JobKey, JobStatus, JobSubmission};
+use model::{Job, JobKey, JobStatus, JobSubmission, Scaling};
 
 use super::{ApplyError, Change, JobRegistration, Reply};
 use crate::tables::parent_of;
@@ -130,8 +131,12 @@ fn stamp_policies(job: &mut Job, known: Option<&Job>, index: u64) {
         // What is not changed stays shared.
         return;
     }
+    let mut by_id: BTreeMap<&str, &Scaling> = BTreeMap::new();
+    for before in known.into_iter().flat_map(Job::scaling_policies) {
+        by_id.entry(before.id.as_str()).or_insert(before);
+    }
     for policy in job.scaling_policies_mut() {
-        let before = known.and_then(|known| known.scaling_policies().find(|before| before.id == policy.id));
+        let before = by_id.get(policy.id.as_str()).copied();
         policy.create_index = before.map_or(index, |before| before.create_index);
         policy.modify_index = before.map_or(index, |before| before.modify_index);
         if before.is_some_and(|before| before != policy) {

@@ -1,8 +1,10 @@
 //! `/v1/job/:id/scale`: the count of a group, and what was said about it.
 
+use std::collections::BTreeMap;
+
 use control::request::{self, RequestError, ScaleJob};
 use model::document::Any;
-use model::{ClientStatus, DesiredStatus, Job, TaskGroup};
+use model::{Alloc, ClientStatus, DesiredStatus, Job, TaskGroup};
 use serde_json::{Map, Value, json};
 use state::tables::ScalingEvent;
 use state::{Snapshot, Table};
@@ -44,8 +46,14 @@ async fn status<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         let job = found(&call, state.job(&key), table, "job not found")?;
         let allocs = state.allocs_of_job(&key).map(|alloc| alloc.modify_index).max().unwrap_or(0);
         let scaled = state.job_record(&key).map_or(0, |record| record.scaling_index);
-        let groups =
-            job.task_groups.iter().map(|group| (group.name.clone(), group_status(state, job, group)));
+        let mut by_group: BTreeMap<&str, Vec<&Alloc>> = BTreeMap::new();
+        for alloc in state.allocs_of_job(&key) {
+            by_group.entry(&alloc.group).or_default().push(alloc);
+        }
+        let groups = job.task_groups.iter().map(|group| {
+            let own = by_group.get(group.name.as_str()).map_or(&[][..], Vec::as_slice);
+            (group.name.clone(), group_status(state, job, group, own))
+        });
         let value = json!({
             "JobCreateIndex": job.create_index, "JobID": &job.id, "JobModifyIndex": job.modify_index,
             "JobStopped": job.stop, "Namespace": &job.namespace,
@@ -56,12 +64,11 @@ async fn status<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     .await
 }
 
-fn group_status(state: &Snapshot, job: &Job, group: &TaskGroup) -> Value {
+fn group_status(state: &Snapshot, job: &Job, group: &TaskGroup, allocs: &[&Alloc]) -> Value {
     let key = job.key();
     let (mut placed, mut running, mut healthy, mut unhealthy) = (0_u64, 0_u64, 0_u64, 0_u64);
-    let wanted = state.allocs_of_job(&key).filter(|alloc| {
-        *alloc.group == *group.name
-            && alloc.job.create_index == job.create_index
+    let wanted = allocs.iter().filter(|alloc| {
+        alloc.job.create_index == job.create_index
             && alloc.desired == DesiredStatus::Run
             && !alloc.client.is_terminal()
     });

@@ -8,8 +8,8 @@ use crate::{Affinity, Constraint, Job, Spread};
 
 /// Largest job, in bytes as servers and clients keep it: each message between them holds at least one.
 pub const MAX_JOB_BYTES: usize = 10 << 20;
-/// Most groups: an evaluation looks at every node once for each.
-const MAX_GROUPS: usize = 3_000;
+/// Most groups: so many of the smallest kind take two thirds of [`MAX_JOB_BYTES`].
+const MAX_GROUPS: usize = 10_000;
 /// Most tasks of all groups together.
 const MAX_TASKS: usize = 10_000;
 /// Most constraints, affinities and spreads of all levels together.
