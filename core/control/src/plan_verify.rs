@@ -7,8 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{
-    AllocId, ClientStatus, Eval, EvalId, EvalTrigger, InPlaceUpdate, NodeStatus, Outcome, Plan, PlanResult,
-    Timestamp,
+    AllocId, ClientStatus, Eval, EvalId, EvalTrigger, InPlaceUpdate, NodeStatus, Outcome, PassMetrics,
+    Placement, PlacementRun, Plan, PlanResult, Timestamp,
 };
 use state::State;
 use state::apply::PlanCommit;
@@ -34,9 +34,10 @@ pub fn verify(state: &State, now: Timestamp, in_flight: &[Plan], outcome: Outcom
     let wanted = plan.updates.len();
     plan.updates.retain(|update| may_update(state, update));
     let updates_dropped = plan.updates.len() < wanted;
-    let checked = scheduler::verify(state, &plan, in_flight);
+    let checked = scheduler::verify(state, plan, in_flight);
     let partial = updates_dropped || !checked.is_complete();
-    let mut plan = if updates_dropped && plan.all_at_once { empty(&plan) } else { checked.plan };
+    let mut plan =
+        if updates_dropped && checked.plan.all_at_once { empty(&checked.plan) } else { checked.plan };
     if partial {
         prune_canaries(&mut plan);
     }
@@ -116,6 +117,24 @@ pub(crate) fn empty(plan: &Plan) -> Plan {
         deployment_updates: Vec::new(),
         annotations: None,
     }
+}
+
+/// What later plans are verified against while this one is being committed: its stops, and its placements without scores.
+pub(crate) fn footprint(plan: &Plan) -> Plan {
+    let placement = |one: &Placement| Placement {
+        assigned: one.assigned.clone(),
+        rare: None,
+        scores: Vec::new(),
+        runners_up: Vec::new(),
+        ..*one
+    };
+    let run = |run: &PlacementRun| PlacementRun {
+        group: run.group.clone(),
+        pass: PassMetrics::default(),
+        placements: run.placements.iter().map(placement).collect(),
+        ..*run
+    };
+    Plan { stops: plan.stops.clone(), placements: plan.placements.iter().map(run).collect(), ..empty(plan) }
 }
 
 /// Leaves out what nobody reads after the commit.

@@ -4,9 +4,10 @@
 //! that parallel plans rarely want the same. Tasks' cores and devices: `assign_task`.
 
 use model::{
-    AllocId, Assigned, AssignedPort, AssignedTask, Exclusive, Name, NetworkAsk, Node, PortAsk, Task,
-    TaskGroup,
+    AllocId, Assigned, AssignedPort, AssignedTask, Exclusive, Name, NetworkAsk, Node, NodeNetwork, PortAsk,
+    Task, TaskGroup,
 };
+use smallvec::SmallVec;
 
 use crate::assign_task::pick_task;
 use crate::feasible::host_network;
@@ -44,13 +45,14 @@ pub(crate) fn pick(node: &Node, used: &NodeUse, group: &TaskGroup, id: AllocId) 
 ///
 /// # Errors
 /// What is missing.
-pub(crate) fn pick_ports(
+fn pick_ports(
     node: &Node,
     used: &NodeUse,
     group: &TaskGroup,
     id: AllocId,
 ) -> Result<Vec<AssignedPort>, Reason> {
-    let mut ports: Vec<AssignedPort> = Vec::new();
+    let asked = group.all_networks().map(|(_, ask)| ask.reserved_ports.len() + ask.dynamic_ports.len());
+    let mut ports: Vec<AssignedPort> = Vec::with_capacity(asked.sum());
     for (task, network) in group.all_networks() {
         let of_others = ports.len();
         for ask in &network.reserved_ports {
@@ -82,6 +84,23 @@ pub(crate) fn pick_ports(
     Ok(ports)
 }
 
+/// Whether a group can have its ports on a node on which nothing runs. At least `free` dynamic ones are free there.
+pub(crate) fn has_ports_when_idle(node: &Node, group: &TaskGroup, free: usize) -> bool {
+    let networks = || group.all_networks().map(|(_, network)| network);
+    let asks = || networks().flat_map(|network| &network.dynamic_ports);
+    if networks().any(|network| !network.reserved_ports.is_empty()) || asks().count() > free {
+        return pick_ports(node, &NodeUse::default(), group, AllocId::NONE).is_ok();
+    }
+    asks().all(|ask| {
+        let name = host_network(node, ask).unwrap_or_default();
+        node.resources.networks.iter().any(|network| is_address_of(network, &name))
+    })
+}
+
+fn is_address_of(network: &NodeNetwork, host_network: &str) -> bool {
+    *network.alias == *host_network && !network.ip.is_empty()
+}
+
 fn holds(ports: &[AssignedPort], ip: &str, port: u16) -> bool {
     ports.iter().any(|taken| taken.value == port && &*taken.host_ip == ip)
 }
@@ -103,15 +122,14 @@ fn assigned(
 }
 
 /// The addresses of the host network that a port is taken from.
-fn addresses<'a>(node: &'a Node, ask: &PortAsk) -> Result<(Vec<&'a Name>, Name), Reason> {
+fn addresses<'a>(node: &'a Node, ask: &PortAsk) -> Result<(SmallVec<[&'a Name; 2]>, Name), Reason> {
     let name = host_network(node, ask).unwrap_or_default();
-    let networks =
-        node.resources.networks.iter().filter(|network| *network.alias == *name && !network.ip.is_empty());
-    let ips: Vec<&Name> = networks.map(|network| &network.ip).collect();
-    if ips.is_empty() {
-        return Err(Reason::AddressMissing { network: name });
-    }
-    Ok((ips, name.into()))
+    let mut networks = node.resources.networks.iter().filter(|network| is_address_of(network, &name));
+    let Some(first) = networks.next() else {
+        return Err(Reason::AddressMissing { network: name.to_string() });
+    };
+    let ips = std::iter::once(first).chain(networks).map(|network| &network.ip);
+    Ok((ips.collect(), first.alias.clone()))
 }
 
 /// The first free dynamic port from a place that follows from the allocation.

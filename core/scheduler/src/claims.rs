@@ -5,37 +5,41 @@ use std::collections::BTreeMap;
 use model::{AllocId, Assigned, GroupAsk, NodeId, Plan};
 use state::State;
 
-use crate::group_cursor::GroupCursor;
-
 /// Placements of plans that are on their way.
 #[derive(Debug, Clone, Default)]
 pub struct Claims {
     by_node: BTreeMap<NodeId, Vec<(AllocId, GroupAsk, Assigned)>>,
 }
 
+/// The claims of one plan, by which they are taken away again.
+#[derive(Debug)]
+pub struct Receipt(Vec<(NodeId, AllocId)>);
+
 impl Claims {
     /// Adds the placements of a plan that was made on `snapshot`.
-    pub fn add(&mut self, snapshot: &State, plan: &Plan) {
-        let mut groups = GroupCursor::default();
+    pub fn add(&mut self, snapshot: &State, plan: &Plan) -> Receipt {
+        let mut added = Vec::new();
         for run in &plan.placements {
             let job = snapshot.job_version(&plan.job, run.job_version);
-            let Some(ask) = job.and_then(|job| groups.find(job, &run.group)).map(GroupAsk::of) else {
+            let Some(ask) = job.and_then(|job| job.group(&run.group)).map(GroupAsk::of) else {
                 continue;
             };
             for placement in &run.placements {
-                let claims = self.by_node.entry(placement.node).or_default();
+                let claims = self.by_node.entry(placement.node).or_insert_with(|| Vec::with_capacity(1));
                 claims.push((placement.id, ask, placement.assigned.clone()));
+                added.push((placement.node, placement.id));
             }
         }
+        Receipt(added)
     }
 
     /// Takes the placements of a plan away again.
-    pub fn remove(&mut self, plan: &Plan) {
-        for placement in plan.placements.iter().flat_map(|run| &run.placements) {
-            if let Some(claims) = self.by_node.get_mut(&placement.node) {
-                claims.retain(|claim| claim.0 != placement.id);
+    pub fn remove(&mut self, receipt: &Receipt) {
+        for (node, id) in &receipt.0 {
+            if let Some(claims) = self.by_node.get_mut(node) {
+                claims.retain(|claim| claim.0 != *id);
                 if claims.is_empty() {
-                    self.by_node.remove(&placement.node);
+                    self.by_node.remove(node);
                 }
             }
         }

@@ -4,15 +4,18 @@
 //! at only where a group asks for them.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use model::{Alloc, AllocId, Job, Node, NodeId, TaskGroup, VolumeRequest};
 use state::State;
 use state::columns::{CHUNK, Room};
 use state::tables::CsiTable;
 
+use crate::assign::Picked;
 use crate::fits::{Misfit, fits};
 use crate::frame::{Frame, amounts, index};
+use crate::lazy_use::LazyUse;
+use crate::reason::Reason;
 use crate::sparse::Sparse;
 use crate::usage::{Amounts, Claim, NodeUse};
 
@@ -26,7 +29,7 @@ pub(crate) struct Cluster<'a> {
     frame: Arc<Frame>,
     /// Where `changed` has a row: its place and 1; 0 where the columns of the snapshot say what is in use.
     places: Sparse<u32>,
-    changed: Vec<Changed>,
+    changed: Vec<Changed<'a>>,
     /// The stamp of each chunk: that of the snapshot, or a new one that stands for the plan's changes as well.
     stamps: Vec<u64>,
     /// Whether the stamp of a chunk is such a new one.
@@ -41,20 +44,24 @@ pub(crate) struct Cluster<'a> {
     detailed: bool,
     /// Whether a group wants a host volume for itself.
     own_volumes: bool,
+    /// The most ports that one node of the snapshot has in use; counted when first needed.
+    most_held: OnceLock<usize>,
+    /// The most ports that are known of one changed row.
+    most_known: usize,
     /// Who has which volume of a storage plugin by now.
     csi: CsiTable,
 }
 
 /// What is in use on a row that was looked at closely, or changed.
 #[derive(Debug, Clone)]
-struct Changed {
+struct Changed<'a> {
     row: u32,
     used: Amounts,
     allocs: u32,
     /// Whether it is in `unstamped`.
     unstamped: bool,
     /// Ports, cores and devices in use; made when first needed.
-    detail: Option<Box<NodeUse>>,
+    detail: Option<Box<LazyUse<'a>>>,
 }
 
 /// What is in use as the columns would hold it; none where it is too much for them.
@@ -105,6 +112,8 @@ impl<'a> Cluster<'a> {
             broken: BTreeMap::new(),
             detailed: job.task_groups.iter().any(|group| asks_exclusive(group) || asks_host_volume(group)),
             own_volumes: job.task_groups.iter().any(asks_own_volume),
+            most_held: OnceLock::new(),
+            most_known: 0,
             csi: snapshot.csi().clone(),
         };
         for id in snapshot.columns().contested() {
@@ -155,7 +164,7 @@ impl<'a> Cluster<'a> {
         amounts(&self.frame.rows[row].has)
     }
 
-    fn change_of(&self, row: usize) -> Option<&Changed> {
+    fn change_of(&self, row: usize) -> Option<&Changed<'a>> {
         self.places.get(row).checked_sub(1).map(|place| &self.changed[place as usize])
     }
 
@@ -220,8 +229,8 @@ impl<'a> Cluster<'a> {
         changed.chain(self.broken.keys().copied()).collect()
     }
 
-    /// The rows that changed or were looked at closely, with their ports, cores and devices where those were read.
-    pub(crate) fn changed(&self) -> impl Iterator<Item = (usize, Option<&NodeUse>)> {
+    /// The rows that changed or were looked at closely, with their ports, cores and devices where those were looked at.
+    pub(crate) fn changed(&self) -> impl Iterator<Item = (usize, Option<&LazyUse<'a>>)> {
         self.changed.iter().map(|changed| (changed.row as usize, changed.detail.as_deref()))
     }
 
@@ -256,23 +265,45 @@ impl<'a> Cluster<'a> {
 
     /// What is in use on a row, with ports, cores, devices and volumes.
     pub(crate) fn node_use(&mut self, row: usize) -> &NodeUse {
-        self.node_and_use(row).1
+        let snapshot = self.snapshot;
+        self.lazy_use(row).1.all(snapshot)
     }
 
-    /// A row's node, and what is in use on it.
-    pub(crate) fn node_and_use(&mut self, row: usize) -> (&Arc<Node>, &NodeUse) {
+    fn lazy_use(&mut self, row: usize) -> (&Arc<Node>, &mut LazyUse<'a>) {
         let place = self.place(row);
-        let node = &self.frame.nodes[row];
         let Changed { used, allocs, detail, .. } = &mut self.changed[place];
-        let read = || Box::new(read_use(self.snapshot, node.id, (*used, *allocs), self.own_volumes));
-        let used = detail.get_or_insert_with(read);
-        (node, used)
+        let id = self.frame.rows[row].id;
+        let new = || Box::new(LazyUse::new(self.snapshot, id, (*used, *allocs), self.own_volumes));
+        (&self.frame.nodes[row], detail.get_or_insert_with(new))
+    }
+
+    /// Picks on a row what a group asks for beyond plain numbers.
+    ///
+    /// # Errors
+    /// What is missing.
+    pub(crate) fn pick(&mut self, row: usize, group: &TaskGroup, id: AllocId) -> Result<Picked, Reason> {
+        let snapshot = self.snapshot;
+        let (node, used) = self.lazy_use(row);
+        used.pick(snapshot, node, group, id)
+    }
+
+    /// How many ports are in use on a row at most.
+    pub(crate) fn most_ports_on(&mut self, row: usize) -> usize {
+        self.lazy_use(row).1.most_ports()
+    }
+
+    /// How many ports are in use on any row at most; none where the ports of the plan are not followed.
+    pub(crate) fn most_ports(&self) -> Option<usize> {
+        let count =
+            || self.snapshot.columns().all_held().map(|(_, held)| held.ports.len()).max().unwrap_or(0);
+        self.detailed.then(|| self.most_held.get_or_init(count) + self.most_known)
     }
 
     /// Whether what is in use on a row fits.
     pub(crate) fn fits(&mut self, row: usize) -> bool {
-        let (node, used) = self.node_and_use(row);
-        fits(node, used).is_ok()
+        let snapshot = self.snapshot;
+        let (node, used) = self.lazy_use(row);
+        fits(node, used.clone().all(snapshot)).is_ok()
     }
 
     /// Adds what a new allocation holds.
@@ -293,12 +324,15 @@ impl<'a> Cluster<'a> {
     /// Takes away what an allocation held.
     pub(crate) fn remove(&mut self, row: usize, claim: &Claim<'_>) {
         self.broken.remove(&row);
+        if self.detailed || self.change_of(row).is_some_and(|changed| changed.detail.is_some()) {
+            self.node_use(row);
+        }
         self.change(row, |used| used.remove(claim));
     }
 
     fn change(&mut self, row: usize, change: impl FnOnce(&mut NodeUse)) {
         if self.detailed {
-            self.node_use(row);
+            self.lazy_use(row);
         }
         let place = self.place(row);
         let Changed { used, allocs, unstamped, detail, .. } = &mut self.changed[place];
@@ -306,8 +340,9 @@ impl<'a> Cluster<'a> {
             self.unstamped.push(place);
         }
         if let Some(detail) = detail {
-            change(detail);
-            (*used, *allocs) = (detail.amounts, detail.allocs);
+            change(&mut detail.known);
+            (*used, *allocs) = (detail.known.amounts, detail.known.allocs);
+            self.most_known = self.most_known.max(detail.known.ports.len());
         } else {
             let mut plain = NodeUse { amounts: *used, allocs: *allocs, ..NodeUse::default() };
             change(&mut plain);
@@ -337,24 +372,4 @@ impl<'a> Cluster<'a> {
     pub(crate) const fn snapshot(&self) -> &'a State {
         self.snapshot
     }
-}
-
-/// What is in use on a node. `own_volumes` says whether somebody wants a host volume for itself.
-pub(crate) fn use_of(snapshot: &State, node: NodeId, own_volumes: bool) -> NodeUse {
-    let row = snapshot.columns().node(node);
-    let plain = row.map(|row| (amounts(&row.used), row.allocs)).unwrap_or_default();
-    read_use(snapshot, node, plain, own_volumes)
-}
-
-/// Adds ports, cores, devices and volumes in use to the plain numbers that the columns have of a node; nothing is looked up
-/// where they say that there is none. Volumes that any number of allocations may use matter only to who wants one for
-/// itself.
-fn read_use(snapshot: &State, node: NodeId, (amounts, allocs): (Amounts, u32), own_volumes: bool) -> NodeUse {
-    let mut used = NodeUse::default();
-    if own_volumes || snapshot.columns().held(node).is_some() {
-        for alloc in snapshot.allocs_on_node(node).filter(|alloc| !alloc.client_terminal()) {
-            used.add(&Claim::of(alloc));
-        }
-    }
-    NodeUse { amounts, allocs, ..used }
 }

@@ -116,6 +116,9 @@ pub(crate) fn host_keeps(node: &Node, ip: &str, port: u16) -> bool {
     if node.reserved.ports.contains(&port) {
         return true;
     }
+    if node.resources.host_networks.iter().all(|host| host.reserved_ports.is_empty()) {
+        return false;
+    }
     let aliases =
         node.resources.networks.iter().filter(|network| *network.ip == *ip).map(|network| &network.alias);
     let mut named =

@@ -9,9 +9,9 @@
 //!
 //! Modules import only from earlier lines of this list, and from their left:
 //!
-//! 1. `parallel`, `usage`, `fits`, `reason`, `group_cursor`, `claims`, `options`, `dispatch_limit`, `quota`, `triggers`
+//! 1. `parallel`, `usage`, `fits`, `reason`, `claims`, `options`, `dispatch_limit`, `quota`, `triggers`
 //! 2. `reconcile`, `feasible`, `rank`, `assign_task`, `assign`
-//! 3. `frame`, `sparse`, `cluster`
+//! 3. `frame`, `sparse`, `lazy_use`, `cluster`
 //! 4. `place`, `plan_builder`, `kind`
 //! 5. `schedule`, `explain`, `verify`
 //!
@@ -30,8 +30,8 @@ mod explain;
 mod feasible;
 mod fits;
 mod frame;
-mod group_cursor;
 mod kind;
+mod lazy_use;
 mod options;
 mod parallel;
 mod place;
@@ -46,7 +46,7 @@ mod triggers;
 mod usage;
 mod verify;
 
-pub use claims::Claims;
+pub use claims::{Claims, Receipt};
 pub use dispatch_limit::DispatchLimit;
 pub use explain::{
     Change, Explanation, Fill, GroupExplained, NodeExplained, Question, Resource, explain, explain_group,

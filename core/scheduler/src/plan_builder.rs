@@ -29,6 +29,9 @@ pub(crate) struct PlanBuilder<'a> {
     quota: Name,
     /// Whether the job asks for volumes of storage plugins.
     asks_csi: bool,
+    /// The last run of each group, version and deployment among the first `indexed` runs.
+    last_runs: BTreeMap<(Name, u64, DeploymentId), usize>,
+    indexed: usize,
 }
 
 /// What a new allocation has beside its node.
@@ -48,7 +51,17 @@ impl<'a> PlanBuilder<'a> {
         let quota = QuotaLedger::of(snapshot, &eval.job).name();
         let mut groups = job.into_iter().flat_map(|job| &job.task_groups);
         let asks_csi = groups.any(|group| group.csi_volumes().next().is_some());
-        Self { plan, eval, failed: BTreeMap::new(), queued, desired: BTreeMap::new(), quota, asks_csi }
+        Self {
+            plan,
+            eval,
+            failed: BTreeMap::new(),
+            queued,
+            desired: BTreeMap::new(),
+            quota,
+            asks_csi,
+            last_runs: BTreeMap::new(),
+            indexed: 0,
+        }
     }
 
     /// Stops an allocation.
@@ -139,10 +152,7 @@ impl<'a> PlanBuilder<'a> {
         deployment: DeploymentId,
         pass: Option<PassMetrics>,
     ) -> &mut PlacementRun {
-        let is_same = |run: &PlacementRun| {
-            run.job_version == job.version && *run.group == *group && run.deployment == deployment
-        };
-        let known = if pass.is_none() { self.plan.placements.iter().rposition(is_same) } else { None };
+        let known = if pass.is_none() { self.last_run(job.version, group, deployment) } else { None };
         let at = known.unwrap_or_else(|| {
             self.plan.placements.push(PlacementRun {
                 job_version: job.version,
@@ -154,6 +164,20 @@ impl<'a> PlanBuilder<'a> {
             self.plan.placements.len() - 1
         });
         &mut self.plan.placements[at]
+    }
+
+    /// Where the last run of a group is. Mostly it is the last of all, but system jobs take their groups in turn.
+    fn last_run(&mut self, version: u64, group: &str, deployment: DeploymentId) -> Option<usize> {
+        let runs = &self.plan.placements;
+        let last = runs.last()?;
+        if last.job_version == version && *last.group == *group && last.deployment == deployment {
+            return Some(runs.len() - 1);
+        }
+        for (at, run) in runs.iter().enumerate().skip(self.indexed) {
+            self.last_runs.insert((run.group.clone(), run.job_version, run.deployment), at);
+        }
+        self.indexed = runs.len();
+        self.last_runs.get(&(Name::from(group), version, deployment)).copied()
     }
 
     /// Counts an allocation that found no node.

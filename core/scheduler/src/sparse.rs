@@ -1,6 +1,7 @@
 //! A sparse array: a value for each of many places, of which few are ever set.
 //!
-//! Making one writes a sixteenth of the places, so that an evaluation pays for the nodes it touches and hardly for others.
+//! Setting the first value writes a sixteenth of the places, so that an evaluation pays for the nodes it touches and hardly
+//! for others.
 
 /// Places of one page.
 const PAGE: usize = 16;
@@ -8,7 +9,8 @@ const PAGE: usize = 16;
 /// Values by place; the default where none was set.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Sparse<T> {
-    /// Where each page is in `pages`.
+    places: usize,
+    /// Where each page is in `pages`; empty until a value is set.
     table: Vec<u32>,
     /// The first one stands for all pages on which nothing was set.
     pages: Vec<[T; PAGE]>,
@@ -16,17 +18,27 @@ pub(crate) struct Sparse<T> {
 
 impl<T: Copy + Default> Sparse<T> {
     /// So many places.
-    pub(crate) fn new(places: usize) -> Self {
-        Self { table: vec![0; places.div_ceil(PAGE)], pages: vec![[T::default(); PAGE]] }
+    pub(crate) const fn new(places: usize) -> Self {
+        Self { places, table: Vec::new(), pages: Vec::new() }
+    }
+
+    #[cold]
+    fn open(&mut self) {
+        self.table = vec![0; self.places.div_ceil(PAGE)];
+        self.pages.push([T::default(); PAGE]);
     }
 
     #[inline]
     pub(crate) fn get(&self, place: usize) -> T {
-        self.pages[self.table[place / PAGE] as usize][place % PAGE]
+        debug_assert!(place < self.places);
+        self.table.get(place / PAGE).map_or_else(T::default, |page| self.pages[*page as usize][place % PAGE])
     }
 
     #[inline]
     pub(crate) fn get_mut(&mut self, place: usize) -> &mut T {
+        if self.table.is_empty() {
+            self.open();
+        }
         let page = &mut self.table[place / PAGE];
         if *page == 0 {
             *page = crate::frame::index(self.pages.len());
@@ -43,6 +55,7 @@ mod tests {
     #[test]
     fn places_that_were_not_set_have_the_default() {
         let mut sparse: Sparse<u32> = Sparse::new(50);
+        assert_eq!(sparse.get(49), 0);
         *sparse.get_mut(49) = 7;
         *sparse.get_mut(1) += 2;
         assert_eq!([0, 1, 17, 33, 48, 49].map(|place| sparse.get(place)), [0, 2, 0, 0, 0, 7]);

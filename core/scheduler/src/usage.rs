@@ -2,9 +2,8 @@
 //!
 //! A stand-in for the node columns of the state: one module, so that they can replace it.
 
-use std::collections::BTreeSet;
-
 use model::{Alloc, AllocId, Assigned, GroupAsk, Name, Node, TaskGroup};
+use smallvec::SmallVec;
 
 /// What one allocation holds, or would hold.
 #[derive(Debug, Clone, Copy)]
@@ -141,7 +140,7 @@ impl NodeUse {
         self.amounts = self.amounts.plus(claim.amounts());
         self.allocs += 1;
         for (port, ip) in ports(claim) {
-            let used = UsedPort { port, ip, alloc: claim.id };
+            let used = UsedPort { port, ip: ip.clone(), alloc: claim.id };
             let at = self.ports.partition_point(|other| other <= &used);
             self.ports.insert(at, used);
         }
@@ -221,8 +220,11 @@ fn remove_one<T: Ord>(sorted: &mut Vec<T>, item: &T) {
 }
 
 /// The ports of one allocation, each once, without those that may collide.
-fn ports(claim: &Claim<'_>) -> BTreeSet<(u16, Name)> {
+fn ports<'c>(claim: &Claim<'c>) -> SmallVec<[(u16, &'c Name); 4]> {
     let ports =
         claim.assigned.ports.iter().filter(|port| !(port.reserved && claim.ignores_collision(&port.label)));
-    ports.map(|port| (port.value, port.host_ip.clone())).collect()
+    let mut ports: SmallVec<[(u16, &Name); 4]> = ports.map(|port| (port.value, &port.host_ip)).collect();
+    ports.sort_unstable();
+    ports.dedup();
+    ports
 }

@@ -2,17 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{Alloc, AllocId, Assigned, GroupAsk, Job, JobKey, NodeId, Placement, Plan, TaskGroup};
+use model::{
+    Alloc, AllocId, AllocStop, Assigned, GroupAsk, Job, JobKey, NodeId, Placement, Plan, StopReason,
+    TaskGroup,
+};
 use state::State;
 use state::tables::CsiTable;
 
-use crate::assign::pick;
-use crate::cluster::{asks_exclusive, asks_own_volume, use_of};
+use crate::cluster::{asks_exclusive, asks_own_volume};
 use crate::feasible::{GroupFilter, Mounts, in_scope};
-use crate::fits::fits;
-use crate::group_cursor::GroupCursor;
+use crate::lazy_use::LazyUse;
 use crate::quota::QuotaLedger;
-use crate::usage::{Claim, NodeUse};
+use crate::usage::Claim;
 
 /// What may be committed of a plan.
 #[derive(Debug, Clone, PartialEq)]
@@ -39,87 +40,101 @@ impl Verified {
 /// What a plan replaces and finds no room for goes on, and keeps its room: then the rest is looked at again
 /// with that room taken. Every round keeps at least one more, so there are at most as many as placements.
 #[must_use]
-pub fn verify(state: &State, plan: &Plan, in_flight: &[Plan]) -> Verified {
+pub fn verify(state: &State, plan: Plan, in_flight: &[Plan]) -> Verified {
     let mut kept = BTreeSet::new();
     loop {
-        let (verified, orphaned) = verify_keeping(state, plan, in_flight, &kept);
-        if orphaned.is_subset(&kept) || verified.plan.placements.is_empty() {
-            return verified;
+        let round = Round::new(state, &plan, in_flight, &kept);
+        let accepts_none = round.rulings.iter().all(|ruling| matches!(ruling, Ruling::Rejected));
+        if round.going_on.is_subset(&kept) || accepts_none || round.empties(&plan) {
+            return round.trim(plan);
         }
-        kept.extend(orphaned);
+        kept.extend(round.going_on);
     }
 }
 
-/// One round, in which the allocations in `kept` go on. Returns those whose replacement was rejected, too.
-fn verify_keeping(
-    state: &State,
-    plan: &Plan,
-    in_flight: &[Plan],
-    kept: &BTreeSet<AllocId>,
-) -> (Verified, BTreeSet<AllocId>) {
-    let mut verifier = Verifier::new(state, plan, in_flight, kept);
-    let mut verified = Verified { plan: plan.clone(), rejected: BTreeMap::new(), repaired: 0 };
-    let mut dropped: BTreeSet<AllocId> = BTreeSet::new();
-    let mut groups = GroupCursor::default();
-    for run in &mut verified.plan.placements {
-        let job = state.job_version(&plan.job, run.job_version);
-        let Some((job, group)) = job.and_then(|job| Some((job, groups.find(job, &run.group)?))) else {
-            for placement in run.placements.drain(..) {
-                *verified.rejected.entry(placement.node).or_default() += 1;
-                dropped.insert(placement.id);
-            }
-            continue;
-        };
-        let placements = std::mem::take(&mut run.placements);
-        for mut placement in placements {
-            let node = placement.node;
-            if verifier.accept(job, group, &mut placement) {
-                verified.repaired += u32::from(placement.node != node);
-                run.placements.push(placement);
-            } else {
-                *verified.rejected.entry(node).or_default() += 1;
-                dropped.insert(placement.id);
-            }
-        }
-    }
-    if plan.all_at_once && !dropped.is_empty() {
-        verified.plan.placements.clear();
-        verified.plan.preemptions.clear();
-        verified.plan.updates.clear();
-        verified.plan.stops.clear();
-        verified.plan.deployment = None;
-        verified.plan.deployment_updates.clear();
-        return (verified, BTreeSet::new());
-    }
-    verified.plan.placements.retain(|run| !run.placements.is_empty());
-    verified.plan.preemptions.retain(|preemption| !dropped.contains(&preemption.by));
-    let orphaned = keep_replaced(state, plan, &dropped, &mut verified.plan);
-    (verified, orphaned)
+/// What becomes of one placement.
+enum Ruling {
+    Accepted,
+    /// It goes to a runner-up, and gets this there.
+    Repaired(NodeId, Assigned),
+    Rejected,
 }
 
-/// Allocations whose replacement was rejected go on, unless they are over or move for another reason. Returns
-/// those that do.
-fn keep_replaced(
-    state: &State,
-    plan: &Plan,
-    dropped: &BTreeSet<AllocId>,
-    verified: &mut Plan,
-) -> BTreeSet<AllocId> {
-    let all = plan.placements.iter().flat_map(|run| &run.placements);
-    let orphaned = all
-        .filter(|placement| dropped.contains(&placement.id))
-        .filter_map(|placement| placement.rare.as_ref());
-    let orphaned: BTreeSet<AllocId> = orphaned.map(|rare| rare.previous).collect();
-    let mut going_on = BTreeSet::new();
-    verified.stops.retain(|stop| {
-        let replaced = matches!(stop.reason, model::StopReason::Updating | model::StopReason::None);
-        let goes_on = replaced && orphaned.contains(&stop.id) && state.alloc(stop.id).is_some();
-        if goes_on {
-            going_on.insert(stop.id);
+/// One look at a plan. The plan is not copied: most are committed as they are.
+struct Round {
+    /// In the order of the placements.
+    rulings: Vec<Ruling>,
+    /// The placements that were rejected.
+    dropped: BTreeSet<AllocId>,
+    /// Allocations whose replacement was rejected, and that neither are over nor move for another reason.
+    going_on: BTreeSet<AllocId>,
+}
+
+impl Round {
+    /// One in which the allocations in `kept` go on.
+    fn new(state: &State, plan: &Plan, in_flight: &[Plan], kept: &BTreeSet<AllocId>) -> Self {
+        let mut verifier = Verifier::new(state, plan, in_flight, kept);
+        let (mut rulings, mut dropped, mut orphaned) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
+        for run in &plan.placements {
+            let job = state.job_version(&plan.job, run.job_version);
+            let asked = job.and_then(|job| Some((job, job.group(&run.group)?)));
+            for placement in &run.placements {
+                let ruling =
+                    asked.map_or(Ruling::Rejected, |(job, group)| verifier.rule(job, group, placement));
+                if matches!(ruling, Ruling::Rejected) {
+                    dropped.insert(placement.id);
+                    orphaned.extend(placement.rare.as_ref().map(|rare| rare.previous));
+                }
+                rulings.push(ruling);
+            }
         }
-        !goes_on
-    });
-    going_on
+        let replaced = plan.stops.iter().filter(|stop| is_for_replacement(stop)).map(|stop| stop.id);
+        let going_on = replaced.filter(|id| orphaned.contains(id) && state.alloc(*id).is_some()).collect();
+        Self { rulings, dropped, going_on }
+    }
+
+    fn empties(&self, plan: &Plan) -> bool {
+        plan.all_at_once && !self.dropped.is_empty()
+    }
+
+    /// What is left of the plan.
+    fn trim(self, mut plan: Plan) -> Verified {
+        let empties = self.empties(&plan);
+        let (mut rejected, mut repaired) = (BTreeMap::new(), 0);
+        let mut rulings = self.rulings.into_iter();
+        for run in &mut plan.placements {
+            run.placements.retain_mut(|placement| match rulings.next() {
+                Some(Ruling::Accepted) => true,
+                Some(Ruling::Repaired(node, assigned)) => {
+                    repaired += u32::from(placement.node != node);
+                    (placement.node, placement.assigned) = (node, assigned);
+                    placement.scores.clear();
+                    true
+                }
+                Some(Ruling::Rejected) | None => {
+                    *rejected.entry(placement.node).or_default() += 1;
+                    false
+                }
+            });
+        }
+        if empties {
+            plan.placements.clear();
+            plan.preemptions.clear();
+            plan.updates.clear();
+            plan.stops.clear();
+            plan.deployment = None;
+            plan.deployment_updates.clear();
+        }
+        plan.placements.retain(|run| !run.placements.is_empty());
+        plan.preemptions.retain(|preemption| !self.dropped.contains(&preemption.by));
+        plan.stops.retain(|stop| !(is_for_replacement(stop) && self.going_on.contains(&stop.id)));
+        Verified { plan, rejected, repaired }
+    }
+}
+
+/// Whether an allocation is stopped only because another takes its place.
+const fn is_for_replacement(stop: &AllocStop) -> bool {
+    matches!(stop.reason, StopReason::Updating | StopReason::None)
 }
 
 /// The nodes of a plan as they will be.
@@ -130,7 +145,7 @@ struct Verifier<'a> {
     leaving: BTreeMap<NodeId, Vec<&'a Alloc>>,
     /// Placements of earlier plans, by node.
     incoming: BTreeMap<NodeId, Vec<Incoming<'a>>>,
-    used: BTreeMap<NodeId, NodeUse>,
+    used: BTreeMap<NodeId, Box<LazyUse<'a>>>,
     /// Whether the plan has allocations that want a host volume for themselves.
     own_volumes: bool,
     quota: QuotaLedger<'a>,
@@ -157,9 +172,8 @@ impl<'a> Verifier<'a> {
             }
         }
         let incoming = incoming(state, in_flight);
-        let mut cursor = GroupCursor::default();
         let mut groups = plan.placements.iter().filter_map(|run| {
-            state.job_version(&plan.job, run.job_version).and_then(|job| cursor.find(job, &run.group))
+            state.job_version(&plan.job, run.job_version).and_then(|job| job.group(&run.group))
         });
         let own_volumes = groups.any(asks_own_volume);
         let mut csi = state.csi().clone();
@@ -173,32 +187,38 @@ impl<'a> Verifier<'a> {
     }
 
     /// Takes a placement if the quota of its namespace allows it and a node has room.
-    fn accept(&mut self, job: &Job, task_group: &TaskGroup, placement: &mut Placement) -> bool {
-        let accepted =
-            self.quota.exceeded(task_group).is_empty() && self.find_room(job, task_group, placement);
-        if accepted {
-            self.quota.take(task_group);
-            self.csi.take(placement.id, placement.node, job, task_group, placement.index);
+    fn rule(&mut self, job: &Job, task_group: &TaskGroup, placement: &Placement) -> Ruling {
+        if !self.quota.exceeded(task_group).is_empty() {
+            return Ruling::Rejected;
         }
-        accepted
+        let ruling = self.find_room(job, task_group, placement);
+        let node = match ruling {
+            Ruling::Accepted => placement.node,
+            Ruling::Repaired(node, _) => node,
+            Ruling::Rejected => return ruling,
+        };
+        self.quota.take(task_group);
+        self.csi.take(placement.id, node, job, task_group, placement.index);
+        ruling
     }
 
     /// Takes a placement where it was placed, or on its first runner-up that has room.
-    fn find_room(&mut self, job: &Job, task_group: &TaskGroup, placement: &mut Placement) -> bool {
+    fn find_room(&mut self, job: &Job, task_group: &TaskGroup, placement: &Placement) -> Ruling {
         let ask = GroupAsk::of(task_group);
         let mounts = Mounts::of(&self.csi, job, task_group, placement.index);
         let (id, index, assigned) = (placement.id, placement.index, &placement.assigned);
         let claim = Claim { id, ask, group: Some(task_group), assigned, index };
         if self.has_room(placement.node, &claim, &mounts) {
-            return true;
+            return Ruling::Accepted;
         }
         let evicts = placement.rare.as_ref().is_some_and(|rare| !rare.preempted.is_empty());
         if evicts || job.kind().is_system() {
-            return false;
+            return Ruling::Rejected;
         }
         let filter = GroupFilter::new(job, task_group).holding(self.state, job, task_group);
-        for runner_up in placement.runners_up.clone() {
-            let Some(node) = self.state.node(runner_up) else { continue };
+        let state = self.state;
+        for &runner_up in &placement.runners_up {
+            let Some(node) = state.node(runner_up) else { continue };
             if !node.is_ready()
                 || !in_scope(job, node)
                 || filter.reason_alone(node, placement.index).is_some()
@@ -209,7 +229,7 @@ impl<'a> Verifier<'a> {
                 continue;
             }
             let picked = if asks_exclusive(task_group) {
-                let Ok(picked) = pick(node, self.node_use(runner_up), task_group, placement.id) else {
+                let Ok(picked) = self.node_use(runner_up).pick(state, node, task_group, placement.id) else {
                     continue;
                 };
                 picked.assigned
@@ -218,13 +238,10 @@ impl<'a> Verifier<'a> {
             };
             let assigned = Assigned { memory_max: placement.assigned.memory_max, ..picked };
             if self.has_room(runner_up, &Claim { assigned: &assigned, ..claim }, &mounts) {
-                placement.node = runner_up;
-                placement.assigned = assigned;
-                placement.scores.clear();
-                return true;
+                return Ruling::Repaired(runner_up, assigned);
             }
         }
-        false
+        Ruling::Rejected
     }
 
     /// A repair never brings two allocations of a job together that may have to keep apart.
@@ -239,29 +256,34 @@ impl<'a> Verifier<'a> {
 
     /// Takes what an allocation holds, if the node has it and can mount its volumes.
     fn has_room(&mut self, id: NodeId, claim: &Claim<'_>, mounts: &Mounts) -> bool {
-        let Some(node) = self.state.node(id) else { return false };
+        let state = self.state;
+        let Some(node) = state.node(id) else { return false };
         if !node.is_ready() || mounts.reason(&self.csi, node).is_some() {
             return false;
         }
         let used = self.node_use(id);
-        used.add(claim);
-        if fits(node, used).is_ok() {
+        used.known.add(claim);
+        if used.fits(state, node) {
             return true;
         }
-        used.remove(claim);
+        used.known.remove(claim);
         false
     }
 
     /// What will be in use on a node: what stays there, and what earlier plans bring.
-    fn node_use(&mut self, id: NodeId) -> &mut NodeUse {
+    fn node_use(&mut self, id: NodeId) -> &mut LazyUse<'a> {
         let (state, leaving, incoming) = (self.state, &self.leaving, &self.incoming);
         let own_volumes = self.own_volumes;
         self.used.entry(id).or_insert_with(|| {
-            let mut used = use_of(state, id, own_volumes);
-            leaving.get(&id).into_iter().flatten().for_each(|alloc| used.remove(&Claim::of(alloc)));
+            let mut used = Box::new(LazyUse::of(state, id, own_volumes));
+            leaving
+                .get(&id)
+                .into_iter()
+                .flatten()
+                .for_each(|alloc| used.all(state).remove(&Claim::of(alloc)));
             for Incoming { group, ask, placement, .. } in incoming.get(&id).into_iter().flatten() {
                 let (id, assigned, index) = (placement.id, &placement.assigned, placement.index);
-                used.add(&Claim { id, ask: *ask, group: Some(group), assigned, index });
+                used.known.add(&Claim { id, ask: *ask, group: Some(group), assigned, index });
             }
             used
         })
@@ -279,10 +301,9 @@ struct Incoming<'a> {
 /// What earlier plans place that the state does not hold yet, by node.
 fn incoming<'a>(state: &'a State, plans: &'a [Plan]) -> BTreeMap<NodeId, Vec<Incoming<'a>>> {
     let mut incoming: BTreeMap<NodeId, Vec<Incoming<'a>>> = BTreeMap::new();
-    let mut groups = GroupCursor::default();
     for (plan, run) in plans.iter().flat_map(|plan| plan.placements.iter().map(move |run| (plan, run))) {
         let Some(job) = state.job_version(&plan.job, run.job_version) else { continue };
-        let Some(group) = groups.find(job, &run.group) else { continue };
+        let Some(group) = job.group(&run.group) else { continue };
         let ask = GroupAsk::of(group);
         for placement in run.placements.iter().filter(|placement| state.alloc(placement.id).is_none()) {
             incoming.entry(placement.node).or_default().push(Incoming { job, group, ask, placement });

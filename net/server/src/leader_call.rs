@@ -46,6 +46,12 @@ impl Calls {
 
     /// Asks the leader.
     pub(crate) async fn leader(&self, request: PeerRequest) -> Result<PeerResponse, String> {
+        // A plan is large, and no other leader knows its token: no copy is kept for a second try.
+        if matches!(request, PeerRequest::Submit { .. }) && self.consensus.leadership().current().leading {
+            return Some(self.local.answer(request, true).await)
+                .filter(|response| !matches!(response, PeerResponse::NotLeader))
+                .ok_or_else(|| "no leader".to_owned());
+        }
         let deadline = Instant::now() + PATIENCE;
         let mut pause = PAUSE;
         loop {

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use control::{Delivery, PlanError, Worker, WorkerAction, WorkerEvent};
 use model::{Eval, EvalStatus, JobKind, Name, Nanos, Outcome, Plan, Timestamp};
-use scheduler::{Claims, ScheduleError};
+use scheduler::{Claims, Receipt, ScheduleError};
 use telemetry::metrics;
 use tokio::sync::{Semaphore, oneshot};
 
@@ -90,27 +90,24 @@ impl WorkerPool {
         self.claims.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Has the others keep clear of a plan's placements; returns whether that is to be ended.
-    fn claim(&self, store: &Store, plan: &Plan) -> bool {
+    /// Has the others keep clear of a plan's placements, unless they are too many.
+    fn claim(&self, store: &Store, plan: &Plan) -> Option<Receipt> {
         let placements: usize = plan.placements.iter().map(|run| run.placements.len()).sum();
         let wanted = (1..=MAX_CLAIMED).contains(&placements);
-        if wanted {
-            Arc::make_mut(&mut self.claims()).add(&store.snapshot(), plan);
-        }
-        wanted
+        wanted.then(|| Arc::make_mut(&mut self.claims()).add(&store.snapshot(), plan))
     }
 }
 
 /// A plan's claims, until it is committed or refused.
 struct Claimed<'a> {
     pool: &'a WorkerPool,
-    plan: Option<Plan>,
+    receipt: Option<Receipt>,
 }
 
 impl Drop for Claimed<'_> {
     fn drop(&mut self) {
-        if let Some(plan) = &self.plan {
-            Arc::make_mut(&mut self.pool.claims()).remove(plan);
+        if let Some(receipt) = &self.receipt {
+            Arc::make_mut(&mut self.pool.claims()).remove(receipt);
         }
     }
 }
@@ -195,8 +192,7 @@ async fn carry_out(
             Some(scheduled)
         }
         WorkerAction::Submit { token, outcome } => {
-            let plan = pool.claim(store, &outcome.plan).then(|| outcome.plan.clone());
-            let _claimed = Claimed { pool, plan };
+            let _claimed = Claimed { pool, receipt: pool.claim(store, &outcome.plan) };
             let answer = calls.leader(PeerRequest::Submit { token, outcome }).await;
             metrics::time_all(&["nomad.nomad.worker.submit_plan", "nomad.nomad.plan.submit"], start);
             Some(WorkerEvent::Answered(match answer {

@@ -108,7 +108,7 @@ pub struct GroupExplained {
 #[must_use]
 pub fn explain_group(snapshot: &Snapshot, question: &Question<'_>) -> Option<GroupExplained> {
     let Question { job, eval, index, .. } = *question;
-    let group = job.task_groups.iter().position(|candidate| candidate.name == question.group)?;
+    let group = job.group_position(question.group)?;
     let gone: Vec<Arc<Alloc>> =
         question.without.and_then(|id| snapshot.alloc(id)).cloned().into_iter().collect();
     let trial = Trial { snapshot, job, group, eval, index, gone: &gone };

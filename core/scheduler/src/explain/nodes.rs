@@ -30,7 +30,7 @@ pub fn explain(
     group: &str,
     penalty: &[NodeId],
 ) -> Option<Explanation> {
-    let at = job.task_groups.iter().position(|candidate| candidate.name == group)?;
+    let at = job.group_position(group)?;
     let mut placer = Placer::new(snapshot, Cluster::new(snapshot, job), job, eval, 0);
     let request = Request { penalty: penalty.iter().copied().collect(), ..Request::default() };
     let (pass, cluster) = placer.pass(job, at, 0);

@@ -1,5 +1,7 @@
 //! Networks: the node must offer the mode, and every host network that a port names.
 
+use std::borrow::Cow;
+
 use model::{NetworkAsk, Node, PortAsk, TaskGroup};
 
 use super::target::Target;
@@ -46,9 +48,10 @@ fn port_reason(node: &Node, port: &PortAsk) -> Option<String> {
 }
 
 /// The host network that a port is taken from; none when its template names nothing of the node.
-pub(crate) fn host_network(node: &Node, port: &PortAsk) -> Option<String> {
-    if port.host_network.is_empty() {
-        return Some("default".to_owned());
+pub(crate) fn host_network<'p>(node: &Node, port: &'p PortAsk) -> Option<Cow<'p, str>> {
+    match port.host_network.as_str() {
+        "" => Some(Cow::Borrowed("default")),
+        name if !name.starts_with("${") => Some(Cow::Borrowed(name)),
+        template => Target::parse(template).resolve(node).map(|name| Cow::Owned(name.into_owned())),
     }
-    Target::parse(&port.host_network).resolve(node).map(|name| name.into_owned())
 }

@@ -11,7 +11,6 @@ use state::Snapshot;
 
 use super::stay::Stay;
 use crate::cluster::Cluster;
-use crate::group_cursor::GroupCursor;
 use crate::options::Options;
 use crate::place::{Placer, Request, RuledOut};
 use crate::plan_builder::{Extras, PlanBuilder};
@@ -66,7 +65,6 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch
         now: options.now,
         placer: &mut placer,
         builder: &mut builder,
-        groups: GroupCursor::default(),
     };
     outcomes.iter().for_each(|outcome| writer.stop_and_update(outcome));
     // Outcomes are in the order of the job's groups.
@@ -119,7 +117,6 @@ struct Writer<'w, 'a> {
     now: model::Timestamp,
     placer: &'w mut Placer<'a>,
     builder: &'w mut PlanBuilder<'a>,
-    groups: GroupCursor,
 }
 
 impl Writer<'_, '_> {
@@ -194,7 +191,7 @@ impl Writer<'_, '_> {
     /// Places one allocation; after a first failure the others of the group are only counted.
     fn place_one(&mut self, outcome: &GroupOutcome, place: &Place) -> bool {
         let group = &*outcome.group;
-        let at = self.groups.position(&place.job, group);
+        let at = place.job.group_position(group);
         let Some(at) = at.filter(|_| !self.builder.has_failed(group)) else {
             self.builder.fail(group, None);
             return false;

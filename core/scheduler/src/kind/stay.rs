@@ -4,14 +4,18 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Alloc, GroupAsk, Job, Node, TaskGroup};
+use model::{Alloc, GroupAsk, Job, Name, Node, TaskGroup};
 use state::State;
 
-use crate::cluster::{asks_own_volume, use_of};
+use crate::cluster::asks_own_volume;
 use crate::feasible::{DistinctHosts, DistinctProperty, GroupFilter, in_scope};
 use crate::fits::fits;
+use crate::lazy_use::LazyUse;
 use crate::place::RuledOut;
 use crate::usage::Claim;
+
+/// Live allocations of a job by the value of a property: those of each group, and without a group those of all.
+type ByValue = BTreeMap<(String, Option<Name>), u64>;
 
 /// Answers for the groups of one job.
 #[derive(Debug)]
@@ -20,11 +24,19 @@ pub(super) struct Stay<'a> {
     job: &'a Arc<Job>,
     filters: BTreeMap<String, GroupFilter>,
     ruled_out: RuledOut,
+    /// By the target of a `distinct_property`; counted when first needed.
+    by_target: BTreeMap<String, ByValue>,
 }
 
 impl<'a> Stay<'a> {
     pub(super) const fn new(snapshot: &'a State, job: &'a Arc<Job>) -> Self {
-        Self { snapshot, job, filters: BTreeMap::new(), ruled_out: RuledOut::new() }
+        Self {
+            snapshot,
+            job,
+            filters: BTreeMap::new(),
+            ruled_out: RuledOut::new(),
+            by_target: BTreeMap::new(),
+        }
     }
 
     /// The classes of nodes that could not keep their allocation, by group.
@@ -49,43 +61,51 @@ impl<'a> Stay<'a> {
         if self.breaks_distinct_rule(alloc, node, group) {
             return false;
         }
-        let mut used = use_of(self.snapshot, node.id, asks_own_volume(group));
+        let mut used = LazyUse::of(self.snapshot, node.id, asks_own_volume(group));
+        let used = used.all(self.snapshot);
         if !alloc.client_terminal() {
             used.remove(&Claim::of(alloc));
         }
         let (ask, assigned) = (GroupAsk::of(group), &alloc.assigned);
         used.add(&Claim { id: alloc.id, ask, group: Some(group), assigned, index: alloc.index });
-        fits(node, &used).is_ok()
+        fits(node, used).is_ok()
     }
 
     /// Whether others of the job or group are where this one could not join them.
-    fn breaks_distinct_rule(&self, alloc: &Alloc, node: &Node, group: &TaskGroup) -> bool {
+    fn breaks_distinct_rule(&mut self, alloc: &Alloc, node: &Node, group: &TaskGroup) -> bool {
         let hosts = DistinctHosts::of(self.job, group);
         let properties = DistinctProperty::of(self.job, group);
         if hosts == DistinctHosts::Off && properties.is_empty() {
             return false;
         }
-        let key = self.job.key();
-        let others = || {
-            let all = self.snapshot.allocs_of_job(&key);
-            all.filter(|other| !other.client_terminal() && other.id != alloc.id)
+        let (snapshot, job) = (self.snapshot, self.job);
+        let is_in_the_way = |other: &Arc<Alloc>| {
+            let is_sibling = other.job.id == job.id && other.job.namespace == job.namespace;
+            let counts = hosts == DistinctHosts::Job || other.group == alloc.group;
+            is_sibling && counts && !other.client_terminal() && other.id != alloc.id
         };
-        let mine = |other: &Alloc| other.group == alloc.group;
-        let shares_host = match hosts {
-            DistinctHosts::Off => false,
-            DistinctHosts::Group => others().any(|other| other.node == node.id && mine(other)),
-            DistinctHosts::Job => others().any(|other| other.node == node.id),
-        };
-        shares_host
-            || properties.iter().any(|rule| {
-                let Some(value) = rule.target.resolve(node) else { return true };
-                let same = others().filter(|other| {
-                    let there = self.snapshot.node(other.node);
-                    !other.is_terminal()
-                        && (mine(other) || !rule.group_only)
-                        && there.is_some_and(|there| rule.target.resolve(there).as_ref() == Some(&value))
-                });
-                same.count() as u64 >= rule.limit
-            })
+        if hosts != DistinctHosts::Off && snapshot.allocs_on_node(node.id).any(is_in_the_way) {
+            return true;
+        }
+        properties.iter().any(|rule| {
+            let Some(value) = rule.target.resolve(node) else { return true };
+            let counts =
+                self.by_target.entry(rule.text.clone()).or_insert_with(|| by_value(snapshot, job, rule));
+            let same = counts.get(&(value.into_owned(), rule.group_only.then(|| alloc.group.clone())));
+            same.copied().unwrap_or(0).saturating_sub(u64::from(!alloc.is_terminal())) >= rule.limit
+        })
     }
+}
+
+fn by_value(snapshot: &State, job: &Job, rule: &DistinctProperty) -> ByValue {
+    let (key, mut counts) = (job.key(), ByValue::new());
+    for alloc in snapshot.allocs_of_job(&key).filter(|alloc| !alloc.is_terminal()) {
+        let Some(value) = snapshot.node(alloc.node).and_then(|node| rule.target.resolve(node)) else {
+            continue;
+        };
+        for group in [None, Some(alloc.group.clone())] {
+            *counts.entry((value.to_string(), group)).or_default() += 1;
+        }
+    }
+    counts
 }

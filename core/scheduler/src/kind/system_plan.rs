@@ -153,6 +153,7 @@ impl SystemWriter<'_, '_> {
             sorted.push((name, replaced, in_place));
         }
         self.open_deployment(&sorted);
+        let unproven = self.unproven();
         for (name, replaced, in_place) in sorted {
             self.builder.desired_of(&name).in_place_update += in_place.len() as u64;
             for alloc in &in_place {
@@ -166,12 +167,23 @@ impl SystemWriter<'_, '_> {
                     reason: StopReason::None,
                 });
             }
-            self.replace(&name, &replaced);
+            self.replace(&name, &replaced, unproven.get(&name).copied().unwrap_or(0));
         }
     }
 
-    fn replace(&mut self, name: &Name, allocs: &[Arc<Alloc>]) {
-        let (limit, canary) = self.limit(name, allocs.len());
+    /// How many live allocations of the current deployment are not healthy yet, by group.
+    fn unproven(&self) -> BTreeMap<Name, usize> {
+        let mut counts = BTreeMap::new();
+        let current = self.deployments.current.as_deref().or(self.builder.plan.deployment.as_ref());
+        let allocs = current.into_iter().flat_map(|current| self.snapshot.allocs_of_deployment(current.id));
+        for alloc in allocs.filter(|alloc| !alloc.is_terminal() && !is_healthy(alloc)) {
+            *counts.entry(alloc.group.clone()).or_default() += 1;
+        }
+        counts
+    }
+
+    fn replace(&mut self, name: &Name, allocs: &[Arc<Alloc>], unproven: usize) {
+        let (limit, canary) = self.limit(name, allocs.len(), unproven);
         let now = allocs.len().min(limit);
         let desired = self.builder.desired_of(name);
         // A replacement counts twice: as an update and as the placement that it leads to.
@@ -204,7 +216,7 @@ impl SystemWriter<'_, '_> {
     }
 
     /// How many of `replaced` may be replaced now, and whether they are canaries.
-    fn limit(&self, group: &Name, replaced: usize) -> (usize, bool) {
+    fn limit(&self, group: &Name, replaced: usize, unproven: usize) -> (usize, bool) {
         let Some(update) = self.update_of(group).filter(|_| !self.has_rolled_out()) else {
             return (replaced, false);
         };
@@ -221,12 +233,7 @@ impl SystemWriter<'_, '_> {
             let missing = (state.desired_canaries as usize).saturating_sub(state.placed_canaries.len());
             return (missing.min(max_parallel), true);
         }
-        let open = self.snapshot.allocs_of_deployment(deployment.id).filter(|alloc| {
-            alloc.group == *group
-                && !alloc.is_terminal()
-                && alloc.health.and_then(|health| health.healthy) != Some(true)
-        });
-        (max_parallel.saturating_sub(open.count()), false)
+        (max_parallel.saturating_sub(unproven), false)
     }
 
     /// Uses the deployment that runs, or opens one when a version rolls out.
@@ -290,7 +297,7 @@ impl SystemWriter<'_, '_> {
     }
 
     fn feasible_nodes(&mut self, group: &str) -> u32 {
-        let Some(at) = self.job.task_groups.iter().position(|candidate| candidate.name == group) else {
+        let Some(at) = self.job.group_position(group) else {
             return 0;
         };
         let (pass, _) = self.placer.pass(self.job, at, 0);
@@ -335,11 +342,16 @@ impl SystemWriter<'_, '_> {
         else {
             return;
         };
-        let healthy = quiet
-            && current.groups.iter().all(|(name, group)| {
-                let promoted = group.desired_canaries == 0 || group.promoted;
-                promoted && (group.healthy >= group.desired_total || self.runs_everywhere(&current, name))
-            });
+        if !quiet {
+            return;
+        }
+        let counts = self.healthy(current.id);
+        let healthy = current.groups.iter().all(|(name, group)| {
+            let promoted = group.desired_canaries == 0 || group.promoted;
+            let live = counts.get(name).copied().flatten().unwrap_or(0);
+            promoted
+                && (group.healthy >= group.desired_total || (live > 0 && live >= self.feasible_nodes(name)))
+        });
         if healthy {
             let done = model::DeploymentUpdate {
                 id: current.id,
@@ -350,19 +362,20 @@ impl SystemWriter<'_, '_> {
         }
     }
 
-    /// Whether a group has a healthy allocation of the deployment on as many nodes as could run one now, and no older one
-    /// runs on a node that may only be silent for a moment.
-    fn runs_everywhere(&mut self, deployment: &Deployment, group: &Name) -> bool {
-        let mut healthy = 0;
-        let allocs = self.snapshot.allocs_of_job(&self.builder.plan.job);
-        for alloc in allocs.filter(|alloc| alloc.group == *group && !alloc.is_terminal()) {
-            if alloc.deployment == deployment.id {
-                healthy += usize::from(alloc.health.and_then(|health| health.healthy) == Some(true));
+    /// How many live allocations of a deployment are healthy, by group; none where an older one runs on a node that may
+    /// only be silent for a moment.
+    fn healthy(&self, deployment: DeploymentId) -> BTreeMap<Name, Option<u32>> {
+        let mut counts: BTreeMap<Name, Option<u32>> = BTreeMap::new();
+        for alloc in self.snapshot.allocs_of_job(&self.builder.plan.job).filter(|alloc| !alloc.is_terminal())
+        {
+            let count = counts.entry(alloc.group.clone()).or_insert(Some(0));
+            if alloc.deployment == deployment {
+                *count = count.map(|count| count + u32::from(is_healthy(alloc)));
             } else if alloc.client != ClientStatus::Unknown {
-                return false;
+                *count = None;
             }
         }
-        healthy > 0 && healthy >= self.feasible_nodes(group) as usize
+        counts
     }
 
     fn place(&mut self, missing: Vec<(Slot, Option<Arc<Alloc>>)>) {
@@ -377,7 +390,7 @@ impl SystemWriter<'_, '_> {
     /// Places one name on its node. A node that filters remove is no failure.
     fn place_one(&mut self, slot: &Slot, previous: Option<&Arc<Alloc>>, canary: bool) -> bool {
         let (node, group, index) = slot;
-        let Some(at) = self.job.task_groups.iter().position(|candidate| candidate.name == **group) else {
+        let Some(at) = self.job.group_position(group) else {
             return false;
         };
         let mut request = Request { index: *index, ..Request::default() };
@@ -411,6 +424,10 @@ impl SystemWriter<'_, '_> {
             }
         }
     }
+}
+
+fn is_healthy(alloc: &Alloc) -> bool {
+    alloc.health.and_then(|health| health.healthy) == Some(true)
 }
 
 /// Hands the plan over. A node without room gets a blocked evaluation of its own; many nodes share one.

@@ -12,6 +12,8 @@ pub(crate) struct Log {
     changes: Vec<Change>,
     /// Places of the first `sorted` changes, by group.
     by_group: BTreeMap<Name, Vec<usize>>,
+    /// Places of those among them that are on another row than the change before.
+    moves: Vec<usize>,
     sorted: usize,
 }
 
@@ -38,15 +40,30 @@ impl Log {
         &self.changes
     }
 
-    /// The changes of one group; without one, those of all.
-    pub(crate) fn of(&mut self, group: Option<&str>) -> Vec<&Change> {
-        let Some(group) = group else { return self.changes.iter().collect() };
+    /// The changes of one group from a place on; without a group, those of all.
+    pub(crate) fn of(&mut self, group: Option<&str>, from: usize) -> Vec<&Change> {
+        let Some(group) = group else { return self.changes[from..].iter().collect() };
+        self.sort();
+        let places = self.by_group.get(group).map_or(&[][..], Vec::as_slice);
+        let places = &places[places.partition_point(|place| *place < from)..];
+        places.iter().map(|place| &self.changes[*place]).collect()
+    }
+
+    /// The rows that changed from a place on, once for each series of changes on one row.
+    pub(crate) fn rows(&mut self, from: usize) -> impl Iterator<Item = usize> {
+        self.sort();
+        let first = self.moves.partition_point(|place| *place <= from).saturating_sub(1);
+        self.moves[first..].iter().filter_map(|place| self.changes[*place].row)
+    }
+
+    fn sort(&mut self) {
+        let moved = |place: &usize| *place == 0 || self.changes[*place - 1].row != self.changes[*place].row;
+        self.moves.extend((self.sorted..self.changes.len()).filter(moved));
         for run in self.changes[self.sorted..].chunk_by(|left, right| left.group == right.group) {
             let places = self.by_group.entry(run[0].group.clone()).or_default();
             places.extend(self.sorted..self.sorted + run.len());
             self.sorted += run.len();
         }
-        self.by_group.get(group).into_iter().flatten().map(|place| &self.changes[*place]).collect()
     }
 }
 

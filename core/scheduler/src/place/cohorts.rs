@@ -12,10 +12,8 @@ use state::columns::{CHUNK, Room};
 use super::GroupFeasibility;
 use super::tally::Verdict;
 use crate::cluster::Cluster;
-use crate::rank::Columns;
+use crate::rank::{Bounds, Columns, LANES};
 
-/// Columns of a chunk's cohorts: four of what they have, four of what is in use, and whether they take no more.
-const COLUMNS: usize = 9;
 /// Places of the hash table in which the cohorts of a chunk are found.
 const TABLE: usize = 4 * CHUNK;
 
@@ -51,9 +49,8 @@ struct Traits {
 /// The cohorts of one chunk.
 #[derive(Debug)]
 pub(super) struct Cohorts {
-    /// [`COLUMNS`] columns, one after the other.
-    columns: Vec<i32>,
-    affinity: Vec<f32>,
+    /// The last one is filled up with places that take nothing.
+    columns: Vec<Columns>,
     /// Where the members of each cohort begin, and where those of the last one end.
     starts: Vec<u16>,
     members: Vec<Member>,
@@ -132,14 +129,12 @@ impl Cohorts {
             open.push((of_place[place], Member { mixed: slot.mixed, row: slot.row, class: slot.class }));
         }
         let (starts, members) = by_cohort(&open, found.len());
-        #[expect(clippy::cast_possible_truncation, reason = "rounding is far below the margin of bounds")]
-        let affinity = found.iter().map(|traits| f64::from_bits(traits.affinity) as f32).collect();
-        Self { columns: columns(&found), affinity, starts, members, of_place }
+        Self { columns: columns(&found), starts, members, of_place }
     }
 
     /// How many cohorts there are.
     pub(super) const fn len(&self) -> usize {
-        self.affinity.len()
+        self.starts.len() - 1
     }
 
     /// The cohort of the feasible node in a slot.
@@ -155,25 +150,19 @@ impl Cohorts {
 
     /// What the nodes of a cohort have in common.
     pub(super) fn common(&self, cohort: usize) -> Common {
-        let at = |column: usize| self.columns[column * self.len() + cohort];
-        let room = |first: usize| Room {
-            cpu_mhz: at(first),
-            memory_mb: at(first + 1),
-            disk_mb: at(first + 2),
-            mbits: at(first + 3),
+        let (columns, at) = (&self.columns[cohort / LANES], cohort % LANES);
+        let room = |of: &[[i32; LANES]; 4]| Room {
+            cpu_mhz: of[0][at],
+            memory_mb: of[1][at],
+            disk_mb: of[2][at],
+            mbits: of[3][at],
         };
-        Common { has: room(0), used: room(4), capped: at(8) != 0 }
+        Common { has: room(&columns.has), used: room(&columns.used), capped: columns.capped[at] != 0 }
     }
 
     /// The cohorts as a scan reads them.
-    pub(super) fn columns(&self) -> Columns<'_> {
-        let column = |column: usize| &self.columns[column * self.len()..][..self.len()];
-        Columns {
-            has: [column(0), column(1), column(2), column(3)],
-            used: [column(4), column(5), column(6), column(7)],
-            capped: column(8),
-            affinity: &self.affinity,
-        }
+    pub(super) fn columns(&self) -> &[Columns] {
+        &self.columns
     }
 }
 
@@ -194,16 +183,20 @@ fn by_cohort(open: &[(u8, Member)], cohorts: usize) -> (Vec<u16>, Vec<Member>) {
     (starts, members)
 }
 
-fn columns(found: &[Traits]) -> Vec<i32> {
-    let mut columns = vec![0; COLUMNS * found.len()];
+fn columns(found: &[Traits]) -> Vec<Columns> {
+    let mut all = vec![Columns::EMPTY; found.len().div_ceil(LANES)];
     for (cohort, traits) in found.iter().enumerate() {
+        let (columns, at) = (&mut all[cohort / LANES], cohort % LANES);
         let Common { has, used, capped } = traits.common;
-        let [has, used] = [has, used].map(|room| [room.cpu_mhz, room.memory_mb, room.disk_mb, room.mbits]);
-        for dimension in 0..4 {
-            columns[dimension * found.len() + cohort] = has[dimension];
-            columns[(4 + dimension) * found.len() + cohort] = used[dimension];
+        for (columns, room) in [(&mut columns.has, has), (&mut columns.used, used)] {
+            for (column, quantity) in
+                columns.iter_mut().zip([room.cpu_mhz, room.memory_mb, room.disk_mb, room.mbits])
+            {
+                column[at] = quantity;
+            }
         }
-        columns[8 * found.len() + cohort] = i32::from(capped);
+        columns.capped[at] = i32::from(capped);
+        columns.affinity[at] = Bounds::rounded(f64::from_bits(traits.affinity));
     }
-    columns
+    all
 }

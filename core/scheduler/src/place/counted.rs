@@ -50,7 +50,7 @@ impl Counted {
             properties: properties.collect(),
             spreads: Spreads::of(job, group, earlier_weight, |target| feasible.property(target)),
         };
-        for change in existing.of(counted.only_group()) {
+        for change in existing.of(counted.only_group(), 0) {
             counted.follow(cluster, change);
         }
         counted

@@ -13,7 +13,7 @@ use super::cohorts::CohortCache;
 use super::group_pass::Exclusive;
 use super::picks::{DeviceTerms, PicksByRow};
 use super::tally::{Tally, Verdict};
-use crate::assign::{pick, pick_ports};
+use crate::assign::{has_ports_when_idle, pick};
 use crate::cluster::Cluster;
 use crate::feasible::{DistinctProperty, Feasibility, GroupFilter, Target};
 use crate::frame::{Frame, Recent, index};
@@ -36,6 +36,8 @@ pub(crate) struct GroupFeasibility {
     /// Ports that are free for any allocation, by row; 0 where that takes a closer look. Empty when no ports are
     /// asked for.
     pub(crate) ports: Vec<u32>,
+    /// The fewest of them on a row where it takes none.
+    pub(crate) fewest_ports: u32,
     /// The open rows where it takes a closer look.
     pub(crate) unsure_of_ports: Vec<usize>,
     /// What would be picked on each row if nothing were in use there. Empty where scores do not depend on it, and
@@ -144,6 +146,7 @@ impl GroupFeasibility {
             tally: Tally::default(),
             affinity,
             ports: Vec::new(),
+            fewest_ports: 0,
             unsure_of_ports: Vec::new(),
             picks: PicksByRow::default(),
             properties: properties(frame, job, task_group),
@@ -155,6 +158,8 @@ impl GroupFeasibility {
         if task_group.all_networks().next().is_some() {
             feasible.ports =
                 (0..frame.len()).map(|row| feasible.free_ports(frame, row, task_group)).collect();
+            feasible.fewest_ports =
+                feasible.ports.iter().copied().filter(|free| *free > 0).min().unwrap_or(0);
             let is_unsure =
                 |row: &usize| feasible.verdicts[*row] == Verdict::Open && feasible.ports[*row] == 0;
             feasible.unsure_of_ports = (0..frame.len()).filter(is_unsure).collect();
@@ -186,15 +191,12 @@ impl GroupFeasibility {
         let node: &Node = &frame.nodes[row];
         let host = &node.resources.host_networks;
         let simple = host.iter().all(|network| network.reserved_ports.is_empty());
-        if self.verdicts[row] != Verdict::Open
-            || !simple
-            || pick_ports(node, &NodeUse::default(), group, AllocId::NONE).is_err()
-        {
-            return 0;
-        }
         let range = node.resources.dynamic_ports;
-        let width = u32::from(range.max.saturating_sub(range.min)) + 1;
-        width.saturating_sub(u32::try_from(node.reserved.ports.len()).unwrap_or(u32::MAX))
+        let width = range.max.checked_sub(range.min).map_or(0, |span| u32::from(span) + 1);
+        let free = width.saturating_sub(u32::try_from(node.reserved.ports.len()).unwrap_or(u32::MAX));
+        let is_sure =
+            self.verdicts[row] == Verdict::Open && simple && has_ports_when_idle(node, group, free as usize);
+        if is_sure { free } else { 0 }
     }
 
     fn picks_unused(&self, frame: &Frame, group: &TaskGroup) -> PicksByRow {

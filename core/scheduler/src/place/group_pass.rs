@@ -12,10 +12,14 @@ use super::counted::Counted;
 use super::ranking::{Ranking, RowScore};
 use super::roster::{Roster, Single};
 use super::tally::{Tally, Verdict};
+use super::ties::Ties;
 use crate::cluster::{Cluster, asks_exclusive, asks_host_volume, asks_own_volume};
 use crate::feasible::{Feasibility, Mounts};
 use crate::rank::Algorithm;
 use crate::reason::Reason;
+
+/// Changes beyond which a pass catches up row by row instead of change by change.
+const FAR_BEHIND: usize = 32;
 
 /// One group over all candidate nodes.
 #[derive(Debug, Clone)]
@@ -25,13 +29,15 @@ pub(crate) struct GroupPass {
     pub(super) group: usize,
     pub(super) ask: GroupAsk,
     pub(super) exclusive: Exclusive,
+    /// How many ports it asks for, if all of them are dynamic.
+    pub(super) dynamic_ports: Option<usize>,
     pub(super) volumes: HostVolumes,
     /// Whether tasks ask for networks of their own.
     pub(super) own_networks: bool,
     pub(super) algorithm: Algorithm,
     /// Whether allocations of the group keep apart.
     pub(super) anti_affinity: bool,
-    pub(super) eval: EvalId,
+    pub(super) ties: Ties,
     pub(super) feasible: Arc<GroupFeasibility>,
     ruled_out: Option<BTreeSet<u64>>,
     /// Number of the allocation that the filters were asked about.
@@ -123,11 +129,15 @@ impl GroupPass {
         let mut pass = Self {
             ask: GroupAsk::of(task_group),
             exclusive: Exclusive::of(task_group),
+            dynamic_ports: task_group
+                .all_networks()
+                .map(|(_, ask)| ask.reserved_ports.is_empty().then_some(ask.dynamic_ports.len()))
+                .sum(),
             volumes: HostVolumes::of(task_group),
             own_networks: task_group.tasks.iter().any(|task| task.own_network().is_some()),
             algorithm: rules.algorithm,
             anti_affinity,
-            eval: rules.eval,
+            ties: Ties::new(rules.eval, rules.algorithm, cluster.len(), feasible.sets.is_some()),
             index,
             counted: Counted::new(cluster, job, task_group, &feasible, rules.earlier_weight, existing),
             mounts: Mounts::default(),
@@ -144,7 +154,7 @@ impl GroupPass {
         };
         pass.scan(cluster);
         // The scan saw the room that other groups took.
-        for change in log.of(pass.counted.only_group()) {
+        for change in log.of(pass.counted.only_group(), 0) {
             pass.follow(cluster, change);
         }
         pass
@@ -213,11 +223,20 @@ impl GroupPass {
     }
 
     /// Catches up with the log, and with another number where filters depend on it.
-    pub(crate) fn catch_up(&mut self, cluster: &mut Cluster<'_>, log: &[Change], index: u32) {
-        for change in &log[self.followed.min(log.len())..] {
-            self.follow(cluster, change);
+    pub(crate) fn catch_up(&mut self, cluster: &mut Cluster<'_>, log: &mut Log, index: u32) {
+        if log.all().len() > self.followed + FAR_BEHIND && self.counted.only_group().is_some() {
+            for change in log.of(self.counted.only_group(), self.followed) {
+                self.counted.follow(cluster, change);
+            }
+            for row in log.rows(self.followed) {
+                self.refresh(cluster, row);
+            }
+        } else {
+            for change in &log.all()[self.followed..] {
+                self.follow(cluster, change);
+            }
         }
-        self.followed = log.len();
+        self.followed = log.all().len();
         if self.feasible.filter.per_alloc() && self.index != index {
             self.index = index;
             self.feasible =

@@ -20,6 +20,7 @@ mod score;
 mod select;
 mod supply;
 mod tally;
+mod ties;
 
 pub(crate) use group_feasibility::GroupFeasibility;
 pub(crate) use group_pass::GroupPass;

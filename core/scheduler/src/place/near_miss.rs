@@ -44,6 +44,12 @@ impl GroupPass {
         self.explained(cluster, index, 0..cluster.len(), counts)
     }
 
+    /// The counts of a failed placement without what came closest.
+    pub(crate) fn bare_failure(&self, cluster: &mut Cluster<'_>) -> PassMetrics {
+        let counts = self.metrics(cluster);
+        self.explained(cluster, 0, 0..0, counts)
+    }
+
     /// The counts of a failure on one row alone.
     pub(crate) fn failure_on(&self, cluster: &mut Cluster<'_>, index: u32, row: usize) -> PassMetrics {
         let counts = self.metrics_of(cluster, row);

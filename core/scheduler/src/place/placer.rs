@@ -24,6 +24,8 @@ use crate::usage::Claim;
 
 /// Placements of an evaluation that name their best nodes and their runners-up.
 const DETAILED: usize = 1_000;
+/// Failed groups of an evaluation that name their near misses: each takes a look at all nodes, and room in the log.
+const EXPLAINED: usize = 1_000;
 
 /// One allocation that found a node.
 #[derive(Debug, Clone)]
@@ -68,6 +70,7 @@ pub(crate) struct Placer<'a> {
     eval: &'a Eval,
     seed: u64,
     placed: usize,
+    failed: usize,
     spread_weight: f64,
     ruled_out: RuledOut,
     /// About how many allocations the next groups place.
@@ -118,6 +121,7 @@ impl<'a> Placer<'a> {
             eval,
             seed,
             placed: 0,
+            failed: 0,
             spread_weight: 0.0,
             ruled_out: RuledOut::new(),
             expected: 0,
@@ -184,7 +188,7 @@ impl<'a> Placer<'a> {
             self.spread_weight = pass.counted().spreads.total_weight();
             pass
         });
-        pass.catch_up(&mut self.cluster, self.log.all(), index);
+        pass.catch_up(&mut self.cluster, &mut self.log, index);
         (pass, &mut self.cluster)
     }
 
@@ -219,10 +223,16 @@ impl<'a> Placer<'a> {
         let (pass, cluster) = self.pass(job, group, request.index);
         let selected = pass.select(cluster, request, detail);
         let selected = selected.map(|selection| PreemptingSelection { selection, evicted: Vec::new() });
-        let selected = selected.or_else(|| self.preempt(job, group, request));
+        let selected = selected.or_else(|| self.preempt(job, group, request, None));
         let Some(chosen) = selected else {
+            self.failed += 1;
+            let explains = self.failed <= EXPLAINED;
             let (pass, cluster) = self.pass(job, group, request.index);
-            let pass = Arc::new(pass.failure(cluster, request.index));
+            let pass = Arc::new(if explains {
+                pass.failure(cluster, request.index)
+            } else {
+                pass.bare_failure(cluster)
+            });
             return Err(Box::new(AllocMetric { pass, scores: Vec::new(), coalesced_failures: 0 }));
         };
         let pass = self.report(job, group, request.index);
@@ -247,14 +257,23 @@ impl<'a> Placer<'a> {
         Some(Box::new(AllocMetric { pass: Arc::new(pass), ..AllocMetric::default() }))
     }
 
-    fn preempt(&mut self, job: &Arc<Job>, group: usize, request: &Request) -> Option<PreemptingSelection> {
+    /// The best row on which others can make room, of all or of the `only` one.
+    fn preempt(
+        &mut self,
+        job: &Arc<Job>,
+        group: usize,
+        request: &Request,
+        only: Option<usize>,
+    ) -> Option<PreemptingSelection> {
         if !self.preempts {
             return None;
         }
-        let evicted = self.evicted.clone();
+        let evicted = std::mem::take(&mut self.evicted);
         let (pass, cluster) = self.pass(job, group, request.index);
-        let rows = 0..cluster.len();
-        pass.select_preempting(cluster, request, &evicted, rows)
+        let rows = only.map_or(0..cluster.len(), |row| row..row + 1);
+        let chosen = pass.select_preempting(cluster, request, &evicted, rows);
+        self.evicted = evicted;
+        chosen
     }
 
     /// Places one allocation of a group on the node that it is for.
@@ -281,12 +300,7 @@ impl<'a> Placer<'a> {
             Verdict::Open => pass
                 .select(cluster, request, Detail::Own)
                 .map(|selection| PreemptingSelection { selection, evicted: Vec::new() }),
-            Verdict::Exhausted(_) if self.preempts => {
-                let evicted = self.evicted.clone();
-                let (pass, cluster) = self.pass(job, group, request.index);
-                pass.select_preempting(cluster, request, &evicted, row..row + 1)
-            }
-            Verdict::Exhausted(_) => None,
+            Verdict::Exhausted(_) => self.preempt(job, group, request, Some(row)),
         };
         let (pass, cluster) = self.pass(job, group, request.index);
         let Some(chosen) = chosen else {

@@ -9,10 +9,10 @@ use super::cohorts::{AllCohorts, Cohorts};
 use super::ranking::RowScore;
 use super::tally::Verdict;
 use crate::frame::{Frame, index};
-use crate::rank::Bounds;
+use crate::rank::{Bounds, LANES};
 use crate::sparse::Sparse;
 
-/// Cohorts, numbered through all chunks, and singles.
+/// Cohorts, numbered through all chunks with the gaps that fill their columns, and singles.
 #[derive(Debug, Clone)]
 pub(super) struct Roster {
     frame: Arc<Frame>,
@@ -47,7 +47,7 @@ impl Roster {
         let mut first = Vec::with_capacity(chunks.len());
         for (_, cohorts) in chunks.iter() {
             first.push(index(count));
-            count += cohorts.len();
+            count += cohorts.columns().len() * LANES;
         }
         Self {
             frame: Arc::clone(frame),
@@ -59,6 +59,10 @@ impl Roster {
             places: Sparse::new(frame.len()),
             singles: Vec::new(),
         }
+    }
+
+    pub(super) fn frame(&self) -> &Frame {
+        &self.frame
     }
 
     /// Whether any row goes with a cohort.
@@ -82,21 +86,26 @@ impl Roster {
     pub(super) fn cohorts(
         &self,
         numbers: impl Iterator<Item = usize>,
-    ) -> impl Iterator<Item = (&Cohorts, usize)> {
+    ) -> impl Iterator<Item = (usize, &Cohorts, usize)> {
         let mut chunk = 0;
         numbers.filter_map(move |number| {
             while self.first.get(chunk + 1).is_some_and(|next| *next as usize <= number) {
                 chunk += 1;
             }
             let (cohorts, cohort) = (&*self.chunks[chunk].1, number - self.first[chunk] as usize);
-            (cohorts.members(cohort).len() > usize::from(self.gone.get(number))).then_some((cohorts, cohort))
+            (cohorts.members(cohort).len() > self.gone(number)).then_some((number, cohorts, cohort))
         })
     }
 
     /// How many rows still go with a cohort.
     pub(super) fn left_in(&self, number: usize) -> usize {
         let (cohorts, cohort) = self.cohort(number);
-        cohorts.members(cohort).len() - usize::from(self.gone.get(number))
+        cohorts.members(cohort).len() - self.gone(number)
+    }
+
+    /// How many members have left a cohort.
+    pub(super) fn gone(&self, number: usize) -> usize {
+        usize::from(self.gone.get(number))
     }
 
     /// Notes that the nodes of a cohort have no room, for the reason of this number.

@@ -16,7 +16,7 @@ use crate::cluster::Cluster;
 use crate::feasible::Mounts;
 use crate::fits::{Misfit, amounts_fit};
 use crate::frame::amounts;
-use crate::rank::{Bounds, Scan};
+use crate::rank::{Bounds, LANES, Scan};
 
 impl GroupPass {
     /// Looks at every row anew.
@@ -81,17 +81,17 @@ impl GroupPass {
 
     /// Scores all cohorts, and notes which are without room.
     fn scan_cohorts(&mut self, chunks: &AllCohorts, scan: &Scan) -> Vec<f32> {
-        let mut bounds = vec![0.0; chunks.iter().map(|chunk| chunk.1.len()).sum()];
+        let mut bounds = vec![0.0; chunks.iter().map(|chunk| chunk.1.columns().len() * LANES).sum()];
         let mut reasons = Vec::new();
         let mut first = 0;
         for (_, cohorts) in chunks.iter() {
-            let bounds = &mut bounds[first..first + cohorts.len()];
-            if scan.run(&cohorts.columns(), bounds) > 0 {
-                for cohort in (0..bounds.len()).filter(|cohort| bounds[*cohort] == f32::NEG_INFINITY) {
+            let bounds = &mut bounds[first..first + cohorts.columns().len() * LANES];
+            if scan.run(cohorts.columns(), bounds) > bounds.len() - cohorts.len() {
+                for cohort in (0..cohorts.len()).filter(|cohort| bounds[*cohort] == f32::NEG_INFINITY) {
                     self.note_full(cohorts, cohort, first + cohort, &mut reasons);
                 }
             }
-            first += cohorts.len();
+            first += bounds.len();
         }
         bounds
     }
@@ -127,6 +127,9 @@ impl GroupPass {
         let mut last = Last::default();
         for (number, bound) in bounds.iter_mut().enumerate() {
             let (cohorts, cohort) = self.roster.cohort(number);
+            if cohort >= cohorts.len() {
+                continue;
+            }
             let members = cohorts.members(cohort);
             let score = self.score_cohort(cohorts, cohort, &mut last).with_tie(0);
             if self.feasible.picks.number(members[0].row as usize) == 0 || !(is_mean || score.terms == terms)
@@ -171,9 +174,13 @@ impl GroupPass {
             .collect();
         let is_short = |row: usize, held: usize| (self.feasible.ports[row] as usize) < held + wanted;
         rows.extend(&self.feasible.unsure_of_ports);
+        let fewest = self.feasible.fewest_ports as usize;
+        if fixed.is_empty() && cluster.most_ports().is_some_and(|most| most + wanted <= fewest) {
+            return;
+        }
         for (row, used) in cluster.changed() {
             let contended = used.is_none_or(|used| {
-                is_short(row, used.ports.len()) || fixed.iter().any(|port| used.holder_of(*port).is_some())
+                is_short(row, used.most_ports()) || fixed.iter().any(|port| used.may_hold(*port))
             });
             rows.extend(contended.then_some(row));
         }

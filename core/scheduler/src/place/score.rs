@@ -1,16 +1,16 @@
 //! One row: whether it may take an allocation of the group, what would be in use then, and how it scores.
 
-use model::{AllocId, Node, ScorePart, folded, splitmix};
+use model::{AllocId, Node, ScorePart};
 
 use super::cohorts::{Cohorts, Common};
 use super::group_pass::{Exclusive, GroupPass};
 use super::picks::DeviceTerms;
 use super::ranking::RowScore;
 use super::tally::Verdict;
-use crate::assign::{Picked, pick};
+use crate::assign::Picked;
 use crate::cluster::Cluster;
 use crate::fits::{Misfit, amounts_fit};
-use crate::frame::amounts;
+use crate::frame::{amounts, index};
 use crate::rank::{Algorithm, Terms, anti_affinity, stranded};
 use crate::reason::Reason;
 use crate::usage::Amounts;
@@ -50,29 +50,18 @@ impl Scored {
     }
 }
 
-/// What breaks ties between equal scores: stranded room with `pack`, then a hash of node and evaluation.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Ties {
-    eval: u64,
-    packs: bool,
-}
-
-impl Ties {
-    /// The tie-break of a node, from the hash of its id.
-    #[inline(always)]
-    pub(super) fn of(self, mixed: u64, stranded: u8) -> u64 {
-        let hash = splitmix(mixed ^ self.eval);
-        if self.packs { (u64::from(255 - stranded) << 56) | (hash >> 8) } else { hash }
-    }
-}
-
 impl GroupPass {
     /// Whether a feasible row may be used, and what it is ranked by then.
     pub(super) fn look(&mut self, cluster: &mut Cluster<'_>, row: usize) -> (Verdict, Option<RowScore>) {
         if let Some(reason) = self.kept_off(cluster, row) {
             return (Verdict::Filtered(self.tally.reason(&reason.to_string())), None);
         }
-        match self.after(cluster, row, AllocId::NONE) {
+        let after = if self.has_ports_to_spare(cluster, row) {
+            self.after_plain(cluster, row)
+        } else {
+            self.after(cluster, row, AllocId::NONE)
+        };
+        match after {
             Ok(after) => {
                 let alike = self.alike(cluster, row, after.used, DeviceTerms::of(&after.picked));
                 (Verdict::Open, Some(self.row_score(cluster, row, self.score_alike(alike))))
@@ -81,7 +70,16 @@ impl GroupPass {
         }
     }
 
-    /// The same for a row of which only plain numbers are in use, and of which is known what would be picked.
+    /// Whether only dynamic ports are to be picked, and a row has enough of them whichever are in use.
+    fn has_ports_to_spare(&self, cluster: &mut Cluster<'_>, row: usize) -> bool {
+        let wanted = self.dynamic_ports.filter(|_| self.exclusive == Exclusive::Ports);
+        wanted.is_some_and(|wanted| {
+            let needed = cluster.most_ports_on(row) + wanted;
+            cluster.broken(row).is_none() && self.feasible.ports[row] as usize >= needed
+        })
+    }
+
+    /// What [`Self::look`] says of a row of which only plain numbers are in use, and of which is known what would be picked.
     pub(super) fn look_at_unused(
         &mut self,
         cluster: &mut Cluster<'_>,
@@ -115,7 +113,7 @@ impl GroupPass {
     }
 
     fn row_score(&self, cluster: &Cluster<'_>, row: usize, scored: Scored) -> RowScore {
-        scored.with_tie(self.ties().of(cluster.frame().rows[row].mixed, scored.stranded))
+        scored.with_tie(self.ties.of(index(row), cluster.frame().rows[row].mixed, scored.stranded))
     }
 
     fn alike(&self, cluster: &Cluster<'_>, row: usize, used: Amounts, devices: DeviceTerms) -> Alike {
@@ -147,11 +145,7 @@ impl GroupPass {
 
     /// The tie-break of a row that would be used so.
     pub(crate) fn tie(&self, cluster: &Cluster<'_>, row: usize, used: Amounts) -> u64 {
-        self.ties().of(cluster.frame().rows[row].mixed, self.stranded(cluster.has(row), used))
-    }
-
-    pub(super) fn ties(&self) -> Ties {
-        Ties { eval: folded(self.eval.0), packs: self.algorithm == Algorithm::Pack }
+        self.ties.of(index(row), cluster.frame().rows[row].mixed, self.stranded(cluster.has(row), used))
     }
 
     /// What the group asks for where no cores are picked.
@@ -193,10 +187,10 @@ impl GroupPass {
             return self.after_plain(cluster, row);
         }
         self.reach_network(cluster.node(row))?;
-        let (node, used) = cluster.node_and_use(row);
-        let picked = pick(node, used, self.task_group(), id)?;
-        let (max, exclusive) = (node.resources.max_allocs, picked.assigned.exclusive.as_deref());
-        if max > 0 && used.allocs >= max {
+        let picked = cluster.pick(row, self.task_group(), id)?;
+        let node = cluster.node(row);
+        let (max, exclusive) = (cluster.frame().rows[row].max_allocs, picked.assigned.exclusive.as_deref());
+        if max > 0 && cluster.allocs(row) >= max {
             return Err(Misfit::MaxAllocs.into());
         }
         let kept = |core: &u16| node.reserved.cores.contains(core);

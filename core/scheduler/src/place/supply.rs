@@ -1,14 +1,32 @@
 //! The supply of rows to a front that ran dry.
 //!
 //! Bounds say which cohorts may have one of the best rows. Each of those is scored exactly, once, and of its members
-//! only the hash that breaks ties is computed. Singles come with their scores.
+//! only the hash that breaks ties is computed. Where far more rows tie than are wanted, not even that: they are taken from
+//! the runs whose turn comes first. Singles come with their scores.
 
+use super::cohorts::Member;
 use super::group_feasibility::Seat;
 use super::group_pass::GroupPass;
 use super::roster::Single;
 use super::score::{Last, Scored};
+use super::tally::Verdict;
+use super::ties::{RUN, Turns};
+use crate::frame::index;
 use crate::rank::{Key, Reach, Sieve};
 use crate::sparse::Sparse;
+
+/// Members from which on a cohort is compared with others, to find those that tie.
+const LARGE: usize = 4;
+/// Members whose ties are computed in the time that it takes to find the cohort of one row.
+const MEMBERS_PER_ROW: usize = 3;
+
+/// A cohort that may have one of the best rows.
+struct Near<'p> {
+    number: usize,
+    members: &'p [Member],
+    score: f64,
+    stranded: u8,
+}
 
 /// Exact scores of cohorts, as far as they were needed: with spreads, many sets ask for the same.
 #[derive(Debug, Clone)]
@@ -31,7 +49,7 @@ impl CohortScores {
         if *place == 0 {
             let (cohorts, cohort) = pass.roster.cohort(number);
             self.scores.push(pass.score_cohort(cohorts, cohort, &mut self.last));
-            *place = crate::frame::index(self.scores.len());
+            *place = index(self.scores.len());
         }
         self.scores[*place as usize - 1]
     }
@@ -47,7 +65,7 @@ pub(super) struct Supply<'p> {
 impl Supply<'_> {
     /// Offers every open row, by the mean of its terms.
     pub(super) fn all(&mut self, sieve: &mut Sieve) {
-        let (roster, ties) = (&self.pass.roster, self.pass.ties());
+        let (roster, turns) = (&self.pass.roster, self.pass.ties.turns());
         let reach = roster.bounds.reach(sieve.wanted(), |cohort| roster.left_in(cohort));
         let near = sieve.start_at(reach);
         for single in roster.singles() {
@@ -55,23 +73,77 @@ impl Supply<'_> {
                 sieve.offer(score.mean_key(single.row));
             }
         }
-        for (cohorts, cohort) in roster.cohorts(roster.bounds.from(near)) {
+        let mut large = Vec::new();
+        for (number, cohorts, cohort) in roster.cohorts(roster.bounds.from(near)) {
             let scored = self.pass.score_cohort(cohorts, cohort, &mut self.scores.last);
             let score = scored.with_tie(0).mean_key(0).score;
-            let mut least = sieve.least_tie(score);
-            for member in cohorts.members(cohort) {
-                let tie = ties.of(member.mixed, scored.stranded);
-                if tie >= least && roster.single(member.row as usize).is_none() {
-                    sieve.offer(Key { score, tie, row: member.row });
-                    least = sieve.least_tie(score);
+            let near = Near { number, members: cohorts.members(cohort), score, stranded: scored.stranded };
+            if turns.is_some() && near.members.len() >= LARGE {
+                large.push(near);
+            } else {
+                self.members(&near, sieve);
+            }
+        }
+        let Some(turns) = turns else { return };
+        large.sort_unstable_by(|left, right| {
+            right.score.total_cmp(&left.score).then(left.stranded.cmp(&right.stranded))
+        });
+        for tied in large.chunk_by(|left, right| {
+            left.score.total_cmp(&right.score).is_eq() && left.stranded == right.stranded
+        }) {
+            let rows: usize = tied.iter().map(|near| near.members.len() - roster.gone(near.number)).sum();
+            if MEMBERS_PER_ROW * (sieve.wanted() * roster.frame().len() / rows + RUN) < rows {
+                self.first_runs(tied, turns, sieve);
+            } else {
+                tied.iter().for_each(|near| self.members(near, sieve));
+            }
+        }
+    }
+
+    /// Offers the rows that go with a cohort.
+    fn members(&self, near: &Near<'_>, sieve: &mut Sieve) {
+        let (&Near { members, score, stranded, .. }, ties) = (near, self.pass.ties);
+        let mut least = sieve.least_tie(score);
+        for member in members {
+            let tie = ties.of(member.row, member.mixed, stranded);
+            if tie >= least && self.pass.roster.single(member.row as usize).is_none() {
+                sieve.offer(Key { score, tie, row: member.row });
+                least = sieve.least_tie(score);
+            }
+        }
+    }
+
+    /// Offers the rows of cohorts that tie, run by run, until the sieve has had more than it keeps: it then knows that
+    /// worse ones are missing.
+    fn first_runs(&self, tied: &[Near<'_>], turns: Turns, sieve: &mut Sieve) {
+        let GroupPass { roster, feasible, ties, .. } = self.pass;
+        let Near { score, stranded, .. } = tied[0];
+        let mut is_tied = vec![false; roster.bounds.places()];
+        tied.iter().for_each(|near| is_tied[near.number] = true);
+        let mut offered = 0;
+        for run in turns.runs() {
+            for (row, node) in run.clone().zip(&roster.frame().rows[run]) {
+                if feasible.verdicts[row] == Verdict::Open
+                    && is_tied[roster.cohort_of(node.slot as usize)]
+                    && roster.single(row).is_none()
+                {
+                    sieve.offer(Key {
+                        score,
+                        tie: ties.of(index(row), node.mixed, stranded),
+                        row: index(row),
+                    });
+                    offered += 1;
                 }
+            }
+            if offered > sieve.wanted() {
+                return;
             }
         }
     }
 
     /// Offers the open ones of these rows that go with their cohorts, by the sum of their terms.
     pub(super) fn in_cohorts(&mut self, seats: &[Seat], sieve: &mut Sieve) {
-        let (roster, ties) = (&self.pass.roster, self.pass.ties());
+        let (roster, ties) = (&self.pass.roster, self.pass.ties);
         if !roster.has_cohorts() {
             return;
         }
@@ -87,7 +159,7 @@ impl Supply<'_> {
                 let scored = self.scores.of(self.pass, cohort);
                 sieve.offer(Key {
                     score: scored.sum,
-                    tie: ties.of(seat.mixed, scored.stranded),
+                    tie: ties.of(seat.row, seat.mixed, scored.stranded),
                     row: seat.row,
                 });
             }

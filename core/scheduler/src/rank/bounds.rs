@@ -63,6 +63,11 @@ impl Bounds {
         score as f32
     }
 
+    /// How many places there are.
+    pub(crate) const fn places(&self) -> usize {
+        self.of_place.len()
+    }
+
     /// The bound of a place.
     #[inline]
     pub(crate) fn of(&self, place: usize) -> f32 {
@@ -73,9 +78,11 @@ impl Bounds {
     pub(crate) fn reach(&self, count: usize, rows: impl Fn(usize) -> usize) -> Reach {
         let mut reach = Reach::new(count);
         // In several sweeps: where bounds rise from place to place, a single one would have to keep each for a while.
-        for block in (0..SWEEPS).flat_map(|sweep| (sweep..self.of_block.len()).step_by(SWEEPS)) {
-            if self.of_block[block] > reach.least {
-                self.places(block).for_each(|place| reach.offer(self.of_place[place], || rows(place)));
+        for sweep in 0..SWEEPS.min(self.of_block.len()) {
+            for block in (sweep..self.of_block.len()).step_by(SWEEPS) {
+                if self.of_block[block] > reach.least {
+                    self.in_block(block).for_each(|place| reach.offer(self.of_place[place], || rows(place)));
+                }
             }
         }
         reach
@@ -83,11 +90,22 @@ impl Bounds {
 
     /// The places with at least this bound, in their order.
     pub(crate) fn from(&self, least: f32) -> impl Iterator<Item = usize> {
-        let blocks = self.of_block.iter().enumerate().filter(move |(_, largest)| **largest >= least);
-        blocks.flat_map(|(block, _)| self.places(block)).filter(move |place| self.of_place[*place] >= least)
+        let mut places = Vec::with_capacity(self.of_block.len());
+        for (block, bounds) in self.of_place.chunks(BLOCK).enumerate() {
+            if self.of_block[block] >= least {
+                // Without a branch for each place: which ones reach it cannot be foreseen.
+                let mut reached =
+                    bounds.iter().rev().fold(0_u32, |bits, bound| (bits << 1) | u32::from(*bound >= least));
+                while reached != 0 {
+                    places.push(block * BLOCK + reached.trailing_zeros() as usize);
+                    reached &= reached - 1;
+                }
+            }
+        }
+        places.into_iter()
     }
 
-    fn places(&self, block: usize) -> std::ops::Range<usize> {
+    fn in_block(&self, block: usize) -> std::ops::Range<usize> {
         block * BLOCK..self.of_place.len().min((block + 1) * BLOCK)
     }
 }

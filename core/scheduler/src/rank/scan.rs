@@ -1,4 +1,4 @@
-//! The first look at all nodes: scores of their cohorts in single precision, sixteen at a time.
+//! The first look at all nodes: scores of their cohorts in single precision, eight at a time.
 //!
 //! The compiler makes the loops into vector code for AVX-512, AVX2 and the baseline; which one runs is found out
 //! once per process. The results only leave nodes out: they are within [`Bounds::MARGIN`](super::Bounds::MARGIN)
@@ -11,29 +11,26 @@ use multiversion::target::target_cfg_f;
 use super::Algorithm;
 use super::pack::DISK_WEIGHT;
 
-/// What is scanned: columns of equal length. Dimensions are CPU, memory, disk and bandwidth.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Columns<'c> {
-    pub(crate) has: [&'c [i32]; 4],
-    pub(crate) used: [&'c [i32]; 4],
+/// Places that are scored at once.
+pub(crate) const LANES: usize = 8;
+
+/// What is scanned, for [`LANES`] places: a fixed length leaves no rest that would be scored one by one. Dimensions are CPU,
+/// memory, disk and bandwidth.
+#[derive(Debug, Clone)]
+#[repr(align(32))]
+pub(crate) struct Columns {
+    pub(crate) has: [[i32; LANES]; 4],
+    pub(crate) used: [[i32; LANES]; 4],
     /// 1 where no further allocation is taken, else 0.
-    pub(crate) capped: &'c [i32],
+    pub(crate) capped: [i32; LANES],
     /// What is added to the score.
-    pub(crate) affinity: &'c [f32],
+    pub(crate) affinity: [f32; LANES],
 }
 
-impl Columns<'_> {
-    /// The same with a length that the compiler sees, so that loops check no index.
-    #[inline(always)]
-    fn cut(&self, len: usize) -> Self {
-        let (has, used) = (&self.has, &self.used);
-        Self {
-            has: [&has[0][..len], &has[1][..len], &has[2][..len], &has[3][..len]],
-            used: [&used[0][..len], &used[1][..len], &used[2][..len], &used[3][..len]],
-            capped: &self.capped[..len],
-            affinity: &self.affinity[..len],
-        }
-    }
+impl Columns {
+    /// Places that take nothing.
+    pub(crate) const EMPTY: Self =
+        Self { has: [[0; LANES]; 4], used: [[0; LANES]; 4], capped: [1; LANES], affinity: [0.0; LANES] };
 }
 
 /// What a scan asks of every node.
@@ -64,35 +61,42 @@ impl Scan {
     }
 
     /// Scores every place; minus infinity where there is no room. Returns how many are without room.
-    pub(crate) fn run(&self, columns: &Columns<'_>, bounds: &mut [f32]) -> u32 {
-        match self.algorithm {
-            Algorithm::Pack => pack(columns, self.ask, self.weights, bounds),
-            Algorithm::Binpack => powers(columns, self.ask, [20.0 / 18.0, -1.0 / 18.0], bounds),
-            Algorithm::Spread => powers(columns, self.ask, [-2.0 / 18.0, 1.0 / 18.0], bounds),
-        }
-        settle(columns, self.ask, self.scale, bounds)
+    pub(crate) fn run(&self, columns: &[Columns], bounds: &mut [f32]) -> usize {
+        scan(*self, columns, bounds.as_chunks_mut().0) as usize
     }
 }
 
-/// The vector instructions that scans use on this machine.
+/// The vector instructions that scans use on this machine. The first processors with AVX-512 slow down when they use it,
+/// and get AVX2.
 #[must_use]
 pub fn vector_level() -> &'static str {
-    #[cfg(target_arch = "x86_64")]
-    {
-        let features = [
-            is_x86_feature_detected!("avx512f"),
-            is_x86_feature_detected!("avx512bw"),
-            is_x86_feature_detected!("avx512dq"),
-            is_x86_feature_detected!("avx512vl"),
-        ];
-        if features == [true; 4] {
-            return "AVX-512";
+    ["baseline", "AVX2", "AVX-512"][level()]
+}
+
+#[multiversion(targets("x86_64+avx512f+avx512bw+avx512dq+avx512vl", "x86_64+avx2+fma"))]
+fn level() -> usize {
+    let wide = target_cfg_f!(target_feature = "avx512f");
+    let narrow = target_cfg_f!(target_feature = "avx2");
+    if wide { 2 } else { usize::from(narrow) }
+}
+
+#[multiversion(targets("x86_64+avx512f+avx512bw+avx512dq+avx512vl", "x86_64+avx2+fma"))]
+fn scan(asked: Scan, columns: &[Columns], bounds: &mut [[f32; LANES]]) -> u32 {
+    let fused = target_cfg_f!(target_feature = "fma");
+    let line = match asked.algorithm {
+        Algorithm::Pack => None,
+        Algorithm::Binpack => Some([20.0 / 18.0, -1.0 / 18.0]),
+        Algorithm::Spread => Some([-2.0 / 18.0, 1.0 / 18.0]),
+    };
+    let mut full = 0;
+    for (columns, bounds) in columns.iter().zip(bounds) {
+        match line {
+            None => pack(columns, asked.ask, asked.weights, bounds),
+            Some(line) => powers(columns, asked.ask, line, fused, bounds),
         }
-        if is_x86_feature_detected!("avx2") && is_x86_feature_detected!("fma") {
-            return "AVX2";
-        }
+        full += settle(columns, asked.ask, asked.scale, bounds);
     }
-    "baseline"
+    full
 }
 
 /// The fill of one dimension after placement.
@@ -102,20 +106,14 @@ fn fill(has: i32, used: i32, ask: i32) -> f32 {
     (used.max(0) as f32 + ask as f32) / has.max(1) as f32
 }
 
-#[multiversion(targets("x86_64+avx512f+avx512bw+avx512dq+avx512vl", "x86_64+avx2+fma"))]
-fn pack(columns: &Columns<'_>, ask: [i32; 4], weights: [f32; 4], bounds: &mut [f32]) {
-    let Columns { has, used, .. } = columns.cut(bounds.len());
-    if weights[3] > 0.0 {
-        for (at, bound) in bounds.iter_mut().enumerate() {
-            *bound = weights[3] * fill(has[3][at], used[3][at], ask[3]);
-        }
-    } else {
-        bounds.fill(0.0);
-    }
+#[inline(always)]
+fn pack(columns: &Columns, ask: [i32; 4], weights: [f32; 4], bounds: &mut [f32; LANES]) {
+    let Columns { has, used, .. } = columns;
     for (at, bound) in bounds.iter_mut().enumerate() {
-        *bound += weights[0] * fill(has[0][at], used[0][at], ask[0])
+        *bound = weights[0] * fill(has[0][at], used[0][at], ask[0])
             + weights[1] * fill(has[1][at], used[1][at], ask[1])
-            + weights[2] * fill(has[2][at], used[2][at], ask[2]);
+            + weights[2] * fill(has[2][at], used[2][at], ask[2])
+            + weights[3] * fill(has[3][at], used[3][at], ask[3]);
     }
 }
 
@@ -138,10 +136,9 @@ fn power_of_ten(exponent: f32, fused: bool) -> f32 {
 }
 
 /// A line through the sum of the powers of the free fractions, held between 0 and 1. Nothing of nothing is 0.
-#[multiversion(targets("x86_64+avx512f+avx512bw+avx512dq+avx512vl", "x86_64+avx2+fma"))]
-fn powers(columns: &Columns<'_>, ask: [i32; 4], line: [f32; 2], bounds: &mut [f32]) {
-    let fused = target_cfg_f!(target_feature = "fma");
-    let Columns { has, used, .. } = columns.cut(bounds.len());
+#[inline(always)]
+fn powers(columns: &Columns, ask: [i32; 4], line: [f32; 2], fused: bool, bounds: &mut [f32; LANES]) {
+    let Columns { has, used, .. } = columns;
     for (at, bound) in bounds.iter_mut().enumerate() {
         let cpu = power_of_ten(1.0 - fill(has[0][at], used[0][at], ask[0]), fused);
         let memory = power_of_ten(1.0 - fill(has[1][at], used[1][at], ask[1]), fused);
@@ -152,9 +149,9 @@ fn powers(columns: &Columns<'_>, ask: [i32; 4], line: [f32; 2], bounds: &mut [f3
 }
 
 /// Adds affinities, and shuts places that are without room; returns how many are.
-#[multiversion(targets("x86_64+avx512f+avx512bw+avx512dq+avx512vl", "x86_64+avx2+fma"))]
-fn settle(columns: &Columns<'_>, ask: [i32; 4], scale: f32, bounds: &mut [f32]) -> u32 {
-    let Columns { has, used, capped, affinity } = columns.cut(bounds.len());
+#[inline(always)]
+fn settle(columns: &Columns, ask: [i32; 4], scale: f32, bounds: &mut [f32; LANES]) -> u32 {
+    let Columns { has, used, capped, affinity } = columns;
     let mut full = 0;
     for (at, bound) in bounds.iter_mut().enumerate() {
         let free = |has: i32, used: i32| has.wrapping_sub(used.max(0));

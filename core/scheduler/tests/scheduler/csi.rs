@@ -136,11 +136,11 @@ fn of_two_plans_for_one_writer_the_second_is_rejected() {
     let mut world = world(&[MODE]);
     let first = world.plan(asking("first", MODE)).plan;
     let second = world.plan(asking("second", MODE)).plan;
-    assert!(verify(&world.0, &second, &[]).is_complete());
-    let verified = verify(&world.0, &second, std::slice::from_ref(&first));
+    assert!(verify(&world.0, second.clone(), &[]).is_complete());
+    let verified = verify(&world.0, second, std::slice::from_ref(&first));
     assert_eq!((verified.rejected.len(), verified.repaired), (1, 0));
     assert!(
-        verify(&world.0, &first, std::slice::from_ref(&first)).is_complete(),
+        verify(&world.0, first.clone(), std::slice::from_ref(&first)).is_complete(),
         "its own job does not keep it off"
     );
 }

@@ -85,7 +85,7 @@ fn two_plans_on_one_snapshot_are_repaired_by_runners_up() {
     let mut second = plan.clone();
     let other = second.placements[0].placements[0].clone();
     second.placements[0].placements[0] = model::Placement { id: model::AllocId::derive(&[9, 9]), ..other };
-    let verified = verify(&snapshot, &second, std::slice::from_ref(&plan));
+    let verified = verify(&snapshot, second, std::slice::from_ref(&plan));
     assert_eq!((verified.repaired, verified.rejected.len()), (1, 0));
     assert_ne!(verified.plan.placements[0].placements[0].node, plan.placements[0].placements[0].node);
 }
@@ -138,7 +138,7 @@ proptest! {
     #[test]
     fn a_plan_is_never_rejected_on_its_own_snapshot(generated in generated()) {
         let end = each_plan(&generated, |before, _, outcome| {
-            let verified = verify(before, &outcome.plan, &[]);
+            let verified = verify(before, outcome.plan.clone(), &[]);
             prop_assert!(verified.is_complete(), "{:?}", verified.rejected);
             prop_assert_eq!(&verified.plan, &outcome.plan);
             Ok(())

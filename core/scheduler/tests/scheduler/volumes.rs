@@ -109,12 +109,12 @@ fn of_three_plans_for_two_volumes_with_a_single_writer_the_third_is_rejected() {
         world.plan(job).plan
     });
     let mut committed = vec![first];
-    let second = verify(&world.0, &second, &committed);
+    let second = verify(&world.0, second, &committed);
     assert!(second.is_complete());
     committed.push(second.plan);
     let nodes: Vec<NodeId> = committed.iter().map(|plan| plan.placements[0].placements[0].node).collect();
     assert_ne!(nodes[0], nodes[1]);
-    assert_eq!(verify(&world.0, &third, &committed).rejected.len(), 1);
+    assert_eq!(verify(&world.0, third, &committed).rejected.len(), 1);
 }
 
 #[test]

@@ -1,0 +1,107 @@
+//! Tie-breaks between equal scores: stranded room with `pack`, then an order of the nodes that follows from the
+//! evaluation.
+//!
+//! In a small cluster that order is a hash of node and evaluation. In a large one, runs of neighbouring rows take turns
+//! first, so that the best of thousands of equal nodes are found without a look at each. Rows are in the order of node
+//! ids, which are random, so the nodes of a run have nothing in common.
+
+use std::ops::Range;
+
+use model::{EvalId, folded, splitmix};
+
+use crate::frame::index;
+use crate::rank::Algorithm;
+
+/// Rows of a run.
+pub(super) const RUN: usize = 32;
+/// Rows from which on there are runs.
+const RUNS_FROM: usize = 2_048;
+
+/// The tie-breaks of one evaluation.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Ties {
+    eval: u64,
+    packs: bool,
+    turns: Option<Turns>,
+}
+
+/// A permutation of the runs: turn `t` is that of run `first + t · step`, modulo a power of two.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Turns {
+    rows: usize,
+    first: u32,
+    /// Odd, so that every run has a turn.
+    step: u32,
+    /// What undoes a multiplication by `step`.
+    inverse: u32,
+    mask: u32,
+}
+
+impl Ties {
+    /// For so many rows. With spreads the best of each set are wanted, and runs would not help to find them.
+    pub(super) fn new(eval: EvalId, algorithm: Algorithm, rows: usize, spreads: bool) -> Self {
+        let eval = folded(eval.0);
+        let turns = (rows >= RUNS_FROM && !spreads).then(|| Turns::new(splitmix(eval), rows));
+        Self { eval, packs: algorithm == Algorithm::Pack, turns }
+    }
+
+    /// The tie-break of a row; `mixed` is the hash of its node's id. Larger wins.
+    #[inline(always)]
+    pub(super) fn of(&self, row: u32, mixed: u64, stranded: u8) -> u64 {
+        let mut hash = splitmix(mixed ^ self.eval);
+        if let Some(turns) = &self.turns {
+            hash = (u64::from(!turns.of(row)) << 32) | (hash >> 32);
+        }
+        if self.packs { (u64::from(255 - stranded) << 56) | (hash >> 8) } else { hash }
+    }
+
+    /// The order of the runs, where there are any.
+    pub(super) const fn turns(&self) -> Option<Turns> {
+        self.turns
+    }
+}
+
+impl Turns {
+    #[expect(clippy::cast_possible_truncation, reason = "each half of the seed is wanted")]
+    fn new(seed: u64, rows: usize) -> Self {
+        let step = (seed >> 32) as u32 | 1;
+        // Newton's method: an odd number is its own inverse in three bits, and each round doubles them.
+        let refine = |inverse: u32, _| inverse.wrapping_mul(2_u32.wrapping_sub(step.wrapping_mul(inverse)));
+        let mask = index(rows.div_ceil(RUN).next_power_of_two() - 1);
+        Self { rows, first: seed as u32, step, inverse: (0..4).fold(step, refine), mask }
+    }
+
+    /// The turn of a row's run.
+    #[inline(always)]
+    fn of(&self, row: u32) -> u32 {
+        index(row as usize / RUN).wrapping_sub(self.first).wrapping_mul(self.inverse) & self.mask
+    }
+
+    /// The rows of each run, in turn: those of one win ties against all that follow.
+    pub(super) fn runs(self) -> impl Iterator<Item = Range<usize>> {
+        let run = move |turn: u32| self.first.wrapping_add(turn.wrapping_mul(self.step)) & self.mask;
+        let starts = (0..=self.mask).map(move |turn| run(turn) as usize * RUN);
+        starts.filter(move |start| *start < self.rows).map(move |start| start..self.rows.min(start + RUN))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn runs_hold_every_row_once_and_come_in_the_order_of_their_ties() {
+        for (eval, rows) in [(1, 2_048), (2, 2_049), (3, 10_000), (4, 10_000)] {
+            let ties = Ties::new(EvalId(eval), Algorithm::Pack, rows, false);
+            let tie = |row: usize| ties.of(index(row), splitmix(row as u64), 0);
+            let (mut seen, mut least) = (Vec::new(), u64::MAX);
+            for run in ties.turns().unwrap().runs() {
+                assert!(run.clone().all(|row| tie(row) < least), "{run:?} of {rows}");
+                least = run.clone().map(tie).min().unwrap();
+                seen.extend(run);
+            }
+            seen.sort_unstable();
+            assert!(seen.into_iter().eq(0..rows));
+        }
+    }
+}

@@ -1,0 +1,28 @@
+//! Jobs of many groups.
+
+use std::collections::BTreeSet;
+
+use serde_json::json;
+
+use crate::bench::{cluster, job, placed, register, with_groups};
+
+#[test]
+fn only_the_first_thousand_groups_that_fail_name_their_near_misses() {
+    let mut large = job("service", 1, &json!({}));
+    large.task_groups[0].tasks[0].resources.as_mut().unwrap().memory_mb = 1 << 20;
+    let large = with_groups(large, 1_002);
+    let failed = register(&cluster(1, &large, "pack"), &large).eval.failed;
+    assert_eq!(failed.values().filter(|metric| metric.pass.nodes_exhausted == 1).count(), 1_002);
+    assert_eq!(failed.values().filter(|metric| !metric.pass.near_misses.is_empty()).count(), 1_000);
+}
+
+#[test]
+fn the_groups_of_a_system_job_see_what_the_others_took() {
+    let system = with_groups(job("system", 1, &json!({})), 100);
+    let outcome = register(&cluster(4, &system, "pack"), &system);
+    // The nodes have room for 32, 64, 128 and 256.
+    assert_eq!(placed(&outcome), 32 + 64 + 100 + 100);
+    assert_eq!(outcome.eval.failed.len(), 100 - 32);
+    let groups: BTreeSet<&str> = outcome.plan.placements.iter().map(|run| &*run.group).collect();
+    assert_eq!((groups.len(), outcome.plan.placements.len()), (100, 100));
+}

@@ -1,0 +1,62 @@
+//! Ports on nodes whose allocations are read only when they may be in the way.
+
+use std::collections::BTreeSet;
+
+use model::{Job, Outcome};
+use scheduler::verify;
+use serde_json::json;
+use state::Snapshot;
+
+use crate::bench::{cluster_of, committed, job, node, placed, register, with_job};
+
+/// One node with so many dynamic ports.
+fn with_ports(count: u16) -> Snapshot {
+    let mut node = node(0);
+    node.resources.dynamic_ports.max = node.resources.dynamic_ports.min + count - 1;
+    cluster_of([node].into_iter(), "pack")
+}
+
+/// A job whose allocations have a dynamic port each.
+fn listening(number: u64, count: u32) -> Job {
+    let groups = json!([{
+        "Name": "g", "Count": count, "Networks": [{"Mode": "host", "DynamicPorts": [{"Label": "http"}]}],
+        "Tasks": [{"Name": "t", "Driver": "exec", "Resources": {"CPU": 10, "MemoryMB": 10}}],
+    }]);
+    Job {
+        id: format!("job-{number}"),
+        create_index: 20 + number,
+        ..job("service", 1, &json!({"TaskGroups": groups}))
+    }
+}
+
+fn ports(outcome: &Outcome) -> Vec<u16> {
+    let placements = outcome.plan.placements.iter().flat_map(|run| &run.placements);
+    placements.map(|placement| placement.assigned.ports[0].value).collect()
+}
+
+#[test]
+fn jobs_take_the_ports_of_a_node_until_none_is_left() {
+    let (mut snapshot, mut taken) = (with_ports(20), Vec::new());
+    for (number, expected) in (0..).zip([6, 6, 6, 2, 0]) {
+        let job = listening(number, 6);
+        snapshot = with_job(&snapshot, &job);
+        let outcome = register(&snapshot, &job);
+        assert_eq!(placed(&outcome), expected);
+        assert!(verify(&snapshot, outcome.plan.clone(), &[]).is_complete());
+        taken.extend(ports(&outcome));
+        snapshot = committed(&snapshot, outcome);
+    }
+    assert_eq!(taken.into_iter().collect::<BTreeSet<_>>().len(), 20);
+}
+
+#[test]
+fn only_placements_whose_port_was_taken_meanwhile_are_rejected() {
+    let (first, second) = (listening(0, 12), listening(1, 12));
+    let before = with_job(&with_job(&with_ports(20), &first), &second);
+    let (early, late) = (register(&before, &first), register(&before, &second));
+    let (taken, wanted) = (ports(&early), ports(&late));
+    let verified = verify(&committed(&before, early), late.plan.clone(), &[]);
+    let free: Vec<u16> = wanted.into_iter().filter(|port| !taken.contains(port)).collect();
+    assert!((1..12).contains(&free.len()), "{free:?}");
+    assert_eq!(ports(&Outcome { plan: verified.plan, ..late }), free);
+}
