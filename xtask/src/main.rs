@@ -52,8 +52,8 @@ Usage: cargo xtask <tool>
   released           builds the last release, and upgrades a cluster of it under load and back
   cgroup2 [TEST-BINARY]
                      the suites of exec and raw_exec on cgroup v2, in a small virtual machine
-  bench cluster [--c2m] [--runs N] [--profile NAME] [--built DIR]
-                     placing through HTTP on 5,000 nodes, or two million containers, beside the goals
+  bench cluster [--c2m|--tenfold] [--runs N] [--profile NAME] [--built DIR]
+                     placing through HTTP on 5,000 nodes, two million containers, or ten times the usual sizes, beside the goals
   bench control [--profile NAME] [writes|jobs|restart|watches|dispatches ...]
                      throughput, restart and watches of the control plane, beside the goals
   bench dev          times and memory of the dev cluster, beside the goals

@@ -17,6 +17,8 @@ pub(crate) enum Unit {
     Percent,
     /// So many a second.
     PerSecond,
+    /// A ratio.
+    Times,
 }
 
 impl Unit {
@@ -28,6 +30,7 @@ impl Unit {
             Self::Kilobytes => "kB",
             Self::Percent => "%",
             Self::PerSecond => "/s",
+            Self::Times => "times",
         }
     }
 }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::measure::median;
+
 /// Nodes at which goals are given.
 pub(crate) const AT: u32 = 10_000;
 /// Nodes at which a placement may cost [`GROWTH`] times as much.
@@ -26,19 +28,21 @@ fn goal(ask: &str, kind: &str) -> Option<f64> {
 
 /// Figures by ask, kind and how many were wanted: µs for each placement at [`AT`] nodes.
 #[derive(Debug, Default)]
-pub(crate) struct Goals(BTreeMap<(String, String, u32), f64>);
+pub(crate) struct Goals(BTreeMap<(String, String, u32), Vec<f64>>);
 
 impl Goals {
-    /// Takes a figure; tells how it compares with its goal, if it has one.
-    pub(crate) fn note(&mut self, row: (&str, &str, u32), nodes: u32, micros: f64) -> String {
+    /// Takes the samples of a figure; tells how it compares with its goal, if it has one.
+    pub(crate) fn note(&mut self, row: (&str, &str, u32), nodes: u32, samples: &[f64]) -> String {
+        let micros = median(samples.to_vec());
         let (ask, kind, count) = row;
         let key = |count: u32| (ask.to_owned(), kind.to_owned(), count);
         if nodes == AT {
-            self.0.insert(key(count), micros);
+            self.0.insert(key(count), samples.to_vec());
         }
         let growth = |count: u32, of: &str| {
             let Some(base) = self.0.get(&key(count)) else { return String::new() };
-            let ratio = micros / base;
+            // Each sample against the one that was taken just before it.
+            let ratio = median(samples.iter().zip(base).map(|(sample, base)| sample / base).collect());
             let verdict = if ratio <= GROWTH { "reached" } else { "MISSED" };
             format!("{ratio:.2} times the figure at {of} (goal {GROWTH}): {verdict}")
         };

@@ -1,8 +1,8 @@
 //! Benchmark of decisions: nodes × resources asked for × kind of job, one thread, decision and plan without the log.
 //!
-//! Prints a table on standard output. Times are CPU time of the deciding thread, the median of a few samples, so that
-//! a busy machine changes little. Arguments: node counts, without any 1,000, 5,000, 10,000 and 100,000; and parts
-//! of the names of rows, such as `plain` or `alone`, without any all of them.
+//! Prints a table on standard output. Times are CPU time of the deciding thread, the median of several samples,
+//! so that a busy machine changes little; the sizes of a row take turns. Arguments: node counts, without any 1,000,
+//! 5,000, 10,000 and 100,000; and parts of the names of rows, such as `plain` or `alone`, without any all of them.
 
 #![expect(clippy::unwrap_used, clippy::print_stdout, reason = "a bench prints what it measured, or fails")]
 
@@ -16,7 +16,7 @@ use serde_json::json;
 use asks::asks;
 use cluster::{cluster, cluster_of, committed, job, node, register, with_groups, with_job};
 use goals::{AT, GROUPS, Goals};
-use measure::{Figures, measure};
+use measure::{Case, Figures, compare, measure, median};
 use mimalloc::MiMalloc;
 
 /// As in a server.
@@ -24,7 +24,7 @@ use mimalloc::MiMalloc;
 static ALLOCATOR: MiMalloc = MiMalloc;
 
 /// Samples of a case; the median counts.
-const RUNS: usize = 3;
+const RUNS: usize = 7;
 /// Nodes of the cluster on which packing is shown.
 const PACKED: u32 = 5_000;
 
@@ -40,7 +40,8 @@ fn main() {
     let words = || std::env::args().skip(1).filter(|word| !word.starts_with('-'));
     let sizes: Vec<u32> = words().filter_map(|word| word.parse().ok()).collect();
     let names = words().filter(|word| word.parse::<u32>().is_err()).collect();
-    let sizes = if sizes.is_empty() { vec![1_000, 5_000, 10_000, 100_000] } else { sizes };
+    let mut sizes = if sizes.is_empty() { vec![1_000, 5_000, 10_000, 100_000] } else { sizes };
+    sizes.sort_unstable();
     println!(
         "scan: {} (single precision), near the best double precision; one thread, CPU time;\n\
          full: of the nodes used, in their tightest dimension, all together",
@@ -51,8 +52,8 @@ fn main() {
         "nodes", "ask", "kind", "placed", "µs each", "scored", "used", "full"
     );
     let mut table = Table { names, goals: Goals::default() };
+    table.placements(&sizes);
     for nodes in sizes {
-        table.placements(nodes);
         table.single(nodes);
         if nodes == AT {
             table.groups(nodes);
@@ -68,20 +69,24 @@ impl Table {
         self.names.is_empty() || self.names.iter().any(|word| name.contains(word.as_str()))
     }
 
-    /// Every ask by every kind of job.
-    fn placements(&mut self, nodes: u32) {
-        let empty = cluster_of((0..nodes).map(node), "pack");
-        for (name, ask) in asks() {
-            if !self.is_wanted(name) {
-                continue;
-            }
+    /// Every ask by every kind of job, on clusters of these sizes.
+    fn placements(&mut self, sizes: &[u32]) {
+        let asks: Vec<_> = asks().into_iter().filter(|(name, _)| self.is_wanted(name)).collect();
+        if asks.is_empty() {
+            return;
+        }
+        let empty: Vec<_> = sizes.iter().map(|nodes| cluster_of((0..*nodes).map(node), "pack")).collect();
+        for (name, ask) in asks {
             for (kind, count) in
                 [("service", 1_000), ("service", 10_000), ("batch", 1_000), ("batch", 10_000), ("system", 1)]
             {
                 let mut job = job(kind, count, &ask);
                 job.task_groups[0].count = i64::from(count);
-                let figures = measure(&[with_job(&empty, &job)], &job, RUNS);
-                self.row(nodes, (name, kind, count), &figures);
+                let snapshots: Vec<_> = empty.iter().map(|empty| [with_job(empty, &job)]).collect();
+                let cases: Vec<Case<'_>> = snapshots.iter().map(|one| (&one[..], &job)).collect();
+                for (nodes, figures) in sizes.iter().zip(compare(&cases, RUNS)) {
+                    self.row(*nodes, (name, kind, count), &figures);
+                }
             }
         }
     }
@@ -114,9 +119,10 @@ impl Table {
         if !self.is_wanted("many groups") {
             return;
         }
-        for groups in GROUPS {
-            let job = with_groups(job("service", 1, &json!({})), groups);
-            let figures = measure(&[cluster(nodes, &job, "pack")], &job, 1);
+        let jobs = GROUPS.map(|groups| with_groups(job("service", 1, &json!({})), groups));
+        let snapshots = jobs.each_ref().map(|job| [cluster(nodes, job, "pack")]);
+        let cases: Vec<Case<'_>> = snapshots.iter().zip(&jobs).map(|(one, job)| (&one[..], job)).collect();
+        for (groups, figures) in GROUPS.into_iter().zip(compare(&cases, RUNS)) {
             self.row(nodes, ("many groups", "service", groups), &figures);
         }
     }
@@ -136,7 +142,8 @@ impl Table {
     fn row(&mut self, nodes: u32, row: (&str, &str, u32), figures: &Figures) {
         let Figures { placed, micros, scored, used, full } = figures;
         let (ask, kind, _) = row;
-        let goal = self.goals.note(row, nodes, *micros);
+        let goal = self.goals.note(row, nodes, micros);
+        let micros = median(micros.clone());
         println!(
             "{nodes:>7} {ask:<16} {kind:<8} {placed:>7} {micros:>9.2} {scored:>8} {used:>7} {:>5.1}% {goal}",
             full * 100.0

@@ -1,6 +1,6 @@
 //! A job that is placed: what it asks for, and how long its registration takes until all of it is there.
 //!
-//! Limits: one group of one task of the mock driver. "Placed" is what the server says: the evaluation is complete and
+//! Limits: each group has one task of the mock driver. "Placed" is what the server says: the evaluation is complete and
 //! the job's summary counts every allocation.
 
 use std::thread::sleep;
@@ -17,6 +17,9 @@ use super::super::server::Server;
 const LIMIT: Duration = Duration::from_secs(120);
 /// Time between two looks at what runs.
 const LOOK: Duration = Duration::from_millis(10);
+
+/// Services of each allocation of [`Shape::Offering`].
+pub(super) const SERVICES: u32 = 10;
 
 /// What a job asks for beside CPU and memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,14 +38,22 @@ pub(super) enum Shape {
     BatchOnPort(u16),
     /// A static port, on every node where it is free.
     SystemOnPort(u16),
+    /// Nothing, as a batch job of the smallest tasks.
+    Small,
+    /// [`SERVICES`] services on a dynamic port.
+    Offering,
+    /// Nothing, as a service with a group for each allocation.
+    Groups,
 }
 
-/// A job of one group.
+/// A job of `count` allocations.
 #[derive(Debug, Clone)]
 pub(super) struct Job {
     pub(super) id: String,
     pub(super) shape: Shape,
     pub(super) count: u32,
+    /// Changes weights and labels, so that the server cannot use what it found out for a job of another variant.
+    pub(super) variant: usize,
 }
 
 /// What placing cost.
@@ -56,14 +67,14 @@ pub(super) struct Cost {
 
 impl Job {
     pub(super) fn new(id: &str, shape: Shape, count: u32) -> Self {
-        Self { id: id.to_owned(), shape, count }
+        Self { id: id.to_owned(), shape, count, variant: 0 }
     }
 
     fn body(&self) -> Value {
         let kind = match self.shape {
-            Shape::Batch | Shape::BatchOnPort(_) => "batch",
+            Shape::Batch | Shape::BatchOnPort(_) | Shape::Small => "batch",
             Shape::System | Shape::SystemOnPort(_) => "system",
-            Shape::Affinity | Shape::Spread | Shape::Ports => "service",
+            Shape::Affinity | Shape::Spread | Shape::Ports | Shape::Offering | Shape::Groups => "service",
         };
         let mut group = json!({
             "Name": "g",
@@ -84,20 +95,46 @@ impl Job {
             Shape::Batch | Shape::System => {}
             Shape::Affinity => {
                 job["Affinities"] = json!([{
-                    "LTarget": "${attr.kernel.version}", "Operand": "=", "RTarget": "6.1.0", "Weight": 50,
+                    "LTarget": "${attr.kernel.version}", "Operand": "=", "RTarget": "6.1.0",
+                    "Weight": 50 + self.variant % 50,
                 }]);
             }
-            Shape::Spread => job["Spreads"] = json!([{ "Attribute": "${meta.rack}", "Weight": 50 }]),
+            Shape::Spread => {
+                job["Spreads"] = json!([{ "Attribute": "${meta.rack}", "Weight": 50 + self.variant % 50 }]);
+            }
             Shape::BatchOnPort(port) | Shape::SystemOnPort(port) => {
                 let ports = json!([{ "Label": "http", "Value": port }]);
                 job["TaskGroups"][0]["Networks"] = json!([{ "Mode": "host", "ReservedPorts": ports }]);
             }
             Shape::Ports => {
-                let ports = json!([{ "Label": "http" }, { "Label": "admin" }]);
+                let ports = json!([{ "Label": "http" }, { "Label": format!("admin{}", self.variant) }]);
                 job["TaskGroups"][0]["Networks"] = json!([{ "Mode": "host", "DynamicPorts": ports }]);
+            }
+            Shape::Small => {
+                job["TaskGroups"][0]["Tasks"][0]["Resources"] = json!({ "CPU": 1, "MemoryMB": 10 });
+            }
+            Shape::Offering => self.offer(&mut job["TaskGroups"][0]),
+            Shape::Groups => {
+                let alone = |number: u32| {
+                    let mut group = job["TaskGroups"][0].clone();
+                    group["Name"] = json!(format!("g{number}"));
+                    group["Count"] = json!(1);
+                    group
+                };
+                let groups: Value = (0..self.count).map(alone).collect();
+                job["TaskGroups"] = groups;
             }
         }
         json!({ "Job": job })
+    }
+
+    fn offer(&self, group: &mut Value) {
+        let service = |number: u32| {
+            let name = format!("{}-{number}", self.id);
+            json!({ "Name": name, "Provider": "nomad", "PortLabel": "http" })
+        };
+        group["Services"] = (0..SERVICES).map(service).collect();
+        group["Networks"] = json!([{ "Mode": "host", "DynamicPorts": [{ "Label": "http" }] }]);
     }
 
     /// Registers it; returns when every allocation is placed.
@@ -143,14 +180,15 @@ impl Job {
     /// Asks what registering it would do; nothing is stored.
     pub(super) fn plan(&self, server: &Server) -> Result<Cost> {
         let mut body = self.body();
-        body["Diff"] = json!(true);
+        // The diff of 10,000 new groups would take 50 MB.
+        body["Diff"] = json!(self.shape != Shape::Groups);
         let body = body.to_string();
         let cpu = process::cpu_seconds(server.pid())?;
         let started = Instant::now();
         let answer = http::request(server.http, "PUT", &format!("/v1/job/{}/plan", self.id), &body)?;
         let wall = started.elapsed().as_secs_f64();
-        let place = &answer["Annotations"]["DesiredTGUpdates"]["g"]["Place"];
-        if place.as_u64() != Some(u64::from(self.count)) {
+        let place = total(&answer["Annotations"]["DesiredTGUpdates"], &["Place"]);
+        if place != u64::from(self.count) {
             bail!("the plan of {} places {place} instead of {}", self.id, self.count);
         }
         Ok(Cost { wall, cpu: process::cpu_seconds(server.pid())? - cpu })
@@ -179,7 +217,12 @@ impl Job {
     /// Allocations in these states, as the job's summary counts them.
     fn counted(&self, server: &Server, states: &[&str]) -> Result<u64> {
         let summary = http::request(server.http, "GET", &format!("/v1/job/{}/summary", self.id), "")?;
-        let group = &summary["Summary"]["g"];
-        Ok(states.iter().filter_map(|state| group[*state].as_u64()).sum())
+        Ok(total(&summary["Summary"], states))
     }
+}
+
+/// The sum of these fields over all groups.
+fn total(groups: &Value, fields: &[&str]) -> u64 {
+    let groups = groups.as_object().into_iter().flat_map(|groups| groups.values());
+    groups.flat_map(|group| fields.iter().filter_map(move |field| group[*field].as_u64())).sum()
 }

@@ -26,6 +26,8 @@ const MORE_NODES: u32 = 10_000;
 const LIMIT: Duration = Duration::from_secs(120);
 /// How long the server is left alone before its memory is read.
 const SETTLE: Duration = Duration::from_secs(4);
+/// Further services of each shape in a run, so that their medians rest on more than a few.
+const MORE_SERVICES: usize = 2;
 /// Dry runs in each run.
 const PLANS: usize = 5;
 
@@ -68,7 +70,8 @@ impl Services {
     /// Places one of each of these shapes, as jobs of a number that is new to the server.
     fn place(&mut self, server: &Server, shapes: &[Shape], number: usize) -> Result<()> {
         for (shape, pair) in self.0.iter_mut().filter(|(shape, _)| shapes.contains(shape)) {
-            pair.add(Job::new(&format!("{shape:?}-{number}"), *shape, 1_000).place(server)?);
+            let job = Job { variant: number, ..Job::new(&format!("{shape:?}-{number}"), *shape, 1_000) };
+            pair.add(job.place(server)?);
         }
         Ok(())
     }
@@ -153,7 +156,8 @@ impl Placed {
         Job::new("more", Shape::Batch, 7_600).place(&server)?;
         sleep(SETTLE);
         self.many.add(resident(&server)? - connections);
-        Ok(())
+        let shapes = [Shape::Affinity, Shape::Spread, Shape::Ports];
+        (1..=MORE_SERVICES).try_for_each(|number| self.services.place(&server, &shapes, number))
     }
 
     fn rows(self) -> Vec<Row> {
@@ -209,19 +213,20 @@ fn on_more_nodes(programs: &Programs, runs: usize, rows: &mut Vec<Row>) -> Resul
     sleep(SETTLE);
     let mut services = Services::new("10,000", 0.05, [None, None]);
     let shapes = [Shape::Affinity, Shape::Spread, Shape::Ports];
-    let done = (0..runs).try_for_each(|number| services.place(&server, &shapes, number));
+    let done =
+        (0..runs * (1 + MORE_SERVICES)).try_for_each(|number| services.place(&server, &shapes, number));
     rows.extend(services.pairs().into_iter().flat_map(|pair| [pair.wall, pair.cpu]));
     done
 }
 
 /// Idle nodes that are all registered.
-fn connected(programs: &Programs, server: &Server, count: u32) -> Result<Fleet> {
+pub(super) fn connected(programs: &Programs, server: &Server, count: u32) -> Result<Fleet> {
     let mut fleet = Fleet::start_idle(&programs.fleet, server, count)?;
     registered(&mut fleet, count)?;
     Ok(fleet)
 }
 
-fn registered(fleet: &mut Fleet, count: u32) -> Result<()> {
+pub(super) fn registered(fleet: &mut Fleet, count: u32) -> Result<()> {
     let all = |counts: &Value| counts["registered"] == json!(count);
     fleet.wait(Instant::now(), LIMIT, all).map(drop)
 }

@@ -4,6 +4,7 @@
 //!  job.rs      what is placed, and how long that takes
 //!  measure.rs  the scenarios, in their order
 //!  million.rs  two million containers
+//!  tenfold.rs  ten times the usual sizes
 //! ```
 //! Server, nodes and requests share this machine's cores, so times hold all of them; the server's own processor time
 //! stands beside each. Each node has a connection of its own, whose memory is measured and taken off.
@@ -11,6 +12,7 @@
 mod job;
 mod measure;
 mod million;
+mod tenfold;
 
 use std::path::{Path, PathBuf};
 
@@ -23,24 +25,27 @@ use crate::run::{cargo, stage, target_dir};
 struct Programs {
     server: PathBuf,
     fleet: PathBuf,
+    load: PathBuf,
 }
 
 impl Programs {
     /// Those that cargo left in the directory of a profile.
     fn in_directory(dir: &Path) -> Self {
-        Self { server: dir.join("nomadctl"), fleet: dir.join("examples").join("fleet") }
+        let examples = dir.join("examples");
+        Self { server: dir.join("nomadctl"), fleet: examples.join("fleet"), load: examples.join("load") }
     }
 }
 
 /// Measures and prints the table.
 pub(crate) fn cluster(args: &[&str]) -> Result<()> {
-    const USAGE: &str = "usage: bench cluster [--c2m] [--runs N] [--profile release|ci] [--built DIRECTORY]";
-    let (mut profile, mut built, mut million, mut runs) = ("release", None, false, 3);
+    const USAGE: &str =
+        "usage: bench cluster [--c2m|--tenfold] [--runs N] [--profile release|ci] [--built DIRECTORY]";
+    let (mut profile, mut built, mut mode, mut runs) = ("release", None, "", 3);
     let mut args = args.iter();
     while let Some(arg) = args.next() {
         match (*arg, args.clone().next()) {
-            ("--c2m", _) => {
-                million = true;
+            ("--c2m" | "--tenfold", _) => {
+                mode = *arg;
                 continue;
             }
             ("--runs", Some(count)) => runs = count.parse()?,
@@ -52,10 +57,10 @@ pub(crate) fn cluster(args: &[&str]) -> Result<()> {
     }
     let programs = built.map_or_else(|| build(profile), Ok)?;
     let mut rows = Vec::new();
-    let done = if million {
-        million::measure(&programs, &mut rows)
-    } else {
-        measure::measure(&programs, runs, &mut rows)
+    let done = match mode {
+        "--c2m" => million::measure(&programs, &mut rows),
+        "--tenfold" => tenfold::measure(&programs, &mut rows),
+        _ => measure::measure(&programs, runs, &mut rows),
     };
     println!("\n{}", table(&rows));
     done
@@ -64,6 +69,7 @@ pub(crate) fn cluster(args: &[&str]) -> Result<()> {
 fn build(profile: &str) -> Result<Programs> {
     let mut build = cargo(&["build", "--quiet", "--profile", profile]);
     build.args(["--package", "nomadctl", "--bin", "nomadctl", "--package", "agent", "--example", "fleet"]);
-    stage("build of server and nodes", &mut build)?;
+    build.args(["--package", "api", "--example", "load"]);
+    stage("build of server, nodes and generator", &mut build)?;
     Ok(Programs::in_directory(&target_dir().join(profile)))
 }
