@@ -22,6 +22,8 @@ pub(crate) struct Counted {
     of_job: Sparse<u32>,
     /// Rows on which something was counted.
     rows: Vec<usize>,
+    /// Those of them on which allocations of the group were; only kept where other groups count as well.
+    group_rows: Vec<usize>,
     properties: Vec<(DistinctProperty, Property)>,
     pub(crate) spreads: Spreads,
 }
@@ -47,6 +49,7 @@ impl Counted {
             of_group: Sparse::new(cluster.len()),
             of_job: Sparse::new(if hosts == DistinctHosts::Job { cluster.len() } else { 0 }),
             rows: Vec::new(),
+            group_rows: Vec::new(),
             properties: properties.collect(),
             spreads: Spreads::of(job, group, earlier_weight, |target| feasible.property(target)),
         };
@@ -71,6 +74,30 @@ impl Counted {
         (self.hosts != DistinctHosts::Job && !self.limits_properties()).then_some(&self.group)
     }
 
+    /// Whether the allocations of all groups are counted, and only the count by row depends on which group this is.
+    pub(crate) fn is_of_job(&self) -> bool {
+        let group_only = self.properties.iter().any(|(rule, _)| rule.group_only);
+        self.only_group().is_none() && self.spreads.is_empty() && !group_only
+    }
+
+    /// Counts for another group, which had these changes so far; tells the rows on which that makes a difference.
+    pub(crate) fn turn_to(&mut self, group: &str, changes: &[&Change]) -> Vec<usize> {
+        self.group = group.into();
+        let mut rows = std::mem::take(&mut self.group_rows);
+        for &row in &rows {
+            *self.of_group.get_mut(row) = 0;
+        }
+        for change in changes {
+            if let Some(row) = change.row
+                && shift(self.of_group.get_mut(row), change.kind)
+            {
+                self.group_rows.push(row);
+            }
+        }
+        rows.extend(&self.group_rows);
+        rows
+    }
+
     /// Allocations of the group on a row.
     pub(crate) fn of_group(&self, row: usize) -> u32 {
         self.of_group.get(row)
@@ -90,6 +117,9 @@ impl Counted {
             let in_job = self.hosts == DistinctHosts::Job && shift(self.of_job.get_mut(row), change.kind);
             if in_group || in_job {
                 self.rows.push(row);
+            }
+            if in_group && self.only_group().is_none() {
+                self.group_rows.push(row);
             }
         }
         if change.live {

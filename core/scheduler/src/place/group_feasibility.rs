@@ -70,7 +70,7 @@ pub(crate) struct Seat {
 }
 
 /// Whether filters, affinities and spreads of two groups are the same.
-fn asks_alike(left: (&Job, &TaskGroup), right: (&Job, &TaskGroup)) -> bool {
+pub(super) fn asks_alike(left: (&Job, &TaskGroup), right: (&Job, &TaskGroup)) -> bool {
     let tasks = || left.1.tasks.iter().zip(&right.1.tasks);
     let (jobs, groups) = ((left.0, right.0), (left.1, right.1));
     groups.0.tasks.len() == groups.1.tasks.len()

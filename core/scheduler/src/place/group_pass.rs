@@ -9,6 +9,7 @@ use super::GroupFeasibility;
 use super::change::{Change, Log};
 use super::cohorts::AllCohorts;
 use super::counted::Counted;
+use super::group_feasibility::asks_alike;
 use super::ranking::{Ranking, RowScore};
 use super::roster::{Roster, Single};
 use super::tally::{Tally, Verdict};
@@ -158,6 +159,38 @@ impl GroupPass {
             pass.follow(cluster, change);
         }
         pass
+    }
+
+    /// Whether other groups may take this pass over. It is worth that where they would have to count all allocations of the
+    /// job anew.
+    pub(crate) fn is_reusable(&self) -> bool {
+        self.counted.is_of_job() && self.ruled_out.is_none() && self.task_group().volumes.is_empty()
+    }
+
+    /// Whether a group of this version of the job asks what this one does.
+    pub(crate) fn serves(&self, job: &Job, group: usize) -> bool {
+        let other = &job.task_groups[group];
+        job.version == self.job.version
+            && self.exclusive != Exclusive::Scored
+            && GroupAsk::of(other) == self.ask
+            && asks_alike((job, other), (job, self.task_group()))
+    }
+
+    /// Goes on as the pass of a group that it serves.
+    pub(crate) fn turn_to(
+        &mut self,
+        cluster: &mut Cluster<'_>,
+        group: usize,
+        existing: &mut Log,
+        log: &mut Log,
+    ) {
+        self.catch_up(cluster, log, self.index);
+        self.group = group;
+        let name = self.job.task_groups[group].name.as_str();
+        let changes = [existing.of(Some(name), 0), log.of(Some(name), 0)].concat();
+        for row in self.counted.turn_to(name, &changes) {
+            self.refresh(cluster, row);
+        }
     }
 
     pub(crate) fn job(&self) -> &Arc<Job> {

@@ -24,6 +24,8 @@ use crate::usage::Claim;
 
 /// Placements of an evaluation that name their best nodes and their runners-up.
 const DETAILED: usize = 1_000;
+/// Closed passes that are kept for other groups.
+const SPARE: usize = 8;
 /// Failed groups of an evaluation that name their near misses: each takes a look at all nodes, and room in the log.
 const EXPLAINED: usize = 1_000;
 
@@ -59,6 +61,8 @@ pub(crate) struct Placer<'a> {
     passes: BTreeMap<(u64, usize), GroupPass>,
     /// What passes that were closed knew of classes.
     closed: Vec<Feasibility>,
+    /// Closed passes that other groups may take over, oldest first.
+    spare: Vec<GroupPass>,
     /// Version of the counts that the last placement of a group was handed out with.
     reported: BTreeMap<(u64, usize), u64>,
     algorithm: Algorithm,
@@ -111,6 +115,7 @@ impl<'a> Placer<'a> {
             existing: None,
             log: Log::default(),
             closed: Vec::new(),
+            spare: Vec::new(),
             passes: BTreeMap::new(),
             reported: BTreeMap::new(),
             algorithm: Algorithm::of(&snapshot.config, pool),
@@ -184,6 +189,12 @@ impl<'a> Placer<'a> {
                 expected: self.expected,
             };
             let existing = self.existing.get_or_insert_with(|| Log::existing(&self.cluster, job));
+            let spare = self.spare.iter().position(|spare| spare.serves(job, group));
+            if let Some(at) = spare.filter(|_| rules.ruled_out.is_none()) {
+                let mut pass = self.spare.remove(at);
+                pass.turn_to(&mut self.cluster, group, existing, &mut self.log);
+                return pass;
+            }
             let pass = GroupPass::new(&mut self.cluster, job, group, rules, index, existing, &mut self.log);
             self.spread_weight = pass.counted().spreads.total_weight();
             pass
@@ -202,6 +213,12 @@ impl<'a> Placer<'a> {
                 classes: Arc::clone(classes),
                 escaped: *escaped,
             });
+        }
+        if pass.is_reusable() {
+            if self.spare.len() == SPARE {
+                self.spare.remove(0);
+            }
+            self.spare.push(pass);
         }
     }
 

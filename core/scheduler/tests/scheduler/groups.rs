@@ -26,3 +26,17 @@ fn the_groups_of_a_system_job_see_what_the_others_took() {
     let groups: BTreeSet<&str> = outcome.plan.placements.iter().map(|run| &*run.group).collect();
     assert_eq!((groups.len(), outcome.plan.placements.len()), (100, 100));
 }
+
+#[test]
+fn rules_of_the_job_hold_across_its_groups() {
+    let hosts = json!({"Operand": "distinct_hosts", "RTarget": "true"});
+    let racks = json!({"Operand": "distinct_property", "LTarget": "${meta.rack}", "RTarget": "1"});
+    for (rule, room) in [(hosts, 100), (racks, 75)] {
+        let apart = with_groups(job("service", 2, &json!({"Constraints": [rule]})), 60);
+        let outcome = register(&cluster(100, &apart, "pack"), &apart);
+        let placements = outcome.plan.placements.iter().flat_map(|run| &run.placements);
+        let nodes: BTreeSet<_> = placements.map(|placement| placement.node).collect();
+        assert_eq!((placed(&outcome), nodes.len()), (room, room));
+        assert!(outcome.eval.failed.values().all(|metric| metric.pass.nodes_filtered == 100));
+    }
+}
