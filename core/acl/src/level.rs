@@ -1,6 +1,6 @@
 //! Rights that are steps of one ladder: agent, node, operator, quota, plugin.
 
-/// How far the rights on something go.
+/// The level of access to something.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
     /// Nothing is said.

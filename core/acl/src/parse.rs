@@ -163,7 +163,7 @@ impl<'a> Body<'a> {
     }
 }
 
-/// Which word of a rule does not exist.
+/// The unknown word in a rule.
 enum Wrong {
     Policy,
     Capability(String),

@@ -13,7 +13,7 @@ impl<T> Default for Patterns<T> {
 }
 
 impl<T: Default> Patterns<T> {
-    /// What belongs to a pattern; nothing at first.
+    /// Returns the value of a pattern, which starts as the default.
     pub(crate) fn entry(&mut self, pattern: &str) -> &mut T {
         let known = self.0.iter().position(|(known, _)| known == pattern);
         let place = known.unwrap_or_else(|| {
@@ -25,7 +25,7 @@ impl<T: Default> Patterns<T> {
 }
 
 impl<T> Patterns<T> {
-    /// What belongs to the pattern that is closest to a name: the name itself, or else the one with the most letters.
+    /// Returns the value of the pattern closest to a name: the name itself, or else the match with the most letters.
     pub(crate) fn closest(&self, name: &str) -> Option<&T> {
         if let Some((_, found)) = self.0.iter().find(|(pattern, _)| pattern == name) {
             return Some(found);

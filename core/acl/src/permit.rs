@@ -6,7 +6,7 @@ use crate::Level;
 use crate::pattern::Patterns;
 use crate::rules::Rules;
 
-/// What is said under one pattern.
+/// The capabilities listed under one pattern.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Grants(BTreeSet<&'static str>);
 
@@ -59,7 +59,7 @@ impl Workload {
     }
 }
 
-/// What a token is allowed.
+/// Everything that a token allows.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Permit {
     management: bool,

@@ -23,7 +23,7 @@ pub struct Rules {
     pub plugin: Level,
 }
 
-/// What a policy says of the namespaces with a name.
+/// A policy's rule for the namespaces that match a name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NamespaceRule {
     /// The name, or a pattern.
@@ -36,7 +36,7 @@ pub struct NamespaceRule {
     pub variables: Option<Vec<PathRule>>,
 }
 
-/// What a policy says of the variables below a path.
+/// A policy's rule for the variables below a path.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PathRule {
     /// The path, or a pattern.
@@ -45,7 +45,7 @@ pub struct PathRule {
     pub capabilities: Vec<&'static str>,
 }
 
-/// What a policy says of node pools or host volumes with a name.
+/// A policy's rule for the node pools or host volumes that match a name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NamedRule {
     /// The name, or a pattern.
@@ -56,16 +56,16 @@ pub struct NamedRule {
     pub capabilities: Vec<&'static str>,
 }
 
-/// What a policy says of operating the cluster.
+/// A policy's rule for operating the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OperatorRule {
-    /// How far it goes.
+    /// The level of access.
     pub level: Level,
     /// Single rights.
     pub capabilities: Vec<&'static str>,
 }
 
-/// Why a text is no policy.
+/// An error from parsing a policy.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RulesError {
     /// It is no HCL.
@@ -76,7 +76,7 @@ pub enum RulesError {
     Unknown {
         /// Line, from 1.
         line: usize,
-        /// What is wrong.
+        /// A description of the problem.
         problem: String,
     },
     /// A rule has a word that does not exist.

@@ -87,7 +87,7 @@ const NAMESPACE_WRITE: &[&str] = &[
 const NAMESPACE_SCALE: &[&str] =
     &["list-scaling-policies", "read-job-scaling", "read-scaling-policy", "scale-job"];
 
-/// What `policy = "…"` of something stands for; none for an unknown word. An empty word stands for nothing.
+/// Expands `policy = "…"` to its capabilities; none for an unknown word. An empty word expands to an empty list.
 pub(crate) type ShortForm = fn(&str) -> Option<&'static [&'static str]>;
 
 /// A thing with capabilities: which there are, and the short forms.
@@ -157,7 +157,7 @@ pub(crate) const OPERATOR: Vocabulary = Vocabulary {
     },
 };
 
-/// What can be done with the variables below a path.
+/// The capabilities on the variables below a path.
 pub(crate) const VARIABLES: Vocabulary = Vocabulary {
     capabilities: &["deny", "list", "read", "write", "destroy"],
     short: |policy| policy.is_empty().then_some(&[]),
