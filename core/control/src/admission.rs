@@ -30,7 +30,7 @@ pub enum RequestedRole {
     Server,
 }
 
-/// What a host has shown about the gossip key.
+/// A host's proof of the gossip key, if any.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum GossipKey {
     /// Neither side has any.
@@ -44,15 +44,15 @@ pub enum GossipKey {
 /// A host that asks for a certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Applicant {
-    /// What it wants to be.
+    /// The role that it requests.
     pub wanted: RequestedRole,
-    /// Where it calls from, as the socket says.
+    /// Its source address, as the socket reports it.
     pub address: IpAddr,
-    /// What it has shown.
+    /// Its proof of the gossip key.
     pub key: GossipKey,
 }
 
-/// Why a host is admitted.
+/// The grounds for admitting a host.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Grounds {
     /// Its network.
@@ -63,7 +63,7 @@ pub enum Grounds {
     AclsOff,
 }
 
-/// Why a host gets no certificate, and what helps.
+/// The reason for refusing a host a certificate, with the remedy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// Whoever can route a packet here could ask.
@@ -89,7 +89,7 @@ pub enum Refusal {
     TooMany,
 }
 
-/// What decides about applicants, apart from the moment.
+/// The standing rules for admitting applicants.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct AdmissionRules {
     /// Networks that count as private, besides those that are.
@@ -171,7 +171,7 @@ pub fn makes_authority(this: Founder, others: &[Founder]) -> bool {
     this.expect > 0 && ids.len() >= this.expect && ids.first() == Some(&this.id)
 }
 
-/// Who wants a join token for a new host.
+/// The caller that requests a join token for a new host.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Inviter {
     /// Somebody with a management token of ACLs, from anywhere.

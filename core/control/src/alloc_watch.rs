@@ -20,7 +20,7 @@ use state::{Change, News, Snapshot, State};
 /// Allocations that are noted as changed; with more, all of the node's are looked at.
 pub const MAX_DIRTY: usize = 4_096;
 
-/// Which of a node's allocations changed since the last look.
+/// The allocations of a node that changed since the last check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Dirty {
     /// These at most.
@@ -67,7 +67,7 @@ pub fn changed_allocs(state: &State, news: &News) -> Option<impl Iterator<Item =
 /// The watch of one connection of a client.
 #[derive(Debug, Default)]
 pub struct AllocWatch {
-    /// What the client was told: the index at which the server last changed each of its allocations.
+    /// The state last sent to the client: the index at which the server last changed each of its allocations.
     allocs: BTreeMap<AllocId, u64>,
     /// Those that it was told to hold back.
     waiting: BTreeSet<AllocId>,
@@ -77,8 +77,8 @@ pub struct AllocWatch {
 }
 
 impl AllocWatch {
-    /// What `node` has to be told now that the `dirty` ones changed; none when it knows all of it. The snapshot has to
-    /// hold those changes.
+    /// Returns the push for `node` now that the `dirty` allocations changed; none if it is up to date. The snapshot has
+    /// to hold those changes.
     pub fn next(&mut self, snapshot: &Snapshot, node: NodeId, dirty: &Dirty) -> Option<AllocPush> {
         match dirty {
             Dirty::Only(ids) if self.complete && self.restored == snapshot.restored => {
@@ -295,7 +295,7 @@ mod tests {
         assert_eq!(connected(Unknown), (vec![DesiredStatus::Run], 0, true));
     }
 
-    /// What its client is told of an allocation that replaces one on another node, which is as `old` says.
+    /// Returns whether the push tells the replacement of `old`, which is on another node, to wait.
     fn heir(watch: &mut AllocWatch, old: Alloc, dirty: &Dirty) -> Option<bool> {
         let job = Arc::new(job("web"));
         let new = Alloc { previous: old.id, ..alloc(&job, 2, &node(1)) };

@@ -18,7 +18,7 @@ const ANSWERS_WITHIN: Nanos = Nanos::from_secs(3);
 /// A server that was silent for longer is dead.
 const DEAD_AFTER: Nanos = Nanos::from_secs(30);
 
-/// What the leader sees of a server.
+/// The leader's view of a server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServerReport {
     /// Its id in consensus.
@@ -29,15 +29,15 @@ pub struct ServerReport {
     pub voter: bool,
     /// Whether it is the leader itself.
     pub leads: bool,
-    /// How long ago it answered; none when it never did.
+    /// The time since it last answered; none if it never did.
     pub silent: Option<Nanos>,
-    /// How many entries its log is behind.
+    /// The number of entries by which its log trails.
     pub trailing: u64,
     /// The last entry that it is known to have: its term and index.
     pub last: (u64, u64),
 }
 
-/// What to do.
+/// A change to the group of servers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AutopilotAction {
     /// Give the server a vote.
@@ -46,10 +46,10 @@ pub enum AutopilotAction {
     Remove(u64),
 }
 
-/// How a server is.
+/// The health of a server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ServerHealth {
-    /// What was seen of it.
+    /// The leader's report on it.
     pub report: ServerReport,
     /// Whether it answers.
     pub answers: bool,
@@ -59,18 +59,18 @@ pub struct ServerHealth {
     pub stable_since: Timestamp,
 }
 
-/// How the servers are.
+/// The health of all servers.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct GroupHealth {
     /// Every server, in the order of ids.
     pub servers: Vec<ServerHealth>,
     /// Whether all are healthy.
     pub healthy: bool,
-    /// How many voters may fail before the rest is no majority.
+    /// The number of voters that may fail without losing the majority.
     pub failure_tolerance: usize,
 }
 
-/// What is remembered of a server from look to look.
+/// The state kept for a server between checks.
 #[derive(Debug, Clone, Copy)]
 struct ServerRecord {
     first_seen: Timestamp,
@@ -86,7 +86,7 @@ pub struct AutopilotMachine {
 }
 
 impl AutopilotMachine {
-    /// How the servers were at the last look.
+    /// Returns the health of the servers at the last check.
     #[must_use]
     pub const fn health(&self) -> &GroupHealth {
         &self.health

@@ -27,7 +27,7 @@ pub const HISTORY: Nanos = Nanos::from_mins(15);
 /// Evaluations that were blocked by conflicts are tried again this often.
 pub const CONFLICT_RETRY: Nanos = Nanos::from_mins(1);
 
-/// What blocking an evaluation led to.
+/// The result of blocking an evaluation.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Blocked {
     /// It waits.
@@ -38,7 +38,7 @@ pub enum Blocked {
     Superseded,
 }
 
-/// When room was made.
+/// The point at which room became free.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Made {
     /// The time.
@@ -75,7 +75,7 @@ pub struct BlockedEvals {
     classes: BTreeMap<u64, Made>,
     nodes: BTreeMap<NodeId, Made>,
     quotas: BTreeMap<Name, Made>,
-    /// When a volume of a storage plugin was last registered or let go of.
+    /// The last time that a volume of a storage plugin was registered or released.
     csi: Option<Made>,
     next_retry: Option<Timestamp>,
     /// The newest index at which something became free.
@@ -242,13 +242,13 @@ impl BlockedEvals {
         }
     }
 
-    /// When [`Self::tick`] has something to do next.
+    /// Returns the next time at which [`Self::tick`] has work.
     #[must_use]
     pub const fn next_deadline(&self) -> Option<Timestamp> {
         self.next_retry
     }
 
-    /// How many wait.
+    /// Returns the number of blocked evaluations.
     #[must_use]
     pub fn len(&self) -> usize {
         self.evals.len()

@@ -10,7 +10,7 @@ use model::{Nanos, Timestamp};
 
 use crate::turn::Turn;
 
-/// How long room is kept for an evaluation that was woken for it.
+/// The time for which room is held for an evaluation that was woken for it.
 pub const PATIENCE: Nanos = Nanos::from_secs(1);
 /// Claims that are looked at to find one that a plan is in the way of.
 pub const MAX_LOOKS: usize = 256;

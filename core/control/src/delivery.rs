@@ -6,7 +6,7 @@ use model::{Eval, EvalId, Name, Nanos, Timestamp};
 
 use crate::token::Token;
 
-/// What an operator may change about the broker.
+/// The broker's settings that an operator may change.
 #[derive(Debug, Clone, Copy)]
 pub struct BrokerOptions {
     /// A worker that is silent for this long has lost its evaluation.
@@ -44,7 +44,7 @@ pub struct Delivery {
     pub wait_index: u64,
 }
 
-/// Why an ack, a nack or a plan was refused.
+/// The reason for refusing an ack, a nack or a plan.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum TokenError {
     /// The evaluation is with no worker.
@@ -55,7 +55,7 @@ pub enum TokenError {
     OtherToken(EvalId),
 }
 
-/// What an ack or a nack changed beyond the evaluation itself.
+/// The effect of an ack or a nack beyond the evaluation itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Nacked {
     /// It will be delivered again at this time.

@@ -23,7 +23,7 @@ use state::{Command, State};
 use crate::request::{eval_of, fail, follow_up, may_move};
 use crate::token::EvalIds;
 
-/// What of a deployment has been acted on.
+/// The progress of a deployment that has been acted on.
 #[derive(Debug, Clone, Copy, Default)]
 struct DeploymentProgress {
     /// Healthy allocations at the last look.
@@ -71,7 +71,7 @@ impl DeploymentWatcher {
         reschedule.into_iter().chain(self.drive_on(state, now, ids, deployment)).collect()
     }
 
-    /// What was proposed for a deployment is lost: the next look proposes it again.
+    /// Notes that a proposal for a deployment was lost, so that the next check proposes it again.
     pub fn lost(&mut self, state: &State, id: DeploymentId) {
         if let Some(seen) = self.seen.get_mut(&id) {
             seen.healthy = 0;
@@ -94,13 +94,13 @@ impl DeploymentWatcher {
         due
     }
 
-    /// When [`Self::due`] has something to return next.
+    /// Returns the next time at which [`Self::due`] has a result.
     #[must_use]
     pub fn next_deadline(&self) -> Option<Timestamp> {
         self.deadlines.first().map(|entry| entry.0)
     }
 
-    /// How many are watched.
+    /// Returns the number of watched deployments.
     #[must_use]
     pub fn len(&self) -> usize {
         self.seen.len()
@@ -211,7 +211,8 @@ fn is_unhealthy(alloc: &Alloc) -> bool {
     alloc.desired == DesiredStatus::Run && alloc.health.is_some_and(|health| health.healthy == Some(false))
 }
 
-/// Why a deployment has failed, if it has: an unhealthy allocation will not be replaced, or nothing became healthy in time.
+/// Returns the cause of a deployment's failure, if any: an unhealthy allocation will not be replaced, or nothing became
+/// healthy in time.
 fn failure(state: &State, deployment: &Deployment, now: Timestamp) -> Option<&'static str> {
     let gives_up = |alloc: &Alloc| {
         let group = deployment.groups.get(&alloc.group);

@@ -29,7 +29,7 @@ use crate::token::EvalIds;
 /// Wishes in one command.
 pub const BATCH: usize = 512;
 
-/// How long storage plugins may outlast the deadline of a drain.
+/// The time by which storage plugins may outlast the deadline of a drain.
 pub const RELEASE_GRACE: Nanos = Nanos::from_mins(3);
 
 /// The machine.
@@ -57,7 +57,7 @@ impl Drainer {
         self.draining.is_empty()
     }
 
-    /// When a deadline has to be obeyed next.
+    /// Returns the next deadline to enforce.
     #[must_use]
     pub fn next_deadline(&self, now: Timestamp) -> Option<Timestamp> {
         let deadlines = self.draining.values().filter(|at| !at.is_never());
@@ -122,7 +122,7 @@ fn is_forced(drain: &DrainStrategy, now: Timestamp) -> bool {
     drain.deadline < Nanos::ZERO || (!drain.force_deadline.is_never() && drain.force_deadline <= now)
 }
 
-/// When the time of a drain is over; never if it has no limit.
+/// Returns the time at which a drain is forced; never if it has no limit.
 fn forced_at(drain: &DrainStrategy) -> Timestamp {
     if drain.deadline < Nanos::ZERO { drain.started_at } else { drain.force_deadline }
 }

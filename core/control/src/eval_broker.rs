@@ -31,7 +31,7 @@ pub use crate::delivery::{BrokerOptions, Delivery, GivenUp, Nacked, TokenError};
 use crate::token::{Token, TokenSource};
 use crate::turn::{QueuedEval, Turn};
 
-/// How often an evaluation gives way to better ones: more often where more becomes free than can be looked at.
+/// The most times that an evaluation yields to better ones, which happens more when room frees up faster than it can be examined.
 const MAX_POSTPONED: u8 = 8;
 
 /// Whether somebody else has a claim to the room that a plan would take.
@@ -287,7 +287,7 @@ impl EvalBroker {
         }
     }
 
-    /// When [`Self::tick`] has something to do next.
+    /// Returns the next time at which [`Self::tick`] has work.
     #[must_use]
     pub fn next_deadline(&self) -> Option<Timestamp> {
         let delayed = self.delayed.first().map(|entry| entry.0);

@@ -22,7 +22,7 @@ pub const MAX_LATE: usize = 16_384;
 /// One applied entry, with the records that it changed.
 #[derive(Debug, Clone)]
 pub struct LoggedEvent {
-    /// What it changed.
+    /// The changes that it made.
     pub applied: Arc<Applied>,
     /// A state that has those records, and no others.
     pub records: Snapshot,
@@ -49,7 +49,7 @@ pub struct EventRing {
     kept: usize,
     /// Oldest first.
     events: VecDeque<LoggedEvent>,
-    /// How many changes they have.
+    /// Their total number of changes.
     changes: usize,
     /// Entries up to this index are gone, or were never here.
     gone: u64,

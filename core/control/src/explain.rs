@@ -11,18 +11,18 @@ use state::Snapshot;
 /// Groups that are explained in one answer.
 pub const MAX_GROUPS: usize = 16;
 
-/// What is asked about.
+/// The subject of a question.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Subject {
     /// One more allocation of a job's groups.
     Job(JobKey),
     /// An allocation, as if it was placed now.
     Alloc(AllocId),
-    /// What an evaluation placed or could not place.
+    /// The placements that an evaluation made or failed to make.
     Eval(EvalId),
 }
 
-/// Why there is no answer.
+/// An error from explaining a subject.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ExplainError {
     /// The job is not there.
@@ -66,11 +66,11 @@ pub struct GroupAnswer {
     pub live: u32,
     /// Allocations that wait for room.
     pub queued: u32,
-    /// What the scheduler says.
+    /// The scheduler's explanation.
     pub explained: GroupExplained,
 }
 
-/// What is known before the groups are gone through.
+/// The facts gathered before the groups are examined.
 struct ExplainInput {
     job: Arc<Job>,
     eval: Eval,

@@ -11,7 +11,7 @@ use state::{Command, State};
 /// Things in one command; more follow in further ones.
 pub const BATCH: usize = 2_048;
 
-/// How long terminal things are kept.
+/// The retention times of terminal objects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct GcOptions {
     /// Time between two passes.

@@ -34,23 +34,23 @@ const NOTICE_AFTER: Nanos = Nanos::from_millis(2_700);
 /// A tick that is later than this was held up, with whatever else this server should have heard.
 const HELD_UP: Nanos = Nanos::from_secs(1);
 
-/// How long a new leader waits for nodes that it has never heard while others are coming back.
+/// The longest time that a new leader waits for nodes that it has never heard from while others are coming back.
 const LONGEST_RETURN: Nanos = Nanos::from_mins(1);
 
 /// Nodes that can be silent at once before the grace grows.
 const FEW_SILENT: usize = 100;
 
-/// How much the grace grows with each further silent node: what its return takes on a busy server.
+/// The grace added for each further silent node: the time that its return takes on a busy server.
 const RETURN_OF_ONE: Nanos = Nanos::from_millis(10);
 
-/// How long a node may be silent.
+/// The limits on a node's silence.
 #[derive(Debug, Clone, Copy)]
 pub struct HeartbeatOptions {
     /// Then it is disconnected: nothing new is placed on it.
     pub notice_after: Nanos,
     /// Then its allocations are replaced.
     pub grace: Nanos,
-    /// How long a new leader waits for a node's first ping.
+    /// The time that a new leader waits for a node's first ping.
     pub failover: Nanos,
     /// Longest absence that a client can announce.
     pub longest_absence: Nanos,
@@ -67,7 +67,7 @@ impl Default for HeartbeatOptions {
     }
 }
 
-/// What a node's pings, or their absence, mean.
+/// A node's liveness, as judged from its pings or their absence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Pulse {
     /// It is there (again).
@@ -90,7 +90,7 @@ struct Beat {
     phase: Phase,
     /// Whether it was ever heard here.
     heard: bool,
-    /// When it was heard last; after it announced an absence, when it did that.
+    /// The time it was last heard from, or the time of its announcement if it announced an absence.
     last: Timestamp,
     /// End of an announced absence.
     back_at: Option<Timestamp>,
@@ -109,7 +109,7 @@ pub struct Heartbeats {
     options: HeartbeatOptions,
     nodes: BTreeMap<NodeId, Beat>,
     deadlines: BTreeSet<(Timestamp, NodeId)>,
-    /// When a node that had to be waited for was heard last.
+    /// The last time that an awaited node was heard from.
     returned: Timestamp,
     /// Nodes that fell silent under this leader and are not given up yet.
     silent: usize,
@@ -234,7 +234,7 @@ impl Heartbeats {
         pulses
     }
 
-    /// What the pings of a node mean now; none for a node that is not tracked.
+    /// Returns the current liveness of a node; none if it is not tracked.
     #[must_use]
     pub fn pulse(&self, node: NodeId) -> Option<Pulse> {
         self.nodes.get(&node).map(|beat| match beat.phase {
@@ -250,7 +250,7 @@ impl Heartbeats {
         self.nodes.get(&node).is_some_and(|beat| beat.back_at == Some(Timestamp::NEVER))
     }
 
-    /// When [`Self::tick`] has something to do next.
+    /// Returns the next time at which [`Self::tick`] has work.
     #[must_use]
     pub fn next_deadline(&self) -> Option<Timestamp> {
         self.deadlines.first().map(|entry| entry.0)

@@ -27,7 +27,7 @@ pub struct IdentityRequest<'a> {
     pub identity: &'a str,
 }
 
-/// Why nothing is signed.
+/// The reason for refusing to sign an identity.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum IdentityError {
     /// The allocation has ended or is another node's.
@@ -43,16 +43,16 @@ pub enum IdentityError {
     },
 }
 
-/// What is to be signed.
+/// The claims to sign.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Claims {
     /// The claims.
     pub claims: Value,
-    /// When the token expires; never for one that lives as long as its allocation.
+    /// The token's expiry time; never for one that lives as long as its allocation.
     pub expires: Timestamp,
 }
 
-/// Who signs, and when.
+/// The signer and the time of signing.
 #[derive(Debug, Clone, Copy)]
 pub struct Signer<'a> {
     /// The region.
@@ -118,7 +118,7 @@ pub fn claims(
     Ok(Claims { claims: Value::Object(claims), expires })
 }
 
-/// Who a job is: a child of a periodic or parameterized one is its parent.
+/// Returns the name that identifies a job: a child of a periodic or parameterized job uses its parent's.
 pub(crate) fn name_of(job: &Job) -> &str {
     if job.parent_id.is_empty() { &job.id } else { &job.parent_id }
 }
@@ -161,7 +161,7 @@ pub struct Workload {
     pub ends: Option<Timestamp>,
 }
 
-/// Whom verified claims name; nobody once the allocation has ended, and for tokens for somebody else's ears.
+/// Returns the workload that verified claims name; none once the allocation has ended, or if the token has another audience.
 #[must_use]
 pub fn workload_of(state: &State, claims: &Value) -> Option<Workload> {
     let audience = &claims["aud"];
@@ -181,7 +181,7 @@ pub fn workload_of(state: &State, claims: &Value) -> Option<Workload> {
     })
 }
 
-/// What a task of an allocation may do.
+/// Returns the permit of a task of an allocation.
 #[must_use]
 pub fn permit_of_task(state: &State, alloc: &Alloc, task: &str) -> Permit {
     let workload = acl::Workload {
@@ -193,7 +193,7 @@ pub fn permit_of_task(state: &State, alloc: &Alloc, task: &str) -> Permit {
     permit_of(state, workload)
 }
 
-/// What a workload may do: with its own things, and what policies say that name its job.
+/// Returns the permit of a workload: access to its own objects, plus the policies that name its job.
 #[must_use]
 pub fn permit_of(state: &State, workload: acl::Workload) -> Permit {
     let theirs = state

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::identity::DEFAULT_AUDIENCE;
 
-/// What happens to a new client without an introduction.
+/// The treatment of a new client that has no introduction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Enforcement {
     /// Nothing.
@@ -34,14 +34,14 @@ impl Enforcement {
     }
 }
 
-/// How clients are introduced.
+/// The rules for introducing clients.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct IntroductionRules {
-    /// What happens without one.
+    /// The treatment of a client without one.
     pub enforcement: Enforcement,
-    /// How long one is valid when nobody says.
+    /// The default lifetime of an introduction.
     pub default_ttl: Nanos,
-    /// How long one may be valid.
+    /// The maximum lifetime of an introduction.
     pub longest_ttl: Nanos,
 }
 
@@ -62,7 +62,7 @@ pub struct Expected {
     pub name: String,
     /// Its pool; `default` when empty.
     pub pool: String,
-    /// How long the introduction is valid; zero for the default.
+    /// The lifetime of the introduction; zero for the default.
     pub ttl: Nanos,
 }
 

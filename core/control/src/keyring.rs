@@ -19,7 +19,7 @@ use state::tables::CsiKey;
 /// Variables that are sealed anew at a time.
 pub const RESEAL_BATCH: usize = 8;
 
-/// How long keys live.
+/// The lifetimes of root keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Lifetimes {
     /// A key is active for so long.
@@ -34,7 +34,7 @@ impl Default for Lifetimes {
     }
 }
 
-/// What a server knows of root keys beside the state.
+/// A server's local knowledge of root keys, outside the state.
 #[derive(Debug, Clone, Default)]
 pub struct Holdings {
     /// Keys that it holds.
@@ -43,7 +43,7 @@ pub struct Holdings {
     pub lost: BTreeSet<RootKeyId>,
     /// Whether it leads.
     pub leads: bool,
-    /// How long keys live.
+    /// The lifetimes of root keys.
     pub lifetimes: Lifetimes,
 }
 
@@ -62,7 +62,7 @@ pub enum KeyringTask {
     ResealVolume(CsiKey),
 }
 
-/// What is to be done now. The same again is returned until it shows in the state or the holdings.
+/// Returns the tasks that are due now. A task is returned again until its result shows in the state or the holdings.
 #[must_use]
 pub fn duties(state: &State, now: Timestamp, server: &Holdings) -> Vec<KeyringTask> {
     let missing = state.root_keys().map(|key| key.id).filter(|id| !server.held.contains(id));
@@ -94,7 +94,7 @@ pub fn duties(state: &State, now: Timestamp, server: &Holdings) -> Vec<KeyringTa
     tasks
 }
 
-/// When the next key that waits for its time becomes active.
+/// Returns the time at which the next prepublished key becomes active.
 #[must_use]
 pub fn next_deadline(state: &State) -> Option<Timestamp> {
     let waiting = state.root_keys().filter(|key| key.state == RootKeyState::Prepublished);

@@ -41,7 +41,7 @@ struct Tracked {
     wait: Wait,
 }
 
-/// What a job waits for.
+/// The event that a job waits for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Wait {
     /// Its next slot, or the next try.
@@ -84,14 +84,14 @@ impl Launcher {
         }
     }
 
-    /// When something is to be launched next.
+    /// Returns the time of the next launch.
     #[must_use]
     pub fn next_deadline(&self) -> Option<Timestamp> {
         self.due.first().map(|(at, _)| *at)
     }
 
-    /// What to propose now, with the job that each proposal is for; each has to be answered by
-    /// [`Launcher::settle`] or [`Launcher::lost`].
+    /// Returns the commands to propose now, each with its job; each has to be answered by [`Launcher::settle`] or
+    /// [`Launcher::lost`].
     pub fn launch(
         &mut self,
         state: &State,

@@ -14,7 +14,7 @@ pub struct Member {
     pub level: Option<u8>,
 }
 
-/// Why a command may not be proposed yet.
+/// The reason that a command may not be proposed yet.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LevelError {
     /// A server is too old.

@@ -76,7 +76,7 @@ fn is_plain(job: &Job, group: &TaskGroup) -> bool {
 struct Due {
     /// The last index at which there was no room for it.
     after: u64,
-    /// When it became so, or one of it was last woken.
+    /// The time at which the line became due, or one of its evaluations was last woken.
     time: Timestamp,
 }
 
@@ -86,7 +86,7 @@ struct Line {
     due: Option<Due>,
     /// Those that were woken and have not come back.
     woken: BTreeSet<Turn>,
-    /// How many may be woken at a time, beyond the first.
+    /// The number that may be woken at a time, beyond the first.
     more: usize,
     /// Its place among those that are due.
     shown: Option<Turn>,

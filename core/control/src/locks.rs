@@ -59,7 +59,7 @@ impl Locks {
         ended
     }
 
-    /// When [`Self::tick`] has something to do next.
+    /// Returns the next time at which [`Self::tick`] has work.
     #[must_use]
     pub fn next_deadline(&self) -> Option<Timestamp> {
         self.deadlines.first().map(|(deadline, _)| *deadline)

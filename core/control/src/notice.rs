@@ -38,7 +38,7 @@ impl Notice {
     }
 }
 
-/// How a client stands with the servers.
+/// A client's standing with the servers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Presence {
     /// Not registered, or not ready yet.
@@ -205,7 +205,7 @@ fn is_shut_down(state: &State) -> bool {
     state.nodes().next().is_some() && state.nodes().all(|node| has_left(node))
 }
 
-/// What most nodes lacked that were fit for an allocation; without such nodes, what ruled most of them out.
+/// Returns the resource that most feasible nodes lacked; without feasible nodes, the filter that ruled out the most.
 fn main_reason(metric: &AllocMetric) -> String {
     let pass = &metric.pass;
     if let Some(limit) = pass.quota_exhausted.first() {

@@ -37,7 +37,7 @@ pub const GROUP_PLANS: usize = 256;
 /// A plan's answer, or what the owner of a plan must be told.
 #[derive(Debug, Clone, PartialEq)]
 pub struct PlanAnswer {
-    /// Whom to answer.
+    /// The call to answer.
     pub call: CallId,
     /// The evaluation of the plan.
     pub eval: EvalId,
@@ -94,7 +94,7 @@ impl Waiting {
 #[derive(Debug)]
 struct Group {
     proposal: u64,
-    /// How many of the plans in flight it holds.
+    /// The number of plans in flight that it holds.
     plans: usize,
 }
 
@@ -115,13 +115,13 @@ pub struct PlanApplier {
     next: VecDeque<NextGroup>,
     /// The footprints of the plans of all groups in flight and of the next ones, in their order.
     plans: Vec<Plan>,
-    /// Who waits for which proposal.
+    /// The waiting callers, by proposal.
     waiting: BTreeMap<u64, Vec<Waiting>>,
     /// Newest index at which a group was committed or refused.
     seen: u64,
     /// Plans wait for a state of this index: on an older one the next group would be refused like the last.
     resume_at: u64,
-    /// When the first of the plans that were not admitted is looked at again.
+    /// The time of the first retry of a plan that was not admitted.
     retry_at: Option<Timestamp>,
 }
 
@@ -222,7 +222,7 @@ impl PlanApplier {
         (commands, answers)
     }
 
-    /// When [`Self::advance`] has something to do next, if nothing happens before.
+    /// Returns the next time at which [`Self::advance`] has work, if nothing happens before.
     #[must_use]
     pub const fn next_deadline(&self) -> Option<Timestamp> {
         self.retry_at

@@ -17,7 +17,7 @@ pub const CAPACITY: usize = 4_096;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct CallId(pub u64);
 
-/// Why a plan was not looked at, or not committed. The evaluation is to be given back.
+/// The reason that a plan was not verified or not committed. The evaluation must be handed back.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PlanError {
     /// This server is not the leader.
@@ -37,7 +37,7 @@ pub enum PlanError {
 /// A plan that waits.
 #[derive(Debug, Clone)]
 pub struct QueuedPlan {
-    /// Whom to answer.
+    /// The call to answer.
     pub call: CallId,
     /// Proves ownership of the evaluation.
     pub token: Token,
@@ -45,7 +45,7 @@ pub struct QueuedPlan {
     pub outcome: Box<Outcome>,
     /// The place of the evaluation.
     pub turn: Turn,
-    /// When it came.
+    /// Its time of arrival.
     pub since: Timestamp,
 }
 
@@ -78,7 +78,7 @@ impl PlanQueue {
         self.plans.insert((plan.turn, plan.call), plan);
     }
 
-    /// How many wait.
+    /// Returns the number of queued plans.
     #[must_use]
     pub fn len(&self) -> usize {
         self.plans.len()

@@ -15,12 +15,12 @@ use state::apply::PlanCommit;
 
 use crate::request::eval_of;
 
-/// What is left of a plan.
+/// The part of a plan that passed verification.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Verified {
-    /// What to commit; empty when nothing is left.
+    /// The changes to commit; empty when nothing is left.
     pub commit: PlanCommit,
-    /// What was dropped and repaired; indexes and time are filled in by the commit.
+    /// The record of drops and repairs; the commit fills in indexes and time.
     pub result: PlanResult,
     /// Whether anything was dropped.
     pub partial: bool,

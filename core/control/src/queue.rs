@@ -9,7 +9,7 @@ use state::State;
 
 use crate::turn::Turn;
 
-/// What the jobs of one queue compete for.
+/// The resource that the jobs of one queue compete for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Awaited<'a> {
     /// Room in this node pool.

@@ -20,7 +20,7 @@ const DAY: Nanos = Nanos::from_mins(24 * 60);
 /// Members that are named at most where some have not followed.
 const NAMED: usize = 10;
 
-/// How far a region is on its way to another authority.
+/// The stage of a region's rollover to another authority.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Stage {
@@ -36,7 +36,7 @@ pub enum Stage {
 /// The authorities of a region, by names that differ.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Authorities {
-    /// How far it is.
+    /// The current stage.
     pub stage: Stage,
     /// The one that signs.
     pub signs: String,
@@ -47,17 +47,17 @@ pub struct Authorities {
 /// A certificate as its holder shows it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Holding {
-    /// Which authority has signed it.
+    /// The authority that signed it.
     pub signed_by: String,
     /// From when it is valid.
     pub begins: Timestamp,
     /// Until when.
     pub ends: Timestamp,
-    /// Which authorities its holder trusts, as far as that is known.
+    /// The authorities that its holder trusts, as far as they are known.
     pub trusts: BTreeSet<String>,
 }
 
-/// What an agent is given.
+/// The update that an agent needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Lack {
     /// The authorities that count now.
@@ -76,13 +76,13 @@ impl Holding {
 }
 
 impl Authorities {
-    /// Which ones are trusted.
+    /// Returns the trusted authorities.
     #[must_use]
     pub fn trusted(&self) -> BTreeSet<String> {
         self.other.iter().chain([&self.signs]).cloned().collect()
     }
 
-    /// What an agent is given, so that it follows; one that was forgotten gets nothing any more.
+    /// Returns the update that an agent needs to follow the rollover; none for an agent that was forgotten.
     #[must_use]
     pub fn lack(&self, holding: &Holding, is_member: bool, now: Timestamp) -> Option<Lack> {
         if !is_member {
@@ -129,17 +129,17 @@ pub enum Step {
     Finish,
 }
 
-/// Why a step is not taken.
+/// The reason for refusing a step.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum StepError {
     /// Another one is due.
     #[error("the region is {stage:?}: the next step is {due:?}, and not {step:?}")]
     OutOfTurn {
-        /// How far it is.
+        /// The current stage.
         stage: Stage,
-        /// What comes next.
+        /// The step that is due.
         due: Step,
-        /// What was wanted.
+        /// The requested step.
         step: Step,
     },
     /// Somebody would be locked out.
@@ -148,7 +148,7 @@ pub enum StepError {
          (nomadctl operator raft remove-peer, nomadctl node purge)"
     )]
     Behind {
-        /// How many.
+        /// The number of members that have not followed.
         count: usize,
         /// Some of them, with the reason.
         names: String,

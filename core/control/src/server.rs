@@ -29,7 +29,7 @@ pub const MAX_WAITERS: usize = 4_096;
 /// Reports of allocations that may wait to be proposed.
 pub const MAX_QUEUED_UPDATES: usize = 131_072;
 
-/// What operators may change.
+/// The server's settings that operators may change.
 #[derive(Debug, Clone)]
 pub struct ServerOptions {
     /// Of the broker.
@@ -42,7 +42,7 @@ pub struct ServerOptions {
     pub remote_threshold: usize,
     /// The feature level that every server of the group is known to know, until [`Event::AllKnow`] says more.
     pub known: u8,
-    /// What the time zone `Local` of a periodic job stands for: its IANA name; empty means UTC.
+    /// The IANA name of the time zone that `Local` means in a periodic job; empty means UTC.
     pub local_zone: Name,
 }
 
@@ -59,7 +59,7 @@ impl Default for ServerOptions {
     }
 }
 
-/// What happens.
+/// An input to the server.
 #[derive(Debug, Clone)]
 pub enum Event {
     /// Consensus shows the term, and whether this server leads it.
@@ -84,19 +84,19 @@ pub enum Event {
     Applied {
         /// The state.
         snapshot: Snapshot,
-        /// What the entries changed, in order.
+        /// The changes that the entries made, in order.
         applied: Vec<Arc<Applied>>,
     },
-    /// What became of a proposal. May come before or after the `Applied` that has it.
+    /// The outcome of a proposal. May come before or after the `Applied` that has it.
     Proposed {
         /// The proposal.
         id: u64,
-        /// What became of it.
+        /// Its outcome.
         fate: Fate,
     },
     /// Somebody calls the leader.
     Call {
-        /// Whom to answer.
+        /// The call to answer.
         id: CallId,
         /// The call.
         call: LeaderCall,
@@ -107,7 +107,7 @@ pub enum Event {
     Leaving {
         /// The node.
         node: NodeId,
-        /// How long it will be away.
+        /// The length of its absence.
         back_in: Nanos,
     },
     /// Every server of the group knows the commands of a feature level.
@@ -121,7 +121,7 @@ pub enum Event {
     Tick,
 }
 
-/// What the machines of a leader begin with.
+/// The initial input of a leader's machines.
 #[derive(Debug, Clone)]
 pub struct Start {
     /// The newest state.
@@ -130,14 +130,14 @@ pub struct Start {
     pub seed: u128,
 }
 
-/// What became of a proposal.
+/// The outcome of a proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fate {
     /// It was committed and carried out.
     Done {
         /// At this index.
         index: u64,
-        /// When, by the region's clock.
+        /// The time of the commit, by the region's clock.
         time: Timestamp,
     },
     /// It was committed, but could not be carried out and changed nothing.
@@ -150,7 +150,8 @@ pub enum Fate {
 }
 
 impl Fate {
-    /// What became of a proposal that was `applied`; none if that is not known. `snapshot` has it.
+    /// Returns the outcome of a proposal from `applied`, which is none if the result is unknown. `snapshot` includes
+    /// the proposal.
     #[must_use]
     pub fn of(applied: Option<&Applied>, snapshot: &Snapshot) -> Self {
         match applied {
@@ -178,7 +179,7 @@ pub struct Proposal {
     pub entry: Entry,
 }
 
-/// Why a call was refused.
+/// The reason for refusing a call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CallError {
     /// This server is not the leader.
@@ -198,7 +199,7 @@ pub enum CallError {
     NotCommitted,
 }
 
-/// What to do.
+/// An action for the shell to carry out.
 #[derive(Debug, Clone)]
 pub enum Action {
     /// After a pause, wait until everything that was committed before a term is applied here: then
@@ -206,7 +207,7 @@ pub enum Action {
     CatchUp {
         /// The term.
         term: u64,
-        /// How long to wait first.
+        /// The time to wait first.
         pause: Nanos,
     },
     /// The leader's machines began, or ended.
@@ -244,7 +245,7 @@ pub enum Action {
     WakeAt(Timestamp),
 }
 
-/// What a leader is busy with, for metrics and `operator debug`.
+/// A leader's current workload, for metrics and `operator debug`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct ServerStats {
     /// Evaluations that wait for a worker.
@@ -285,7 +286,7 @@ impl Server {
         self.leader.is_some()
     }
 
-    /// What it is busy with; all zero on a follower.
+    /// Returns its current workload; all zero on a follower.
     #[must_use]
     pub fn stats(&self) -> ServerStats {
         self.leader.as_ref().map(|leader| leader.stats()).unwrap_or_default()

@@ -18,7 +18,7 @@ use model::Nanos;
 /// Time between two attempts to catch up.
 const PAUSE: Nanos = Nanos::from_millis(5);
 
-/// What happens.
+/// An input to the machine that tracks terms.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TermEvent {
     /// Consensus shows the term, and whether this server leads it.
@@ -39,7 +39,7 @@ pub enum TermEvent {
     Replaced,
 }
 
-/// What to do.
+/// An action for the shell to carry out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TermAction {
     /// After a pause, wait until everything that was committed before is applied here: [`TermEvent::CaughtUp`] or
@@ -47,7 +47,7 @@ pub enum TermAction {
     CatchUp {
         /// The term.
         term: u64,
-        /// How long to wait first.
+        /// The time to wait first.
         pause: Nanos,
     },
     /// The leader's machines begin with the newest state.

@@ -65,7 +65,7 @@ impl Turn {
         self.priority.0
     }
 
-    /// When the wait began.
+    /// Returns the time at which the wait began.
     #[must_use]
     pub const fn since(&self) -> Timestamp {
         self.since.1
@@ -87,7 +87,7 @@ pub struct QueuedEval {
     pub turn: Turn,
     /// The last index at which there was no room for it, if it was woken since there may be some.
     pub woken_after: Option<u64>,
-    /// How often it gave way to better ones after a worker had planned it.
+    /// The number of times that it yielded to better ones after a worker had planned it.
     pub postponed: u8,
 }
 

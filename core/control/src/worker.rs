@@ -43,7 +43,7 @@ pub const fn attempts(kind: JobKind) -> u32 {
     }
 }
 
-/// What a worker is told.
+/// An input to a worker.
 #[derive(Debug, Clone)]
 pub enum WorkerEvent {
     /// Begin, or the wait after an error is over.
@@ -66,7 +66,7 @@ pub enum WorkerEvent {
     Answered(Result<PlanResult, PlanError>),
 }
 
-/// What a worker does.
+/// An action that a worker requests.
 #[derive(Debug, Clone, PartialEq)]
 pub enum WorkerAction {
     /// Ask the leader for an evaluation, then [`WorkerEvent::Delivered`] or `DequeueFailed`.

@@ -3,7 +3,7 @@
 use model::{CsiVolume, Job, Sharing, Writers};
 use state::State;
 
-/// Why a volume or a job is refused.
+/// The reason for refusing a volume or a job.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ChangeError {
     /// The key is fixed when a volume is created.

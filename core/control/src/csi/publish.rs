@@ -34,7 +34,7 @@ pub fn controllers<'a>(
     ready.filter_map(move |node| Some((node.id, node.csi_controllers.get(plugin).filter(|one| one.healthy)?)))
 }
 
-/// What can be done for a volume now: at most one step for each node, in any order.
+/// Returns the steps that are possible for a volume now: at most one for each node, in any order.
 #[must_use]
 pub fn steps(state: &State, volume: &CsiVolume) -> Vec<(NodeId, Step)> {
     let queue = state.csi_queue(volume);

@@ -14,7 +14,7 @@ use crate::blocked_evals::{Made, Room};
 use crate::heartbeat::Pulse;
 use crate::server::Action;
 
-/// What a batch of changes touches, each once.
+/// The objects that a batch of changes touches, each once.
 #[derive(Debug, Default)]
 struct Touched {
     evals: BTreeSet<EvalId>,

@@ -37,7 +37,7 @@ pub(super) struct Waiter {
 #[derive(Debug)]
 pub(crate) struct Leader {
     pub(super) snapshot: Snapshot,
-    /// What was applied up to here was in the state with which this leader began.
+    /// The last index included in the state with which this leader began.
     pub(super) since: u64,
     /// Newest index known to be committed, which the snapshot may not have reached.
     pub(super) committed_index: u64,
@@ -213,7 +213,7 @@ impl Leader {
         }
     }
 
-    /// When something is due next; the sweep bounds it.
+    /// Returns the next deadline, which is no later than the next sweep.
     pub(crate) fn next_deadline(&self, now: Timestamp) -> Timestamp {
         let waiters = self.waiters.values().map(|waiter| waiter.until).min();
         [

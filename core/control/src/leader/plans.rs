@@ -18,13 +18,13 @@ use crate::server::{Action, Fate, Proposal};
 use crate::token::Token;
 use crate::turn::Turn;
 
-/// How long a plan waits for the leader to see the state that it was made on.
+/// The time that a plan waits for the leader to see the state that it was made on.
 const CATCH_UP: Nanos = Nanos::from_millis(100);
 
 /// Nodes of a plan that are looked at for new room.
 const MAX_NODES: usize = 4_096;
 
-/// Whose turn it is, as the broker knows it.
+/// The order of turns, as the broker knows it.
 struct Turns<'a> {
     now: Timestamp,
     /// The state on which plans are verified.

@@ -10,7 +10,7 @@ use super::Leader;
 use crate::plan_queue::CallId;
 use crate::server::{Action, CallError, Fate, Proposal};
 
-/// What a proposal was for.
+/// The purpose of a proposal.
 #[derive(Debug)]
 pub(super) enum Purpose {
     /// Commits plans.

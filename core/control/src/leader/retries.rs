@@ -56,7 +56,7 @@ impl Retries {
         Some(purpose)
     }
 
-    /// When one is due next.
+    /// Returns the time of the next retry.
     pub(super) fn next_deadline(&self) -> Option<Timestamp> {
         self.due.first_key_value().map(|((at, _), _)| *at)
     }

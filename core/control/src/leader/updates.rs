@@ -11,7 +11,7 @@ use crate::server::{Action, CallError, MAX_QUEUED_UPDATES};
 /// Reports in one entry; each is a few hundred bytes, and its events a few thousand at most.
 const BATCH: usize = 256;
 
-/// What one client reports.
+/// A report from one client.
 #[derive(Debug)]
 pub(super) struct Report {
     pub(super) call: CallId,

@@ -12,7 +12,7 @@ use state::{ApplyError, Command, State};
 use super::RequestError;
 use super::job::{admit, eval_of};
 
-/// Why a job is not adopted.
+/// The reason for refusing to adopt a job.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AdoptError {
     /// It is a batch job.
@@ -49,7 +49,7 @@ impl ForeignJob {
         }
     }
 
-    /// How many allocations run of it.
+    /// Returns the number of its running allocations.
     #[must_use]
     pub fn allocs(&self) -> usize {
         self.versions.values().map(|version| version.allocs.len()).sum()

@@ -111,7 +111,7 @@ fn is_known(state: &State, alloc: &Alloc, update: &AllocUpdate) -> bool {
         && services.iter().zip(&update.services).all(|(known, told)| known.instance == *told)
 }
 
-/// Why a report makes its job be looked at again, if it does.
+/// Returns the trigger for evaluating the job again after a report, if there is one.
 fn trigger(state: &State, alloc: &Alloc, update: &AllocUpdate) -> Option<EvalTrigger> {
     if alloc.client == ClientStatus::Unknown && update.status != ClientStatus::Unknown {
         return Some(EvalTrigger::Reconnect);

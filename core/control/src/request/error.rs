@@ -2,7 +2,7 @@
 
 use model::{AllocId, DeploymentId, JobKey, NodeId};
 
-/// Why a request is refused. Asking again in the same way is of no use.
+/// The reason for refusing a request. Repeating the same request does not help.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RequestError {
     /// The job is not there.
@@ -23,7 +23,7 @@ pub enum RequestError {
     /// The deployment is over.
     #[error("can't {verb} terminal deployment")]
     DeploymentTerminal {
-        /// What was asked.
+        /// The requested operation.
         verb: &'static str,
     },
     /// The job says it belongs to another region than the one it was sent to.
@@ -61,7 +61,7 @@ pub enum RequestError {
     JobModifyIndex {
         /// Index that the caller expects.
         wanted: u64,
-        /// What is there instead.
+        /// A description of the mismatch.
         problem: String,
     },
     /// The priority is out of range.

@@ -202,7 +202,7 @@ pub(super) fn admit(state: &State, region: &str, job: &mut Job) -> Result<(), Re
     if problems.is_empty() { Ok(()) } else { Err(RequestError::InvalidJob(errors_occurred(&problems))) }
 }
 
-/// What of the job its namespace does not allow: drivers, network modes, node pools.
+/// Returns the parts of a job that its namespace forbids: drivers, network modes, node pools.
 fn forbidden(namespace: &Namespace, job: &Job) -> Vec<String> {
     let refused = |only: &[String], never: &[String], name: &str| {
         let listed = |names: &[String]| names.iter().any(|one| one == name);

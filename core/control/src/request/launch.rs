@@ -15,7 +15,7 @@ pub const MAX_PAYLOAD: usize = 16 << 10;
 /// Forced launches of a job in the same second take the following seconds, as many as this.
 const FREE_SECONDS: i64 = 60;
 
-/// Why a child is not made.
+/// The reason for refusing to create a child job.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LaunchError {
     /// The job has no schedule.
@@ -94,7 +94,7 @@ pub struct DispatchJob {
     pub eval: EvalId,
 }
 
-/// What a dispatch leads to.
+/// The result of a dispatch.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Dispatch {
     /// A new child.

@@ -15,7 +15,7 @@ use crate::token::EvalIds;
 /// The event of a node whose client has said that it leaves for good.
 const LEFT: &str = "Node left";
 
-/// How to drain a node.
+/// A request to change the drain of a node.
 #[derive(Debug, Clone)]
 pub struct DrainNode {
     /// The node.
@@ -26,7 +26,7 @@ pub struct DrainNode {
     pub mark_eligible: bool,
     /// The node's agent asks because it leaves.
     pub by_itself: bool,
-    /// Who asks, and why.
+    /// The requester and the reason.
     pub note: DrainNote,
 }
 

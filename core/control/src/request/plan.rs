@@ -10,12 +10,12 @@ use state::{Command, Entry, Snapshot, State};
 use super::RequestError;
 use super::job::{admit, new_eval, priority_of};
 
-/// What would happen.
+/// The result of a dry run.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct PlanReport {
     /// Changes by group; of a template or a schedule what one child would need.
     pub annotations: Option<PlanAnnotations>,
-    /// What could not be placed, by group.
+    /// The failed placements, by group.
     pub failed: BTreeMap<Name, AllocMetric>,
     /// Evaluations that would follow: later ones, and one that waits for room.
     pub created: Vec<Eval>,

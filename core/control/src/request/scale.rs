@@ -9,7 +9,7 @@ use state::{Command, State};
 use super::RequestError;
 use super::job::{check_index, eval_of};
 
-/// Why a group is not scaled.
+/// The reason for refusing to scale a group.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ScaleError {
     /// No group is named.
@@ -44,7 +44,7 @@ pub enum ScaleError {
     /// The scaling policy forbids so few.
     #[error("group count was less than scaling policy minimum: {count} < {min}")]
     BelowMinimum {
-        /// What was asked.
+        /// The requested count.
         count: i64,
         /// The policy's minimum.
         min: i64,
@@ -52,7 +52,7 @@ pub enum ScaleError {
     /// The scaling policy forbids so many.
     #[error("group count was greater than scaling policy maximum: {count} > {max}")]
     AboveMaximum {
-        /// What was asked.
+        /// The requested count.
         count: i64,
         /// The policy's maximum.
         max: i64,
@@ -68,7 +68,7 @@ pub struct ScaleJob {
     pub group: String,
     /// The new count; none for a remark.
     pub count: Option<i64>,
-    /// What is said about it.
+    /// The caller's message.
     pub message: String,
     /// Whether a failure is reported.
     pub error: bool,

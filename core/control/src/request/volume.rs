@@ -5,7 +5,7 @@ use std::sync::Arc;
 use model::{DynamicVolume, Name, Node};
 use state::State;
 
-/// Why a volume cannot be put anywhere.
+/// An error from finding a node for a volume.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PlaceVolumeError {
     /// The caller names a node that is not there.
@@ -21,7 +21,7 @@ pub enum PlaceVolumeError {
         volume: String,
         /// The node.
         node: model::NodeId,
-        /// What is in the way.
+        /// The obstacle.
         reason: String,
     },
     /// No node does.
@@ -29,7 +29,7 @@ pub enum PlaceVolumeError {
     NoNode {
         /// Name of the volume.
         volume: String,
-        /// What is in the way on one of them.
+        /// The obstacle on one of the nodes.
         reason: String,
     },
 }
@@ -68,7 +68,7 @@ pub fn place_volume(state: &State, volume: &DynamicVolume) -> Result<Arc<Node>, 
     })
 }
 
-/// What keeps a volume off a node; nothing when it may have it.
+/// Returns the obstacle to placing a volume on a node; none if the node may have it.
 fn in_the_way(volume: &DynamicVolume, node: &Node) -> Option<String> {
     if node.status != model::NodeStatus::Ready {
         return Some(format!("the node is {}", node.status));

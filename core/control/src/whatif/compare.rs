@@ -37,11 +37,11 @@ pub struct Unplaced {
     pub count: u32,
     /// Allocations that wait already.
     pub before: u32,
-    /// Why, and what would help; none beyond the first few groups.
+    /// The cause and possible remedies; none beyond the first few groups.
     pub why: Option<Box<GroupExplained>>,
 }
 
-/// How full the nodes are that take allocations, or run some.
+/// The utilisation of the nodes that accept or run allocations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Utilisation {
     /// Nodes that are connected.
@@ -89,7 +89,7 @@ impl Utilisation {
     }
 }
 
-/// Where allocations would be that are somewhere else before, in order of jobs, groups and numbers.
+/// Returns the allocations that would move, ordered by job, group and number.
 pub(super) fn moves(before: &State, after: &State) -> Vec<Move> {
     let live = |alloc: &&Arc<Alloc>| !alloc.is_terminal();
     let mut gone: BTreeMap<AllocId, &Arc<Alloc>> = BTreeMap::new();

@@ -10,7 +10,7 @@ use super::select::{Selector, find_node};
 use crate::request::{self, DrainNode, RegisterJob, RequestError, ScaleJob};
 use crate::token::EvalIds;
 
-/// What is supposed to happen.
+/// A hypothetical change to the cluster.
 #[derive(Debug, Clone)]
 pub enum Hypothesis {
     /// Nodes are drained, without waiting for anything.
@@ -19,7 +19,7 @@ pub enum Hypothesis {
     Lose(Selector),
     /// Nodes are added that are as another one.
     Add {
-        /// How many.
+        /// The number of nodes.
         count: u32,
         /// Name or id of the other one.
         like: String,
@@ -37,7 +37,7 @@ pub enum Hypothesis {
     },
 }
 
-/// What sets a change off.
+/// The trigger of a change.
 #[derive(Debug, Clone)]
 pub(super) enum Cause {
     /// A command, as the API would propose it.
@@ -57,7 +57,7 @@ const fn ids_of(seed: u128) -> EvalIds {
     EvalIds::new(!seed)
 }
 
-/// Why a question has no answer.
+/// An error from answering a what-if question.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum WhatIfError {
     /// No node is selected.
@@ -84,10 +84,10 @@ pub enum WhatIfError {
 }
 
 impl Hypothesis {
-    /// What makes it so, in order. `seed` tells ids of different questions apart.
+    /// Returns the causes that bring the hypothesis about, in order. `seed` keeps the ids of different questions apart.
     ///
     /// # Errors
-    /// It is about something that is not there, or it would be refused.
+    /// The hypothesis names something that does not exist, or its request would be refused.
     pub(super) fn causes(
         &self,
         state: &State,

@@ -13,16 +13,16 @@ use super::simulate::Simulation;
 /// Groups for which is said why they would wait.
 pub const EXPLAINED: usize = 20;
 
-/// What would happen.
+/// The predicted outcome of a hypothesis.
 #[derive(Debug, Clone)]
 pub struct WhatIf {
     /// The state once everything that is under way is done.
     pub before: Snapshot,
     /// The state once the change is carried out as well.
     pub after: Snapshot,
-    /// How full nodes are before.
+    /// The utilisation of the nodes before the change.
     pub full_before: Utilisation,
-    /// How full they are after.
+    /// Their utilisation after it.
     pub full_after: Utilisation,
     /// Allocations that would be somewhere else, begin or end.
     pub moves: Vec<Move>,

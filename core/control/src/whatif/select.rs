@@ -7,7 +7,7 @@ use state::State;
 
 use super::WhatIfError;
 
-/// Which nodes are meant: those that are named, and those that have all of the rest.
+/// A selection of nodes: those that are named, and those that match all other fields.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Selector {
     /// Names, ids, or beginnings of ids that only one node has.

@@ -209,8 +209,8 @@ impl<'a> Simulation<'a> {
     }
 }
 
-/// What clients report of allocations that changed after an index: what is to run runs and is healthy, what is to stop
-/// has stopped.
+/// Builds the clients' reports for allocations that changed after an index: those that should run are running and
+/// healthy, and those that should stop have stopped.
 fn reports(state: &State, after: u64, now: Timestamp) -> BTreeMap<NodeId, Vec<AllocUpdate>> {
     let mut reports: BTreeMap<NodeId, Vec<AllocUpdate>> = BTreeMap::new();
     let changed = state.allocs().filter(|alloc| alloc.modify_index > after);

@@ -14,13 +14,13 @@ use state::{Command, Entry, Snapshot, State, codec};
 /// Steps of one [`Cluster::run`]; more mean that something goes round in circles.
 const MAX_STEPS: usize = 100_000;
 
-/// What carries an event out.
+/// An event, with the machine that handles it.
 enum Step {
     Server(Event),
     Worker(usize, WorkerEvent),
 }
 
-/// What becomes of proposals.
+/// The fate of proposals.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Consensus {
     /// They are committed at once.
@@ -56,13 +56,13 @@ pub(crate) struct Cluster {
     pub(crate) largest_entry: Option<usize>,
     /// Proposals that were made.
     pub(crate) proposed: u32,
-    /// What became of the plans of all workers.
+    /// The outcomes of the plans of all workers.
     pub(crate) plans: Plans,
     /// A job at which the scheduler panics.
     pub(crate) poison: String,
     /// Unless 0: workers are as quick or slow as chance has it, which follows from this number.
     pub(crate) chance: u64,
-    /// What others have the region agree on meanwhile, at moments of chance.
+    /// Commands from other sources that the region commits meanwhile, at random moments.
     pub(crate) meanwhile: VecDeque<Command>,
     workers: Vec<Worker>,
     held: Vec<Proposal>,

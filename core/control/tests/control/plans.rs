@@ -264,7 +264,7 @@ fn a_large_plan_is_split_and_completes_its_evaluation_last() {
     }
 }
 
-/// What the applier proposes next on a state, with its answers; proposals are numbered on from `last`.
+/// Returns the applier's next proposals on a state and expects no answers; proposals are numbered on from `last`.
 fn advance(applier: &mut PlanApplier, state: &State, last: &mut u64) -> Vec<(u64, PlanGroup)> {
     let next = || {
         *last += 1;

@@ -6,7 +6,7 @@ use testkit::{job, node};
 use crate::cluster::Cluster;
 use crate::servers::{add, register};
 
-/// What the node lacks or has, as one case.
+/// One test case: a requirement that the node meets or lacks.
 struct Case {
     name: &'static str,
     ask: fn(&mut TaskGroup),

@@ -5,7 +5,7 @@ use state::State;
 
 use super::{AclError, Lifetimes, MAX_TEXT, Problems, is_name};
 
-/// How tokens of a way to log in are called unless it says otherwise.
+/// The default name format for the tokens of an auth method.
 const TOKEN_NAME: &str = "${auth_method_type}-${auth_method_name}";
 
 /// Checks a way to log in.

@@ -18,7 +18,7 @@ const MAX_TEXT: usize = 256;
 #[error("{0}")]
 pub struct AclError(pub String);
 
-/// How long what ends is valid at least and at most.
+/// The minimum and maximum lifetime of anything that expires.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Lifetimes {
     /// At least.
@@ -27,7 +27,7 @@ pub struct Lifetimes {
     pub longest: Nanos,
 }
 
-/// What is wrong with the first document of a request.
+/// The problems with the first document of a request.
 #[derive(Debug, Default)]
 struct Problems(Vec<String>);
 

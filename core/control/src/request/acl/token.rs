@@ -5,7 +5,7 @@ use state::State;
 
 use super::{AclError, Lifetimes, MAX_TEXT, Problems};
 
-/// What a new token gets that chance decides.
+/// The random parts of a new token.
 #[derive(Debug, Clone)]
 pub struct NewToken {
     /// Its public id.
