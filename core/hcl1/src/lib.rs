@@ -22,7 +22,7 @@ pub const MAX_DEPTH: usize = 16;
 pub struct SyntaxError {
     /// Line, from 1.
     pub line: usize,
-    /// What was expected.
+    /// A description of the expected input.
     pub problem: String,
 }
 
