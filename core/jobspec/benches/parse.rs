@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 use jobspec::{Format, Inputs, Limits, Source, parse};
 
-/// How long each job is parsed again and again.
+/// The time for which each job is parsed repeatedly.
 const LONG_ENOUGH: Duration = Duration::from_secs(2);
 /// Fewest runs of each job.
 const FEWEST: u32 = 5;

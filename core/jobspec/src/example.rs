@@ -2,7 +2,7 @@
 //!
 //! Limits: texts only; the command decides where they go.
 
-/// How much an example explains.
+/// The amount of explanation in an example.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ExampleKind {
     /// Every block with a comment on what it does.

@@ -6,7 +6,7 @@ use std::cell::Cell;
 
 use crate::values::Value;
 
-/// What one parse may use; past a bound it ends with a diagnostic.
+/// The resource limits of one parse; exceeding one ends the parse with a diagnostic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
     /// Bytes of all texts together.

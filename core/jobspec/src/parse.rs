@@ -27,7 +27,7 @@ pub struct Parsed {
     pub job: JobDraft,
     /// Findings that do not refuse the job.
     pub warnings: Vec<Diagnostic>,
-    /// What flags and the environment gave to its variables.
+    /// The values that flags and the environment supplied for its variables.
     pub given: SuppliedVariables,
     /// The texts that the warnings point into.
     pub sources: SourceMap,

@@ -7,7 +7,7 @@ use unicode_segmentation::UnicodeSegmentation;
 
 use crate::span::{FileId, Span};
 
-/// How a text is written.
+/// The format of a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
     /// HCL2, or the JSON form of HCL when the first byte that is no space is `{`.
@@ -23,7 +23,7 @@ pub struct Source {
     pub file_name: String,
     /// The whole text.
     pub text: String,
-    /// How the text is written.
+    /// The format of the text.
     pub format: Format,
 }
 

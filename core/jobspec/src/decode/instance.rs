@@ -11,7 +11,7 @@ use crate::evaluate::{Evaluator, Scope};
 use crate::source::SourceMap;
 use crate::syntax::{Block, Body, Label};
 
-/// What all readers of one parse share.
+/// The state shared by all readers of one parse.
 #[derive(Clone, Copy)]
 pub(crate) struct Decoder<'a> {
     pub(crate) evaluator: Evaluator<'a>,

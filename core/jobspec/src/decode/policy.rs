@@ -70,7 +70,7 @@ pub(super) fn scaling(reader: &mut Reader<'_>) -> ScalingDraft {
     draft
 }
 
-/// What the scaling blocks of groups and tasks have in common.
+/// Reads the fields that the scaling blocks of groups and tasks have in common.
 pub(super) fn scaling_fields(reader: &mut Reader<'_>) -> ScalingDraft {
     ScalingDraft {
         enabled: reader.flag("enabled"),

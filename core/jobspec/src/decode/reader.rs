@@ -20,7 +20,7 @@ pub(crate) struct Reader<'a> {
     pub(super) blocks: Vec<&'static str>,
 }
 
-/// How many labels a block has, and their names.
+/// The names of a block's labels, one for each label.
 pub(super) type LabelNames = &'static [&'static str];
 
 impl<'a> Reader<'a> {

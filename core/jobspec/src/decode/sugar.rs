@@ -4,7 +4,7 @@
 
 use model::{SecretBlockDraft, TaskDraft, TaskGroupDraft, VaultDraft};
 
-/// What a job or a group gives to its tasks.
+/// The settings that a job or a group passes down to its tasks.
 pub(super) struct Pushed {
     pub(super) vault: Option<VaultDraft>,
     pub(super) secrets: Option<Vec<SecretBlockDraft>>,

@@ -30,15 +30,15 @@ pub enum Stage {
 pub struct Diagnostic {
     /// Whether it refuses the job.
     pub severity: Severity,
-    /// What is wrong, in a few words with a capital.
+    /// The problem in a few words, starting with a capital.
     pub summary: String,
     /// Whole sentences that name the subject.
     pub detail: String,
-    /// Where it is; findings about something absent have no place.
+    /// Its location; findings about something absent have none.
     pub span: Option<Span>,
     /// A short text printed below the marked place.
     pub label: Option<String>,
-    /// What to do about it, such as the nearest known name.
+    /// A suggested fix, such as the nearest known name.
     pub help: Option<String>,
 }
 
@@ -93,7 +93,7 @@ impl Diagnostic {
     }
 }
 
-/// Why a job file was refused: at least one error, with the texts the spans point into.
+/// The reasons for refusing a job file: at least one error, with the texts that the spans point into.
 #[derive(Clone, Debug)]
 pub struct Diagnostics {
     pub(crate) items: Vec<Diagnostic>,

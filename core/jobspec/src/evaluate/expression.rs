@@ -15,7 +15,7 @@ use crate::syntax::{Expr, ExprKind, ObjectItem, StepKind};
 use crate::values::{Kind, Value, convert, unify};
 use text::nearest_name;
 
-/// What expressions may refer to and call.
+/// The variables and functions available to expressions.
 pub(crate) struct Environment<'a> {
     /// The values of `var.…` by name.
     pub(crate) variables: BTreeMap<Rc<str>, Value>,
@@ -27,9 +27,9 @@ pub(crate) struct Environment<'a> {
     pub(crate) files: Option<&'a dyn FileAccess>,
     /// Seed of the functions that answer something new each time.
     pub(crate) seed: [u8; 32],
-    /// How many such answers were given.
+    /// The number of values drawn from the seed.
     pub(crate) drawn: Cell<u64>,
-    /// What `regex_replace` compiled last.
+    /// The pattern that `regex_replace` compiled last.
     pub(crate) last_pattern: LastPattern,
 }
 

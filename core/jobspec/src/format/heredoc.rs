@@ -7,7 +7,7 @@ use std::ops::Range;
 use super::scan::scan;
 use super::token::{Kind, Token};
 
-/// How deep heredocs within heredocs are looked for; a caller reads each content as often.
+/// The maximum depth of the search for nested heredocs; a caller reads each content once per level.
 const MOST_DEPTH: usize = 8;
 
 /// A heredoc, by its places in the text.
@@ -40,7 +40,7 @@ pub(crate) fn heredocs(text: &str) -> Vec<Heredoc> {
     found
 }
 
-/// Where the name stands on the line of a marker.
+/// Returns the range of the name on the line of a marker.
 fn name(token: &Token, text: &str) -> Range<usize> {
     let (line, at) = (token.text(text), token.start as usize);
     let before = line.len() - line.trim_start_matches(['<', '-', ' ', '\t']).len();

@@ -22,7 +22,7 @@ pub(super) fn scan(text: &str) -> (Vec<Token>, u32) {
     (scanner.tokens, u32::try_from(rest).unwrap_or(u32::MAX))
 }
 
-/// What surrounds the place that is scanned; nothing at the top.
+/// A construct that encloses the scan position; there is none at the top level.
 #[derive(Clone, Copy)]
 enum Mode<'a> {
     Quoted,

@@ -2,7 +2,7 @@
 //!
 //! Limits: core does no I/O. The HTTP API passes no access at all, and these functions then fail.
 
-/// Why a file function failed; shown to the user after the function's name.
+/// An error from a file function; shown to the user after the function's name.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct FileAccessError(pub String);

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use super::context::FunctionContext;
 use crate::values::{Kind, Number, Value};
 
-/// Why a function has no result.
+/// An error from calling a function.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum FunctionError {
     /// An argument, counted from 0, is unsuitable.

@@ -11,7 +11,7 @@ pub(super) fn write_yaml(value: &Value) -> String {
     text
 }
 
-/// What stands before a value on its line.
+/// The text that precedes a value on its line.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum LinePrefix {
     /// Nothing: the value starts the line.

@@ -17,7 +17,7 @@ use crate::diagnostic::{Diagnostic, Report};
 use crate::span::{FileId, Span};
 use crate::values::Number;
 
-/// Where the text of a tree comes from.
+/// The origin of a tree's text.
 pub(super) struct Lowering<'a> {
     pub(super) file: FileId,
     /// The text that hcl-edit parsed.
@@ -26,7 +26,7 @@ pub(super) struct Lowering<'a> {
     pub(super) report: &'a Report,
 }
 
-/// How offsets in the parsed text map to the file.
+/// The mapping from offsets in the parsed text to the file.
 #[derive(Clone, Copy)]
 pub(super) enum Places {
     /// The parsed text starts at this offset of the file.

@@ -8,7 +8,7 @@ use hcl_edit::parser::parse_expr;
 
 use super::split::{Scan, TokenKind, skip_template};
 
-/// Where the parser gave up, and what it said.
+/// The position at which the parser gave up, and its message.
 pub(super) struct ParseFailure<'a> {
     pub(super) text: &'a str,
     pub(super) at: usize,
@@ -24,7 +24,7 @@ pub(super) struct Mistake {
     pub(super) help: String,
 }
 
-/// What to do about a text that is no template.
+/// The advice for a text that is not a valid template.
 const ESCAPE: &str =
     "write `$${` instead of `${` for text that somebody else reads, such as a shell; `%%{` for `%{`";
 
@@ -260,7 +260,7 @@ fn escape(place: &ParseFailure<'_>) -> Option<Mistake> {
     Some(Mistake { range: start..start + sequence.len(), summary: "Invalid escape sequence", detail, help })
 }
 
-/// What stands between the type of a block and its brace.
+/// Diagnoses a mistake between the type of a block and its brace.
 fn header(place: &ParseFailure<'_>) -> Option<Mistake> {
     let rest = place.rest();
     if place.message != "expected `{`" {

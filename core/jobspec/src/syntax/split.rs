@@ -28,7 +28,7 @@ pub(super) struct Token {
 #[derive(Debug, Default)]
 pub(super) struct Scan {
     pub(super) tokens: Vec<Token>,
-    /// Where a quoted string runs into the end of its line.
+    /// The offset of a quoted string that runs into the end of its line.
     pub(super) broken_string: Option<usize>,
 }
 

@@ -9,7 +9,7 @@ use super::datum::{MappingKind, SequenceKind, Value};
 use super::kind::{Kind, ObjectAttribute};
 use super::number::Number;
 
-/// Why a value cannot take a type; the text names the element it is about.
+/// An error from converting a value to a type; the text names the element concerned.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub(crate) struct ConvertError(pub(crate) String);

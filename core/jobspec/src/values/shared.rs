@@ -9,7 +9,7 @@ use std::rc::Rc;
 
 use super::datum::Value;
 
-/// What an element takes besides its content, in bytes.
+/// The overhead of an element beyond its content, in bytes.
 const ELEMENT_BYTES: u64 = 32;
 
 /// Shared content; it is never changed.

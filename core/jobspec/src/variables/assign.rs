@@ -20,11 +20,11 @@ use super::inputs::{Inputs, SuppliedVariables};
 pub(crate) struct Assignment {
     pub(crate) value: Value,
     pub(crate) span: Span,
-    /// Where the value comes from, as diagnostics name it.
+    /// The origin of the value, as diagnostics name it.
     pub(crate) origin: Origin,
 }
 
-/// Where a value comes from.
+/// The origin of a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Origin {
     Default,
@@ -48,7 +48,7 @@ pub(crate) struct Assignments {
     pub(crate) values: BTreeMap<Rc<str>, Assignment>,
     /// Variables that were given a value which does not fit; they are not unset.
     pub(crate) refused: BTreeSet<Rc<str>>,
-    /// What flags and the environment gave.
+    /// The values supplied by flags and the environment.
     pub(crate) given: SuppliedVariables,
 }
 

@@ -41,7 +41,7 @@ pub(super) fn label_text<'a>(block: &str, value: &'a str) -> &'a str {
     }
 }
 
-/// How a map of strings is written.
+/// The syntax in which a map of strings is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum MapForm {
     /// `name { key = value }`, or `name = { … }` where a key is no name.

@@ -13,7 +13,7 @@ use crate::format::layout;
 /// Most bytes of a text that is written.
 const MOST_BYTES: u64 = 64 << 20;
 
-/// Why a job cannot be written as HCL.
+/// An error from writing a job as HCL.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum WriteError {
     /// A block takes only names as keys, and this is none.

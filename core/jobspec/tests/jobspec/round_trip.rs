@@ -179,7 +179,7 @@ fn the_recorded_jobs_are_written_and_read_back() {
     assert!(read_back > 90, "only {read_back}");
 }
 
-/// What a server stores of a recorded job, and what it says of it.
+/// Returns a recorded job as a server stores it, with its validation errors.
 fn stored(job: JobDraft) -> (Value, Vec<String>) {
     let job = job.admit("global");
     let report = job.validate();

@@ -20,7 +20,7 @@ pub(crate) fn admitted(kind: &str, job: &str, group: &str, task: &str) -> Job {
     draft(&text).unwrap_or_else(|error| panic!("{error}\n{text}")).admit("global")
 }
 
-/// What is wrong with a job, a line for each problem, and what is doubtful.
+/// Returns a job's errors, one per line, and its warnings.
 fn verdict(job: &Job) -> String {
     let report = job.validate();
     let mut out = String::new();
