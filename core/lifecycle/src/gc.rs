@@ -5,7 +5,7 @@
 
 use model::{AllocId, Nanos, Timestamp};
 
-/// How much is kept.
+/// The limits on keeping ended allocations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct GcOptions {
     /// Time between two looks, beside the end of every allocation.
@@ -18,7 +18,7 @@ pub struct GcOptions {
     pub disk_percent: u8,
     /// Percent of the inodes in use from which on directories are deleted.
     pub inode_percent: u8,
-    /// How long a directory is left alone whatever else holds, so that whoever sees a task end can read why.
+    /// The minimum time that a directory is kept, regardless of other limits, so that a user who sees a task end can read why.
     pub min_age: Nanos,
     /// Directories deleted in one pass.
     pub at_once: usize,
@@ -43,11 +43,11 @@ impl Default for GcOptions {
 pub struct Ended {
     /// The allocation.
     pub id: AllocId,
-    /// When it ended.
+    /// The time at which it ended.
     pub at: Timestamp,
 }
 
-/// How full the disk of the allocations is.
+/// The usage of the disk that holds the allocations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DiskUse {
     /// Percent of the space in use.

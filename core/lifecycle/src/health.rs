@@ -13,7 +13,7 @@
 
 use model::{Migrate, Nanos, Timestamp, Update};
 
-/// What of an allocation its health depends on.
+/// The facts that an allocation's health depends on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct HealthInput {
     /// Every task that should run does, and those that only prepare have ended well.
@@ -26,7 +26,7 @@ pub struct HealthInput {
     pub checks_pass: bool,
 }
 
-/// Why an allocation is unhealthy, as its task events word it.
+/// The reason that an allocation is unhealthy, as its task events word it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Unhealthy {
     /// A task failed.
@@ -35,12 +35,12 @@ pub enum Unhealthy {
     Deadline,
 }
 
-/// What an allocation has to do to be healthy.
+/// The conditions for an allocation to count as healthy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct HealthRules {
-    /// How long it has to be well.
+    /// The time for which it must stay healthy.
     pub min_healthy: Nanos,
-    /// How long it may take until then.
+    /// The time allowed for becoming healthy.
     pub deadline: Nanos,
     /// Whether a person says so, and nobody else.
     pub manual: bool,
@@ -108,19 +108,19 @@ impl HealthMachine {
         self.deadline = now + self.rules.deadline;
     }
 
-    /// What it decides by.
+    /// Returns the rules that it decides by.
     #[must_use]
     pub const fn rules(&self) -> HealthRules {
         self.rules
     }
 
-    /// What was decided and when.
+    /// Returns the verdict and its time.
     #[must_use]
     pub const fn decided(&self) -> Option<(bool, Timestamp)> {
         self.decided
     }
 
-    /// When it wants to look again.
+    /// Returns the time of its next check.
     #[must_use]
     pub fn wake_at(&self) -> Option<Timestamp> {
         if self.rules.manual || self.decided.is_some() {

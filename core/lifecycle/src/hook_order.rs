@@ -7,7 +7,7 @@
 
 use model::{RunState, Task, TaskState};
 
-/// When a task runs relative to the others of its group.
+/// The phase in which a task runs, relative to the others of its group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Phase {
     /// Runs to its end before the main tasks.

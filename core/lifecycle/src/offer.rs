@@ -11,13 +11,13 @@ use model::{Name, Nanos, ServiceInstance, Timestamp};
 pub struct Offer {
     /// The task that it belongs to; none for the group.
     pub task: Option<Name>,
-    /// What is registered.
+    /// The service instance to register.
     pub instance: ServiceInstance,
-    /// What is looked at while it is offered.
+    /// The checks that run while it is offered.
     pub checks: Vec<CheckRules>,
 }
 
-/// What the machine must know of a check.
+/// The settings of a check that the machine needs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CheckRules {
     /// Its id.
@@ -26,11 +26,11 @@ pub struct CheckRules {
     pub name: Name,
     /// Whether the health of the allocation depends on it.
     pub counts: bool,
-    /// When tasks are restarted for its sake.
+    /// The rules for restarting tasks when it fails.
     pub restart: Option<CheckRestartRules>,
 }
 
-/// When tasks are restarted because a check fails.
+/// The rules for restarting tasks when a check fails.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CheckRestartRules {
     /// After so many failures in a row, at least one.
@@ -41,7 +41,7 @@ pub struct CheckRestartRules {
     pub tasks: Vec<Name>,
 }
 
-/// What a check has found so far.
+/// The results of a check so far.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct CheckTrack {
     passing: bool,

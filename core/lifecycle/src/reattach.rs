@@ -26,7 +26,7 @@ pub enum TaskRecovery {
     Recovered,
     /// There is a handle, but nothing of the task runs any more and nobody knows how it ended.
     Lost {
-        /// Why.
+        /// The reason for the loss.
         message: Name,
         /// Whether the host was started anew since.
         rebooted: bool,
@@ -35,7 +35,7 @@ pub enum TaskRecovery {
     NoHandle,
 }
 
-/// What an earlier agent recorded of an allocation.
+/// An earlier agent's record of an allocation.
 #[derive(Debug, Clone, Default)]
 pub struct Recorded {
     /// The states of its tasks.
@@ -46,7 +46,7 @@ pub struct Recorded {
     pub rebooted: bool,
 }
 
-/// What an earlier agent recorded of a task.
+/// An earlier agent's record of a task.
 #[derive(Debug, Clone)]
 pub struct RecordedTask {
     /// Its state.

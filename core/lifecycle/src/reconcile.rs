@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::AllocId;
 use model::link::{AllocPush, Assignment};
 
-/// What a client has of an allocation.
+/// A client's local state of an allocation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Local {
     /// Index at which the servers had last changed it.
@@ -23,7 +23,7 @@ pub struct Local {
     pub waits: bool,
 }
 
-/// What to do, in order.
+/// A step of reconciliation; steps are carried out in order.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Step<'a> {
     /// Stop an allocation and delete everything of it: the servers have forgotten it.

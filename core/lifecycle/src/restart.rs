@@ -7,7 +7,7 @@
 
 use model::{Name, Nanos, Restart, Timestamp, splitmix};
 
-/// Why a task is to be started again, or not.
+/// The way a task ended, which decides whether it restarts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Ended {
     /// It did what it should.
@@ -20,21 +20,21 @@ pub enum Ended {
     Unrecoverable,
 }
 
-/// What to do with a task that ended.
+/// The decision about a task that ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Verdict {
     /// Start it again.
     Restart {
         /// After this long.
         delay: Nanos,
-        /// Why, as the API words it.
+        /// The reason, as the API words it.
         reason: Name,
     },
     /// It is done.
     Done,
     /// It failed for good.
     Fail {
-        /// Why, as the API words it.
+        /// The reason, as the API words it.
         reason: Name,
     },
 }
@@ -42,9 +42,9 @@ pub enum Verdict {
 /// Restarts that still count.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RestartWindow {
-    /// How many.
+    /// The number of restarts in the window.
     pub count: i64,
-    /// When the window began.
+    /// The start of the window.
     pub since: Timestamp,
 }
 

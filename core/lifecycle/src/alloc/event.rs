@@ -7,7 +7,7 @@ use model::{AllocUpdate, Job, Name, NetworkStatus, Timestamp};
 use crate::offer::Offer;
 use crate::task;
 
-/// What happens to an allocation.
+/// An input to an allocation's machine.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Event {
     /// [`Action::Prepare`] is done.
@@ -17,14 +17,14 @@ pub enum Event {
     },
     /// [`Action::Prepare`] failed: nothing of it was started.
     PrepareFailed {
-        /// Why.
+        /// The error message.
         message: Name,
     },
     /// Something happened to a task.
     Task {
         /// The task.
         task: Name,
-        /// What.
+        /// The event for the task.
         event: task::Event,
     },
     /// The server wants it to stop.
@@ -38,7 +38,7 @@ pub enum Event {
         job: Arc<Job>,
         /// Whether a deployment waits for its health.
         in_deployment: bool,
-        /// What it offers from now on.
+        /// The services that it offers from now on.
         offers: Vec<Offer>,
     },
     /// A check was made.
@@ -54,7 +54,7 @@ pub enum Event {
         revive: bool,
         /// The task; none means all.
         task: Option<Name>,
-        /// Why.
+        /// The reason for the restart.
         reason: Name,
     },
     /// The servers had taken it for unknown, since they missed its client.
@@ -67,7 +67,7 @@ pub enum Event {
     Tick,
 }
 
-/// What to do for an allocation, in order.
+/// An action on an allocation; actions are carried out in order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Action {
     /// Make its directory and network, once what it replaces has ended; then [`Event::Prepared`] or
@@ -77,7 +77,7 @@ pub enum Action {
     Task {
         /// The task.
         task: Name,
-        /// What.
+        /// The action on the task.
         action: task::Action,
     },
     /// Run exactly these checks from now on; each result is an [`Event::Checked`].

@@ -136,7 +136,7 @@ impl AllocMachine {
         self.tasks.iter().find(|task| &*task.rules().name == name)
     }
 
-    /// What was last reported.
+    /// Returns the last report.
     #[must_use]
     pub const fn reported(&self) -> Option<&AllocUpdate> {
         self.reported.as_ref()

@@ -8,7 +8,7 @@ use crate::health::{HealthMachine, HealthRules};
 use crate::offer::Offer;
 use crate::task::TaskRules;
 
-/// What the machine must know of its allocation.
+/// The settings of an allocation that its machine needs.
 #[derive(Debug, Clone)]
 pub struct AllocRules {
     /// Its id.
@@ -21,7 +21,7 @@ pub struct AllocRules {
     pub in_deployment: bool,
     /// The services of the group and of its tasks, as this client offers them.
     pub offers: Vec<Offer>,
-    /// When the servers made it.
+    /// The time at which the servers created it.
     pub created: Timestamp,
     /// Longest kill timeout that the client allows.
     pub max_kill_timeout: Nanos,

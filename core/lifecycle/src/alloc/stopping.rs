@@ -12,7 +12,7 @@ use super::machine::AllocMachine;
 use crate::Phase;
 use crate::task::{self, StopCause, TaskMachine};
 
-/// Where the shutdown delay of the group is.
+/// The progress of the group's shutdown delay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Hold {
     /// Nothing is to stop.

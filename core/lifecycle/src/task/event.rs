@@ -4,7 +4,7 @@ use model::{Name, Nanos, TaskEventKind};
 
 use super::Step;
 
-/// Why a task is to stop.
+/// The reason for stopping a task.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum StopCause {
     /// The server wants the allocation gone.
@@ -19,7 +19,7 @@ pub enum StopCause {
     TimeOver,
 }
 
-/// How a task ended.
+/// The exit status of a task.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Exit {
     /// Exit code; 0 if a signal ended it.
@@ -28,7 +28,7 @@ pub struct Exit {
     pub signal: i32,
     /// Whether it was killed for using too much memory.
     pub oom_killed: bool,
-    /// Why the driver does not know better; empty if it does.
+    /// The error that kept the driver from learning more; empty if there was none.
     pub error: Name,
 }
 
@@ -40,7 +40,7 @@ impl Exit {
     }
 }
 
-/// What happens to a task.
+/// An input to a task's machine.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
     /// Its allocation lets it start.
@@ -49,7 +49,7 @@ pub enum Event {
     Prepared,
     /// [`Action::Prepare`] failed.
     PrepareFailed {
-        /// What to show: a failure of setup, artifacts or another hook.
+        /// The event to show: a failure of setup, artifacts or another hook.
         kind: TaskEventKind,
         /// Whether trying again may help.
         recoverable: bool,
@@ -58,21 +58,21 @@ pub enum Event {
     Started,
     /// [`Action::Start`] failed; nothing of the task is left.
     StartFailed {
-        /// Why.
+        /// The error message.
         message: Name,
         /// Whether trying again may help.
         recoverable: bool,
     },
     /// [`Action::Start`] failed because the driver cannot read the task's `config` block.
     InvalidConfig {
-        /// What is wrong with it.
+        /// The problem with the configuration.
         message: Name,
     },
     /// It ended.
     Exited(Exit),
     /// It is to stop.
     Stop {
-        /// Why.
+        /// The reason for the stop.
         cause: StopCause,
         /// Leaves the shutdown delay out.
         no_shutdown_delay: bool,
@@ -81,17 +81,17 @@ pub enum Event {
     Restart {
         /// Whether it is started again when it is over.
         revive: bool,
-        /// Why.
+        /// The reason for the restart.
         reason: Name,
     },
     /// A check says that it does not work: it is restarted, which counts as a failure.
     Unhealthy {
-        /// Why.
+        /// The reason that it is unhealthy.
         reason: Name,
     },
-    /// What belongs to it failed: it is stopped, and has failed for good.
+    /// Something that belongs to the task failed: the task is stopped and fails permanently.
     Fail {
-        /// Why.
+        /// The reason for the failure.
         reason: Name,
     },
     /// Something to record: a signal that was sent, artifacts that are fetched.
@@ -100,7 +100,7 @@ pub enum Event {
     Tick,
 }
 
-/// What to do with a task, in order.
+/// An action on a task; actions are carried out in order.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Action {
     /// Do this step of its setup; then [`Event::Prepared`] or `PrepareFailed`.

@@ -5,10 +5,10 @@ use model::{Name, Nanos, RunState, TaskEvent, TaskEventKind, TaskState, Timestam
 use super::{Action, Event, Exit, Step, StopCause, TaskRules};
 use crate::restart::{Ended, RestartTracker, RestartWindow, Verdict};
 
-/// Why a task is stopped whose group has run for as long as it may, as the API words it.
+/// The reason for stopping a task whose group has reached its maximum run time, as the API words it.
 pub const EXPIRED: &str = TaskEventKind::EXPIRED;
 
-/// How long after the kill timeout a driver may take before the task is destroyed.
+/// The time that a driver may take beyond the kill timeout before the task is destroyed.
 pub const STOP_MARGIN: Nanos = Nanos::from_secs(5);
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -101,7 +101,7 @@ impl TaskMachine {
         self.rules = rules;
     }
 
-    /// What it reports.
+    /// Returns the state that it reports.
     #[must_use]
     pub const fn state(&self) -> &TaskState {
         &self.state
@@ -137,7 +137,7 @@ impl TaskMachine {
         matches!(self.stage, Stage::Running) && !self.stopping
     }
 
-    /// When it wants [`Event::Tick`].
+    /// Returns the time at which it needs [`Event::Tick`].
     #[must_use]
     pub const fn wake_at(&self) -> Option<Timestamp> {
         match self.stage {

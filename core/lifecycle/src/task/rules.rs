@@ -8,12 +8,12 @@ use crate::Phase;
 /// Signal that asks a task to stop when its job names none.
 pub const DEFAULT_KILL_SIGNAL: &str = "SIGINT";
 
-/// What the machine must know of its task.
+/// The settings of a task that its machine needs.
 #[derive(Debug, Clone)]
 pub struct TaskRules {
     /// Its name.
     pub name: Name,
-    /// When it runs relative to the others.
+    /// The phase in which it runs, relative to the other tasks.
     pub phase: Phase,
     /// Its end ends the group.
     pub leader: bool,
@@ -23,7 +23,7 @@ pub struct TaskRules {
     pub kill_signal: Name,
     /// Wait before the signal.
     pub shutdown_delay: Nanos,
-    /// What is done before each start.
+    /// The steps that run before each start.
     pub(super) steps: Vec<Step>,
     pub(super) restart: Restart,
     pub(super) runs_to_end: bool,
