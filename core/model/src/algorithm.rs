@@ -15,7 +15,7 @@ const BINPACK: &str = "binpack";
 const SPREAD: &str = "spread";
 const NOMAD: &str = "nomad";
 
-/// Why an algorithm cannot be set.
+/// The reason for refusing an algorithm setting.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AlgorithmError {
     /// There is no such algorithm.

@@ -17,7 +17,7 @@ pub struct GroupAsk {
     pub mbits: u64,
 }
 
-/// When a task runs, which decides what it shares its room with.
+/// The phase in which a task runs, which decides the tasks that it shares room with.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Phase {
     PrestartEphemeral,

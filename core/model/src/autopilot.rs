@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::Nanos;
 
-/// How the servers look after their own group.
+/// The settings by which the servers maintain their own group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AutopilotConfig {

@@ -16,9 +16,9 @@ document! {
         capabilities: Option<NamespaceCapabilities> = "Capabilities" ptr show,
         /// Node pools it may use.
         node_pool: Option<NamespaceNodePool> = "NodePoolConfiguration" ptr show,
-        /// What Nomad would ask of Vault; kept as it is.
+        /// Nomad's Vault settings; stored unchanged.
         vault: Option<Any> = "VaultConfiguration" ptr show,
-        /// What Nomad would ask of Consul; kept as it is.
+        /// Nomad's Consul settings; stored unchanged.
         consul: Option<Any> = "ConsulConfiguration" ptr show,
         /// Claims that identities of its jobs may add; kept as it is.
         optional_claims: Option<Any> = "OptionalExtraClaims" ptr show,
@@ -68,9 +68,9 @@ document! {
         description: String = "Description" val show,
         /// Free-form metadata.
         meta: GoMap = "Meta" val show,
-        /// How its nodes are scheduled.
+        /// The scheduler settings for its nodes.
         scheduler: Option<NodePoolScheduler> = "SchedulerConfiguration" ptr show,
-        /// How long an identity of its nodes is valid.
+        /// The lifetime of its nodes' identities.
         node_identity_ttl: Nanos = "NodeIdentityTTL" val show,
         /// Index that created it.
         create_index: u64 = "CreateIndex" val show,
@@ -80,7 +80,7 @@ document! {
 }
 
 document! {
-    /// How the nodes of a pool are scheduled.
+    /// The scheduler settings for the nodes of a pool.
     NodePoolScheduler / NodePoolSchedulerDraft {
         /// `pack`, `binpack` or `spread`; empty means the cluster's. Clients see it by [`NodePool::shown`].
         algorithm: String = "SchedulerAlgorithm" val show,
@@ -92,13 +92,13 @@ document! {
 }
 
 document! {
-    /// How the cluster schedules.
+    /// The cluster's scheduler configuration.
     SchedulerConfig / SchedulerConfigDraft {
         /// `pack`, `binpack` or `spread`. Clients see it by [`SchedulerConfig::shown`].
         algorithm: String = "SchedulerAlgorithm" val show,
         /// The score of `binpack`, where the algorithm does not say it.
         binpack_score: String = "BinpackScore" omit omit,
-        /// Which job types may evict others.
+        /// The job types that may evict others.
         preemption: PreemptionConfig = "PreemptionConfig" val show,
         /// Lets memory_max go beyond what is free.
         memory_oversubscription: bool = "MemoryOversubscriptionEnabled" val show,
@@ -116,7 +116,7 @@ document! {
 }
 
 document! {
-    /// Which job types may evict allocations of lower priority.
+    /// The job types that may evict allocations of lower priority.
     PreemptionConfig / PreemptionConfigDraft {
         /// System jobs.
         system: bool = "SystemSchedulerEnabled" val show,
@@ -130,7 +130,7 @@ document! {
 }
 
 impl NodePool {
-    /// How long identities are valid in pools that do not say.
+    /// The lifetime of identities in pools that set none.
     pub const IDENTITY_TTL: Nanos = Nanos::from_mins(24 * 60);
 }
 

@@ -6,7 +6,7 @@ use crate::{AllocId, Name, Timestamp};
 
 const VERSION: u128 = 0x7_u128 << 76;
 const VARIANT: u128 = 0x2_u128 << 62;
-/// What version and variant take of a UUID.
+/// The version and variant bits of a UUID.
 const FIXED: u128 = (0xf_u128 << 76) | (0x3_u128 << 62);
 /// Milliseconds stand before these bits.
 const AFTER_TIME: u32 = 80;
@@ -20,7 +20,7 @@ pub fn cluster_id(now: Timestamp, random: u128) -> Name {
     Name::from(AllocId((millis << AFTER_TIME) | VERSION | VARIANT | rest).to_string())
 }
 
-/// When a cluster was founded, if its id tells.
+/// Returns the time at which a cluster was founded, if its id encodes it.
 #[must_use]
 pub fn founded_at(cluster: &str) -> Option<Timestamp> {
     let id = cluster.parse::<AllocId>().ok()?.0;

@@ -8,7 +8,7 @@ use crate::word::words;
 use crate::{AllocId, DeploymentId, EvalId, JobKey, Name, Nanos, Timestamp};
 
 words! {
-    /// Where a deployment is in its life.
+    /// The status of a deployment.
     DeploymentStatus {
         /// Going on.
         Running = "running",
@@ -64,7 +64,7 @@ pub struct Deployment {
     pub job_create_index: u64,
     /// Progress by group.
     pub groups: BTreeMap<Name, DeploymentGroup>,
-    /// Where it is in its life.
+    /// Its status.
     pub status: DeploymentStatus,
     /// One sentence about it.
     pub description: Name,
@@ -72,9 +72,9 @@ pub struct Deployment {
     pub eval_priority: u8,
     /// Evaluation that made it.
     pub eval: EvalId,
-    /// When it was made.
+    /// The creation time.
     pub create_time: Timestamp,
-    /// When it last changed.
+    /// The time of the last change.
     pub modify_time: Timestamp,
     /// Index that created it.
     pub create_index: u64,
@@ -101,7 +101,7 @@ pub struct DeploymentGroup {
     pub auto_promote: bool,
     /// Longest time without progress.
     pub progress_deadline: Nanos,
-    /// When that time is over.
+    /// The time at which the progress deadline expires.
     pub require_progress_by: Timestamp,
     /// Whether canaries were promoted.
     pub promoted: bool,

@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use crate::Nanos;
 
-/// Why a text is not a duration; worded as people know it from Nomad.
+/// An error from parsing a duration, worded as in Nomad.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DurationError {
     /// It is no number with a unit.

@@ -8,7 +8,7 @@ use crate::word::words;
 use crate::{AllocMetric, DeploymentId, EvalId, JobKey, JobKind, Name, NodeId, NodeSet, Timestamp};
 
 words! {
-    /// Where an evaluation is in its life.
+    /// The status of an evaluation.
     EvalStatus {
         /// Waits for room.
         Blocked = "blocked",
@@ -32,7 +32,7 @@ impl EvalStatus {
 }
 
 words! {
-    /// Why an evaluation was made.
+    /// The reason for creating an evaluation.
     EvalTrigger {
         /// The job was registered.
         JobRegister = "job-register",
@@ -84,9 +84,9 @@ pub struct Eval {
     pub kind: JobKind,
     /// From 1 on; higher goes first.
     pub priority: u8,
-    /// Why it was made.
+    /// The reason for its creation.
     pub trigger: EvalTrigger,
-    /// Where it is in its life.
+    /// Its status.
     pub status: EvalStatus,
     /// More about the status.
     pub status_description: Name,
@@ -109,7 +109,7 @@ pub struct Eval {
     pub previous: EvalId,
     /// Blocked evaluation that it made.
     pub blocked: EvalId,
-    /// What could not be placed, by group.
+    /// The failed placements, by group.
     pub failed: BTreeMap<Name, AllocMetric>,
     /// Whether each node class seen could take it, for waking it up.
     pub class_eligibility: BTreeMap<u64, bool>,
@@ -131,9 +131,9 @@ pub struct Eval {
     pub create_index: u64,
     /// Index that last changed it.
     pub modify_index: u64,
-    /// When it was made.
+    /// The creation time.
     pub create_time: Timestamp,
-    /// When it last changed.
+    /// The time of the last change.
     pub modify_time: Timestamp,
 }
 
@@ -177,7 +177,7 @@ impl Eval {
     }
 }
 
-/// What a plan wants to do, by group.
+/// The changes that a plan intends, by group.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PlanAnnotations {
@@ -185,7 +185,7 @@ pub struct PlanAnnotations {
     pub groups: BTreeMap<Name, DesiredUpdates>,
 }
 
-/// What a plan wants to do with the allocations of one group.
+/// The changes that a plan intends for the allocations of one group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DesiredUpdates {

@@ -193,7 +193,7 @@ pub const fn splitmix(seed: u64) -> u64 {
     z ^ (z >> 31)
 }
 
-/// What a job is known by inside a region.
+/// The key that identifies a job inside a region.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct JobKey {
     /// The namespace.

@@ -25,7 +25,7 @@ pub const OLDEST_LINK_VERSION: u16 = 1;
 /// The version since which clients join the pieces of a push.
 pub const PIECES_SINCE: u16 = 2;
 
-/// What a client says.
+/// A message from a client.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum ClientMessage {
     /// Registers the node, or its changes. Must be first.
@@ -51,7 +51,7 @@ pub enum ClientMessage {
     Events(Vec<NodeEvent>),
     /// Announces that the client stops and when it will be back; its tasks go on meanwhile.
     Leaving {
-        /// How long it will be away; zero means for good.
+        /// The length of its absence; zero means permanent.
         back_in: Nanos,
     },
     /// Wants the node's allocations moved elsewhere, because its agent will leave.
@@ -67,7 +67,7 @@ pub enum ClientMessage {
     Identities {
         /// The allocation.
         alloc: AllocId,
-        /// Which ones.
+        /// The requested identities.
         wanted: Vec<IdentityName>,
     },
     /// Asks whether an allocation may mount a CSI volume.
@@ -105,14 +105,14 @@ pub const MAX_UPDATES: usize = 4_096;
 /// Identities in one [`ClientMessage::Identities`].
 pub const MAX_IDENTITIES: usize = 256;
 
-/// What a server says.
+/// A message from a server.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum ServerMessage {
     /// The node is registered.
     Registered {
         /// Send a ping at least this often.
         ping_every: Nanos,
-        /// How long the servers wait for a silent node before its allocations are replaced.
+        /// The time that the servers wait for a silent node before its allocations are replaced.
         grace: Nanos,
         /// Addresses of all servers of the region, for the next connection.
         servers: Vec<Name>,
@@ -122,7 +122,7 @@ pub enum ServerMessage {
         /// Id of the cluster; empty from servers that do not say it.
         #[serde(default)]
         cluster: Name,
-        /// How often the cluster was recovered after most of its servers had been lost.
+        /// The number of times that the cluster was recovered after losing most of its servers.
         #[serde(default)]
         generation: u64,
         /// The index at which the cluster's state was last restored; 0 if it never was, and from servers that do not say it.
@@ -134,18 +134,18 @@ pub enum ServerMessage {
     },
     /// Registration was refused; trying again is of no use.
     Refused {
-        /// Why.
+        /// The reason for the refusal.
         reason: Name,
     },
     /// A ping arrived.
     Pong,
-    /// What was reported is stored.
+    /// The client's report is stored.
     Stored,
     /// Signed identities, in the order in which they were asked for.
     Identities(Vec<SignedIdentity>),
     /// Allocations of this node that changed.
     Allocs(AllocPush),
-    /// What templates read.
+    /// The data that templates read.
     Found(Findings),
     /// This server is going away: connect to another.
     Goodbye,
@@ -202,7 +202,7 @@ pub struct AllocPush {
     pub more: bool,
 }
 
-/// What a client must know of an allocation.
+/// The data that a client needs about an allocation.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Assignment {
     /// The allocation.
@@ -213,7 +213,7 @@ pub struct Assignment {
     pub group: Name,
     /// Number in its name.
     pub index: u32,
-    /// What the server wants.
+    /// The status that the server wants.
     pub desired: DesiredStatus,
     /// Ports, cores and devices.
     pub assigned: Assigned,
@@ -225,7 +225,7 @@ pub struct Assignment {
     pub no_shutdown_delay: bool,
     /// Index at which the server last changed it.
     pub alloc_modify_index: u64,
-    /// When the servers made it; never, when an earlier version recorded it.
+    /// The time at which the servers created it; never, if an earlier version recorded it.
     #[serde(default)]
     pub created: Timestamp,
     /// Whether what it replaces still runs on another node: it starts once that has ended.

@@ -20,13 +20,13 @@ pub struct LookUp {
     pub alloc: AllocId,
     /// Its task.
     pub task: Name,
-    /// What they want to know.
+    /// The templates' queries.
     pub questions: Vec<Question>,
     /// The answer may wait some seconds until something is newer than this index; 0 does not wait.
     pub newer_than: u64,
 }
 
-/// What a template wants to know.
+/// A query from a template.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Question {
     /// The names of all services.
@@ -87,7 +87,7 @@ pub struct FoundService {
     pub id: Name,
     /// Its namespace.
     pub namespace: Name,
-    /// Where it is reached.
+    /// Its address.
     pub address: Name,
     /// Its port.
     pub port: u16,

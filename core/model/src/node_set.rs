@@ -28,7 +28,7 @@ impl NodeSet {
         self.as_slice().is_empty()
     }
 
-    /// How many there are.
+    /// Returns the number of nodes.
     #[must_use]
     pub fn len(&self) -> usize {
         self.as_slice().len()

@@ -24,7 +24,7 @@ struct Columns {
     rest: Vec<Rest>,
 }
 
-/// What few placements have.
+/// The fields that few placements have.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 struct Rest {

@@ -13,7 +13,7 @@ use crate::{
     StopReason, Timestamp,
 };
 
-/// What one evaluation wants to change.
+/// The changes that one evaluation proposes.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Plan {
     /// The evaluation.
@@ -38,7 +38,7 @@ pub struct Plan {
     pub deployment: Option<Deployment>,
     /// Deployments to change.
     pub deployment_updates: Vec<DeploymentUpdate>,
-    /// What was wanted, by group.
+    /// The intended changes, by group.
     pub annotations: Option<PlanAnnotations>,
 }
 
@@ -79,9 +79,9 @@ impl Plan {
 pub struct AllocStop {
     /// The allocation.
     pub id: AllocId,
-    /// What the server wants of it now.
+    /// The status that the server now wants for it.
     pub desired: DesiredStatus,
-    /// Why.
+    /// The reason for the stop.
     pub reason: StopReason,
     /// Client status to record, for lost and unknown ones.
     pub client: Option<ClientStatus>,
@@ -131,7 +131,7 @@ pub struct Placement {
     pub assigned: Assigned,
     /// Whether it is a canary.
     pub canary: bool,
-    /// What few placements have.
+    /// The fields that few placements have.
     pub rare: Option<Box<PlacementRare>>,
     /// Its best nodes, best first, at most five; its own one only beyond the first thousand.
     pub scores: Vec<NodeScore>,
@@ -139,7 +139,7 @@ pub struct Placement {
     pub runners_up: Vec<NodeId>,
 }
 
-/// What few placements have.
+/// The fields that few placements have.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PlacementRare {
@@ -166,14 +166,14 @@ pub struct InPlaceUpdate {
     pub state: Option<AllocState>,
     /// Evaluation that will look at it again.
     pub followup: EvalId,
-    /// Why.
+    /// The reason for the update.
     pub reason: StopReason,
 }
 
-/// What the scheduler hands over for one evaluation.
+/// The scheduler's result for one evaluation.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Outcome {
-    /// What to change.
+    /// The proposed changes.
     pub plan: Plan,
     /// The evaluation as it should be stored once the plan is committed.
     pub eval: Eval,
@@ -181,7 +181,7 @@ pub struct Outcome {
     pub created: Vec<Eval>,
 }
 
-/// What the plan applier committed of a plan.
+/// The plan applier's result: the part of a plan that it committed.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct PlanResult {
     /// Placements that were rejected, by node.
@@ -194,6 +194,6 @@ pub struct PlanResult {
     pub index: u64,
     /// Wait for this index before trying again; 0 when all was committed.
     pub refresh_index: u64,
-    /// When it was committed.
+    /// The time of the commit.
     pub time: Timestamp,
 }

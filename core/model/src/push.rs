@@ -84,7 +84,7 @@ mod tests {
         }
     }
 
-    /// What a push says of each allocation: its job.
+    /// Returns each allocation of a push with the id of its job.
     fn said(push: &AllocPush) -> Vec<(AllocId, String)> {
         let mut said: Vec<_> =
             push.allocs.iter().map(|one| (one.id, push.jobs[one.job as usize].id.clone())).collect();

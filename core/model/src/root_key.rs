@@ -6,7 +6,7 @@ use crate::word::words;
 use crate::{Blob, RootKeyId, Timestamp};
 
 words! {
-    /// What a root key is used for.
+    /// The state of a root key, which decides its use.
     RootKeyState {
         /// Everything new is sealed and signed with it. There is at most one.
         Active = "active",
@@ -19,18 +19,18 @@ words! {
     }
 }
 
-/// What the servers say of a root key.
+/// The servers' metadata about a root key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RootKey {
     /// Names it.
     pub id: RootKeyId,
-    /// What it is used for.
+    /// Its state, which decides its use.
     pub state: RootKeyState,
     /// The public part of its signing key.
     pub public: PublicKey,
-    /// When it was made.
+    /// The creation time.
     pub create_time: Timestamp,
-    /// When it is to become active; never for one that was active at once.
+    /// Its scheduled activation time; never for a key that was active at once.
     pub publish_time: Timestamp,
     /// Index at which it became active; 0 for never.
     pub active_index: u64,

@@ -21,7 +21,7 @@ pub struct ServiceInstance {
     pub name: Name,
     /// Its tags.
     pub tags: Vec<Name>,
-    /// Where it is reached; empty without a port.
+    /// Its address; empty without a port.
     pub address: Name,
     /// Its port; 0 for none.
     pub port: u16,
@@ -30,7 +30,7 @@ pub struct ServiceInstance {
 /// A service as the servers keep it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServiceRegistration {
-    /// What its client said.
+    /// The instance as its client reported it.
     pub instance: ServiceInstance,
     /// Index at which it was registered.
     pub create_index: u64,

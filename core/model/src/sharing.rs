@@ -1,6 +1,6 @@
 //! Access modes of volumes: how many nodes may have one at a time, and how many writers.
 
-/// Who may write to a volume at the same time.
+/// The number of simultaneous writers that a volume allows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Writers {
     /// Nobody: it is only read.
@@ -11,17 +11,17 @@ pub enum Writers {
     Many,
 }
 
-/// What an access mode allows.
+/// The sharing that an access mode allows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sharing {
     /// Only one node has the volume at a time.
     pub one_node: bool,
-    /// Who may write to it.
+    /// The number of writers allowed.
     pub writers: Writers,
 }
 
 impl Sharing {
-    /// What the mode of that name allows; none for a name that is not known.
+    /// Returns the sharing that the named mode allows; none for an unknown name.
     #[must_use]
     pub fn of(access_mode: &str) -> Option<Self> {
         let (one_node, writers) = match access_mode {

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Name, Secret, Timestamp};
 
-/// Which identity of an allocation.
+/// The name of one identity of an allocation.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct IdentityName {
     /// The task; empty for a service of the group.
@@ -18,10 +18,10 @@ pub struct IdentityName {
 /// A signed identity.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignedIdentity {
-    /// Which one.
+    /// The name of the identity.
     pub name: IdentityName,
     /// The token: a JSON Web Token.
     pub token: Secret,
-    /// When it expires; never for one that lives as long as its allocation.
+    /// The expiry time; never for one that lives as long as its allocation.
     pub expires: Timestamp,
 }

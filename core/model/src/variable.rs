@@ -20,7 +20,7 @@ pub const MAX_LOCK_TTL: Nanos = Nanos::from_mins(24 * 60);
 /// Lifetime and delay of a lock that names none.
 pub const DEFAULT_LOCK_TIME: Nanos = Nanos::from_secs(15);
 
-/// Where a variable lies.
+/// The location of a variable.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct VariableKey {
     /// Its namespace, which need not exist.
@@ -55,21 +55,21 @@ pub struct Sealed {
 /// A variable as the servers keep it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Variable {
-    /// Where it lies.
+    /// Its namespace and path.
     pub key: VariableKey,
     /// Its items, sealed.
     pub items: Sealed,
-    /// Who has it for himself.
+    /// The exclusive lock on it, if any.
     pub lock: Option<VariableLock>,
     /// Nobody gets a lock before: the last holder may not know yet that he lost it.
     pub free_at: Timestamp,
     /// Index that created it.
     pub create_index: u64,
-    /// When it was created.
+    /// The creation time.
     pub create_time: Timestamp,
     /// Index that last changed it.
     pub modify_index: u64,
-    /// When its items last changed.
+    /// The time at which its items last changed.
     pub modify_time: Timestamp,
 }
 
@@ -78,15 +78,15 @@ pub struct Variable {
 pub struct VariableLock {
     /// Proves ownership.
     pub id: LockId,
-    /// How long it lives without being renewed.
+    /// Its lifetime without renewal.
     pub ttl: Nanos,
-    /// How long nobody gets it after it was not renewed.
+    /// The time for which nobody can acquire it after it has expired.
     pub delay: Nanos,
     /// Index of the last sign of its holder.
     pub renewed: u64,
 }
 
-/// Why a variable cannot lie or be locked there.
+/// The reason for refusing a variable, its path or its lock.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum VariableError {
     /// The path has characters that it must not have, or too many.

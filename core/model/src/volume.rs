@@ -21,7 +21,7 @@ document! {
         node_pool: String = "NodePool" val show,
         /// Its node.
         node_id: String = "NodeID" val show,
-        /// What the node must be like.
+        /// The constraints on its node.
         constraints: Vec<Constraint> = "Constraints" val omit,
         /// The least size that was asked for, in bytes.
         min_bytes: i64 = "RequestedCapacityMinBytes" val show,
@@ -29,17 +29,17 @@ document! {
         max_bytes: i64 = "RequestedCapacityMaxBytes" val show,
         /// Its size in bytes; 0 where the plugin does not say.
         capacity_bytes: i64 = "CapacityBytes" val show,
-        /// How it may be used.
+        /// The modes in which it may be used.
         capabilities: Vec<VolumeCapability> = "RequestedCapabilities" val show,
-        /// What the plugin is told.
+        /// The parameters for the plugin.
         parameters: GoMap = "Parameters" val omit,
         /// Path on its node.
         host_path: String = "HostPath" val show,
         /// `pending`, `ready` or `unavailable`.
         state: String = "State" val show,
-        /// When it was made, in ns since the epoch.
+        /// The creation time, in ns since the epoch.
         create_time: i64 = "CreateTime" val show,
-        /// When it was last changed, in ns since the epoch.
+        /// The time of the last change, in ns since the epoch.
         modify_time: i64 = "ModifyTime" val show,
         /// Index that created it.
         create_index: u64 = "CreateIndex" val show,
@@ -53,7 +53,7 @@ document! {
     VolumeCapability / VolumeCapabilityDraft {
         /// `file-system` or `block-device`.
         attachment_mode: String = "AttachmentMode" val show,
-        /// How many may read and write it.
+        /// The access mode, which limits its readers and writers.
         access_mode: String = "AccessMode" val show,
     }
 }
@@ -90,14 +90,14 @@ impl VolumeClaim {
     }
 }
 
-/// What a volume may be in a task.
+/// The forms that a volume may take in a task.
 pub const ATTACHMENT_MODES: [&str; 2] = ["file-system", "block-device"];
 /// Bytes of a volume's name at most.
 const MAX_NAME: usize = 128;
 /// Capabilities, constraints or parameters of a volume at most.
 const MAX_PARTS: usize = 64;
 
-/// What is wrong with a volume that somebody wants to make.
+/// A problem with a request to create a volume.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum VolumeProblem {
     /// It has no name.
@@ -106,10 +106,10 @@ pub enum VolumeProblem {
     /// Its name cannot be used.
     #[error("invalid name {0:?}: at most {MAX_NAME} characters without \"/\" and blanks")]
     Name(String),
-    /// How it is to be shared is not known, or not possible on one node.
+    /// The access mode is unknown, or not possible on one node.
     #[error("invalid access mode: {0:?}")]
     AccessMode(String),
-    /// What it is to be in a task is not known.
+    /// The attachment mode is unknown.
     #[error("invalid attachment mode: {0:?}")]
     AttachmentMode(String),
     /// The bounds of its size are impossible.

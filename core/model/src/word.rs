@@ -41,7 +41,7 @@ macro_rules! words {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{word:?} is no {of}")]
 pub struct ParseWordError {
-    /// What was given.
+    /// The word that was given.
     pub word: String,
     /// Name of the enum.
     pub of: &'static str,

@@ -7,7 +7,7 @@ use crate::{Nanos, Timestamp, document};
 document! {
     /// A way to log in.
     AclAuthMethod / AclAuthMethodDraft {
-        /// How long tokens of it are valid at most.
+        /// The maximum lifetime of its tokens.
         max_token_ttl: Nanos = "MaxTokenTTL" val show,
         /// Its name.
         name: String = "Name" val show,
@@ -15,17 +15,17 @@ document! {
         method_type: String = "Type" val show,
         /// `local` or `global`: where its tokens are valid.
         token_locality: String = "TokenLocality" val show,
-        /// How its tokens are called.
+        /// The format of its tokens' names.
         token_name_format: String = "TokenNameFormat" val show,
         /// Whether a login that names no method uses it.
         default: bool = "Default" val show,
-        /// Whom it trusts.
+        /// The issuers that it trusts.
         config: Option<AuthMethodConfig> = "Config" ptr show,
         /// Hash of its content, by which regions compare it.
         hash: String = "Hash" val show,
-        /// When it was made.
+        /// The creation time.
         create_time: Timestamp = "CreateTime" val show,
-        /// When it was last changed.
+        /// The time of the last change.
         modify_time: Timestamp = "ModifyTime" val show,
         /// Index that created it.
         create_index: u64 = "CreateIndex" val show,
@@ -35,21 +35,21 @@ document! {
 }
 
 document! {
-    /// Whom a way to log in trusts, and what it reads out of their tokens.
+    /// The issuers that an auth method trusts, and the claims that it reads from their tokens.
     AuthMethodConfig / AuthMethodConfigDraft {
-        /// How long a token may be expired.
+        /// The time for which a token is still accepted after it expires.
         expiration_leeway: Nanos = "ExpirationLeeway" val show,
-        /// How long a token may be too young.
+        /// The time for which a token is already accepted before it becomes valid.
         not_before_leeway: Nanos = "NotBeforeLeeway" val show,
         /// By how much clocks may differ.
         clock_skew_leeway: Nanos = "ClockSkewLeeway" val show,
         /// Public keys, PEM.
         public_keys: Vec<String> = "JWTValidationPubKeys" val show,
-        /// Where the public keys are.
+        /// The URL of the public keys.
         jwks_url: String = "JWKSURL" val show,
         /// Issuer whose discovery document says where everything is.
         discovery_url: String = "OIDCDiscoveryURL" val show,
-        /// What this cluster is called there.
+        /// This cluster's client id at the issuer.
         client_id: String = "OIDCClientID" val show,
         /// Its password there.
         client_secret: Secret = "OIDCClientSecret" val show,
@@ -57,13 +57,13 @@ document! {
         enable_pkce: bool = "OIDCEnablePKCE" val show,
         /// Reads only the identity token, and not what the issuer says about the person.
         disable_user_info: bool = "OIDCDisableUserInfo" val show,
-        /// What is asked for besides `openid`.
+        /// The scopes to request besides `openid`.
         scopes: Vec<String> = "OIDCScopes" val show,
-        /// Whom a token must be made for.
+        /// The accepted audiences of a token.
         bound_audiences: Vec<String> = "BoundAudiences" val show,
-        /// Who must have made a token.
+        /// The accepted issuers of a token.
         bound_issuer: Vec<String> = "BoundIssuer" val show,
-        /// Where the issuer may send a person back to.
+        /// The URIs to which the issuer may redirect a user.
         redirect_uris: Vec<String> = "AllowedRedirectURIs" val show,
         /// Certificates of the authorities of the discovery URL, PEM.
         discovery_ca: Vec<String> = "DiscoveryCaPem" val show,

@@ -19,9 +19,9 @@ document! {
         bind_name: String = "BindName" val show,
         /// Hash of its content, by which regions compare it.
         hash: String = "Hash" val show,
-        /// When it was made.
+        /// The creation time.
         create_time: Timestamp = "CreateTime" val show,
-        /// When it was last changed.
+        /// The time of the last change.
         modify_time: Timestamp = "ModifyTime" val show,
         /// Index that created it.
         create_index: u64 = "CreateIndex" val show,

@@ -23,7 +23,7 @@ document! {
 }
 
 document! {
-    /// Which tasks have a policy by their identity.
+    /// The tasks that get a policy through their workload identity.
     JobAcl / JobAclDraft {
         /// Namespace of the job.
         namespace: String = "Namespace" val show,

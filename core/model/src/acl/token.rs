@@ -6,9 +6,9 @@ use super::Secret;
 use crate::{Nanos, Timestamp, document};
 
 document! {
-    /// Who has its secret may do what its policies say.
+    /// A token whose secret grants the rights of its policies.
     AclToken / AclTokenDraft {
-        /// How long it is valid, when it was made with a span instead of a time.
+        /// Its lifetime, if it was created with a duration instead of an expiry time.
         expiration_ttl: Nanos = "ExpirationTTL" val show,
         /// Its public id.
         accessor_id: String = "AccessorID" val show,
@@ -26,7 +26,7 @@ document! {
         global: bool = "Global" val show,
         /// Hash of its content, by which regions compare it.
         hash: String = "Hash" val show,
-        /// When it was made.
+        /// The creation time.
         create_time: Timestamp = "CreateTime" val show,
         /// From when on it is worth nothing.
         expiration_time: Option<Timestamp> = "ExpirationTime" ptr show,

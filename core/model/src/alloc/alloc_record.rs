@@ -29,11 +29,11 @@ pub struct Alloc {
     pub index: u32,
     /// Ports, cores and devices.
     pub assigned: Assigned,
-    /// What the server wants.
+    /// The status that the server wants.
     pub desired: DesiredStatus,
-    /// Why.
+    /// The reason for the desired status.
     pub reason: StopReason,
-    /// What the client reports.
+    /// The status that the client reports.
     pub client: ClientStatus,
     /// One sentence about it by the client.
     pub client_description: Name,
@@ -49,13 +49,13 @@ pub struct Alloc {
     pub next: AllocId,
     /// Evaluation that will look at it again.
     pub followup_eval: EvalId,
-    /// Why it was placed here.
+    /// The metrics that explain its placement on this node.
     pub metrics: Arc<AllocMetric>,
-    /// What few allocations have.
+    /// The fields that few allocations have.
     pub rare: Option<Box<AllocRare>>,
-    /// When it was placed.
+    /// The time of placement.
     pub create_time: Timestamp,
-    /// When it last changed.
+    /// The time of the last change.
     pub modify_time: Timestamp,
     /// Index that created it.
     pub create_index: u64,
@@ -65,7 +65,7 @@ pub struct Alloc {
     pub alloc_modify_index: u64,
 }
 
-/// What few allocations have.
+/// The fields that few allocations have.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AllocRare {
@@ -88,7 +88,7 @@ pub struct AllocRare {
 pub struct AllocState {
     /// The status.
     pub status: ClientStatus,
-    /// When.
+    /// The time of the change.
     pub time: Timestamp,
 }
 
@@ -110,7 +110,7 @@ pub struct NetworkStatus {
 pub struct DeploymentHealth {
     /// Decided yet, and how.
     pub healthy: Option<bool>,
-    /// When it was decided.
+    /// The time of the decision.
     pub time: Timestamp,
     /// Whether it is a canary.
     pub canary: bool,
@@ -165,7 +165,7 @@ impl Alloc {
         self.rare.as_ref().and_then(|rare| rare.reschedule.as_ref())
     }
 
-    /// What few allocations have, made when it is first needed.
+    /// Returns the fields that few allocations have, creating them on first use.
     pub fn rare_mut(&mut self) -> &mut AllocRare {
         self.rare.get_or_insert_with(Box::default)
     }

@@ -32,11 +32,11 @@ pub struct PassMetrics {
     pub class_exhausted: BTreeMap<Name, u32>,
     /// Nodes without room by what was short.
     pub dimension_exhausted: BTreeMap<Name, u32>,
-    /// What each task asks of the dimensions that nodes were short of; only of placements that failed.
+    /// Each task's request in the dimensions that nodes were short of; only for failed placements.
     pub resources_exhausted: BTreeMap<Name, ExhaustedAsk>,
-    /// Why each node was not used, and which came closest; only of placements that failed.
+    /// The reason that each node was not used, and the nodes that came closest; only for failed placements.
     pub near_misses: Vec<NearMiss>,
-    /// What of the namespace's quota was exceeded; only of placements that failed.
+    /// The exceeded limits of the namespace's quota; only for failed placements.
     pub quota_exhausted: Vec<Name>,
     /// Time taken, in nanoseconds.
     pub allocation_time: u64,
@@ -90,7 +90,7 @@ pub struct NodeScore {
     pub score: f64,
 }
 
-/// What the API calls an AllocMetric: the pass, this placement's best nodes, and what was coalesced.
+/// The API's AllocMetric: the pass, this placement's best nodes, and the count of coalesced failures.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AllocMetric {

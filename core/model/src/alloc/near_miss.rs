@@ -21,7 +21,7 @@ pub struct NearMiss {
     pub node: NodeId,
     /// Its name.
     pub node_name: Name,
-    /// What it lacks.
+    /// Its shortfall.
     pub lack: Lack,
     /// The node's own explanation, such as why it did not detect a driver.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -33,14 +33,14 @@ impl NearMiss {
     pub const MOST: usize = 16;
 }
 
-/// What a node lacks.
+/// The way in which a node falls short.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Lack {
     /// There is too little of something.
     Short {
         /// By how much.
         by: u64,
-        /// What was asked for.
+        /// The requested amount.
         asked: u64,
         /// Of what both are: `MHz`, `MiB`, `cores`, `allocations`.
         unit: Name,
@@ -57,7 +57,7 @@ pub enum Lack {
     Plain,
 }
 
-/// What one task asks of the dimensions that nodes were short of.
+/// One task's request in the dimensions that nodes were short of.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ExhaustedAsk {

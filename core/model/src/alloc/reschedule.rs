@@ -17,7 +17,7 @@ pub struct RescheduleTracker {
 /// One move.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RescheduleEvent {
-    /// When.
+    /// The time of the move.
     pub time: Timestamp,
     /// The allocation that was replaced.
     pub previous_alloc: AllocId,

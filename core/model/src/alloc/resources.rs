@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::Name;
 
-/// What one allocation got.
+/// The resources assigned to one allocation.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Assigned {
@@ -35,7 +35,7 @@ pub struct AssignedPort {
     pub reserved: bool,
 }
 
-/// What an allocation has for itself alone.
+/// The resources that an allocation holds exclusively.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Exclusive {
@@ -43,7 +43,7 @@ pub struct Exclusive {
     pub tasks: Vec<AssignedTask>,
 }
 
-/// What a task has for itself alone.
+/// The resources that a task holds exclusively.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AssignedTask {
     /// The task.

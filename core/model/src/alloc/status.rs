@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::word::words;
 
 words! {
-    /// What the server wants of an allocation.
+    /// The status that the server wants for an allocation.
     DesiredStatus {
         /// It should run.
         Run = "run",
@@ -17,7 +17,7 @@ words! {
 }
 
 words! {
-    /// What the client reports of an allocation.
+    /// The status that the client reports for an allocation.
     ClientStatus {
         /// Not started yet.
         Pending = "pending",
@@ -50,7 +50,7 @@ impl DesiredStatus {
     }
 }
 
-/// Why the server changed what it wants of an allocation. Worded by the view.
+/// The reason that the server changed an allocation's desired status. The view puts it into words.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum StopReason {
     /// Nothing changed.

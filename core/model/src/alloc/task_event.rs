@@ -9,35 +9,35 @@ use crate::{Name, Nanos, Timestamp};
 /// Something that happened to a task.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TaskEvent {
-    /// When.
+    /// The time of the event.
     pub time: Timestamp,
-    /// What.
+    /// The kind of event, with its details.
     pub kind: TaskEventKind,
 }
 
-/// What happened to a task.
+/// The kind of an event in a task's life.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TaskEventKind {
     /// The client took it on.
     Received,
     /// Its directory is being built, or another step of its setup.
     Setup {
-        /// What is being done.
+        /// The current setup step.
         message: Name,
     },
     /// Its setup failed.
     SetupFailure {
-        /// Why.
+        /// The error message.
         message: Name,
     },
     /// The driver reports something.
     Driver {
-        /// What.
+        /// The driver's message.
         message: Name,
     },
     /// The driver could not start it.
     DriverFailure {
-        /// Why.
+        /// The error message.
         message: Name,
     },
     /// It runs.
@@ -50,43 +50,43 @@ pub enum TaskEventKind {
         signal: i32,
         /// Whether it was killed for using too much memory.
         oom_killed: bool,
-        /// What the driver says.
+        /// The driver's message.
         message: Name,
     },
     /// It will be restarted.
     Restarting {
-        /// Why.
+        /// The reason for the restart.
         reason: Name,
         /// After this long.
         start_delay: Nanos,
     },
     /// It will not be restarted.
     NotRestarting {
-        /// Why.
+        /// The reason for not restarting.
         reason: Name,
     },
     /// A restart was asked for.
     RestartSignal {
-        /// Why.
+        /// The reason for the restart.
         reason: Name,
     },
     /// A signal is sent to it.
     Signaling {
         /// The signal's name.
         signal: Name,
-        /// Why.
+        /// The reason for the signal.
         reason: Name,
     },
     /// It was asked to stop.
     Killing {
         /// Longest time until SIGKILL.
         kill_timeout: Nanos,
-        /// Why.
+        /// The reason for the kill.
         reason: Name,
     },
     /// It was stopped.
     Killed {
-        /// What went wrong, if anything.
+        /// The error, if any.
         error: Name,
     },
     /// A sibling ended and took it along.
@@ -105,19 +105,19 @@ pub enum TaskEventKind {
     Reattached,
     /// A client was restarted and could not find it again.
     RestoreFailure {
-        /// Why.
+        /// The error message.
         message: Name,
     },
     /// Its artifacts are being fetched.
     DownloadingArtifacts,
     /// Its artifacts could not be fetched.
     ArtifactFailure {
-        /// Why.
+        /// The error message.
         message: Name,
     },
     /// It was not healthy in time.
     AllocUnhealthy {
-        /// Why.
+        /// The reason that it is unhealthy.
         message: Name,
     },
     /// Another event of a hook.

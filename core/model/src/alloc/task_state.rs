@@ -7,7 +7,7 @@ use crate::Timestamp;
 use crate::word::words;
 
 words! {
-    /// Where a task is in its life.
+    /// The stage of a task's life.
     RunState {
         /// Not started.
         Pending = "pending",
@@ -18,20 +18,20 @@ words! {
     }
 }
 
-/// What the client reports of one task.
+/// The state of one task, as the client reports it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TaskState {
-    /// Where it is in its life.
+    /// The stage of its life.
     pub state: RunState,
     /// Whether it failed for good.
     pub failed: bool,
-    /// How often it was restarted.
+    /// The number of restarts.
     pub restarts: u32,
-    /// When it was last restarted.
+    /// The time of the last restart.
     pub last_restart: Timestamp,
-    /// When it last started.
+    /// The time of the last start.
     pub started_at: Timestamp,
-    /// When it ended.
+    /// The time at which it ended.
     pub finished_at: Timestamp,
     /// The last ten events, oldest first.
     pub events: Vec<TaskEvent>,

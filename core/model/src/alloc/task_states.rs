@@ -60,7 +60,7 @@ impl TaskStates {
         self.find(name).ok().map(|at| self.0.remove(at).1)
     }
 
-    /// How many tasks there are.
+    /// Returns the number of tasks.
     #[must_use]
     pub const fn len(&self) -> usize {
         self.0.len()

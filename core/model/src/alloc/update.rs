@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{ClientStatus, NetworkStatus, TaskStates};
 use crate::{AllocId, Name, ServiceInstance, Timestamp};
 
-/// What a client reports of one allocation. It replaces the last report.
+/// A client's report on one allocation. It replaces the last report.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AllocUpdate {
     /// The allocation.

@@ -12,13 +12,13 @@ use crate::{AllocId, CsiPlugin, Name, TaskGroup, Timestamp};
 pub struct CsiNodePlugin {
     /// Whether it works now.
     pub healthy: bool,
-    /// Who made it.
+    /// Its provider: the name that the plugin reports for itself.
     pub provider: Name,
     /// Its version.
     pub version: Name,
     /// Volumes that it mounts on the node at most; 0 means any number.
     pub max_volumes: u32,
-    /// Where the node is, as the plugin says.
+    /// The node's location, as the plugin reports it.
     pub topology: BTreeMap<Name, Name>,
     /// The task that runs it; none on a simulated node.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -31,9 +31,9 @@ pub struct CsiNodePlugin {
 pub struct CsiInstance {
     /// Its allocation.
     pub alloc: AllocId,
-    /// Why it is unhealthy; empty while it is healthy.
+    /// The reason that it is unhealthy; empty while it is healthy.
     pub problem: String,
-    /// When its health last changed.
+    /// The time at which its health last changed.
     pub updated_at: Timestamp,
     /// The plugin's own name for the node.
     pub node_id: String,

@@ -9,18 +9,18 @@ use crate::{CsiVolume, MountOptions, VolumeRequest};
 /// One way of using a volume: the `VolumeCapability` of the CSI specification, and the read-only flag.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct CsiAccess {
-    /// How the volume is shared.
+    /// The mode in which the volume is shared.
     pub access_mode: String,
     /// `file-system` or `block-device`.
     pub attachment_mode: String,
-    /// How its file system is mounted.
+    /// The mount options of its file system.
     pub mount_options: MountOptions,
     /// Whether nothing may be written.
     pub read_only: bool,
 }
 
 impl CsiVolume {
-    /// How a job uses the volume. Each mount option of the job replaces that of the volume.
+    /// Returns the access with which a job uses the volume. Each mount option of the job replaces that of the volume.
     #[must_use]
     pub fn access_for(&self, ask: &VolumeRequest) -> CsiAccess {
         let mut mount_options = ask.mount_options.clone().unwrap_or_default();
@@ -40,17 +40,17 @@ impl CsiVolume {
 /// removed after the controller has unpublished it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct CsiPublication {
-    /// How far it has got.
+    /// Its progress.
     pub phase: PublicationPhase,
     /// The plugin's name for the node at the time of publication; a restarted plugin may report another.
     pub external_node: String,
-    /// How the volume is published.
+    /// The access with which the volume is published.
     pub access: CsiAccess,
     /// Whether the controller takes part.
     pub attached: bool,
-    /// What the controller passes on to the node plugin.
+    /// The context that the controller passes on to the node plugin.
     pub context: GoMap,
-    /// Why the last attempt failed; empty if it did not.
+    /// The error of the last attempt; empty if it did not fail.
     pub error: String,
 }
 
@@ -85,7 +85,7 @@ pub struct CsiGrant {
     pub volume: CsiVolume,
     /// Its secrets.
     pub secrets: Items,
-    /// What the controller passes on.
+    /// The context that the controller passes on.
     pub publish_context: GoMap,
     /// Whether the volume has grown, so that its file system may have to.
     pub expand: bool,

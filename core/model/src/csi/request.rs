@@ -13,7 +13,7 @@ pub struct CsiRequest {
     pub volume: CsiVolume,
     /// Credentials for the plugin.
     pub secrets: Items,
-    /// What to do.
+    /// The operation to perform.
     pub operation: CsiOperation,
 }
 
@@ -50,7 +50,7 @@ pub enum ControllerCall {
     ListVolumes {
         /// Entries at most; 0 leaves it to the plugin.
         limit: i32,
-        /// Where the page starts.
+        /// The token at which the page starts.
         token: String,
     },
     /// Takes a snapshot of the volume.
@@ -66,7 +66,7 @@ pub enum ControllerCall {
     ListSnapshots {
         /// Entries at most; 0 leaves it to the plugin.
         limit: i32,
-        /// Where the page starts.
+        /// The token at which the page starts.
         token: String,
     },
 }
@@ -79,9 +79,9 @@ pub struct CsiResponse {
     pub volumes: Vec<ExternalVolume>,
     /// The snapshot that was taken, or those that were listed.
     pub snapshots: Vec<CsiSnapshot>,
-    /// Where the next page starts.
+    /// The token at which the next page starts.
     pub next_token: String,
-    /// What the controller passes on to the node plugin.
+    /// The context that the controller passes on to the node plugin.
     pub publish_context: GoMap,
     /// The size after an expansion, in bytes.
     pub capacity: i64,
@@ -96,9 +96,9 @@ pub struct ExternalVolume {
     pub id: String,
     /// Its size in bytes.
     pub capacity: i64,
-    /// What the plugin needs to mount it.
+    /// The context that the plugin needs to mount it.
     pub context: GoMap,
-    /// Where it can be mounted.
+    /// The topologies in which it can be mounted.
     pub topologies: Vec<CsiTopology>,
     /// The volume that it was copied from.
     pub clone_id: String,
@@ -121,7 +121,7 @@ pub struct CsiSnapshot {
     pub source: String,
     /// Its size in bytes.
     pub size: i64,
-    /// When it was taken, in seconds since the epoch.
+    /// The time at which it was taken, in seconds since the epoch.
     pub created: i64,
     /// Whether a volume can be made from it.
     pub ready: bool,
@@ -131,7 +131,7 @@ pub struct CsiSnapshot {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("{message}")]
 pub struct CsiError {
-    /// What follows from it.
+    /// The kind of error, which decides the consequences.
     pub kind: CsiErrorKind,
     /// The explanation, without secrets.
     pub message: String,

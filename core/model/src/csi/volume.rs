@@ -19,19 +19,19 @@ document! {
         namespace: String = "Namespace" val show,
         /// The plugin.
         plugin_id: String = "PluginID" val show,
-        /// Where it can be mounted; everywhere when it names nothing.
+        /// The topologies in which it can be mounted; empty means everywhere.
         topologies: Vec<CsiTopology> = "Topologies" val show,
-        /// Where it can be mounted, as somebody who registers it says.
+        /// The topologies in which it can be mounted, as given at registration.
         requested_topologies: Option<CsiTopologyRequest> = "RequestedTopologies" ptr show,
         /// In which ways it may be used.
         capabilities: Vec<VolumeCapability> = "RequestedCapabilities" val show,
-        /// How it is mounted where a job does not say.
+        /// The default mount options, for those that a job does not set.
         mount_options: Option<MountOptions> = "MountOptions" ptr show,
         /// Credentials for the plugin. Empty in the state, which keeps them sealed beside the volume.
         secrets: GoMap = "Secrets" val show,
-        /// What the plugin was told when it made the volume.
+        /// The parameters that the plugin got when it created the volume.
         parameters: GoMap = "Parameters" val show,
-        /// What the plugin wants to know again when it mounts the volume.
+        /// The context that the plugin needs back when it mounts the volume.
         context: GoMap = "Context" val show,
         /// Its size in bytes; 0 where nobody says.
         capacity: i64 = "Capacity" val show,
@@ -43,9 +43,9 @@ document! {
         clone_id: String = "CloneID" val show,
         /// The snapshot that it was made from.
         snapshot_id: String = "SnapshotID" val show,
-        /// When it was registered, in ns since the epoch.
+        /// The time of registration, in ns since the epoch.
         create_time: i64 = "CreateTime" val show,
-        /// When it was last changed, in ns since the epoch.
+        /// The time of the last change, in ns since the epoch.
         modify_time: i64 = "ModifyTime" val show,
         /// Index that registered it.
         create_index: u64 = "CreateIndex" val show,
@@ -57,7 +57,7 @@ document! {
 document! {
     /// A place from which a volume can be reached.
     CsiTopology / CsiTopologyDraft {
-        /// What the plugin says of nodes that are there, such as `rack`.
+        /// The labels that the plugin gives to nodes in this place, such as `rack`.
         segments: GoMap = "Segments" val show,
     }
 }

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::entry::{DiffType, ObjectDiff};
 use super::object::{Context, diff_texts, text};
 
-/// What changed in a free-form value; none when nothing did.
+/// Returns the changes in a free-form value; none if nothing changed.
 pub(super) fn diff(name: &str, old: Option<&Value>, new: Option<&Value>) -> Option<ObjectDiff> {
     let (before, after) = (flatten(old), flatten(new));
     let change = DiffType::of((!before.is_empty()).then_some(&before), (!after.is_empty()).then_some(&after));

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Serialize, Serializer};
 
-/// How something changed.
+/// The kind of a change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub enum DiffType {
     /// It is there before and after, and differs.
@@ -18,7 +18,7 @@ pub enum DiffType {
 }
 
 impl DiffType {
-    /// How a value changed that may be missing on either side.
+    /// Returns the kind of change to a value that may be missing on either side.
     #[must_use]
     pub fn of<T: PartialEq>(old: Option<&T>, new: Option<&T>) -> Self {
         match (old, new) {
@@ -49,10 +49,10 @@ pub struct FieldDiff {
     pub old: String,
     /// After; empty when it is not there.
     pub new: String,
-    /// How it changed.
+    /// The kind of change.
     #[serde(rename = "Type")]
     pub change: DiffType,
-    /// What the change leads to.
+    /// The consequences of the change.
     #[serde(serialize_with = "null_if_empty")]
     pub annotations: Vec<String>,
 }
@@ -61,15 +61,15 @@ pub struct FieldDiff {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct ObjectDiff {
-    /// How it changed.
+    /// The kind of change.
     #[serde(rename = "Type")]
     pub change: DiffType,
-    /// What it is.
+    /// The name of the object.
     pub name: String,
     /// Its fields, by name.
     #[serde(serialize_with = "null_if_empty")]
     pub fields: Vec<FieldDiff>,
-    /// What is nested in it, by name.
+    /// Its nested objects, by name.
     #[serde(serialize_with = "null_if_empty")]
     pub objects: Vec<ObjectDiff>,
 }
@@ -78,7 +78,7 @@ pub struct ObjectDiff {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct TaskDiff {
-    /// How it changed.
+    /// The kind of change.
     #[serde(rename = "Type")]
     pub change: DiffType,
     /// Its name.
@@ -86,10 +86,10 @@ pub struct TaskDiff {
     /// Its changed fields.
     #[serde(serialize_with = "null_if_empty")]
     pub fields: Vec<FieldDiff>,
-    /// What changed in it.
+    /// The changes to its nested objects.
     #[serde(serialize_with = "null_if_empty")]
     pub objects: Vec<ObjectDiff>,
-    /// What the change leads to.
+    /// The consequences of the change.
     #[serde(serialize_with = "null_if_empty")]
     pub annotations: Vec<String>,
 }
@@ -98,7 +98,7 @@ pub struct TaskDiff {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct GroupDiff {
-    /// How it changed.
+    /// The kind of change.
     #[serde(rename = "Type")]
     pub change: DiffType,
     /// Its name.
@@ -106,13 +106,13 @@ pub struct GroupDiff {
     /// Its changed fields.
     #[serde(serialize_with = "null_if_empty")]
     pub fields: Vec<FieldDiff>,
-    /// What changed in it.
+    /// The changes to its nested objects.
     #[serde(serialize_with = "null_if_empty")]
     pub objects: Vec<ObjectDiff>,
     /// Its tasks, by name.
     #[serde(serialize_with = "null_if_empty")]
     pub tasks: Vec<TaskDiff>,
-    /// What the scheduler would do, by kind of change.
+    /// The counts of the scheduler's planned updates, by kind of change.
     #[serde(serialize_with = "null_if_no_entries")]
     pub updates: BTreeMap<String, u64>,
 }
@@ -121,7 +121,7 @@ pub struct GroupDiff {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct JobDiff {
-    /// How it changed.
+    /// The kind of change.
     #[serde(rename = "Type")]
     pub change: DiffType,
     /// Its id.
@@ -130,7 +130,7 @@ pub struct JobDiff {
     /// Its changed fields.
     #[serde(serialize_with = "null_if_empty")]
     pub fields: Vec<FieldDiff>,
-    /// What changed in it.
+    /// The changes to its nested objects.
     #[serde(serialize_with = "null_if_empty")]
     pub objects: Vec<ObjectDiff>,
     /// Its groups, by name.

@@ -10,7 +10,7 @@ use super::object::{Context, fields, objects};
 use super::shape::{GROUP, JOB, TASK};
 use crate::{Job, PlanAnnotations, Service, Task, TaskGroup};
 
-/// What changed between two versions of a job; with `annotations`, what that leads to.
+/// Returns the changes between two versions of a job and, with `annotations`, their consequences.
 #[must_use]
 pub fn job_diff(old: Option<&Job>, new: Option<&Job>, annotations: Option<&PlanAnnotations>) -> JobDiff {
     let (before, after) = (old.map(document), new.map(document));

@@ -59,7 +59,7 @@ pub(super) fn text(value: &Value) -> Option<String> {
     }
 }
 
-/// What changed among the scalar fields.
+/// Returns the changes among the scalar fields.
 pub(super) fn fields(
     old: Option<&Value>,
     new: Option<&Value>,
@@ -69,7 +69,7 @@ pub(super) fn fields(
     diff_texts(&scalars(old, shape), &scalars(new, shape), context)
 }
 
-/// What changed between two sets of named texts. An empty text counts as none.
+/// Returns the changes between two sets of named texts. An empty text counts as none.
 pub(super) fn diff_texts(
     old: &BTreeMap<String, String>,
     new: &BTreeMap<String, String>,
@@ -93,8 +93,8 @@ pub(super) fn diff_texts(
         .collect()
 }
 
-/// What changed in what is nested, in the order of the shape; elements of one list by kind of change. Lists of strings
-/// that did not change are shown as unchanged fields are.
+/// Returns the changes in nested objects, in the order of the shape; elements of one list are ordered by kind of
+/// change. Lists of strings that did not change are shown like unchanged fields.
 pub(super) fn objects(
     old: Option<&Value>,
     new: Option<&Value>,

@@ -1,6 +1,6 @@
 //! Shape of a diff: the parts of a document that count, their names, and the matching of lists.
 
-/// How the two sides of a nested field are matched.
+/// The rule for matching the two sides of a nested field.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Matching {
     /// One document, or none.

@@ -8,23 +8,23 @@ pub const MAX_DEPTH: usize = 64;
 /// Bytes that the drafts of one document may take: a few bytes of JSON can ask for many.
 pub const MAX_DRAFT_BYTES: usize = 32 << 20;
 
-/// Why a JSON value is not the document it should be.
+/// An error from decoding a JSON value as a document.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
     /// A value has another type than its field.
     #[error("cannot use {found} as {wanted} at {path}")]
     WrongType {
-        /// Where, such as `TaskGroups[0].Count`.
+        /// The path of the field, such as `TaskGroups[0].Count`.
         path: String,
-        /// What the field holds.
+        /// The expected type.
         wanted: &'static str,
-        /// What was found.
+        /// The type that was found.
         found: &'static str,
     },
     /// A number does not fit its field.
     #[error("number {number} is out of range at {path}")]
     OutOfRange {
-        /// Where, such as `Priority`.
+        /// The path of the field, such as `Priority`.
         path: String,
         /// The number as written.
         number: String,
@@ -38,7 +38,7 @@ pub enum DecodeError {
     /// The document nests deeper than [`MAX_DEPTH`].
     #[error("nested more than {MAX_DEPTH} levels deep at {path}")]
     TooDeep {
-        /// Where.
+        /// The path of the field.
         path: String,
     },
 }

@@ -10,7 +10,7 @@ use super::{DecodeError, JsonPath};
 /// Fields with this Go name are never shown by the API.
 pub const SECRET: &str = "SecretID";
 
-/// How a field appears in the API's JSON when it holds nothing.
+/// The form of an empty field in the API's JSON.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Form {
     /// `null` while it is not set (a pointer in the API's terms).
@@ -23,7 +23,7 @@ pub enum Form {
     Absent,
 }
 
-/// What a field holds, for code that walks documents.
+/// The shape of a field's content, for code that walks documents.
 #[derive(Debug, Clone, Copy)]
 pub enum Kind {
     /// A string, number, boolean, duration or free-form value.
@@ -40,7 +40,7 @@ pub enum Kind {
     NamedDocuments(fn() -> &'static [FieldDef]),
 }
 
-/// What the values of a field are, at the end of its lists and maps.
+/// The type of a field's innermost values, inside any lists and maps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Leaf {
     /// A string.
@@ -64,13 +64,13 @@ pub struct FieldDef {
     pub name: &'static str,
     /// Name in the API's JSON: `MaxParallel`.
     pub go: &'static str,
-    /// What it holds.
+    /// The shape of its content.
     pub kind: Kind,
-    /// What its values are.
+    /// The type of its innermost values.
     pub leaf: Leaf,
-    /// How an unset one appears in a draft's JSON.
+    /// Its form in a draft's JSON when it is unset.
     pub draft: Form,
-    /// How an empty one appears in the canonical JSON.
+    /// Its form in the canonical JSON when it is empty.
     pub canonical: Form,
     /// The doc comment.
     pub doc: &'static str,
@@ -80,9 +80,9 @@ pub struct FieldDef {
 pub trait Field: Clone + PartialEq + Default + Debug {
     /// The same with everything inside optional.
     type Draft: Clone + PartialEq + Debug;
-    /// What tables say of it.
+    /// Its shape in tables of fields.
     const KIND: Kind;
-    /// What tables say of its values.
+    /// The type of its innermost values in tables of fields.
     const LEAF: Leaf;
 
     /// The canonical value of a draft; the type's default where there is none.

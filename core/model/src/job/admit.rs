@@ -47,7 +47,7 @@ impl JobDraft {
     }
 }
 
-/// What groups need to know of their job.
+/// The names of a job that its groups need.
 struct Names {
     namespace: String,
     id: String,

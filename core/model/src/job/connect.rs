@@ -12,7 +12,7 @@ document! {
         gateway: Option<Gateway> = "Gateway" ptr show,
         /// Sidecar proxy.
         sidecar_service: Option<SidecarService> = "SidecarService" ptr show,
-        /// How the sidecar runs.
+        /// The settings of the sidecar's task.
         sidecar_task: Option<SidecarTask> = "SidecarTask" ptr show,
     }
 }
@@ -34,7 +34,7 @@ document! {
 }
 
 document! {
-    /// How a sidecar runs.
+    /// The settings of a sidecar's task.
     SidecarTask / SidecarTaskDraft {
         /// Name of the task.
         name: String = "Name" val show,
@@ -46,7 +46,7 @@ document! {
         config: Option<Any> = "Config" ptr show,
         /// Environment.
         env: GoMap = "Env" val show,
-        /// What it asks of its node.
+        /// The resources that it requests from its node.
         resources: Option<Resources> = "Resources" ptr show,
         /// Metadata.
         meta: GoMap = "Meta" val show,

@@ -9,7 +9,7 @@ document! {
         ltarget: String = "LTarget" val show,
         /// Right side.
         rtarget: String = "RTarget" val show,
-        /// How both are compared.
+        /// The operator that compares the two.
         operand: String = "Operand" val show,
     }
 }
@@ -28,7 +28,7 @@ document! {
         ltarget: String = "LTarget" val show,
         /// Right side.
         rtarget: String = "RTarget" val show,
-        /// How both are compared.
+        /// The operator that compares the two.
         operand: String = "Operand" val show,
         /// -100 to 100, not 0; negative means away from it.
         weight: i8 = "Weight" ptr show,

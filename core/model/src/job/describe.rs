@@ -68,7 +68,7 @@ impl FromStr for JobKind {
     }
 }
 
-/// What a job is doing.
+/// The status of a job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum JobStatus {
     /// Something is still to be placed or evaluated.
@@ -95,7 +95,7 @@ impl JobStatus {
 impl Eq for Job {}
 
 impl Job {
-    /// What it is known by.
+    /// Returns the key that identifies it.
     #[must_use]
     pub fn key(&self) -> JobKey {
         JobKey::new(self.namespace.as_str(), self.id.as_str())
@@ -140,7 +140,7 @@ impl Job {
         self.periodic.is_some()
     }
 
-    /// How many of its dispatched children may run at a time, if that is limited.
+    /// Returns the limit on its dispatched children that run at a time, if there is one.
     #[must_use]
     pub fn max_concurrent(&self) -> Option<usize> {
         usize::try_from(self.parameterized.as_ref()?.max_concurrent?).ok().filter(|limit| *limit > 0)

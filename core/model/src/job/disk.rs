@@ -29,11 +29,11 @@ document! {
         read_only: bool = "ReadOnly" val show,
         /// Pins allocations to the volume they first used.
         sticky: bool = "Sticky" val show,
-        /// How it is shared between nodes.
+        /// The mode in which it is shared between nodes.
         access_mode: String = "AccessMode" val show,
         /// `file-system` or `block-device`.
         attachment_mode: String = "AttachmentMode" val show,
-        /// How it is mounted.
+        /// Its mount options.
         mount_options: Option<MountOptions> = "MountOptions" ptr show,
         /// Appends the allocation's index to the source.
         per_alloc: bool = "PerAlloc" val show,
@@ -59,7 +59,7 @@ impl VolumeRequest {
 }
 
 document! {
-    /// How a CSI volume is mounted.
+    /// The mount options of a CSI volume.
     MountOptions / MountOptionsDraft {
         /// File system.
         fs_type: String = "FSType" val show,
@@ -69,7 +69,7 @@ document! {
 }
 
 document! {
-    /// Where a task mounts a volume of its group.
+    /// A task's mount of a volume of its group.
     VolumeMount / VolumeMountDraft {
         /// Name of the volume in the group.
         volume: String = "Volume" ptr show,

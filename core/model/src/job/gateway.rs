@@ -22,7 +22,7 @@ document! {
 document! {
     /// The proxy of a gateway.
     GatewayProxy / GatewayProxyDraft {
-        /// How long connecting may take.
+        /// The timeout for connecting.
         connect_timeout: Option<Nanos> = "ConnectTimeout" ptr show,
         /// Binds tagged addresses.
         bind_tagged_addresses: bool = "EnvoyGatewayBindTaggedAddresses" val show,

@@ -14,7 +14,7 @@ document! {
     TaskGroup / TaskGroupDraft {
         /// Unique within the job.
         name: String = "Name" ptr show,
-        /// How many allocations.
+        /// The number of allocations.
         count: i64 = "Count" ptr show,
         /// Rules that every node must meet.
         constraints: Vec<Constraint> = "Constraints" ptr show,
@@ -22,21 +22,21 @@ document! {
         affinities: Vec<Affinity> = "Affinities" ptr show,
         /// The tasks.
         tasks: Vec<Task> = "Tasks" ptr show,
-        /// How allocations are spread over nodes.
+        /// The rules for spreading allocations over nodes.
         spreads: Vec<Spread> = "Spreads" ptr show,
         /// Volumes that its tasks may mount.
         volumes: BTreeMap<String, VolumeRequest> = "Volumes" ptr show,
-        /// How often a failed task is restarted on its node.
+        /// The policy for restarting a failed task on its node.
         restart: Option<Restart> = "RestartPolicy" ptr show,
-        /// What happens while its client is disconnected.
+        /// The policy for the time that its client is disconnected.
         disconnect: Option<Disconnect> = "Disconnect" ptr show,
-        /// How a failed allocation moves to another node.
+        /// The policy for moving a failed allocation to another node.
         reschedule: Option<Reschedule> = "ReschedulePolicy" ptr show,
         /// Disk shared by its tasks.
         ephemeral_disk: Option<EphemeralDisk> = "EphemeralDisk" ptr show,
-        /// How allocations are updated.
+        /// The strategy for updating allocations.
         update: Option<Update> = "Update" ptr show,
-        /// How allocations leave a draining node.
+        /// The strategy for moving allocations off a draining node.
         migrate: Option<Migrate> = "Migrate" ptr show,
         /// Networks; only the first is used.
         networks: Vec<NetworkAsk> = "Networks" ptr show,
@@ -68,7 +68,7 @@ document! {
         id: String = "ID" val show,
         /// Namespace of the job.
         namespace: String = "Namespace" val none,
-        /// What is scaled: namespace, job, group.
+        /// The target of scaling: namespace, job, group.
         target: GoMap = "Target" ptr show,
         /// Smallest count.
         min: i64 = "Min" ptr show,

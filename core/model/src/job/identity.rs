@@ -10,7 +10,7 @@ document! {
         name: String = "Name" val show,
         /// Audience of the token.
         audience: Vec<String> = "Audience" val show,
-        /// What happens when it is renewed.
+        /// The action to take when it is renewed.
         change_mode: String = "ChangeMode" val show,
         /// Signal for `signal`.
         change_signal: String = "ChangeSignal" val show,
@@ -44,7 +44,7 @@ document! {
         env: bool = "Env" ptr show,
         /// Writes no token file.
         disable_file: bool = "DisableFile" ptr show,
-        /// What happens when the token changes.
+        /// The action to take when the token changes.
         change_mode: String = "ChangeMode" ptr show,
         /// Signal for `signal`.
         change_signal: String = "ChangeSignal" ptr show,

@@ -5,7 +5,7 @@ use crate::document::{GoMap, Shared};
 use crate::{Affinity, Constraint, Migrate, Reschedule, Spread, TaskGroup, Update};
 
 document! {
-    /// What people ask the cluster to run: groups of tasks, and the rules by which they are placed.
+    /// A workload for the cluster to run: groups of tasks, and the rules by which they are placed.
     Job / JobDraft {
         /// Removes the job from scheduling when set.
         stop: bool = "Stop" ptr show,
@@ -35,11 +35,11 @@ document! {
         affinities: Vec<Affinity> = "Affinities" ptr show,
         /// Groups of tasks.
         task_groups: Shared<TaskGroup> = "TaskGroups" ptr show,
-        /// How allocations are updated; groups inherit it.
+        /// The strategy for updating allocations; groups inherit it.
         update: Option<Update> = "Update" ptr show,
         /// Federated deployment; an Enterprise feature that is refused.
         multiregion: Option<Multiregion> = "Multiregion" ptr show,
-        /// How allocations are spread over nodes.
+        /// The rules for spreading allocations over nodes.
         spreads: Vec<Spread> = "Spreads" ptr show,
         /// Runs the job on a schedule.
         periodic: Option<Periodic> = "Periodic" ptr show,
@@ -63,7 +63,7 @@ document! {
         nomad_token_id: String = "NomadTokenID" ptr show,
         /// Free-form metadata.
         meta: GoMap = "Meta" ptr show,
-        /// What a web UI shows of it.
+        /// Its description and links for a web UI.
         ui: Option<JobUi> = "UI" ptr show,
         /// `pending`, `running` or `dead`; kept by the server.
         status: String = "Status" ptr show,
@@ -73,7 +73,7 @@ document! {
         stable: bool = "Stable" ptr show,
         /// Counts registrations that changed the job, from 0.
         version: u64 = "Version" ptr show,
-        /// When it was submitted: nanoseconds since the epoch.
+        /// The time of submission, in nanoseconds since the epoch.
         submit_time: Option<i64> = "SubmitTime" ptr show,
         /// Index of the first registration.
         create_index: u64 = "CreateIndex" ptr show,
@@ -93,7 +93,7 @@ document! {
         name: String = "Name" val show,
         /// At most 1,000 characters.
         description: String = "Description" val show,
-        /// When it was given: nanoseconds since the epoch.
+        /// The time of tagging, in nanoseconds since the epoch.
         tagged_time: i64 = "TaggedTime" val show,
     }
 }
@@ -125,13 +125,13 @@ document! {
         meta_required: Vec<String> = "MetaRequired" val show,
         /// Keys that a dispatch may give.
         meta_optional: Vec<String> = "MetaOptional" val show,
-        /// How many dispatched children may run at a time; 0 is no limit.
+        /// The maximum number of dispatched children that run at a time; 0 means no limit.
         max_concurrent: Option<i64> = "MaxConcurrent" omit omit,
     }
 }
 
 document! {
-    /// What a web UI shows of a job.
+    /// A job's description and links for a web UI.
     JobUi / JobUiDraft {
         /// Markdown, at most 1,000 characters.
         description: String = "Description" val show,
@@ -161,7 +161,7 @@ document! {
 }
 
 document! {
-    /// How a multiregion deployment proceeds.
+    /// The rollout strategy of a multiregion deployment.
     MultiregionStrategy / MultiregionStrategyDraft {
         /// Regions at a time.
         max_parallel: i64 = "MaxParallel" ptr show,

@@ -15,7 +15,7 @@ use jiff::tz::{TimeZone, TimeZoneDatabase};
 use super::{Job, Periodic};
 use crate::{JobKey, Timestamp};
 
-/// What the word `Local` stands for.
+/// The name that stands for the local time zone.
 const LOCAL: &str = "Local";
 /// Fields that a cron expression has here: second, minute, hour, day, month, day of the week, year.
 const FIELDS: usize = 7;
@@ -27,7 +27,7 @@ const LARGEST: [u32; FIELDS] = [59, 59, 23, 31, 12, 6, 2099];
 const YEARS: &str = "1970-2099";
 /// Times in a row that clock changes may leave out: two a year, in all years.
 const MOST_LEFT_OUT: usize = 300;
-/// What stands between a job's id and the second of a launch in the id of the child.
+/// The separator between the job's id and the second of the launch in a child's id.
 const PERIODIC_INFIX: &str = "/periodic-";
 /// Names of the months, from 1.
 pub(super) const MONTHS: [&str; 12] =
@@ -44,7 +44,7 @@ pub(super) const NAMED: [(&str, &str); 6] = [
     ("@hourly", "0 * * * *"),
 ];
 
-/// Why a schedule cannot be read.
+/// An error from parsing a schedule.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ScheduleError {
     /// The time zone is not in the database.
@@ -55,7 +55,7 @@ pub enum ScheduleError {
     Cron {
         /// The expression.
         spec: String,
-        /// What is wrong with it.
+        /// The problem with the expression.
         problem: String,
     },
 }
@@ -146,8 +146,8 @@ impl Job {
     }
 }
 
-/// What was found, or the first time beyond it that clocks show. For a time that they leave out, the library finds the
-/// end of the gap.
+/// Returns `found`, or the first match beyond it that exists on the clock. For a time that clocks skip, the library
+/// finds the end of the gap.
 fn existing(cron: &Cron, found: Option<Zoned>, beyond: impl Fn(&Zoned) -> Option<Zoned>) -> Option<Zoned> {
     let mut found = found?;
     for _ in 0..MOST_LEFT_OUT {

@@ -3,7 +3,7 @@
 use crate::{Nanos, document};
 
 document! {
-    /// How often a failed task is restarted on its node.
+    /// The policy for restarting a failed task on its node.
     Restart / RestartDraft {
         /// Restarts within one interval.
         attempts: i64 = "Attempts" ptr show,
@@ -19,7 +19,7 @@ document! {
 }
 
 document! {
-    /// How a failed allocation moves to another node.
+    /// The policy for moving a failed allocation to another node.
     Reschedule / RescheduleDraft {
         /// Moves within one interval.
         attempts: i64 = "Attempts" ptr show,
@@ -37,7 +37,7 @@ document! {
 }
 
 document! {
-    /// How allocations are replaced when the job changes.
+    /// The strategy for replacing allocations when the job changes.
     Update / UpdateDraft {
         /// Wait between batches of a system job.
         stagger: Nanos = "Stagger" ptr show,
@@ -45,7 +45,7 @@ document! {
         max_parallel: i64 = "MaxParallel" ptr show,
         /// `checks`, `task_states` or `manual`.
         health_check: String = "HealthCheck" ptr show,
-        /// How long an allocation must be healthy.
+        /// The time for which an allocation must stay healthy.
         min_healthy_time: Nanos = "MinHealthyTime" ptr show,
         /// Until when it must be healthy.
         healthy_deadline: Nanos = "HealthyDeadline" ptr show,
@@ -61,13 +61,13 @@ document! {
 }
 
 document! {
-    /// How allocations leave a draining node.
+    /// The strategy for moving allocations off a draining node.
     Migrate / MigrateDraft {
         /// Allocations at a time.
         max_parallel: i64 = "MaxParallel" ptr show,
         /// `checks` or `task_states`.
         health_check: String = "HealthCheck" ptr show,
-        /// How long a replacement must be healthy.
+        /// The time for which a replacement must stay healthy.
         min_healthy_time: Nanos = "MinHealthyTime" ptr show,
         /// Until when it must be healthy.
         healthy_deadline: Nanos = "HealthyDeadline" ptr show,
@@ -75,7 +75,7 @@ document! {
 }
 
 document! {
-    /// What happens to allocations while their client is disconnected.
+    /// The policy for allocations while their client is disconnected.
     Disconnect / DisconnectDraft {
         /// Lost after this time; 0 means at once.
         lost_after: Option<Nanos> = "LostAfter" ptr show,
@@ -83,7 +83,7 @@ document! {
         stop_on_client_after: Option<Nanos> = "StopOnClientAfter" ptr show,
         /// Whether replacements are placed meanwhile.
         replace: Option<bool> = "Replace" ptr show,
-        /// Which survives a reconnect: `best_score`, `keep_original`, `keep_replacement`, `longest_running`.
+        /// The rule that picks the survivor of a reconnect: `best_score`, `keep_original`, `keep_replacement`, `longest_running`.
         reconcile: String = "Reconcile" ptr show,
     }
 }

@@ -4,7 +4,7 @@ use crate::document;
 use crate::{Affinity, Constraint, NetworkAsk};
 
 document! {
-    /// What a task asks of its node.
+    /// The resources that a task requests from its node.
     Resources / ResourcesDraft {
         /// CPU shares in MHz.
         cpu: i64 = "CPU" ptr show,
@@ -34,7 +34,7 @@ document! {
     DeviceAsk / DeviceAskDraft {
         /// `type`, `vendor/type` or `vendor/type/model`.
         name: String = "Name" val show,
-        /// How many.
+        /// The number of devices.
         count: u64 = "Count" ptr show,
         /// Rules that a device must meet.
         constraints: Vec<Constraint> = "Constraints" ptr show,

@@ -16,7 +16,7 @@ document! {
         task_name: String = "TaskName" val show,
         /// Label or number of its port.
         port_label: String = "PortLabel" val show,
-        /// Where its address comes from.
+        /// The source of its address.
         address_mode: String = "AddressMode" val show,
         /// Fixed address.
         address: String = "Address" val show,
@@ -38,7 +38,7 @@ document! {
         canary_meta: GoMap = "CanaryMeta" val show,
         /// Further addresses by name.
         tagged_addresses: GoMap = "TaggedAddresses" val show,
-        /// Which checks count for deployments.
+        /// The rule that decides which checks count for deployments.
         on_update: String = "OnUpdate" val show,
         /// `consul` or `nomad`.
         provider: String = "Provider" val show,
@@ -82,13 +82,13 @@ document! {
         port_label: String = "PortLabel" val show,
         /// Routes the check through the mesh proxy.
         expose: bool = "Expose" val show,
-        /// Where its address comes from.
+        /// The source of its address.
         address_mode: String = "AddressMode" val show,
         /// Address advertised to Consul.
         advertise: String = "Advertise" val none,
         /// Time between checks.
         interval: Nanos = "Interval" val show,
-        /// How long one may take.
+        /// The timeout of one run.
         timeout: Nanos = "Timeout" val show,
         /// State before the first result.
         initial_status: String = "InitialStatus" val show,

@@ -15,7 +15,7 @@ pub struct Unsupported {
     pub group: String,
     /// The task; none when the whole group asks for it.
     pub task: Option<String>,
-    /// What it asks for, as a sentence without its place.
+    /// The requested feature, as a sentence without its location.
     pub what: String,
 }
 
@@ -50,7 +50,7 @@ impl Job {
 }
 
 impl TaskGroup {
-    /// What the group itself asks for and does not get; its tasks are not looked at.
+    /// Returns the unsupported features that the group itself requests, ignoring its tasks.
     #[must_use]
     pub fn unsupported(&self) -> Vec<String> {
         let rows = [
@@ -66,7 +66,7 @@ impl TaskGroup {
 }
 
 impl Task {
-    /// What the task asks for and does not get.
+    /// Returns the unsupported features that the task requests.
     #[must_use]
     pub fn unsupported(&self) -> Vec<String> {
         let blocks = [

@@ -26,9 +26,9 @@ document! {
         env: GoMap = "Env" ptr show,
         /// Services that the task offers.
         services: Vec<Service> = "Services" ptr show,
-        /// What it asks of its node.
+        /// The resources that it requests from its node.
         resources: Option<Resources> = "Resources" ptr show,
-        /// How often it is restarted on its node.
+        /// The policy for restarting it on its node.
         restart: Option<Restart> = "RestartPolicy" ptr show,
         /// Free-form metadata.
         meta: GoMap = "Meta" ptr show,
@@ -44,7 +44,7 @@ document! {
         consul: Option<ConsulBlock> = "Consul" ptr show,
         /// Files rendered before it starts.
         templates: Vec<Template> = "Templates" ptr show,
-        /// Where the payload of a dispatch is written.
+        /// The destination of a dispatch's payload.
         dispatch_payload: Option<DispatchPayload> = "DispatchPayload" ptr show,
         /// Volumes that it mounts.
         volume_mounts: Vec<VolumeMount> = "VolumeMounts" ptr show,
@@ -68,15 +68,15 @@ document! {
         secrets: Vec<SecretBlock> = "Secrets" ptr show,
         /// Commands that people may run in it.
         actions: Vec<Action> = "Actions" ptr show,
-        /// When it runs; an Enterprise feature.
+        /// The schedule on which it runs; an Enterprise feature.
         schedule: Option<TaskSchedule> = "Schedule" ptr show,
-        /// When it runs relative to the others.
+        /// The phase in which it runs, relative to the other tasks.
         lifecycle: Option<Lifecycle> = "Lifecycle" ptr show,
     }
 }
 
 document! {
-    /// When a task runs relative to the others of its group.
+    /// The phase in which a task runs, relative to the others of its group.
     Lifecycle / LifecycleDraft {
         /// `prestart`, `poststart` or `poststop`.
         hook: String = "Hook" val show,
@@ -100,7 +100,7 @@ document! {
 }
 
 document! {
-    /// Where the payload of a dispatch is written.
+    /// The destination of a dispatch's payload.
     DispatchPayload / DispatchPayloadDraft {
         /// Path in the task's `local` directory.
         file: String = "File" val show,
@@ -120,7 +120,7 @@ document! {
 }
 
 document! {
-    /// When a task runs.
+    /// The schedule on which a task runs.
     TaskSchedule / TaskScheduleDraft {
         /// The schedule.
         cron: Option<TaskCron> = "Cron" ptr show,
@@ -146,11 +146,11 @@ document! {
         id: String = "ID" val show,
         /// `node`, `controller` or `monolith`.
         plugin_type: String = "Type" val show,
-        /// Where its socket directory is mounted.
+        /// The mount point of its socket directory.
         mount_dir: String = "MountDir" val show,
-        /// Where volumes are staged.
+        /// The directory in which volumes are staged.
         stage_publish_base_dir: String = "StagePublishBaseDir" val show,
-        /// How long it may take to become healthy.
+        /// The time allowed for becoming healthy.
         health_timeout: Nanos = "HealthTimeout" val show,
     }
 }

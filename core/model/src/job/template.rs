@@ -6,7 +6,7 @@ use crate::{Nanos, document};
 document! {
     /// A file or archive fetched before a task starts.
     Artifact / ArtifactDraft {
-        /// Where it comes from.
+        /// The source to fetch it from.
         source: String = "GetterSource" ptr show,
         /// Options of the getter: checksum, archive, ref.
         options: GoMap = "GetterOptions" ptr show,
@@ -16,7 +16,7 @@ document! {
         mode: String = "GetterMode" ptr show,
         /// Skips verification of certificates.
         insecure: bool = "GetterInsecure" ptr show,
-        /// Where it goes, relative to the task's directory.
+        /// Its destination, relative to the task's directory.
         destination: String = "RelativeDest" ptr show,
         /// Gives it to the task's user.
         chown: bool = "Chown" val show,
@@ -28,7 +28,7 @@ document! {
     Template / TemplateDraft {
         /// Path of the template.
         source: String = "SourcePath" ptr show,
-        /// Where it is rendered to.
+        /// The path of the rendered file.
         destination: String = "DestPath" ptr show,
         /// Text of the template.
         data: String = "EmbeddedTmpl" ptr show,
@@ -70,7 +70,7 @@ document! {
         command: String = "Command" ptr show,
         /// Its arguments.
         args: Vec<String> = "Args" ptr show,
-        /// How long it may run.
+        /// The limit on its run time.
         timeout: Nanos = "Timeout" ptr show,
         /// Kills the task when it fails.
         fail_on_error: bool = "FailOnError" val show,

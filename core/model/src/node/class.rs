@@ -29,8 +29,8 @@ pub fn computed_class(node: &Node) -> u64 {
     hash.0.max(1)
 }
 
-/// What a node offers beside its class: a hash over drivers and whether they work, networks, volumes of the host,
-/// storage plugins and device instances. Nodes of one class and one offer pass the same filters, unless those look at something
+/// Returns a hash of a node's offer beyond its class: drivers and whether they work, networks, host volumes, storage
+/// plugins and device instances. Nodes of one class and one offer pass the same filters, unless those look at something
 /// unique.
 #[must_use]
 pub fn offer_class(node: &Node) -> u64 {

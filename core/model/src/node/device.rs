@@ -28,7 +28,7 @@ pub struct DeviceInstance {
     pub id: Name,
     /// Whether it works.
     pub healthy: bool,
-    /// Why not.
+    /// The reason that it is unhealthy.
     pub health_description: Name,
     /// PCI bus id.
     pub pci_bus: Name,

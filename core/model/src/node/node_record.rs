@@ -9,7 +9,7 @@ use crate::word::words;
 use crate::{CsiNodePlugin, Name, Nanos, NodeId, SecretId, Timestamp};
 
 words! {
-    /// What the servers know of a node.
+    /// The status of a node, as the servers see it.
     NodeStatus {
         /// Registered, not ready yet.
         Init = "initializing",
@@ -41,9 +41,9 @@ pub struct Node {
     pub http_addr: Name,
     /// Whether that API speaks TLS.
     pub tls_enabled: bool,
-    /// What fingerprinting found, such as `kernel.name`.
+    /// The fingerprinted attributes, such as `kernel.name`.
     pub attributes: BTreeMap<Name, Name>,
-    /// What operators say, such as `rack`.
+    /// The metadata set by operators, such as `rack`.
     pub meta: BTreeMap<Name, Name>,
     /// Drivers by name.
     pub drivers: BTreeMap<Name, DriverInfo>,
@@ -58,18 +58,18 @@ pub struct Node {
     /// Its controllers of storage plugins by id.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub csi_controllers: BTreeMap<Name, CsiNodePlugin>,
-    /// What it has.
+    /// Its total resources.
     pub resources: NodeResources,
-    /// What of it is kept for the host itself.
+    /// The resources reserved for the host itself.
     pub reserved: Reserved,
-    /// What the servers know of it.
+    /// Its status, as the servers see it.
     pub status: NodeStatus,
     /// Whether it may still come back in time: what runs on it stays as it is. Only for one that is disconnected.
     #[serde(default)]
     pub awaited: bool,
     /// More about the status.
     pub status_description: Name,
-    /// When the status last changed.
+    /// The time at which the status last changed.
     pub status_updated_at: Timestamp,
     /// Whether new allocations may be placed.
     pub eligible: bool,
@@ -78,7 +78,7 @@ pub struct Node {
     /// Its agent had it drained before it left: it takes allocations again once the agent is back.
     #[serde(default)]
     pub left_empty: bool,
-    /// What became of its last drain, the present one included.
+    /// The record of its last drain, which may still be in progress.
     pub last_drain: Option<Box<LastDrain>>,
     /// The last ten events, oldest first.
     pub events: Vec<NodeEvent>,
@@ -94,8 +94,8 @@ impl Node {
     /// Events kept per node.
     pub const MAX_EVENTS: usize = 10;
 
-    /// What attributes begin with that name allocations of another cluster; their ids follow. The value is namespace, job
-    /// and group.
+    /// The prefix of attributes that name allocations of another cluster; the allocation's id follows. The value is
+    /// namespace, job and group.
     pub const FOREIGN_ALLOC: &str = "unique.foreign.alloc.";
 
     /// A node with nothing but a name, which registration fills in.
@@ -173,11 +173,11 @@ pub struct DriverInfo {
     pub detected: bool,
     /// Whether it works now.
     pub healthy: bool,
-    /// Why, or why not.
+    /// The reason for its health status.
     pub description: Name,
-    /// When that last changed.
+    /// The time at which its health last changed.
     pub updated_at: Timestamp,
-    /// What it reports of itself.
+    /// The attributes that the driver reports.
     pub attributes: BTreeMap<Name, Name>,
     /// Whether a command in one of its tasks sees the whole host. Ask [`DriverInfo::is_unconfined`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -204,11 +204,11 @@ pub struct HostVolume {
     pub read_only: bool,
     /// Id of the dynamic volume that it is; empty for one of the agent's configuration.
     pub id: Name,
-    /// Who may use a dynamic volume; filled in by the servers, none while they do not know the volume.
+    /// The terms of use of a dynamic volume; filled in by the servers, none while they do not know the volume.
     pub terms: Option<Box<VolumeTerms>>,
 }
 
-/// Who may use a dynamic volume, and how.
+/// The namespace that may use a dynamic volume, and the allowed modes.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct VolumeTerms {
@@ -219,7 +219,7 @@ pub struct VolumeTerms {
 }
 
 words! {
-    /// What became of a drain.
+    /// The status of a drain.
     DrainStatus {
         /// It goes on.
         Draining = "draining",
@@ -233,17 +233,17 @@ words! {
 /// The last drain of a node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LastDrain {
-    /// When it began.
+    /// The start time.
     pub started_at: Timestamp,
-    /// When it was last changed.
+    /// The time of the last change.
     pub updated_at: Timestamp,
-    /// What became of it.
+    /// Its status.
     pub status: DrainStatus,
-    /// What was said of it last.
+    /// The latest note on it.
     pub note: DrainNote,
 }
 
-/// Who drains a node, and why.
+/// The requester of a drain, and the reason.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DrainNote {
     /// The accessor of the caller's token.
@@ -252,16 +252,16 @@ pub struct DrainNote {
     pub meta: BTreeMap<Name, Name>,
 }
 
-/// How a node drains.
+/// The settings of a node's drain.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DrainStrategy {
     /// Time allowed; negative means at once, 0 without limit.
     pub deadline: Nanos,
     /// Leaves system jobs alone.
     pub ignore_system_jobs: bool,
-    /// When the rest is stopped; never without a deadline.
+    /// The time at which the remaining allocations are stopped; never without a deadline.
     pub force_deadline: Timestamp,
-    /// When it began.
+    /// The start time.
     pub started_at: Timestamp,
     /// The node asked for it because its agent leaves: it is void once the agent is back.
     #[serde(default)]
@@ -271,11 +271,11 @@ pub struct DrainStrategy {
 /// Something that happened to a node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeEvent {
-    /// When.
+    /// The time of the event.
     pub time: Timestamp,
     /// Part of the system that reports it, such as `Cluster` or `Driver`.
     pub subsystem: Name,
-    /// What happened.
+    /// A description of the event.
     pub message: Name,
     /// Details by key.
     pub details: BTreeMap<Name, Name>,

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::NodeDevice;
 use crate::Name;
 
-/// What a node has.
+/// The total resources of a node.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct NodeResources {
@@ -90,7 +90,7 @@ impl Default for PortRange {
     }
 }
 
-/// What of a node is kept for the host itself.
+/// The resources of a node that are reserved for the host itself.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Reserved {

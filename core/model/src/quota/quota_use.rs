@@ -9,10 +9,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Name, Task, TaskGroup};
 
-/// What a task without any bound of memory counts, in MiB: more than every limit.
+/// The memory counted for a task without a memory limit, in MiB: more than any quota allows.
 const UNBOUNDED_MB: u64 = 1 << 40;
 
-/// What allocations take of a quota, one or many together.
+/// The quota usage of one or more allocations.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct QuotaUse {
@@ -29,7 +29,7 @@ pub struct QuotaUse {
 }
 
 impl QuotaUse {
-    /// What one allocation of a group takes.
+    /// Returns the usage of one allocation of a group.
     #[must_use]
     pub fn of(group: &TaskGroup) -> Self {
         let mut used = Self::default();
@@ -83,7 +83,7 @@ impl QuotaUse {
         }
     }
 
-    /// How many devices are taken that could be what `name` means.
+    /// Returns the number of used devices that could match `name`.
     #[must_use]
     pub fn devices_like(&self, name: &str) -> u64 {
         self.devices.iter().filter(|(asked, _)| may_be_same(asked, name)).map(|(_, count)| count).sum()

@@ -12,7 +12,7 @@ const MIB: u64 = 1 << 20;
 const MAX_DESCRIPTION: usize = 256;
 
 document! {
-    /// What namespaces may use together.
+    /// The limits on the combined usage of namespaces.
     QuotaSpec / QuotaSpecDraft {
         /// Its name.
         name: String = "Name" val show,
@@ -30,11 +30,11 @@ document! {
 }
 
 document! {
-    /// What may be used in one region.
+    /// The limits in one region.
     QuotaLimit / QuotaLimitDraft {
         /// The region.
         region: String = "Region" val show,
-        /// What may be used there.
+        /// The resource limits in that region.
         region_limit: QuotaResources = "RegionLimit" val show,
         /// Variables in MiB, as `Storage` says it, too.
         variables_limit: i64 = "VariablesLimit" val show,
@@ -44,7 +44,7 @@ document! {
 }
 
 document! {
-    /// What allocations may ask for together.
+    /// The limits on the combined requests of allocations.
     QuotaResources / QuotaResourcesDraft {
         /// CPU in MHz, of tasks without cores of their own.
         cpu: i64 = "CPU" val show,
@@ -56,7 +56,7 @@ document! {
         memory_max_mb: i64 = "MemoryMaxMB" val show,
         /// Devices by `type`, `vendor/type` or `vendor/type/model`.
         devices: Vec<DeviceAsk> = "Devices" val show,
-        /// What is stored outside of allocations.
+        /// The limits on storage outside of allocations.
         storage: QuotaStorage = "Storage" val show,
         /// Disk in MiB; no quota limits it.
         disk_mb: i64 = "DiskMB" val show,
@@ -72,7 +72,7 @@ document! {
 }
 
 document! {
-    /// What may be stored outside of allocations.
+    /// The limits on storage outside of allocations.
     QuotaStorage / QuotaStorageDraft {
         /// Variables in MiB.
         variables_mb: i64 = "VariablesMB" val show,
@@ -81,7 +81,7 @@ document! {
     }
 }
 
-/// Why a specification is none.
+/// The reason that a quota specification is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum QuotaError {
     /// The name does not fit.
@@ -104,7 +104,7 @@ pub enum QuotaError {
     NotCounted {
         /// The region.
         region: String,
-        /// What it is.
+        /// The resource that quotas do not limit.
         what: &'static str,
     },
     /// A device has rules; quotas count devices by name.
@@ -184,20 +184,20 @@ impl QuotaLimit {
 /// A specification in the region that keeps it.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct Quota {
-    /// What it says of all regions.
+    /// Its specification for all regions.
     pub spec: QuotaSpec,
     /// The region.
     pub region: Name,
 }
 
 impl Quota {
-    /// What holds in this region; nothing is limited without it.
+    /// Returns the limit for this region; without one, nothing is limited.
     #[must_use]
     pub fn limit(&self) -> Option<&QuotaLimit> {
         self.spec.limits.iter().find(|limit| *limit.region == *self.region)
     }
 
-    /// What would be exceeded if `ask` came to what is used, in words; nothing if it may.
+    /// Describes the limits that adding `ask` to `used` would exceed; empty if it fits.
     #[must_use]
     pub fn exceeded(&self, used: &QuotaUse, ask: &QuotaUse) -> Vec<Name> {
         let Some(limit) = self.limit().map(|limit| &limit.region_limit) else { return Vec::new() };

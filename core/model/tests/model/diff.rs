@@ -102,7 +102,7 @@ fn map_leaf(field: &str, number: i64) -> Value {
 struct Change {
     /// Its path without numbers and keys.
     path: String,
-    /// Where it is in the JSON.
+    /// Its location in the JSON.
     pointer: String,
     value: Value,
 }

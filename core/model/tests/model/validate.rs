@@ -11,7 +11,7 @@ use crate::{read, testdata};
 /// Cases whose errors are worded differently here. May only shrink.
 const OTHER_WORDS: [&str; 1] = ["inv-constraint-regexp"];
 
-/// What Nomad refuses for want of a licence, and what is said of it. There is one edition here.
+/// Nomad's message for a feature that it refuses without a licence. There is one edition here.
 const UNLICENSED: &str = "numa scheduling requires Nomad Enterprise";
 
 /// Cases whose warnings are worded differently here. May only shrink.

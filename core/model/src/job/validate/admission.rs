@@ -45,7 +45,7 @@ fn vault(job: &Job, enabled: bool, problems: &mut Problems) {
     }
 }
 
-/// Which tasks ask for something: ` (group "g" task "t", …)`.
+/// Lists the tasks that request something: ` (group "g" task "t", …)`.
 fn places(job: &Job, asks: impl Fn(&Task) -> bool) -> String {
     let of_group = |group: &TaskGroup| {
         let name = &group.name;

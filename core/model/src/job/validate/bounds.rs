@@ -21,7 +21,7 @@ const MAX_RULE_BYTES: usize = 16 << 10;
 /// Most targets of a spread.
 const MAX_TARGETS: usize = 1_000;
 
-/// What a job has too much of.
+/// Reports the size limits that a job exceeds.
 pub(super) fn check(job: &Job, problems: &mut Problems) {
     let mut at_most = |count: usize, limit: usize, what: &str| {
         problems.add_if(count > limit, || format!("job has {count} {what}; at most {limit} are allowed"));

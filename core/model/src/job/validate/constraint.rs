@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::Problems;
 use crate::{Affinity, Constraint, Spread};
 
-/// Where a constraint stands, which decides what it may say.
+/// The level at which a constraint appears, which limits its content.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Level {
     Job,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{Problems, constraint, network, policy, service, task, volume};
 use crate::{JobKind, Nanos, TaskGroup};
 
-/// What is wrong with a group.
+/// Returns the problems with a group.
 pub(super) fn check(group: &TaskGroup, kind: JobKind) -> Problems {
     let mut problems = Problems::default();
     problems.add_if(group.name.contains('\0'), || "Task group name contains null character".to_owned());

@@ -53,7 +53,7 @@ fn check_one(identity: &Identity) -> Problems {
     problems
 }
 
-/// What is doubtful about the identities of a task.
+/// Adds warnings about the identities of a task.
 pub(super) fn doubts(task: &Task, doubts: &mut Problems) {
     for identity in &task.identities {
         let mut inner = Problems::default();

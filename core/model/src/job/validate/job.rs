@@ -8,7 +8,7 @@ use crate::{Job, JobKind};
 /// Longest description for web interfaces, in characters.
 const MAX_DESCRIPTION: usize = 1_000;
 
-/// What operators let jobs ask for.
+/// The limits that operators set on jobs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct JobLimits {
     /// Priority of jobs that name none.
@@ -47,13 +47,13 @@ impl Default for JobLimits {
 }
 
 impl Job {
-    /// What is wrong with it, and what is doubtful, by the usual limits.
+    /// Returns its errors and warnings under the default limits.
     #[must_use]
     pub fn validate(&self) -> Report {
         self.validate_within(&JobLimits::default())
     }
 
-    /// What is wrong with it, and what is doubtful.
+    /// Returns its errors and warnings under `limits`.
     #[must_use]
     pub fn validate_within(&self, limits: &JobLimits) -> Report {
         let mut report = Report::default();

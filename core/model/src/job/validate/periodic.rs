@@ -70,7 +70,7 @@ pub(super) fn doubts(periodic: &Periodic) -> impl Iterator<Item = String> {
     })
 }
 
-/// What is wrong with a cron expression.
+/// Returns the problem with a cron expression, if any.
 fn cron_problem(spec: &str) -> Option<String> {
     let spec = spec.trim().to_ascii_lowercase();
     if spec.starts_with('@') {

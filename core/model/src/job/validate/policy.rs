@@ -115,7 +115,7 @@ fn reschedule_policy(policy: &Reschedule, problems: &mut Problems) {
     });
 }
 
-/// How many moves fit into the interval with the policy's delays.
+/// Returns the number of moves that fit into the interval with the policy's delays.
 fn attempts_in_interval(policy: &Reschedule) -> i64 {
     let (mut previous, mut delay, mut spent, mut attempts) = (0, policy.delay.0.max(1), 0_i64, 0);
     // The delays double, or nearly, until they are constant, so there are fewer than a hundred of them.

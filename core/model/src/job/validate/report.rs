@@ -1,10 +1,10 @@
 //! Problems, nested, and their text.
 
-/// What is wrong with a job, and what is only doubtful.
+/// The errors and warnings from validating a job.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Report {
     pub(super) errors: Problems,
-    /// What is doubtful.
+    /// The problems that do not make the job invalid.
     pub warnings: Vec<String>,
 }
 

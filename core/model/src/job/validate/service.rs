@@ -161,7 +161,7 @@ fn check_check(check: &Check, service: &Service, owner: Option<&Task>, problems:
     }
 }
 
-/// What checks that need no Consul cannot do.
+/// Reports the features that checks without Consul do not support.
 fn check_native(check: &Check, problems: &mut Problems) {
     problems.add_if(check.expose, || "expose may only be set for Consul service checks".to_owned());
     problems.add_if(!check.tls_server_name.is_empty(), || {

@@ -6,7 +6,7 @@ use super::constraint::{self, Level};
 use super::{Problems, files, identity, policy, service, volume};
 use crate::{CsiPlugin, DeviceAsk, JobKind, LogConfig, Nanos, Numa, Resources, Task, TaskGroup};
 
-/// What is wrong with a task.
+/// Returns the problems with a task.
 pub(super) fn check(task: &Task, group: &TaskGroup, kind: JobKind) -> Problems {
     let mut problems = Problems::default();
     problems.add_if(task.name.contains(['/', '\\']), || "Task name cannot include slashes".to_owned());

@@ -85,7 +85,7 @@ fn auto_promote(job: &Job, warnings: &mut Vec<String>) {
     }
 }
 
-/// What is written and has no effect, or another one than it seems.
+/// Warns of settings that have no effect, or a surprising one.
 fn ignored(job: &Job, group: &TaskGroup, warnings: &mut Vec<String>) {
     let name = &group.name;
     let update = group.update.as_ref().filter(|_| job.job_type == "service" && group.count > 0);
@@ -131,7 +131,7 @@ fn ignored(job: &Job, group: &TaskGroup, warnings: &mut Vec<String>) {
     }
 }
 
-/// What a group says and nothing can follow.
+/// Warns of a group's settings that cannot take effect.
 fn no_effect(group: &TaskGroup, warnings: &mut Vec<String>) {
     let name = &group.name;
     for network in group.networks.iter().filter(|network| !network.hostname.is_empty()) {
