@@ -19,7 +19,7 @@ pub(crate) enum Problem {
     TooDeep,
     #[error("a list or map has more items than its type: {0} left")]
     Excess(u32),
-    /// What the type that is read says of its data.
+    /// An error that the type being read raised about its data.
     #[error("{0}")]
     Refused(String),
 }

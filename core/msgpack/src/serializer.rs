@@ -154,7 +154,7 @@ impl Encoder {
 struct Items<'a> {
     encoder: &'a mut Encoder,
     count: usize,
-    /// Where it begins and what it is, if its length was not known then.
+    /// Its start offset and markers, if its length was unknown at the start.
     headless: Option<(usize, &'static Markers)>,
 }
 
