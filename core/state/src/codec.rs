@@ -22,7 +22,7 @@ const PARTS_LEVEL: u8 = 1;
 /// Bytes that are reserved before encoding: most entries and jobs fit.
 const USUAL_BYTES: usize = 2 << 10;
 
-/// Why an entry could not be encoded.
+/// An error from encoding an entry.
 #[derive(Debug, thiserror::Error)]
 pub enum EncodeError {
     /// It is too large for the log.
@@ -36,7 +36,7 @@ pub enum EncodeError {
     Format(#[from] msgpack::EncodeError),
 }
 
-/// Why bytes are no entry.
+/// An error from decoding an entry.
 #[derive(Debug, thiserror::Error)]
 pub enum DecodeError {
     /// There are no bytes.
@@ -45,7 +45,7 @@ pub enum DecodeError {
     /// There are too many bytes.
     #[error("log entry of {bytes} bytes exceeds {MAX_ENTRY_BYTES}")]
     TooLarge {
-        /// How many.
+        /// The size in bytes.
         bytes: usize,
     },
     /// A newer version wrote them.
@@ -57,7 +57,7 @@ pub enum DecodeError {
     /// Bytes follow the entry.
     #[error("{bytes} bytes follow the log entry")]
     Trailing {
-        /// How many.
+        /// The number of trailing bytes.
         bytes: usize,
     },
     /// They are damaged, or hold a command that this version does not know.
@@ -84,7 +84,7 @@ pub fn encode(entry: &Entry) -> Result<Vec<u8>, EncodeError> {
     Ok(bytes)
 }
 
-/// How many bytes a job takes in the log.
+/// Returns the size of a job in the log, in bytes.
 #[must_use]
 pub fn size_of(job: &Job) -> usize {
     // Into a vector, as entries are: another kind of writer would have all of a job's encoding compiled again.
@@ -147,7 +147,7 @@ pub struct UnknownEntry {
     pub index: u64,
     /// The name of its command, as far as it can be read.
     pub command: String,
-    /// What is wrong with it, which lists all that this version knows: too long for people.
+    /// The decoding error, which lists everything that this version knows and is too long to show to users.
     pub reason: DecodeError,
 }
 

@@ -35,16 +35,16 @@ pub struct State {
     pub cluster_id: Name,
     /// Index of the last change of each table.
     pub indexes: Indexes,
-    /// How the cluster schedules.
+    /// The cluster's scheduler configuration.
     pub config: Arc<SchedulerConfig>,
-    /// How the servers look after their own group.
+    /// The settings by which the servers maintain their own group.
     pub autopilot: Arc<AutopilotConfig>,
 
     pub(crate) acl: AclTables,
     pub(crate) namespaces: OrdMap<Name, Arc<Namespace>>,
     pub(crate) node_pools: OrdMap<Name, Arc<NodePool>>,
     pub(crate) quotas: OrdMap<Name, Arc<Quota>>,
-    /// What allocations take of each quota.
+    /// The allocations' usage of each quota.
     pub(crate) quota_uses: OrdMap<Name, QuotaUse>,
     pub(crate) nodes: OrdMap<NodeId, Arc<Node>>,
     pub(crate) jobs: OrdMap<JobKey, Arc<Job>>,

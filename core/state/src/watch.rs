@@ -15,7 +15,7 @@ use crate::{Change, Indexes, News, State, Table};
 /// Keys of one ticket at most; whoever needs more waits for the table.
 pub const MAX_KEYS: usize = 64;
 
-/// What can be waited for.
+/// A part of the state that can be watched.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum WatchKey {
     /// Any change of a table.
@@ -57,13 +57,13 @@ impl From<Table> for WatchKey {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket(u64);
 
-/// Why nobody more can wait.
+/// The reason for refusing a new watch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum RegisterError {
     /// There are too many tickets.
     #[error("{limit} watches are registered already")]
     Full {
-        /// How many there may be.
+        /// The maximum number of watches.
         limit: usize,
     },
     /// The ticket would have too many keys.
@@ -71,7 +71,7 @@ pub enum RegisterError {
     TooManyKeys,
 }
 
-/// Who waits for what.
+/// The registry of waiters and the keys that they watch.
 #[derive(Debug, Clone)]
 pub struct Watches {
     limit: usize,
@@ -90,7 +90,7 @@ impl Watches {
         Self { limit, next: 0, tickets, waiting, told: Indexes::default() }
     }
 
-    /// How many wait.
+    /// Returns the number of waiters.
     #[must_use]
     pub fn len(&self) -> usize {
         self.tickets.len()

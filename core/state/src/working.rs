@@ -11,7 +11,7 @@ use crate::{Applied, Entry, Snapshot, State};
 /// Entries kept for a listener that is late.
 const MAX_PENDING: usize = 65_536;
 
-/// What was applied since the last look.
+/// The entries applied since the last check.
 #[derive(Debug, Default)]
 pub struct News {
     /// Entries in order.

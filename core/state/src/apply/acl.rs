@@ -52,7 +52,7 @@ pub enum AclCommand {
     DeleteBindingRules(Vec<Name>),
 }
 
-/// What changed about who may do what.
+/// A change to an ACL object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum AclChange {
     /// A policy, by name.

@@ -2,7 +2,7 @@
 
 use super::Command;
 
-/// What an entry was about.
+/// The subject of an entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Cause {
     /// Plans of the scheduler.
@@ -15,7 +15,7 @@ pub enum Cause {
     Registration,
     /// The end of a job.
     Deregistration,
-    /// What became of evaluations.
+    /// The outcomes of evaluations.
     Evaluations,
     /// The status of a deployment.
     DeploymentStatus,

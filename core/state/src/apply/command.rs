@@ -44,7 +44,7 @@ pub enum Table {
     AclTokens,
     /// Ways to log in.
     AclAuthMethods,
-    /// What somebody who logs in is given.
+    /// The rules that grant rights to users who log in.
     AclBindingRules,
     /// Variables.
     Variables,
@@ -61,7 +61,7 @@ pub enum Table {
 }
 
 impl Table {
-    /// How many there are.
+    /// The number of tables.
     pub const COUNT: usize = 21;
 
     /// All of them.
@@ -95,7 +95,7 @@ impl Table {
 pub struct Entry {
     /// The leader's clock. `apply` never lets time go back.
     pub now: Timestamp,
-    /// What to do.
+    /// The change to apply.
     pub command: Command,
 }
 
@@ -124,7 +124,7 @@ pub enum Command {
         key: JobKey,
         /// The group.
         group: Name,
-        /// What is recorded; time, previous count and index are filled in.
+        /// The event to record; time, previous count and index are filled in.
         event: Box<ScalingEvent>,
         /// The job with the new count; none for a remark.
         registration: Option<Box<JobRegistration>>,
@@ -187,7 +187,7 @@ pub enum Command {
         /// Whether a disconnected one may still come back in time.
         #[serde(default)]
         awaited: bool,
-        /// What to record.
+        /// The event to record.
         event: Option<NodeEvent>,
         /// Evaluations of its jobs.
         evals: Vec<Eval>,
@@ -198,7 +198,7 @@ pub enum Command {
         id: NodeId,
         /// Whether it does.
         eligible: bool,
-        /// What to record.
+        /// The event to record.
         event: Option<NodeEvent>,
         /// Evaluations of jobs that it may help.
         evals: Vec<Eval>,
@@ -207,13 +207,13 @@ pub enum Command {
     SetNodeDrain {
         /// The node.
         id: NodeId,
-        /// How it drains; none ends it.
+        /// The drain strategy; none ends the drain.
         drain: Option<DrainStrategy>,
         /// Takes new allocations again after the end.
         mark_eligible: bool,
-        /// Who changes it, and why; none when it has come to its end.
+        /// The requester and the reason; none when the drain has finished.
         note: Option<DrainNote>,
-        /// What to record.
+        /// The event to record.
         event: Option<NodeEvent>,
         /// Evaluations of its jobs.
         evals: Vec<Eval>,
@@ -320,7 +320,7 @@ pub enum Command {
     Keyring(Box<KeyringCommand>),
     /// Brings a piece of a state that was saved.
     RestorePiece {
-        /// Which restore it belongs to.
+        /// The id of the restore that it belongs to.
         id: u128,
         /// Its place, from 0.
         number: u32,
@@ -329,9 +329,9 @@ pub enum Command {
     },
     /// Replaces the state by the pieces that were brought.
     RestoreCommit {
-        /// Which restore it is.
+        /// The id of the restore.
         id: u128,
-        /// How many pieces there must be.
+        /// The required number of pieces.
         pieces: u32,
     },
     /// Changes volumes.
@@ -355,12 +355,12 @@ pub struct JobRegistration {
     pub enforce_index: Option<u64>,
     /// Its evaluation; none for parents.
     pub eval: Option<Eval>,
-    /// What made the registration.
+    /// The origin of the registration.
     #[serde(default)]
     pub by: RegisteredBy,
 }
 
-/// What made a registration.
+/// The origin of a registration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum RegisteredBy {
     /// Somebody's request.
@@ -398,13 +398,13 @@ impl PlanGroup {
 /// A plan that was verified, and the evaluations to store with it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PlanCommit {
-    /// What is left of the plan.
+    /// The remaining part of the plan.
     pub plan: Plan,
     /// The plan's own evaluation as it is now, and those that it creates.
     pub evals: Vec<Eval>,
 }
 
-/// What nobody needs any more.
+/// A batch of objects that are no longer needed.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct GcBatch {

@@ -40,7 +40,7 @@ pub enum CsiCommand {
     Reseal {
         /// The volume.
         volume: CsiKey,
-        /// What was unsealed; secrets that have changed since are kept.
+        /// The secrets that were unsealed; secrets that have changed since are kept.
         before: Box<Sealed>,
         /// The replacement.
         after: Box<Sealed>,

@@ -168,7 +168,7 @@ impl Txn<'_> {
         Ok(())
     }
 
-    /// What follows from decisions about health, in the same entry.
+    /// Applies the consequences of health decisions in the same entry.
     pub(super) fn follow_health(
         &mut self,
         update: Option<&DeploymentUpdate>,

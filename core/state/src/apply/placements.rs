@@ -102,7 +102,7 @@ fn group_is_sticky(job: &Job, group: &str) -> bool {
     job.group(group).is_some_and(|group| group.volumes.values().any(|volume| volume.sticky))
 }
 
-/// What the allocations of one run have in common.
+/// The fields that the allocations of one run have in common.
 struct Shared {
     job: Arc<Job>,
     group: Name,

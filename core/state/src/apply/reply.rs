@@ -15,7 +15,7 @@ use crate::tables::CsiKey;
 pub struct Applied {
     /// The index it was applied at.
     pub index: u64,
-    /// What it was about.
+    /// The subject of the entry.
     pub cause: Cause,
     /// The answer to the proposer.
     pub reply: Result<Reply, ApplyError>,
@@ -51,7 +51,7 @@ pub enum Reply {
     Variable(Arc<Variable>),
 }
 
-/// Why a command changed nothing. Never retried: the same command fails again.
+/// The reason that a command changed nothing. Never retried: the same command fails again.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ApplyError {
     /// The job is another than the caller believes.
@@ -59,7 +59,7 @@ pub enum ApplyError {
     JobModifyIndex {
         /// Index that the caller expects.
         wanted: u64,
-        /// What is there instead.
+        /// A description of the mismatch.
         problem: String,
     },
     /// A job does not exist.
@@ -198,7 +198,7 @@ pub enum ApplyError {
     QuotaExceeded {
         /// The quota.
         quota: Name,
-        /// What is limited.
+        /// The limited resource.
         what: &'static str,
         /// Bytes that would be taken.
         needed: u64,
@@ -247,9 +247,9 @@ pub enum ApplyError {
     /// Pieces of a restore are missing.
     #[error("{found} pieces of the restore are there instead of {wanted}")]
     RestoreIncomplete {
-        /// How many are there.
+        /// The number of pieces present.
         found: u32,
-        /// How many are needed.
+        /// The required number of pieces.
         wanted: u32,
     },
     /// A restore has too many bytes.
@@ -315,7 +315,7 @@ pub enum Change {
     LockRenewed(VariableKey),
     /// The scheduler configuration.
     Config,
-    /// Who may do what.
+    /// An ACL object.
     Acl(AclChange),
     /// A dynamic volume, also a forgotten one.
     Volume(Name),

@@ -24,7 +24,7 @@ use crate::txn::Txn;
 pub const MAX_RESTORE_BYTES: u64 = 1 << 30;
 /// The size of the pieces that a state is cut into, in bytes; an entry of the log has to hold one.
 pub const PIECE_BYTES: usize = 512 << 10;
-/// How long the pieces of a restore are kept after its first one.
+/// The time for which the pieces of a restore are kept after the first one.
 const PATIENCE: Nanos = Nanos::from_mins(10);
 
 /// A restore whose pieces are being collected.

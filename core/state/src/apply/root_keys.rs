@@ -16,7 +16,7 @@ pub enum KeyringCommand {
         id: RootKeyId,
         /// The public part of its signing key.
         public: PublicKey,
-        /// When it becomes active; none for at once.
+        /// The activation time; none to activate it at once.
         publish_time: Option<Timestamp>,
         /// Has everything that older keys sealed be sealed anew.
         full: bool,

@@ -22,7 +22,7 @@ use crate::txn::Txn;
 pub enum VariableCommand {
     /// Creates a variable or replaces its items.
     Write {
-        /// Where.
+        /// The variable's namespace and path.
         key: VariableKey,
         /// The items.
         items: Sealed,
@@ -33,14 +33,14 @@ pub enum VariableCommand {
     },
     /// Forgets a variable, if there is one.
     Delete {
-        /// Where.
+        /// The variable's namespace and path.
         key: VariableKey,
         /// Only if it was last changed at this index.
         cas: Option<u64>,
     },
     /// Takes the lock of a variable, which is created if it is new.
     Acquire {
-        /// Where.
+        /// The variable's namespace and path.
         key: VariableKey,
         /// The items.
         items: Sealed,
@@ -51,21 +51,21 @@ pub enum VariableCommand {
     },
     /// Says that the holder of a lock is alive.
     Renew {
-        /// Where.
+        /// The variable's namespace and path.
         key: VariableKey,
         /// The lock.
         lock: LockId,
     },
     /// Gives a lock back.
     Release {
-        /// Where.
+        /// The variable's namespace and path.
         key: VariableKey,
         /// The lock.
         lock: LockId,
     },
     /// Takes a lock from a holder who gave no sign of life in time.
     Expire {
-        /// Where.
+        /// The variable's namespace and path.
         key: VariableKey,
         /// The lock.
         lock: LockId,

@@ -64,19 +64,19 @@ impl RoomColumns {
 #[derive(Debug, Clone)]
 #[repr(C, align(64))]
 pub struct NodeChunk {
-    /// What the nodes have, without what is kept for the host.
+    /// The nodes' resources, less those reserved for the host.
     pub capacity: RoomColumns,
-    /// What their allocations use.
+    /// The resources that their allocations use.
     pub used: RoomColumns,
     /// Computed classes; 0 in rows without a node.
     pub class: [u64; CHUNK],
-    /// What the nodes offer beside their class ([`model::offer_class`]).
+    /// The hash of each node's offer beyond its class ([`model::offer_class`]).
     pub offer: [u64; CHUNK],
     /// Allocations that the nodes take at most; 0 means any number.
     pub max_allocs: [u32; CHUNK],
     /// Ids; [`NodeId::NONE`] in rows without a node.
     pub id: [NodeId; CHUNK],
-    /// How often the slot was given to another node.
+    /// The number of times that the slot was given to another node.
     pub generation: [u32; CHUNK],
     /// Allocations that hold room.
     pub allocs: [u32; CHUNK],

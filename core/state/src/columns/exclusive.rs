@@ -14,7 +14,7 @@ pub struct ExclusiveResources {
     pub devices: Vec<HeldDevice>,
     /// Host volumes that an allocation has for itself, with how many allocations say so.
     pub volumes: Vec<(Name, u32)>,
-    /// How many ports, cores and devices are held by more than one allocation.
+    /// The number of ports, cores and devices held by more than one allocation.
     contested: u32,
 }
 
@@ -25,7 +25,7 @@ pub struct HeldPort {
     pub port: u16,
     /// Address it is taken on.
     pub host_ip: Name,
-    /// How many allocations hold it.
+    /// The number of allocations that hold it.
     pub count: u32,
 }
 
@@ -40,7 +40,7 @@ pub struct HeldDevice {
     pub name: Name,
     /// Instance.
     pub id: Name,
-    /// How many allocations hold it: one, unless the node was over-committed by hand.
+    /// The number of allocations that hold it: one, unless the node was over-committed by hand.
     pub count: u32,
 }
 

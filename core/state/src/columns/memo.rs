@@ -7,7 +7,7 @@ use std::any::Any;
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
-/// What a reader derived from the nodes.
+/// A cache for data that a reader derived from the nodes.
 #[derive(Clone, Default)]
 pub struct Memo(Arc<OnceLock<Box<dyn Any + Send + Sync>>>);
 

@@ -26,19 +26,19 @@ pub struct NodeRow {
     pub id: NodeId,
     /// Its computed class.
     pub class: u64,
-    /// What it offers beside its class ([`model::offer_class`]).
+    /// The hash of its offer beyond its class ([`model::offer_class`]).
     pub offer: u64,
     /// Allocations that it takes at most; 0 means any number.
     pub max_allocs: u32,
     /// Whether new allocations may be placed.
     pub ready: bool,
-    /// What it has for allocations.
+    /// Its capacity for allocations.
     pub capacity: Room,
-    /// What they use.
+    /// The resources that its allocations use.
     pub used: Room,
     /// Allocations that hold room.
     pub allocs: u32,
-    /// How often the slot was given to another node.
+    /// The number of times that the slot was given to another node.
     pub generation: u32,
 }
 
@@ -54,7 +54,7 @@ impl NodeColumns {
         &self.chunks
     }
 
-    /// How many nodes there are.
+    /// Returns the number of nodes.
     #[must_use]
     pub fn len(&self) -> usize {
         self.slots.len()
@@ -123,7 +123,7 @@ impl NodeColumns {
         self.contested.iter().copied()
     }
 
-    /// What readers derived from the nodes.
+    /// Returns the cache of data that readers derived from the nodes.
     #[must_use]
     pub const fn memo(&self) -> &Memo {
         &self.memo

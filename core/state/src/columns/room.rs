@@ -20,7 +20,7 @@ fn clamp(quantity: u64) -> i32 {
 }
 
 impl Room {
-    /// What a node has for allocations: its resources without what is kept for the host. Bandwidth is that of
+    /// Returns a node's capacity for allocations: its resources less those reserved for the host. Bandwidth is that of
     /// its fastest network.
     #[must_use]
     pub fn of_node(node: &Node) -> Self {
@@ -33,7 +33,7 @@ impl Room {
         }
     }
 
-    /// What an allocation uses; nothing if its group is not in its version of the job.
+    /// Returns the resources that an allocation uses; zero if its group is not in its version of the job.
     #[must_use]
     pub fn of_alloc(alloc: &Alloc) -> Self {
         let Some(group) = alloc.task_group() else { return Self::default() };
@@ -66,7 +66,7 @@ impl Room {
             && self.mbits <= other.mbits
     }
 
-    /// What is left after `used`; negative where more is used than there is.
+    /// Returns the room left after `used`; negative where usage exceeds capacity.
     #[must_use]
     pub const fn minus(&self, used: &Self) -> Self {
         Self {

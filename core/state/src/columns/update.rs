@@ -8,7 +8,7 @@ use super::{NodeColumns, Room};
 use crate::State;
 
 impl State {
-    /// What the scheduler scans: capacity and usage of every node.
+    /// Returns the columns that the scheduler scans: capacity and usage of every node.
     #[must_use]
     pub const fn columns(&self) -> &NodeColumns {
         &self.columns

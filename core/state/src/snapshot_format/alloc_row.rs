@@ -50,7 +50,7 @@ pub(super) struct JobRow {
     pub(super) groups_of_parent: bool,
 }
 
-/// Where a version of a job belongs.
+/// The place of a job version in the state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum JobPlace {
     /// It is the current version.
@@ -93,7 +93,7 @@ pub(super) struct PieceRow {
     pub(super) piece: Piece,
 }
 
-/// How many rows there were, so that a snapshot that was cut at a frame is noticed.
+/// The row counts, which reveal a snapshot that was cut off between frames.
 #[derive(Serialize, Deserialize)]
 pub(super) struct EndRow {
     pub(super) nodes: u64,

@@ -7,12 +7,12 @@ use std::io::{self, Read};
 use super::ReadError;
 use super::frame::{Head, Kind, read_start};
 
-/// How much of one kind a written state holds.
+/// The amount of one kind of data in a written state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Census {
-    /// What it is, such as `Node`.
+    /// The name of the kind, such as `Node`.
     pub kind: &'static str,
-    /// How many rows.
+    /// The number of rows.
     pub rows: u64,
     /// Their size, in bytes.
     pub bytes: u64,

@@ -19,7 +19,7 @@ const RESERVED_ROWS: usize = 512;
 /// First bytes of every snapshot.
 pub(super) const MAGIC: [u8; 8] = *b"NCTLSTAT";
 
-/// What the rows of a frame are.
+/// The kind of the rows in a frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Kind {
     Root = 1,
@@ -68,7 +68,7 @@ impl Kind {
         Self::End,
     ];
 
-    /// What people call it.
+    /// Returns its display name.
     pub(super) const fn name(self) -> &'static str {
         match self {
             Self::Root => "Cluster",
@@ -149,7 +149,7 @@ impl FrameWriter {
     }
 }
 
-/// What stands before the rows of a frame.
+/// The header that precedes the rows of a frame.
 pub(super) struct Head {
     pub(super) kind: Kind,
     pub(super) rows: u32,

@@ -20,7 +20,7 @@ use crate::store::Indexes;
 use crate::tables::{AllocLoader, parent_of};
 use crate::{FEATURE_LEVEL, State};
 
-/// Why bytes are no state.
+/// An error from reading a state.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
     /// The source failed or ended early.
@@ -56,7 +56,7 @@ pub enum ReadError {
     /// Bytes follow the rows of a frame.
     #[error("{bytes} bytes follow the rows of a snapshot frame")]
     Trailing {
-        /// How many.
+        /// The number of trailing bytes.
         bytes: usize,
     },
     /// A row is damaged.
@@ -67,7 +67,7 @@ pub enum ReadError {
     Dangling {
         /// The allocation.
         alloc: model::AllocId,
-        /// What it refers to.
+        /// The object that it refers to.
         what: &'static str,
     },
     /// A job has the groups of a parent that is not there.

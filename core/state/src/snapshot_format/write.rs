@@ -16,7 +16,7 @@ use super::frame::{FrameWriter, Kind, MAGIC};
 use crate::State;
 use crate::tables::parent_of;
 
-/// Why a state could not be written.
+/// An error from writing a state.
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError {
     /// The sink failed.
@@ -33,7 +33,7 @@ pub enum WriteError {
     },
 }
 
-/// What identifies a version of a job, forgotten ones included.
+/// The key of a job version, unique among forgotten versions too.
 type VersionKey = (String, String, u64, u64);
 
 fn version_key(job: &Job) -> VersionKey {

@@ -24,7 +24,7 @@ impl State {
         self.allocs.range(first..).map(|(_, alloc)| alloc)
     }
 
-    /// How many allocations there are.
+    /// Returns the number of allocations.
     #[must_use]
     pub fn alloc_count(&self) -> usize {
         self.allocs.len()

@@ -15,22 +15,22 @@ use crate::{State, Table};
 /// Namespace and id of a volume.
 pub type CsiKey = (Name, Name);
 
-/// How an allocation uses a volume.
+/// An allocation's use of a volume.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CsiUse {
     /// Its node.
     pub node: NodeId,
     /// Id of its job, which is of the volume's namespace.
     pub job: Name,
-    /// How it shares the volume.
+    /// The mode in which it shares the volume.
     pub access_mode: Name,
-    /// What the volume is in its tasks.
+    /// The form of the volume in its tasks: file system or block device.
     pub attachment_mode: Name,
     /// Whether it may write.
     pub writes: bool,
 }
 
-/// What the servers keep about a volume beside its public document.
+/// The data that the servers keep about a volume besides its public document.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CsiDetails {

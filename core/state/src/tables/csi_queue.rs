@@ -18,7 +18,7 @@ pub struct CsiQueue<'a> {
 }
 
 impl CsiUse {
-    /// What its access mode allows; an unknown mode allows the least.
+    /// Returns the sharing that its access mode allows; an unknown mode allows the least.
     #[must_use]
     pub fn sharing(&self) -> Sharing {
         Sharing::of(&self.access_mode).unwrap_or(Sharing { one_node: true, writers: Writers::One })

@@ -18,7 +18,7 @@ impl State {
         self.jobs.values()
     }
 
-    /// How many jobs there are.
+    /// Returns the number of jobs.
     #[must_use]
     pub fn job_count(&self) -> usize {
         self.jobs.len()

@@ -12,7 +12,7 @@ use crate::{State, Table};
 /// Scaling events that are kept of a group; the oldest go first.
 pub const KEPT_SCALING_EVENTS: usize = 20;
 
-/// What the servers remember of a job beside its specification.
+/// The data that the servers keep about a job besides its specification.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct JobRecord {
@@ -27,17 +27,17 @@ pub struct JobRecord {
 /// A change of a group's count, or a remark of an autoscaler about it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ScalingEvent {
-    /// When it was recorded.
+    /// The time at which it was recorded.
     pub time: Timestamp,
     /// The new count; none for a remark.
     pub count: Option<i64>,
     /// The count before.
     pub previous_count: i64,
-    /// What the caller says about it.
+    /// The caller's message.
     pub message: String,
     /// Whether the caller reports a failure.
     pub error: bool,
-    /// What the caller adds.
+    /// The caller's metadata.
     pub meta: Option<Any>,
     /// The evaluation that followed.
     pub eval: Option<EvalId>,
@@ -46,7 +46,7 @@ pub struct ScalingEvent {
 }
 
 impl State {
-    /// What is remembered of a job; none if nothing is.
+    /// Returns the record of a job, if it has one.
     #[must_use]
     pub fn job_record(&self, key: &JobKey) -> Option<&Arc<JobRecord>> {
         self.job_records.get(key)

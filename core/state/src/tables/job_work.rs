@@ -18,7 +18,7 @@ use crate::State;
 pub struct JobWork<'a> {
     /// The job.
     pub job: &'a Job,
-    /// How many of its allocations are in which state.
+    /// The counts of its allocations by state.
     pub summary: Option<&'a JobSummary>,
     links: Option<&'a JobLinks>,
     state: &'a State,
@@ -47,7 +47,7 @@ impl<'a> JobWork<'a> {
 }
 
 impl State {
-    /// What belongs to one job.
+    /// Returns the objects that belong to one job.
     #[must_use]
     pub fn work_of<'a>(&'a self, job: &'a Job) -> JobWork<'a> {
         let key = job.key();

@@ -8,7 +8,7 @@ use model::{AllocId, DeploymentId, EvalId, Job, JobKey, Name};
 
 use crate::State;
 
-/// What belongs to a job, whether or not the job itself still exists.
+/// The objects that belong to a job, whether or not the job itself still exists.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct JobLinks {
     pub(crate) allocs: OrdSet<AllocId>,

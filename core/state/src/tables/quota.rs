@@ -30,7 +30,7 @@ impl State {
         self.quota(&self.namespace(namespace)?.quota)
     }
 
-    /// What allocations take of a quota together.
+    /// Returns the total usage of a quota by allocations.
     #[must_use]
     pub fn quota_use(&self, name: &str) -> QuotaUse {
         self.quota_uses.get(name).cloned().unwrap_or_default()
@@ -101,7 +101,7 @@ impl State {
         }
     }
 
-    /// What allocations take of a quota, counted one by one.
+    /// Computes the usage of a quota by counting allocations one by one.
     pub(crate) fn counted_quota_use(&self, name: &str) -> QuotaUse {
         let mut used = QuotaUse::default();
         let held: Vec<&str> = self.namespaces_of_quota(name).collect();
@@ -114,7 +114,7 @@ impl State {
     }
 }
 
-/// What an allocation takes; nothing if its group is not in its version of the job.
+/// Returns an allocation's quota usage; zero if its group is not in its version of the job.
 fn taken(alloc: &Alloc) -> QuotaUse {
     alloc.task_group().map(QuotaUse::of).unwrap_or_default()
 }

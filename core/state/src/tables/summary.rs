@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{State, Table};
 
-/// How many allocations of a job are in which state.
+/// The counts of a job's allocations by state.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct JobSummary {

@@ -24,7 +24,7 @@ fn pick<T>(items: &[T], choice: u16) -> Option<&T> {
     if items.is_empty() { None } else { items.get(usize::from(choice) % items.len()) }
 }
 
-/// What the next commands may refer to.
+/// The objects that the next commands may refer to.
 struct Known {
     jobs: Vec<Arc<Job>>,
     allocs: Vec<Arc<Alloc>>,
