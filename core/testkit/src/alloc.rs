@@ -47,7 +47,7 @@ pub fn alloc(job: &Arc<Job>, number: u32, node: &Node) -> Alloc {
     }
 }
 
-/// What a client reports of an allocation, without its tasks.
+/// Builds a client's report of an allocation, without its tasks.
 #[must_use]
 pub fn update(id: AllocId, status: ClientStatus) -> AllocUpdate {
     AllocUpdate {

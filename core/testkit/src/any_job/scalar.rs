@@ -47,7 +47,7 @@ const KEYS: [&str; 8] = ["a", "b2", "some-name", "A_B", "for", "in", "null", "dy
 /// Keys that are no names.
 const ODD_KEYS: [&str; 6] = ["a.b", "1st", "", "with space", "${node.class}", "q\"q"];
 
-/// What keys a map may have.
+/// The keys that a map may have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Keys {
     /// Names only, as blocks need them.

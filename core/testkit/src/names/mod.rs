@@ -19,7 +19,7 @@ use serde::de::DeserializeOwned;
 pub(crate) use recorder::Form;
 use recorder::Recorder;
 
-/// How often a type is read at most until all of its variants were seen.
+/// The maximum number of reads of a type to see all of its variants.
 const MAX_READS: usize = 50_000;
 
 type Read = fn(&mut Recorder) -> Result<(), String>;

@@ -13,7 +13,7 @@ use super::recorder::{Form, Recorder, UNSEEN};
 /// Bytes of an id, of which most types with bytes are made.
 const BYTES: [u8; 16] = [0; 16];
 
-/// Why a type cannot be read.
+/// An error from reading a type.
 #[derive(Debug)]
 pub(super) struct Refused {
     text: String,

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Stands for a kind of value that was not seen yet, since a list was empty.
 pub(super) const UNSEEN: &str = "…";
 
-/// How a type is written.
+/// The serialized form of a type.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Form {
     /// With the names of fields and variants.
@@ -16,7 +16,7 @@ pub(crate) enum Form {
     ByNumber,
 }
 
-/// How far a variant was read.
+/// The progress of reading a variant.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Progress {
     Untried,
@@ -32,7 +32,7 @@ pub(super) struct Recorder {
     variants: BTreeMap<(&'static str, &'static [&'static str]), Vec<Progress>>,
     /// Types that check what they read: once they have shown everything, they are given empty lists.
     checking: BTreeSet<&'static str>,
-    /// What the writer knows; none for one of this version.
+    /// The names that the writer knows; none for a writer of this version.
     written: Option<BTreeSet<String>>,
     /// Types that are being read.
     pub(super) within: Vec<&'static str>,
