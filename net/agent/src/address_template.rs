@@ -13,7 +13,7 @@ use regex::Regex;
 
 use crate::config::ConfigError;
 
-/// What a chain can begin with.
+/// The functions that can begin a chain.
 const SOURCES: &str = "GetPrivateIP, GetPublicIP, GetInterfaceIP, GetAllInterfaces, GetDefaultInterfaces, \
                        GetPrivateInterfaces and GetPublicInterfaces";
 
@@ -199,7 +199,7 @@ impl Chain {
 
 type Condition = Box<dyn Fn(&HostAddress) -> bool>;
 
-/// What `include` and `exclude` pick.
+/// Builds the condition by which `include` and `exclude` select addresses.
 fn condition(what: &str, value: &str) -> Result<Condition, String> {
     let unknown = || format!("{what:?} cannot be {value:?}");
     Ok(match (what.to_lowercase().as_str(), value.to_lowercase().as_str()) {

@@ -35,10 +35,10 @@ use crate::tokens::Tokens;
 use crate::trust::Trust;
 use crate::{addresses, expiry, federation, host_names, listeners, replicate, trust};
 
-/// How long closing connections may take.
+/// The time limit for closing connections.
 const GOODBYE: Duration = Duration::from_millis(300);
 
-/// What an agent is assembled from.
+/// The parts from which an agent is assembled.
 pub(crate) struct Parts {
     /// Its configuration; names and addresses are final.
     pub(crate) config: AgentConfig,
@@ -50,19 +50,19 @@ pub(crate) struct Parts {
     pub(crate) servers: Vec<String>,
     /// Its certificate.
     pub(crate) credentials: Credentials,
-    /// How it gets the one of its region, if the configuration names none.
+    /// The starting point for getting a certificate of its region, if the configuration names none.
     pub(crate) trust: Option<trust::Start>,
-    /// Where its API listens, one at least; others are told the first.
+    /// The listeners of its API, at least one; the first is advertised.
     pub(crate) http: Vec<TcpListener>,
     /// TLS of the API.
     pub(crate) http_tls: Option<Arc<rustls::ServerConfig>>,
     /// Path of the unix socket of its API.
     pub(crate) socket: PathBuf,
-    /// Where other agents reach it (UDP).
+    /// The UDP address at which other agents reach it.
     pub(crate) rpc: SocketAddr,
-    /// Where a server accepts them too, since Nomad's servers are joined there.
+    /// A second address at which a server accepts agents, since Nomad's servers are joined at this port.
     pub(crate) serf: Option<SocketAddr>,
-    /// How it reads its configuration again.
+    /// The handle for reloading its configuration.
     pub(crate) reload: Reload,
     /// Whether it is part of a dev cluster.
     pub(crate) dev: bool,
@@ -74,7 +74,7 @@ pub(crate) struct Parts {
 pub(crate) struct ServerParts {
     /// Directory of its log.
     pub(crate) data_dir: PathBuf,
-    /// What its workers do.
+    /// The settings of its workers.
     pub(crate) workers: WorkerSettings,
 }
 
@@ -420,9 +420,8 @@ fn audit(config: &AgentConfig) -> Result<Option<Arc<Audit>>, AgentError> {
     opened.map(|audit| Some(Arc::new(audit))).map_err(|source| AgentError::File { path, source })
 }
 
-/// How long nodes may be silent. A time that is given is one without a sign of life, as it is to Nomad, and the grace
-/// comes on top of it. A new leader waits longer than a short grace: clients that found no server ask again only after
-/// some seconds.
+/// Returns the limits on the silence of nodes. As in Nomad, a configured TTL is a time without a heartbeat, and the grace is
+/// added to it. A new leader waits longer than a short grace: clients that found no server retry only after some seconds.
 fn heartbeat(server: &ServerSection) -> HeartbeatOptions {
     let default = HeartbeatOptions::default();
     let (ttl, grace) = (server.min_heartbeat_ttl, server.heartbeat_grace);

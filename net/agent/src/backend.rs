@@ -39,14 +39,14 @@ use crate::reload::Reload;
 use crate::server_link::QuicLink;
 use crate::trust::Trust;
 
-/// How long a request waits for somebody to lead before it is refused.
+/// The time that a request waits for a leader before it is refused.
 const LEADER_PATIENCE: Duration = Duration::from_secs(5);
 /// Time between two looks for a leader.
 const PAUSE: Duration = Duration::from_millis(20);
 /// Connections to other agents for requests that are passed on.
 const MAX_PEERS: usize = 256;
 
-/// What an agent is made of, for the API.
+/// The parts of an agent that the API uses.
 pub(crate) struct AgentBackend {
     pub(crate) region: Region,
     pub(crate) config: AgentConfig,
@@ -55,7 +55,7 @@ pub(crate) struct AgentBackend {
     pub(crate) certificates: Certificates,
     pub(crate) reload: Reload,
     pub(crate) server: Option<Server>,
-    /// What a server knows of the others; clients take no part in it.
+    /// A server's gossip with the other servers; clients take no part in it.
     pub(crate) gossip: Option<Gossip>,
     pub(crate) leaving: Leaving,
     /// The region that decides about what all regions share, if it is not this one.
@@ -63,7 +63,7 @@ pub(crate) struct AgentBackend {
     pub(crate) client: OnceLock<Arc<dyn LocalClient>>,
     /// The same client with what the API does not need.
     pub(crate) local: OnceLock<Arc<Client>>,
-    /// How it belongs to its region without a `tls` block.
+    /// Its membership in its region when it has no `tls` block.
     pub(crate) trust: Option<Arc<Trust>>,
     /// With one: the authorities that it was told of and has yet to follow.
     pub(crate) announced: tokio::sync::watch::Sender<Option<String>>,
@@ -76,11 +76,11 @@ pub(crate) struct AgentBackend {
     /// The client part's way to its servers.
     pub(crate) link: OnceLock<Arc<QuicLink>>,
     pub(crate) pool: Pool<Http>,
-    /// What tokens are worth here.
+    /// The resolver of ACL tokens.
     pub(crate) tokens: Tokens,
     pub(crate) volume_locks: VolumeLocks,
     pub(crate) job_index: SharedJobIndex,
-    /// What a client agent has instead of a state: nothing.
+    /// The empty state that a client agent uses in place of a real one.
     pub(crate) empty: Snapshot,
 }
 

@@ -2,7 +2,7 @@
 
 use client::LinkError;
 
-/// Why a call to the servers failed.
+/// An error from a call to the servers.
 #[derive(Debug, Clone, thiserror::Error)]
 pub(crate) enum CallFailure {
     /// A server refused: trying again is of no use.

@@ -12,7 +12,7 @@ use crate::config::AgentConfig;
 use crate::error::AgentError;
 use crate::trust;
 
-/// Where an agent of the first release without a `tls` block kept the authority that it made for itself.
+/// The file in which an agent of the first release without a `tls` block kept its self-made authority.
 pub(crate) const OWN_CA: &str = "own-ca.pem";
 pub(crate) const OWN_KEY: &str = "own-ca-key.pem";
 

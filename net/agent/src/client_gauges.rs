@@ -63,7 +63,7 @@ pub(crate) async fn gauges(
     found
 }
 
-/// How many allocations and tasks are in which state.
+/// Adds the counts of allocations and tasks by state.
 fn of_states(allocations: &[LocalAlloc], all: &mut Gauges) {
     all.count("nomad.client.allocations.running", allocations.iter().filter(|one| one.running).count());
     all.count("nomad.client.allocations.terminal", allocations.iter().filter(|one| one.ended).count());
@@ -121,7 +121,7 @@ fn most_memory(one: &LocalAlloc) -> f64 {
     resources.map(|resources| size(resources.memory_mb.max(resources.memory_max_mb))).sum()
 }
 
-/// What of the node is taken and what is left.
+/// Adds the node's allocated and unallocated resources.
 fn room(node: &Node, taken: GroupAsk, all: &mut Gauges) {
     for (used, free, total, taken) in [
         (
@@ -177,7 +177,7 @@ fn size(given: i64) -> f64 {
     float(u64::try_from(given).unwrap_or(0))
 }
 
-/// What a running allocation was promised.
+/// Adds the resources that are allocated to a running allocation.
 fn of_group(one: &LocalAlloc, all: &mut Gauges) {
     let id = one.id.to_string();
     let labels = [

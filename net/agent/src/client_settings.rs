@@ -110,7 +110,7 @@ fn set_gpus(client: &mut Config, config: &AgentConfig) {
     }
 }
 
-/// What the operator says of the hardware instead of what is found.
+/// Applies the operator's overrides of the detected hardware.
 fn set_hardware(resources: &mut ResourceSettings, section: &ClientSection) {
     resources.cpu_total_mhz = (section.cpu_total_compute > 0).then(|| u64::from(section.cpu_total_compute));
     resources.memory_total_mb = (section.memory_total_mb > 0).then_some(section.memory_total_mb);

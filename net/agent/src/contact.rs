@@ -5,11 +5,10 @@ use std::time::Duration;
 use http_api::Contact;
 use server::Server;
 
-/// What a server says that has not heard of a leader since its start: the longest time that Nomad's clients can read.
+/// The last contact of a server that has heard from no leader since its start: the longest time that Nomad's clients can parse.
 const NEVER_MS: u64 = 9_223_372_036_854;
 
-/// How fresh a server's state is. A leader that no quorum confirms, and one that is not heard of any more, count as
-/// unknown.
+/// Returns the freshness of a server's state. A leader counts as unknown if no quorum confirms it or if it has gone silent.
 pub(crate) fn contact_of(server: &Server) -> Contact {
     const FRESH: Duration = Duration::from_secs(2);
     let status = server.view().status;

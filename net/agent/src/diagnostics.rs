@@ -116,7 +116,7 @@ fn read_logs(present: &Path) -> std::io::Result<String> {
     Ok(texts.into_iter().rev().collect())
 }
 
-/// What `/v1/agent/self` shows of the process.
+/// Returns the facts about the process that `/v1/agent/self` shows.
 pub(crate) fn runtime() -> Value {
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get).to_string();
     json!({

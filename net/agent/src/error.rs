@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use crate::config::ConfigError;
 
-/// Why an agent could not start or go on.
+/// An error that keeps an agent from starting or continuing.
 #[derive(Debug, thiserror::Error)]
 pub enum AgentError {
     /// The configuration is wrong.
@@ -26,7 +26,7 @@ pub enum AgentError {
     Endpoint {
         /// The address.
         address: SocketAddr,
-        /// Why.
+        /// The cause.
         source: Box<wire::endpoint::BindError>,
     },
     /// Certificates cannot be used.
@@ -37,7 +37,7 @@ pub enum AgentError {
     File {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         source: std::io::Error,
     },
     /// The server part could not start.
@@ -64,7 +64,7 @@ pub enum AgentError {
     GivenUp {
         /// A server that went on.
         by: String,
-        /// What the server keeps.
+        /// The directory with the server's data.
         dir: PathBuf,
     },
     /// The cluster did not get ready in time.

@@ -15,7 +15,7 @@ use crate::config::AgentConfig;
 use crate::reload::Reload;
 use crate::trust;
 
-/// How long before its end a certificate is worth a warning.
+/// The time before a certificate's expiry at which warnings begin.
 const WARN_BEFORE: Nanos = Nanos::from_mins(30 * 24 * 60);
 /// Time between two looks, and between two warnings about the same certificate.
 const LOOK: Duration = Duration::from_secs(12 * 3_600);
@@ -23,11 +23,11 @@ const LOOK: Duration = Duration::from_secs(12 * 3_600);
 /// A certificate file and its end.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Expiry {
-    /// What the configuration calls it, such as `tls.cert_file`.
+    /// Its name in the configuration, such as `tls.cert_file`.
     pub setting: &'static str,
     /// The file.
     pub path: PathBuf,
-    /// When it ends.
+    /// The time of expiry.
     pub at: Timestamp,
 }
 
@@ -72,11 +72,11 @@ impl Expiry {
     }
 }
 
-/// What stands for settings where there is no `tls` block.
+/// The labels that stand in for setting names when there is no `tls` block.
 const OWN: &str = "the agent's own";
 const AUTHORITY: &str = "the authority of the region";
 
-/// What stands for it at a command line.
+/// The label for the certificate of a command line.
 const COMMAND_LINE: &str = "of this command line";
 
 fn of_text(setting: &'static str, path: &Path, text: &str) -> Option<Expiry> {
@@ -119,7 +119,7 @@ pub(crate) struct Certificates(Mutex<Option<(Stamps, Vec<Expiry>)>>);
 type Stamps = [Option<(SystemTime, u64)>; 3];
 
 impl Certificates {
-    /// When they end.
+    /// Returns the expiry times of the certificates.
     pub(crate) fn expiries(&self, config: &AgentConfig) -> Vec<Expiry> {
         let stamps = files(config).map(|(_, path)| {
             let file = std::fs::metadata(path).ok()?;

@@ -29,10 +29,10 @@ use crate::trust::Trust;
 const FIRST_PAUSE: Duration = Duration::from_millis(200);
 /// Time between two looks of the leader for servers that have left.
 const LOOK: Duration = Duration::from_secs(2);
-/// How long nothing is said of a server that cannot be met, and after which time it is said again.
+/// The delay before an unreachable server is first reported, and the interval between later reports.
 const UNTOLD: Duration = Duration::from_secs(10);
 const TOLD_AGAIN: Duration = Duration::from_secs(60);
-/// Where changed keys are kept, beside the log.
+/// The file that stores changed keys, beside the log.
 const KEYRING: &str = "gossip.keyring";
 
 /// The server's keys: those of the file win over `encrypt`.
@@ -44,7 +44,7 @@ pub(crate) fn gossip_keys(config: &AgentConfig, parts: &ServerParts) -> Result<S
     Ok(SharedKeys::new(kept.unwrap_or(configured), Some(file)))
 }
 
-/// What the server says about itself.
+/// Builds the gossip configuration, with the profile that the server announces.
 pub(crate) fn gossip_config(
     config: &AgentConfig,
     server: &Server,

@@ -58,7 +58,7 @@ pub(crate) fn float(number: u64) -> f64 {
     number as f64
 }
 
-/// What this process uses.
+/// Adds the resource usage of this process.
 fn process(all: &mut Gauges) {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let field = |name: &str| {
@@ -97,7 +97,7 @@ async fn of_server(server: &Server, all: &mut Gauges) {
     all.count("nomad.nomad.deployment.active", busy.deployments);
 }
 
-/// What the allocations that find no room ask for.
+/// Adds the resources requested by allocations that cannot be placed.
 fn of_blocked(state: &State, all: &mut Gauges) {
     let mut asks: BTreeMap<(&str, &str), (u64, u64)> = BTreeMap::new();
     let (mut escaped, mut over_quota) = (0, 0);
@@ -124,7 +124,7 @@ fn of_blocked(state: &State, all: &mut Gauges) {
     }
 }
 
-/// How many jobs there are, and what their allocations do.
+/// Adds the counts of jobs and of their allocations by status.
 fn of_jobs(state: &State, telemetry: &TelemetrySection, all: &mut Gauges) {
     of_blocked(state, all);
     for (status, name) in [

@@ -15,7 +15,7 @@ const FILE: &str = "cluster-generation";
 struct Newest {
     cluster: String,
     generation: u64,
-    /// Where the cluster's state had last been restored by then. Servers that were given up know of no later restore.
+    /// The point of the latest restore of the cluster's state at that time. Abandoned servers know of no later restore.
     restored: u64,
 }
 
@@ -29,7 +29,7 @@ impl Newest {
     }
 }
 
-/// What a client remembers of the recoveries of its cluster.
+/// A client's record of the recoveries of its cluster.
 pub(crate) struct Generations {
     path: PathBuf,
     newest: Mutex<Option<Newest>>,

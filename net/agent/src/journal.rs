@@ -15,7 +15,7 @@ use tokio::process::Command;
 
 /// Bytes that are passed on at a time.
 const PIECE: usize = 64 << 10;
-/// How long the program may take to say that it cannot read the journal.
+/// The time that the program has to report that it cannot read the journal.
 const REFUSAL: Duration = Duration::from_millis(300);
 
 /// Reads what the journal has of a unit.

@@ -11,7 +11,7 @@ use gossip::{Gossip, Member, Status};
 use http_api::Listed;
 use tokio::task::JoinSet;
 
-/// How long a server counts as leaving.
+/// The period during which a server counts as leaving.
 const WINDOW: Duration = Duration::from_secs(60);
 
 /// The tasks that wait for leaving servers to stop, by server id.

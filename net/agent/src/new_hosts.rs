@@ -32,13 +32,13 @@ const MAX_TRIES: u8 = 5;
 /// Signs the certificates of new hosts.
 pub(crate) struct NewHosts {
     region: Region,
-    /// Where tokens are redeemed, with its scheme.
+    /// The address at which tokens are redeemed, with its scheme.
     address: String,
     source: Source,
     waiting: Mutex<BTreeMap<String, Waiting>>,
 }
 
-/// Where the authority lies that signs.
+/// The location of the signing authority.
 enum Source {
     /// In files that the configuration names.
     Files { ca: String, key: String },
@@ -54,7 +54,7 @@ struct Waiting {
 }
 
 impl NewHosts {
-    /// What a server that has the key of the authority can do.
+    /// Builds the signer for a server that has the authority's key.
     pub(crate) fn of(
         config: &AgentConfig,
         region: &Region,
@@ -156,7 +156,7 @@ impl NewHosts {
     }
 }
 
-/// What an agent says that cannot sign.
+/// The error message of an agent that cannot sign.
 pub(crate) const NO_KEY: &str = "this agent cannot sign certificates: it has no tls.ca_key_file; ask the server on which \
                                  'nomadctl tls init' made the authority, or if that is lost see 'nomadctl help production'";
 

@@ -23,7 +23,7 @@ use crate::backend::AgentBackend;
 use crate::new_hosts::{NO_KEY, NewHosts};
 use crate::{leaving, trust};
 
-/// What an agent says whose certificates are no matter of its region's authority.
+/// The error message of an agent whose certificates are not managed by its region's authority.
 const IN_FILES: &str = "its certificates are in the files of its tls block: run 'nomadctl tls ca rotate -dir DIR' on \
                         the first server, see 'nomadctl help production'";
 

@@ -9,7 +9,7 @@ use crate::call_failure::CallFailure;
 /// Messages of one push.
 const MOST: usize = 4_096;
 
-/// What came of a push that is not whole yet.
+/// The pieces received so far of an incomplete push.
 #[derive(Default)]
 pub(crate) struct PushPieces {
     begun: Option<AllocPush>,

@@ -16,7 +16,7 @@ pub(crate) fn server_dir(config: &AgentConfig, data_dir: &Path) -> PathBuf {
     config.server.data_dir.clone().unwrap_or_else(|| data_dir.join("server"))
 }
 
-/// Where the log of the server of this agent lies.
+/// Returns the directory of the log of this agent's server.
 ///
 /// # Errors
 /// The configuration has no server, or no data directory.

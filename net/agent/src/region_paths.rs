@@ -17,7 +17,7 @@ use crate::backend::AgentBackend;
 
 /// Servers that are tried.
 const TRIES: usize = 3;
-/// How long one may take to let us in.
+/// The time limit for connecting to one server.
 const DIAL: Duration = Duration::from_secs(2);
 /// Spreads requests over the servers of a region.
 static TURN: AtomicUsize = AtomicUsize::new(0);

@@ -16,7 +16,7 @@ use crate::run::{credentials, http_tls};
 /// Reads the files and flags of the agent again.
 pub(crate) type Source = dyn Fn() -> Result<AgentConfig, ConfigError> + Send + Sync;
 
-/// How an agent reads its configuration again.
+/// The handle with which an agent reloads its configuration.
 #[derive(Clone, Default)]
 pub struct Reload {
     source: Option<Arc<Source>>,
@@ -25,7 +25,7 @@ pub struct Reload {
     in_force: Arc<Mutex<InForce>>,
 }
 
-/// What has changed since the agent started.
+/// The settings that have changed since the agent started.
 #[derive(Default)]
 struct InForce {
     /// The `tls` block that was read last, once one was read again.
@@ -34,7 +34,7 @@ struct InForce {
     config: Option<Arc<AgentConfig>>,
 }
 
-/// Where an agent uses its certificates.
+/// The listeners that use an agent's certificates.
 pub(crate) struct Certificates {
     /// The port for agents.
     pub(crate) endpoint: Endpoint,

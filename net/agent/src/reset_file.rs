@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 const NAME: &str = "acl-bootstrap-reset";
 
-/// Where the file may be: beside the folder of the log, which is Nomad's place, and in it, which was the first release's.
+/// The possible paths of the file: beside the log's folder, as in Nomad, and inside it, as in the first release.
 #[derive(Debug, Default)]
 pub(crate) struct ResetFile(Vec<PathBuf>);
 
@@ -18,7 +18,7 @@ impl ResetFile {
         Self(folders.map(|folder| folder.join(NAME)).collect())
     }
 
-    /// Where it should be.
+    /// Returns the preferred path.
     pub(crate) fn path(&self) -> Option<&Path> {
         self.0.first().map(PathBuf::as_path)
     }

@@ -19,10 +19,10 @@ use crate::reload::Reload;
 use crate::signals::{StopSignal, hangup, stop_requested};
 use crate::{addresses, certificates, notify, ports, shutdown, trust};
 
-/// How long an agent that stops says it will be away: time for a restart or an upgrade.
+/// The absence that a stopping agent announces: enough time for a restart or an upgrade.
 const BACK_IN: std::time::Duration = std::time::Duration::from_secs(60);
 
-/// What an agent says when it has started.
+/// The report of an agent that has started.
 #[derive(Debug, Clone)]
 pub struct AgentReport {
     /// Its name.
@@ -33,7 +33,7 @@ pub struct AgentReport {
     pub rpc_address: String,
     /// Id of its node, if it is a client.
     pub node_id: Option<String>,
-    /// Who can join it, if it has no `tls` block.
+    /// The range of hosts that can join it, if it has no `tls` block.
     pub open: Option<Openness>,
     /// Whether anybody may speak to it.
     pub insecure: bool,

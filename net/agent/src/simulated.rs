@@ -28,15 +28,15 @@ const HANDSHAKES: usize = 1_024;
 /// Nodes that share an endpoint.
 const PER_ENDPOINT: usize = 1_000;
 
-/// What a simulated node answers to whoever asks for logs, files, figures or a shell.
+/// A simulated node's answer to requests for logs, files, statistics or a shell.
 const NO_FILES: &str = "this is a simulated node: its tasks have no processes, logs or files";
 
-/// Which nodes to simulate, and where.
+/// The nodes to simulate and their location.
 #[derive(Debug, Clone)]
 pub struct FleetOptions {
     /// Number of the first node; everything about a node follows from its number.
     pub first: u32,
-    /// How many there are.
+    /// The number of nodes.
     pub count: u32,
     /// Their region.
     pub region: Region,
@@ -58,7 +58,7 @@ struct Member {
     link: Arc<QuicLink>,
 }
 
-/// What the nodes of a fleet have seen so far.
+/// The counters of a fleet's nodes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct FleetCounts {
     /// Nodes that are registered now.
@@ -134,7 +134,7 @@ impl Fleet {
         self.nodes.iter().map(|member| member.client.node_id())
     }
 
-    /// What the nodes have seen so far.
+    /// Returns the current counters of the nodes.
     #[must_use]
     pub fn counts(&self) -> FleetCounts {
         let mut counts = FleetCounts::default();

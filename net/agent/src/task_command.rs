@@ -15,7 +15,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 /// Size of a terminal until the client tells its own.
 const SIZE: TerminalSize = TerminalSize { rows: 24, columns: 80 };
 
-/// What a client is asked to run.
+/// Builds the request that asks a client to run a command.
 pub(crate) fn request(command: Vec<String>, terminal: bool) -> ExecRequest {
     ExecRequest { command, terminal: terminal.then_some(SIZE) }
 }

@@ -25,13 +25,13 @@ const MAX_KNOWN: usize = 1_024;
 /// Longest answer of a server, in bytes.
 const MAX_ANSWER: usize = 4 << 20;
 
-/// What tokens are worth on this agent.
+/// The resolver of ACL tokens on this agent.
 #[derive(Default)]
 pub(crate) struct Tokens {
     pub(crate) settings: AclSettings,
     /// Logins through a browser that were begun here.
     pub(crate) logins: login::Pending,
-    /// How long an answer of a server is good.
+    /// The time for which a server's answer is cached.
     remembered_for: Duration,
     /// By which an operator allows another first token.
     pub(crate) reset: ResetFile,

@@ -14,7 +14,7 @@ fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../testdata/configs")
 }
 
-/// What a file changes, by Nomad's names, and what its writer is told.
+/// Describes the settings that a file changes, by Nomad's names, and the notes for its author.
 fn describe(path: &Path) -> String {
     let mut config = AgentConfig::default();
     if let Err(error) = load(&[path.to_owned()], &mut config).and_then(|()| config.check()) {

@@ -23,7 +23,7 @@ pub struct AgentConfig {
     pub datacenter: String,
     /// Name; the host's name when empty.
     pub name: String,
-    /// Where it keeps everything.
+    /// The directory for all its data.
     pub data_dir: Option<PathBuf>,
     /// Address that listeners bind; empty means every address, and loopback where no other agent is meant to come.
     pub bind_addr: String,
@@ -31,17 +31,17 @@ pub struct AgentConfig {
     pub log_level: String,
     /// Writes logs as JSON.
     pub log_json: bool,
-    /// Where else the log goes.
+    /// Additional destinations of the log.
     pub log: LogSection,
-    /// What is recorded of requests.
+    /// The audit log of requests.
     pub audit: AuditSection,
     /// The Consul agent that is told of services; none without the block.
     pub consul: Option<ConsulSection>,
     /// The Vault that tasks log in to.
     pub vault: VaultSection,
-    /// Which figures are shown.
+    /// The selection of metrics to publish.
     pub telemetry: TelemetrySection,
-    /// What clients with a web interface of their own read.
+    /// Settings for clients that have their own web interface.
     pub ui: UiSection,
     /// Lets anybody look into the process and its host.
     pub enable_debug: bool,
@@ -51,7 +51,7 @@ pub struct AgentConfig {
     pub files: Vec<PathBuf>,
     /// Those of them that hold secrets and that every user of the host can read.
     pub open_files: Vec<PathBuf>,
-    /// What was given and has no effect, with the reason.
+    /// Notes on settings that were given but have no effect, with the reason.
     pub notes: Vec<String>,
     /// Ports.
     pub ports: PortsSection,
@@ -65,7 +65,7 @@ pub struct AgentConfig {
     pub client: ClientSection,
     /// Certificates.
     pub tls: TlsSection,
-    /// Who may do what.
+    /// Access control.
     pub acl: AclSection,
     /// Settings of drivers by name.
     pub plugins: BTreeMap<String, serde_json::Value>,
@@ -77,11 +77,11 @@ pub struct AgentConfig {
     pub http_max_conns_per_client: usize,
     /// Connections of one address to the port for agents; 0 for no cap.
     pub rpc_max_conns_per_client: usize,
-    /// How long a TLS handshake of the HTTP API may take.
+    /// The time limit for a TLS handshake of the HTTP API.
     pub https_handshake_timeout: Nanos,
-    /// How long a handshake on the port for agents may take.
+    /// The time limit for a handshake on the port for agents.
     pub rpc_handshake_timeout: Nanos,
-    /// How a new cluster's servers look after their group.
+    /// The autopilot settings with which a new cluster's servers start.
     pub autopilot: AutopilotConfig,
     /// Leaves the cluster on an interrupt.
     pub leave_on_interrupt: bool,
@@ -141,7 +141,7 @@ pub struct PortsSection {
     pub http: u16,
     /// Everything else, over QUIC (UDP).
     pub rpc: u16,
-    /// Where Nomad's servers gossip. Nothing listens there: who is to be joined at this port is asked at that of `rpc`.
+    /// Nomad's gossip port. A server also accepts agents there; a join address with this port is contacted at the `rpc` port.
     pub serf: u16,
 }
 
@@ -164,11 +164,11 @@ pub struct ServerSection {
     pub authoritative_region: String,
     /// Key that gossip is sealed with, in base64; none when empty.
     pub encrypt: String,
-    /// How long a silent node may come back before its allocations are replaced.
+    /// The time that a silent node has to come back before its allocations are replaced.
     pub heartbeat_grace: Nanos,
     /// Silence after which a node is noticed, and on top of which the grace comes; 0 means the default.
     pub min_heartbeat_ttl: Nanos,
-    /// How long a new leader waits for a node's first sign of life; 0 means the grace.
+    /// The time that a new leader waits for a node's first heartbeat; 0 means the grace.
     pub failover_heartbeat_ttl: Nanos,
     /// Evaluations scheduled at a time; 0 means one for each core.
     pub num_schedulers: usize,
@@ -180,11 +180,11 @@ pub struct ServerSection {
     pub raft_trailing_logs: u64,
     /// URL under which others find the keys that check identities of tasks; empty publishes none.
     pub oidc_issuer: String,
-    /// How new clients are introduced.
+    /// The rules for introducing new clients.
     pub introductions: IntroductionRules,
-    /// Where the server keeps its log; `<data_dir>/server` without one.
+    /// The directory for the server's log; `<data_dir>/server` by default.
     pub data_dir: Option<PathBuf>,
-    /// What it keeps and allows.
+    /// Its retention times and limits.
     pub limits: ServerLimits,
 }
 
@@ -230,7 +230,7 @@ pub struct ClientSection {
     pub meta: BTreeMap<String, String>,
     /// Interface whose address tasks get; that of the default route when empty.
     pub network_interface: String,
-    /// Which of the interface's addresses tasks get first, `ipv4` or `ipv6`; as the host has them when empty.
+    /// The address family of the interface that tasks get first, `ipv4` or `ipv6`; empty keeps the host's order.
     pub preferred_address_family: String,
     /// Speed of the interface in Mbit/s instead of what was found; 0 means what was found.
     pub network_speed: u32,
@@ -246,7 +246,7 @@ pub struct ClientSection {
     pub reserved: ReservedSection,
     /// Directories that groups may mount, by name.
     pub host_volumes: BTreeMap<String, HostVolumeSection>,
-    /// Where dynamic volumes live; `<data_dir>/host_volumes` without one.
+    /// The directory for dynamic volumes; `<data_dir>/host_volumes` by default.
     pub host_volumes_dir: Option<PathBuf>,
     /// Plugins that make dynamic volumes; `<data_dir>/host_volume_plugins` without one.
     pub host_volume_plugin_dir: Option<PathBuf>,
@@ -256,17 +256,17 @@ pub struct ClientSection {
     pub host_networks: BTreeMap<String, HostNetworkSection>,
     /// Networks of allocations.
     pub network: NetworkSection,
-    /// Where allocations live; `<data_dir>/alloc` without one.
+    /// The directory for allocations; `<data_dir>/alloc` by default.
     pub alloc_dir: Option<PathBuf>,
-    /// Where the client keeps its state; `<data_dir>/client` without one.
+    /// The directory for the client's state; `<data_dir>/client` by default.
     pub state_dir: Option<PathBuf>,
     /// Parent of all control groups; `nomad` when empty.
     pub cgroup_parent: String,
-    /// What of the host is in the root of an isolated task: host path to path in the root; empty is the default.
+    /// The host paths that appear in the root of an isolated task, each mapped to its path there; empty means the default.
     pub chroot_env: BTreeMap<String, String>,
-    /// How artifacts are fetched.
+    /// Settings for fetching artifacts.
     pub artifact: ArtifactSettings,
-    /// How templates are rendered.
+    /// Settings for rendering templates.
     pub template: TemplateSettings,
     /// Rules by name that have no block of their own.
     pub options: BTreeMap<String, String>,
@@ -280,7 +280,7 @@ pub struct ClientSection {
     pub max_kill_timeout: Option<Nanos>,
     /// Most allocations at a time; 0 for no limit.
     pub node_max_allocs: u32,
-    /// Which directories of ended allocations are kept.
+    /// The limits on keeping the directories of ended allocations.
     pub gc: GcOptions,
     /// Dynamic volumes of this node are forgotten with it.
     pub gc_volumes_on_node_gc: bool,
@@ -290,7 +290,7 @@ pub struct ClientSection {
     pub no_service_discovery: bool,
     /// A new node takes allocations only once an operator says so.
     pub default_ineligible: bool,
-    /// How an agent that leaves has its allocations moved first; none just stops them.
+    /// The drain that moves allocations away before the agent leaves; without one they are just stopped.
     pub drain_on_shutdown: Option<DrainSection>,
 }
 
@@ -302,7 +302,7 @@ impl ClientSection {
     }
 }
 
-/// How an agent that leaves has its allocations moved.
+/// The drain that moves allocations away before an agent leaves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DrainSection {
     /// Time allowed; what is left then is stopped.
@@ -352,7 +352,7 @@ impl Default for NetworkSection {
     }
 }
 
-/// What of a node is kept for the host.
+/// The resources of a node that are reserved for the host.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct ReservedSection {
     /// CPU in MHz.
@@ -421,11 +421,11 @@ pub struct TlsSection {
 pub struct AclSection {
     /// Whether tokens are asked for.
     pub enabled: bool,
-    /// How long a client agent remembers what a token is worth.
+    /// The time for which a client agent caches a resolved token.
     pub token_ttl: Nanos,
-    /// How long it remembers what policies say.
+    /// The time for which it caches policies.
     pub policy_ttl: Nanos,
-    /// How long it remembers which policies a role has.
+    /// The time for which it caches the policies of a role.
     pub role_ttl: Nanos,
     /// Management token of the authoritative region, with which its namespaces and node pools are read.
     pub replication_token: Secret,

@@ -9,14 +9,14 @@ use telemetry::log::FileSettings;
 use super::ConfigError;
 use super::section::Section;
 
-/// What is recorded of requests.
+/// The settings of the audit log of requests.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct AuditSection {
     /// Whether anything is.
     pub enabled: bool,
-    /// Where; the default one while no sink is given.
+    /// The destination; the default one unless a sink is given.
     pub sink: AuditSink,
-    /// What is left out.
+    /// Filters for events to omit.
     pub filters: Vec<AuditFilter>,
 }
 
@@ -29,7 +29,7 @@ pub struct AuditSink {
     pub delivery_guarantee: String,
     /// The file; `<data_dir>/audit/audit.log` when empty.
     pub path: String,
-    /// Who may read and write it, in octal.
+    /// The file's permissions, in octal.
     pub mode: String,
     /// A new file begins after so many bytes; 0 for no limit.
     pub rotate_bytes: u64,
@@ -112,7 +112,7 @@ fn only(block: &mut Section<'_>, of: &str, key: &'static str, value: &str) -> Re
 }
 
 impl AuditSection {
-    /// What is recorded, and where; none while nothing is.
+    /// Returns the filters and destination of the audit log; none if auditing is off.
     ///
     /// # Errors
     /// The guarantee or the mode does not exist.

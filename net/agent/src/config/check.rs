@@ -121,7 +121,7 @@ impl AgentConfig {
             .map_or(Ok(()), Err)
     }
 
-    /// What is allowed and rarely wanted in production.
+    /// Returns warnings about settings that are allowed but rarely wanted in production.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
         let mut warnings = Vec::new();

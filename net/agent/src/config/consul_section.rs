@@ -14,7 +14,7 @@ use super::{AgentConfig, ConfigError};
 /// Port of an agent whose address names none.
 const PORT: u16 = 8500;
 
-/// Where the Consul agent is.
+/// The settings for reaching the Consul agent.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ConsulSection {
     /// `host:port`, also as a URL, or `unix://` and a path; loopback when empty.
@@ -33,21 +33,21 @@ pub struct ConsulSection {
     pub cert_file: Option<PathBuf>,
     /// The key of that.
     pub key_file: Option<PathBuf>,
-    /// How long a request may take; 0 is the default.
+    /// The time limit for a request; 0 means the default.
     pub timeout: Nanos,
     /// The auth method that services log in with; empty is the default.
     pub service_auth_method: String,
     /// The same for tasks.
     pub task_auth_method: String,
-    /// What a server gives to services without an identity.
+    /// The identity that a server gives to services that have none.
     pub service_identity: Option<DefaultIdentity>,
-    /// What it gives to tasks with a `consul` block.
+    /// The identity that it gives to tasks with a `consul` block.
     pub task_identity: Option<DefaultIdentity>,
-    /// How agents find each other.
+    /// Settings for the discovery of other agents.
     pub discovery: DiscoverySection,
 }
 
-/// How agents register themselves and look for servers.
+/// The settings with which agents register themselves and look for servers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DiscoverySection {
     /// Whether this agent registers itself.
@@ -110,7 +110,7 @@ impl AgentConfig {
 }
 
 impl ConsulSection {
-    /// Where Consul is, as the configuration and the environment say.
+    /// Returns the settings for reaching Consul, from the configuration and the environment.
     pub(crate) fn settings(&self) -> ConsulSettings {
         let section = self.clone().completed(|name| std::env::var(name).ok());
         let (address, tls) = section.endpoint();

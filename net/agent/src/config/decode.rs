@@ -108,7 +108,7 @@ fn merge(known: &mut serde_json::Value, later: serde_json::Value) {
     }
 }
 
-/// How root keys are sealed: by the servers themselves, there is no other way. Agents without a server have none.
+/// Reads a `keyring` block. Root keys can only be sealed by the servers themselves; agents without a server have none.
 fn keyring(
     provider: &str,
     block: &mut Section<'_>,
@@ -274,7 +274,7 @@ fn client(block: &mut Section<'_>, client: &mut ClientSection) -> Result<(), Con
     })
 }
 
-/// What a node lets others do, and how it goes.
+/// Reads the settings for the access that a node grants and for its shutdown.
 fn behaviour(block: &mut Section<'_>, client: &mut ClientSection) -> Result<(), ConfigError> {
     block.flag("gc_volumes_on_node_gc", &mut client.gc_volumes_on_node_gc)?;
     block.flag("disable_remote_exec", &mut client.disable_remote_exec)?;

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-/// What is wrong with a configuration.
+/// An error in a configuration.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
     /// A file or folder cannot be read.
@@ -10,7 +10,7 @@ pub enum ConfigError {
     Read {
         /// The path.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         source: std::io::Error,
     },
     /// A file is longer than [`super::MAX_FILE`].
@@ -26,7 +26,7 @@ pub enum ConfigError {
         file: String,
         /// Line, from 1.
         line: usize,
-        /// What was expected.
+        /// A description of the expected syntax.
         problem: String,
     },
     /// An address template is well-formed, but matches nothing on this host.
@@ -44,7 +44,7 @@ pub enum ConfigError {
         /// The nearest key that exists.
         hint: Option<String>,
     },
-    /// What a key asks for does not exist here, and leaving it out would be dangerous.
+    /// A key requests a feature that does not exist here, and ignoring it would be dangerous.
     #[error("{file}:{line}: \"{key}\" is not supported: {why}")]
     Unsupported {
         /// The file.
@@ -53,7 +53,7 @@ pub enum ConfigError {
         line: usize,
         /// The key with the blocks around it.
         key: String,
-        /// Why not.
+        /// The reason that it is unsupported.
         why: &'static str,
     },
     /// A value has another type than its key.
@@ -65,7 +65,7 @@ pub enum ConfigError {
         line: usize,
         /// The key with the blocks around it.
         key: String,
-        /// What it holds.
+        /// The type that the key must have.
         wanted: &'static str,
     },
     /// The settings contradict each other or lack something.

@@ -10,7 +10,7 @@ use model::Nanos;
 use super::ConfigError;
 use super::section::Section;
 
-/// What stands for "no limit" where a duration of 0 means that.
+/// The duration that stands for "no limit" in settings where 0 means that.
 const FOREVER: Duration = Duration::from_hours(24 * 365);
 
 pub(super) fn artifact(block: &mut Section<'_>, artifact: &mut ArtifactSettings) -> Result<(), ConfigError> {

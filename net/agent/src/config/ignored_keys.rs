@@ -5,10 +5,10 @@
 
 use Effect::{Holds, None as Nothing, Refused};
 
-/// What happens when a key is given that no section reads.
+/// The effect of a key that no section reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// What it asks for is so anyway: nothing is said.
+    /// The requested behaviour applies anyway, so nothing is reported.
     Holds(&'static str),
     /// It changes nothing, and that is said.
     None(&'static str),
@@ -106,7 +106,7 @@ pub const KEYS: &[(&str, Effect)] = &[
     ("reporting", Holds("nothing is reported to anybody")),
 ];
 
-/// What becomes of a key that no section reads; none when nobody knows it.
+/// Returns the effect of a key that no section reads; none if the key is unknown.
 pub(super) fn effect(path: &str) -> Option<Effect> {
     let matches = |known: &str| {
         let rest = path

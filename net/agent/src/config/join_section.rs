@@ -41,7 +41,7 @@ impl AgentConfig {
         self.server.join.addresses().map(|address| self.door_of(address)).collect()
     }
 
-    /// Where the server answers that is named by this address, which may have the port that Nomad gossips on.
+    /// Returns the address at which to contact a server, replacing Nomad's gossip port with the `rpc` port.
     #[must_use]
     pub fn door_of(&self, address: &str) -> String {
         let PortsSection { rpc, serf, .. } = self.ports;

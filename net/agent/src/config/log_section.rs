@@ -8,7 +8,7 @@ use telemetry::log::{Facility, FileSettings, Level, Settings};
 use super::section::Section;
 use super::{AgentConfig, ConfigError};
 
-/// Where the log goes besides standard error.
+/// The destinations of the log besides standard error.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogSection {
     /// A file, or a folder; empty for none.
@@ -23,7 +23,7 @@ pub struct LogSection {
     pub rotate_max_files: usize,
     /// The system's log gets it as well.
     pub syslog: bool,
-    /// What kind of program the system's log takes it for.
+    /// The facility under which the system log files it.
     pub syslog_facility: String,
 }
 
@@ -54,7 +54,7 @@ pub(super) fn read(root: &mut Section<'_>, log: &mut LogSection) -> Result<(), C
 }
 
 impl AgentConfig {
-    /// Where the log goes and how much it says.
+    /// Returns the destinations and the level of the log.
     ///
     /// # Errors
     /// The level or the facility does not exist.

@@ -7,7 +7,7 @@ use crate::address_template::expand;
 use crate::addresses;
 use crate::certificates::OWN_CA;
 
-/// Who can join an agent without a `tls` block.
+/// The range of hosts that can join an agent without a `tls` block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Openness {
     /// Everybody on a private network.
@@ -44,7 +44,7 @@ impl fmt::Display for Openness {
 }
 
 impl AgentConfig {
-    /// Who can join the agent if it has no certificates.
+    /// Returns the range of hosts that can join the agent if it has no certificates.
     #[must_use]
     pub fn openness(&self) -> Option<Openness> {
         if self.has_certificates() || self.tls.insecure {

@@ -13,22 +13,22 @@ use super::{ConfigError, ServerSection};
 
 const COUNT: &str = "a whole number";
 
-/// What a server keeps and allows.
+/// The retention times and limits of a server.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ServerLimits {
     /// Kinds of jobs that its workers schedule; empty for all.
     pub enabled_schedulers: Vec<JobKind>,
-    /// How long terminal things are kept.
+    /// The retention times of terminal objects.
     pub gc: GcOptions,
-    /// How long root keys live.
+    /// The lifetimes of root keys.
     pub root_keys: Lifetimes,
     /// File of the key that root keys in saved states are sealed with; without one they are left out.
     pub snapshot_key_file: Option<PathBuf>,
     /// A service that is to seal root keys: none that is known here, so only an agent without a server takes it.
     pub sealed_by: Option<String>,
-    /// What jobs may ask for.
+    /// The limits on jobs.
     pub jobs: JobLimits,
-    /// What a search finds.
+    /// The limits on searches.
     pub search: SearchLimits,
     /// Changes kept for event streams that come later; 0 switches the streams off.
     pub event_buffer: usize,

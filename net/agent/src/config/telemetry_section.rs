@@ -3,7 +3,7 @@
 use super::ConfigError;
 use super::section::Section;
 
-/// Which figures an agent shows, and how.
+/// The selection and format of an agent's metrics.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TelemetrySection {
     /// Prometheus may read them.

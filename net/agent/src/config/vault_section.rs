@@ -14,9 +14,9 @@ use super::{AgentConfig, ConfigError};
 pub struct VaultSection {
     /// Whether servers accept `vault` blocks, and clients log in for them.
     pub enabled: bool,
-    /// How a client reaches it.
+    /// The settings with which a client reaches it.
     pub settings: VaultSettings,
-    /// What a server gives to tasks without an identity for Vault.
+    /// The identity that a server gives to tasks that have none for Vault.
     pub default_identity: Option<DefaultIdentity>,
 }
 
@@ -43,7 +43,7 @@ impl VaultSection {
 }
 
 impl AgentConfig {
-    /// What the `vault` and `consul` blocks mean for the jobs that a server admits.
+    /// Returns the settings of the `vault` and `consul` blocks that affect the jobs that a server admits.
     pub(crate) fn integrations(&self) -> Integrations {
         let consul = self.consul.as_ref();
         Integrations {

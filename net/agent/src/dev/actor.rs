@@ -26,7 +26,7 @@ use crate::reload::Reload;
 use crate::run::cores;
 use crate::{certificates, ports};
 
-/// How long the port of a killed agent may stay taken.
+/// The time limit for the port of a killed agent to become free.
 const PORT_FREE: Duration = Duration::from_secs(10);
 /// Time between two looks at it.
 const LOOK: Duration = Duration::from_millis(50);
@@ -39,7 +39,7 @@ pub(super) struct Actor {
     pub(super) region: Region,
     pub(super) role: Role,
     pub(super) faults: Faults,
-    /// Where other agents reach it.
+    /// The address at which other agents reach it.
     pub(super) rpc: SocketAddr,
     pub(super) agent: Option<Agent>,
     /// Among all of its role.
@@ -97,7 +97,7 @@ impl Actor {
     }
 }
 
-/// What all agents are made from.
+/// The shared inputs from which all agents are built.
 pub(super) struct Stage {
     pub(super) ca: ClusterCa,
     pub(super) dir: PathBuf,

@@ -18,15 +18,15 @@ use super::owner::{self, Record};
 
 /// Longest order or answer in bytes.
 const MAX_LINE: u64 = 4_096;
-/// How long an order may take to arrive.
+/// The time limit for an order to arrive.
 const LIMIT: Duration = Duration::from_secs(5);
-/// How long it may take to be carried out: agents that are started anew need a while.
+/// The time limit for carrying it out: restarting agents takes a while.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// An order and where its answer goes.
 pub(super) type PendingOrder = (Order, oneshot::Sender<Result<String, String>>);
 
-/// Why an order was not carried out.
+/// An error that kept an order from being carried out.
 #[derive(Debug, thiserror::Error)]
 pub enum ControlError {
     /// No dev cluster runs.

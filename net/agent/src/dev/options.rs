@@ -11,7 +11,7 @@ pub const MAX_AGENTS: usize = 32;
 /// Simulated nodes of a dev cluster.
 pub const MAX_SIM_NODES: usize = 20_000;
 
-/// What a dev cluster consists of.
+/// The composition of a dev cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DevOptions {
     /// Regions.

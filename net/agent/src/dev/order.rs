@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::actor::{Actor, Stage};
 use crate::simulated::Fleet;
 
-/// What can be done to a running dev cluster.
+/// An operation on a running dev cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Order {
     /// Cut two regions or agents off from each other.
@@ -29,7 +29,7 @@ pub enum Order {
     Slow {
         /// Its name.
         name: String,
-        /// How late, in ms.
+        /// The delay, in ms.
         millis: u64,
     },
     /// Make every network good again and start what was killed.

@@ -14,12 +14,12 @@ const MAX_RECORD: u64 = 64 << 10;
 /// Records looked at in one start.
 const MAX_RECORDS: usize = 256;
 
-/// What one dev cluster owns.
+/// A record of the resources that one dev cluster owns.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Record {
     /// Its process.
     pub(crate) pid: u32,
-    /// When that process started, in clock ticks since boot.
+    /// The start time of that process, in clock ticks since boot.
     pub(crate) start_time: u64,
     /// Its directory.
     pub(crate) dir: PathBuf,
@@ -45,12 +45,12 @@ impl Record {
         fs::read_link(format!("/proc/{}/ns/net", self.pid)).ok() == fs::read_link("/proc/self/ns/net").ok()
     }
 
-    /// Where the record of this process is.
+    /// Returns the path of this process's record.
     pub(crate) fn path(&self) -> PathBuf {
         folder().join(format!("{}.json", self.pid))
     }
 
-    /// Where orders from other terminals arrive.
+    /// Returns the socket that receives orders from other terminals.
     pub(crate) fn socket(&self) -> PathBuf {
         folder().join(format!("{}.sock", self.pid))
     }
@@ -63,7 +63,7 @@ impl Record {
     }
 }
 
-/// Where records are kept.
+/// Returns the folder that holds the records.
 fn folder() -> PathBuf {
     std::env::temp_dir().join("nomadctl-dev")
 }
@@ -91,7 +91,7 @@ fn read(path: &Path) -> Option<Record> {
     serde_json::from_slice(&fs::read(path).ok()?).ok()
 }
 
-/// When a process started, in clock ticks since boot; none when it is gone.
+/// Returns the start time of a process, in clock ticks since boot; none if it is gone.
 pub(crate) fn start_time(pid: u32) -> Option<u64> {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     // The name may hold spaces and parentheses: fields are counted from its end.

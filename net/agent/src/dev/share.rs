@@ -2,7 +2,7 @@
 
 use model::PortRange;
 
-/// What one client of several gets.
+/// One client's share of the host's resources.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Share {
     /// Its cores; at least one, so with more clients than cores some share.

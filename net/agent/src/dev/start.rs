@@ -24,14 +24,14 @@ use crate::signals::{StopSignal, stop_requested};
 use crate::simulated::{Fleet, FleetOptions};
 use crate::{certificates, ports};
 
-/// How long a cluster may take to be ready.
+/// The time limit for a cluster to become ready.
 const READY: Duration = Duration::from_secs(30);
 /// Time between two looks whether it is.
 const LOOK: Duration = Duration::from_millis(2);
 /// Orders that may wait.
 const ORDERS: usize = 16;
 
-/// What a dev cluster says when it is ready.
+/// The report of a dev cluster that is ready.
 #[derive(Debug, Clone)]
 pub struct DevReport {
     /// Address of the first server's HTTP API, with its scheme.
@@ -40,13 +40,13 @@ pub struct DevReport {
     pub regions: Vec<DevRegion>,
     /// Simulated nodes.
     pub sim_nodes: usize,
-    /// Where everything is kept.
+    /// The directory for all its data.
     pub data_dir: PathBuf,
     /// Whether that directory stays.
     pub persists: bool,
     /// Time that it took to be ready.
     pub ready_after: Duration,
-    /// What was left by killed predecessors and is gone now.
+    /// The number of killed predecessors whose leftovers were removed.
     pub swept: usize,
 }
 
@@ -239,7 +239,7 @@ impl DevCluster {
         Ok(())
     }
 
-    /// What the cluster says of itself.
+    /// Returns the cluster's startup report.
     #[must_use]
     pub fn report(&self) -> &DevReport {
         &self.report

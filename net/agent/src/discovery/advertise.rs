@@ -17,7 +17,7 @@ use crate::backend::AgentBackend;
 use crate::config::AgentConfig;
 
 const REPORT_EVERY: Duration = Duration::from_secs(5);
-/// How long an agent that stops waits for Consul.
+/// The time that a stopping agent waits for Consul.
 const WITHDRAWAL: Duration = Duration::from_secs(2);
 
 /// The services of one agent.

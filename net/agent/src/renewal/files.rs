@@ -15,7 +15,7 @@ use crate::certificates::{overwrite, read_text};
 use crate::config::TlsSection;
 use crate::trust::each;
 
-/// What the files hold.
+/// The contents of the files.
 pub(super) struct Files {
     ca: String,
     cert: String,
@@ -106,7 +106,7 @@ impl Files {
     }
 }
 
-/// Why an agent that signs certificates itself does not follow others.
+/// The reason that an agent that signs certificates itself does not follow others.
 pub(super) const HAS_KEY: &str = "it has an authority's key itself: copy ca-link.pem, ca.pem and ca-key.pem there from the server that has the new ones";
 
 #[cfg(test)]

@@ -32,7 +32,7 @@ use crate::trust::{each, rotate};
 /// Time between two looks at the files and at the members.
 const LOOK: Duration = Duration::from_secs(2);
 
-/// What members have answered to one set of authorities.
+/// The members' answers to one set of authorities.
 #[derive(Default)]
 struct Answers {
     authorities: String,
@@ -169,7 +169,7 @@ pub(crate) fn hear(backend: &AgentBackend, announced: &str) -> Result<(), ApiErr
     backend.reload.use_certificates(&config).map_err(|error| ApiError::internal(with_causes(&error)))
 }
 
-/// How far the region is on its way to the authorities of this server.
+/// Returns the region's progress in adopting the authorities of this server.
 pub(crate) async fn progress(backend: &AgentBackend) -> Result<Rollover, ApiError> {
     let files = Files::read(&backend.reload.in_force(&backend.config).tls).map_err(ApiError::internal)?;
     let authorities = files.authorities();

@@ -21,9 +21,9 @@ pub(super) struct Kind {
     pub(super) here: fn(&State) -> Vec<Value>,
     /// A document of the other region as this one would list it, where servers of other releases list it in another way.
     pub(super) listed: fn(&Value) -> Value,
-    /// What stores some; nothing for those that every region has by itself.
+    /// Builds the commands that store documents; none for those that every region has by itself.
     pub(super) store: fn(&[Value]) -> Vec<Command>,
-    /// What removes one.
+    /// Builds the command that removes one document.
     pub(super) remove: fn(&str) -> Command,
 }
 
@@ -83,7 +83,7 @@ fn read<D, E, T>(
     documents.iter().filter_map(|json| Some(resolve(draft(json).ok()?))).collect()
 }
 
-/// Who may do what. Tokens that are valid in one region only stay there.
+/// The kinds of ACL documents. Tokens that are valid in only one region stay there.
 pub(super) const ACLS: [Kind; 5] = [
     Kind {
         path: "/v1/acl/policies?",

@@ -32,7 +32,7 @@ use crate::backend::AgentBackend;
 const MAX_LIST: usize = 64 << 20;
 /// Pause while this server does not lead, and after a failure.
 const PAUSE: Duration = Duration::from_secs(1);
-/// How long a query may wait for news.
+/// The longest wait of a blocking query.
 const WAIT: &str = "60s";
 /// Documents that are read one by one and stored together.
 const WHOLE: usize = 256;
@@ -154,7 +154,7 @@ fn sees_everything(status: StatusCode, body: &[u8]) -> bool {
         || (status == StatusCode::OK && is_management())
 }
 
-/// What makes this region's documents equal to those of the other one.
+/// The changes that make this region's documents equal to those of the other region.
 struct Differences {
     /// Ids of those that are gone there.
     removed: Vec<String>,
@@ -176,7 +176,7 @@ fn differences(kind: &Kind, state: &State, there: &[Value]) -> Differences {
     }
 }
 
-/// What is compared of documents, by id: their hashes, or all but the indexes, which differ between regions.
+/// Returns the values to compare, by document id: the hash, or everything but the indexes, which differ between regions.
 fn by_id(kind: &Kind, documents: &[Value]) -> BTreeMap<String, Value> {
     let compared = |one: &Value| {
         let id = one[kind.id].as_str()?.to_owned();

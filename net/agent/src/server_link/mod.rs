@@ -43,7 +43,7 @@ use crate::trust::Trust;
 pub(crate) use link::Link;
 use notice::Candidates;
 
-/// How long one call may take.
+/// The time limit for one call.
 const CALL_LIMIT: Duration = Duration::from_secs(10);
 
 /// A client's way to its servers.
@@ -54,17 +54,17 @@ pub(crate) struct QuicLink {
     dialling: tokio::sync::Mutex<()>,
     api: OnceLock<Api<AgentBackend>>,
     introduction: OnceLock<Secret>,
-    /// What servers ask for is answered with this refusal.
+    /// The refusal that answers requests from servers.
     refusal: Option<&'static str>,
     /// Shared by simulated nodes, which have one processor for all their handshakes.
     handshakes: Option<Arc<Semaphore>>,
-    /// Which generations of its cluster the client has met.
+    /// The generations of its cluster that the client has seen.
     met: OnceLock<Generations>,
-    /// How the agent gets its certificate without a `tls` block.
+    /// The source of the agent's certificate when it has no `tls` block.
     trust: OnceLock<Arc<Trust>>,
 }
 
-/// What went over a link so far.
+/// The traffic counters of a link.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Traffic {
     /// Connections that were made.
@@ -197,7 +197,7 @@ impl QuicLink {
         Ok(DataAnswer::Sent)
     }
 
-    /// What went over it so far.
+    /// Returns its traffic counters.
     pub(crate) fn traffic(&self) -> Traffic {
         self.state().traffic
     }

@@ -16,7 +16,7 @@ use wire::{Client, Connection};
 
 use super::QuicLink;
 
-/// How long other servers have to say that they have a leader.
+/// The time that other servers have to report that they have a leader.
 const SEARCH: Duration = Duration::from_secs(2);
 
 impl QuicLink {

@@ -41,7 +41,7 @@ pub(super) fn show(client: &ClientSection) -> Value {
     shown
 }
 
-/// What of the host the node offers.
+/// Shows the host resources that the node offers.
 fn resources(client: &ClientSection) -> Value {
     let ports = PortRange::default();
     let or = |given: u16, default: u16| if given == 0 { default } else { given };
@@ -70,7 +70,7 @@ fn resources(client: &ClientSection) -> Value {
     })
 }
 
-/// Where things lie.
+/// Shows the settings for directories and paths.
 fn places(client: &ClientSection) -> Value {
     let volumes: Vec<Value> = client.host_volumes.iter().map(volume).collect();
     json!({

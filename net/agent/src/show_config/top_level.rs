@@ -14,7 +14,7 @@ impl AgentConfig {
     }
 }
 
-/// What is recorded; nulls while nothing is said of it.
+/// Shows the audit settings; nulls if none are configured.
 fn audit(audit: &AuditSection) -> Value {
     if *audit == AuditSection::default() {
         return json!({ "Enabled": null, "Filters": null, "Sinks": null });
@@ -35,7 +35,7 @@ fn audit(audit: &AuditSection) -> Value {
     json!({ "Enabled": audit.enabled, "Filters": filters, "Sinks": [sink] })
 }
 
-/// What stands for a secret; nothing stays nothing.
+/// Returns the placeholder for a secret; an empty one stays empty.
 fn redacted(secret: &str) -> &'static str {
     if secret.is_empty() { "" } else { "<redacted>" }
 }
@@ -116,7 +116,7 @@ pub(super) fn fill(shown: &mut Value, more: Value) {
     }
 }
 
-/// What stands at the top level itself.
+/// Shows the top-level settings.
 fn settings(config: &AgentConfig, dev: bool) -> Value {
     let log = &config.log;
     let mut settings = json!({

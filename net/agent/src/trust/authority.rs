@@ -21,7 +21,7 @@ use crate::error::AgentError;
 /// Changes of authority that an agent may have missed.
 const LINKS: usize = 3;
 
-/// How it lies in the keyring, which seals it.
+/// The form in which the authority is stored in the keyring, which seals it.
 #[derive(Serialize, Deserialize)]
 struct Stored {
     certificate: String,
@@ -122,7 +122,7 @@ impl Authority {
         trusted.contains(self.signs.cert_pem().trim())
     }
 
-    /// What decides about its members.
+    /// Returns the stage and the authority names on which decisions about members are based.
     pub(super) fn authorities(&self) -> Authorities {
         Authorities {
             stage: self.stage,
@@ -237,7 +237,7 @@ impl Authority {
     }
 }
 
-/// What a certificate of the region looks like.
+/// Builds the request for a certificate of the region.
 pub(super) fn request(role: Role, region: &Region) -> LeafRequest {
     LeafRequest { days: rollover::MOST_DAYS, ..LeafRequest::new(role, region.clone()) }
 }

@@ -36,7 +36,7 @@ pub(crate) const AT_ONCE: usize = 32;
 /// The certificate state of a client on its current connection.
 struct ClientCertificate {
     number: u64,
-    /// What it has now; the certificate that its connection shows may be an older one.
+    /// The certificate that it holds now; its connection may show an older one.
     holding: Holding,
     /// For which revision it was asked last, and why it did not follow.
     refused: Option<(u64, String)>,
@@ -84,7 +84,7 @@ fn take_back(server: &Server, saved: &[u8]) -> Result<(), AgentError> {
     next.keep(&server.keyring())
 }
 
-/// What a certificate shows of its holder.
+/// Returns the facts that a certificate shows about its holder.
 pub(crate) fn holding(certificate: &CertInfo, trusts: &str) -> Holding {
     let at = |seconds: i64| Timestamp(seconds.saturating_mul(1_000_000_000));
     Holding {

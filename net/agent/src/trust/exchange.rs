@@ -10,14 +10,14 @@ use axum::response::Response;
 use http::StatusCode;
 use http_api::ApiError;
 
-/// Where a server tells a member of the authorities of its region.
+/// The path at which a server tells a member about the authorities of its region.
 pub(crate) const MEMBERSHIP: &str = "/v1/tls/membership";
-/// How long the other agent may take.
+/// The time limit for the other agent's answer.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// Longest answer, in bytes.
 const ANSWER: usize = 16 << 10;
 
-/// Why an agent has not done what it was asked to.
+/// The reason that an agent did not carry out a request.
 pub(crate) struct Failure {
     pub(crate) why: String,
     /// Whether it would say the same again.

@@ -61,7 +61,7 @@ impl Trust {
             .map_or_else(|| TrustResponse::Refused("this agent is no server".to_owned()), TrustResponse::This)
     }
 
-    /// Where the servers are that the configuration names.
+    /// Resolves the addresses of the servers that the configuration names.
     async fn told_addresses(&self) -> Vec<IpAddr> {
         let found = join_all(self.told.iter().map(|name| wire::resolve_all(name))).await;
         // One that has no address now calls by itself later.

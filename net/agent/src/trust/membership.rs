@@ -16,7 +16,7 @@ use crate::error::AgentError;
 /// Its file in the data directory.
 pub(super) const FILE: &str = "region.json";
 
-/// What an agent keeps of its region.
+/// The certificates and key that an agent keeps as a member of its region.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Membership {
     /// Certificates of the authorities that it trusts, PEM. The one that signs comes first.
@@ -87,7 +87,7 @@ impl Membership {
     }
 }
 
-/// What an agent without a `tls` block is started with.
+/// The initial state of an agent without a `tls` block.
 pub(crate) struct Start {
     kept: Option<Membership>,
     is_complete: bool,
@@ -116,7 +116,7 @@ impl Start {
         self.is_complete
     }
 
-    /// What binds the agent to the authority that it has seen first.
+    /// Returns the stored membership if it binds the agent to the first authority that it saw.
     pub(super) fn bond(&self, role: Role, region: &Region) -> Option<Membership> {
         let kept = self.kept.as_ref()?;
         // One that cannot be read says nothing of a change.

@@ -6,10 +6,10 @@ use model::Blob;
 use serde::{Deserialize, Serialize};
 use wire::{Region, Role};
 
-/// What a host asks.
+/// A request from a host.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Question {
-    /// Which authority the server has.
+    /// Asks which authority the server has.
     Who,
     /// Wants a certificate.
     Certify(Box<Application>),
@@ -23,7 +23,7 @@ pub(super) enum Question {
     },
     /// Has a join token, and wants the certificate that it is good for.
     Redeem {
-        /// Which token.
+        /// The id of the token.
         token: String,
         /// Its signing request, PEM.
         request: String,
@@ -39,7 +39,7 @@ pub(super) enum Question {
     },
 }
 
-/// What is said of a server with a `tls` block to a host without a certificate.
+/// The message that a host without a certificate gets about a server with a `tls` block.
 pub(super) const NEEDS_TOKEN: &str = "it talks only to agents that have a certificate, as with a tls block or in the first \
                                       release: make a token there ('nomadctl tls token') and use it here ('nomadctl tls init -token')";
 
@@ -54,7 +54,7 @@ pub(super) struct Application {
     pub(super) role: Role,
     /// Its signing request, PEM.
     pub(super) request: String,
-    /// What to seal the authority for, if it is a server.
+    /// The key to seal the authority for, if the applicant is a server.
     #[serde(default)]
     pub(super) door: Option<Blob>,
     /// Proofs of its gossip keys, over request and door.
@@ -63,7 +63,7 @@ pub(super) struct Application {
 }
 
 impl Application {
-    /// What the proofs are over.
+    /// Returns the bytes that the proofs cover.
     pub(super) fn said(&self) -> [&[u8]; 2] {
         [self.request.as_bytes(), bytes(self.door.as_ref())]
     }
@@ -73,15 +73,15 @@ fn bytes(blob: Option<&Blob>) -> &[u8] {
     blob.map(|blob| &*blob.0).unwrap_or_default()
 }
 
-/// What proofs of gossip keys are for.
+/// The purposes for which proofs of gossip keys are made.
 pub(super) const ASKED: &str = "an application";
 pub(super) const ANSWERED: &str = "a certificate";
 
-/// What the server answers.
+/// The server's answer.
 #[derive(Serialize, Deserialize)]
 #[serde(rename = "Answer")]
 pub(super) enum TrustResponse {
-    /// Who it is.
+    /// The server's identity.
     This(This),
     /// The certificate.
     Certified(Box<Certified>),
@@ -132,7 +132,7 @@ pub(super) struct Certified {
 }
 
 impl Certified {
-    /// What the proofs are over.
+    /// Returns the bytes that the proofs cover.
     pub(super) fn said(&self) -> [&[u8]; 3] {
         [self.certificate.as_bytes(), self.authority.as_bytes(), bytes(self.sealed.as_ref())]
     }

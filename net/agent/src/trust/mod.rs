@@ -44,16 +44,16 @@ use crate::error::AgentError;
 
 /// Addresses that are asked, besides those of the configuration.
 const MAX_NAMED: usize = 64;
-/// How long others wait for this agent's certificate before they hear why there is none.
+/// The time that others wait for this agent's certificate before they get the reason that it has none.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// How an agent without a `tls` block belongs to its region.
+/// The membership in its region of an agent without a `tls` block.
 pub(crate) struct Trust {
     region: Region,
     role: Role,
     name: String,
     data_dir: PathBuf,
-    /// Where others reach it.
+    /// The address at which others reach it.
     address: String,
     endpoint: Endpoint,
     server: Option<Server>,
@@ -63,7 +63,7 @@ pub(crate) struct Trust {
     acls: (bool, bool),
     rules: AdmissionRules,
     pace: Mutex<Pace>,
-    /// What this agent keeps of its region, or kept when it was started: it stays with the authority that it has seen first.
+    /// The membership that this agent has, or had at startup: it stays with the first authority that it saw.
     kept: Mutex<Option<Membership>>,
     /// Servers that the configuration names.
     told: Vec<String>,
@@ -71,9 +71,9 @@ pub(crate) struct Trust {
     regions: BTreeMap<String, String>,
     /// Authorities that servers of other regions on this host gave it.
     guests: Mutex<BTreeMap<Region, String>>,
-    /// Where servers may be that have one.
+    /// The addresses of servers that may have an authority.
     places: watch::Sender<Vec<String>>,
-    /// Why there is no certificate yet.
+    /// The reason that there is no certificate yet.
     problem: Mutex<String>,
     trusted: watch::Sender<bool>,
     /// Held while the region takes a step to another authority.
@@ -81,7 +81,7 @@ pub(crate) struct Trust {
 }
 
 impl Trust {
-    /// What an agent begins with. A server that has or can make the authority by itself has its certificate when this returns.
+    /// Builds the initial state. A server that has the authority, or can create it alone, has its certificate when this returns.
     pub(crate) fn new(
         config: &AgentConfig,
         start: &Start,
@@ -191,7 +191,7 @@ impl Trust {
         self.kept.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What this server says of itself to others that have no authority either.
+    /// Returns this server's description of itself for others that have no authority either.
     fn founder(&self) -> Option<Founder> {
         let status = self.server.as_ref()?.view().status;
         let voters = status.members.iter().filter(|one| one.voter).count();

@@ -14,7 +14,7 @@ use crate::certificates::{issue, new_ca};
 use crate::config::AgentConfig;
 use crate::new_hosts::NewHosts;
 
-/// How the address in such a token begins.
+/// The scheme of the address in such a token.
 pub const QUIC: &str = "quic://";
 
 /// Whether an agent's tokens are redeemed in this way.

@@ -17,7 +17,7 @@ use super::{Trust, membership};
 const NAMED: usize = 100;
 
 impl Trust {
-    /// How far the region is on its way, as far as the leader knows.
+    /// Returns the progress of the region's rollover, as the leader knows it.
     pub(crate) async fn rollover(&self) -> Result<Rollover, String> {
         let (server, authority) = self.leading()?;
         Ok(progress(server, authority.authorities().stage, &authority.bundle(), authority.revision).await)
@@ -50,7 +50,7 @@ impl Trust {
     }
 }
 
-/// Who has yet to follow a revision of the authorities, which are those of a PEM text.
+/// Returns the members' progress in following a revision of the authorities, which are given as PEM text.
 pub(crate) async fn progress(server: &Server, stage: Stage, authorities: &str, revision: u64) -> Rollover {
     let (members, behind) = members(server, revision).await;
     let mut fingerprints = membership::each(authorities).map(|one| membership::fingerprint(&one));
@@ -64,7 +64,7 @@ pub(crate) async fn progress(server: &Server, stage: Stage, authorities: &str, r
     }
 }
 
-/// How many members there are, and who has not followed, with the reason.
+/// Returns the number of members and those that have not followed, each with the reason.
 async fn members(server: &Server, revision: u64) -> (usize, Vec<String>) {
     let mut behind = Vec::new();
     let own = server.standing();

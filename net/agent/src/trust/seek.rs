@@ -19,9 +19,9 @@ use super::message::{ANSWERED, ASKED, Application, NEEDS_TOKEN, Question, This, 
 
 /// Longest pause between two looks.
 const PAUSE: Duration = Duration::from_secs(1);
-/// How long nothing is said of servers that do not answer: they may just start.
+/// The delay before servers that do not answer are reported: they may just be starting.
 const UNTOLD: Duration = Duration::from_secs(3);
-/// How long `server join` waits until the other side belongs to the region.
+/// The time that `server join` waits for the other side to belong to the region.
 const MEETING: Duration = Duration::from_secs(10);
 /// Time between two looks at it.
 const LOOK: Duration = Duration::from_millis(50);

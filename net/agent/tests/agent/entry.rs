@@ -15,7 +15,7 @@ const MANUAL: &str = include_str!("../../../../cli/docs/production.md");
 const PRIVATE: &str = "10.0.0.7";
 const ELSEWHERE: &str = "203.0.113.9";
 
-/// What becomes of a host, while ACLs are off or have nobody's token, and afterwards.
+/// Returns whether a host joins or is refused: first while ACLs are off or not bootstrapped, then afterwards.
 fn joins(wanted: RequestedRole, address: &str, key: GossipKey) -> [&'static str; 2] {
     let rules = AdmissionRules { networks: vec!["198.51.100.0/24".parse().unwrap()] };
     let applicant = Applicant { wanted, address: address.parse().unwrap(), key };
@@ -26,7 +26,7 @@ fn invites(inviter: Inviter) -> [&'static str; 2] {
     [if may_invite(inviter) { "gets a join token" } else { "gets no join token" }; 2]
 }
 
-/// What a page hears whose reader's browser was led to the agent by a name of its own.
+/// Returns the outcome for a web page that led its reader's browser to the agent through a host name of its own.
 fn browses() -> [&'static str; 2] {
     let mut headers = HeaderMap::new();
     headers.insert(header::HOST, HeaderValue::from_static("evil.example:4646"));
@@ -36,7 +36,7 @@ fn browses() -> [&'static str; 2] {
     [if checked.is_ok() { "heard" } else { "refused" }; 2]
 }
 
-/// What a certificate is worth that was signed so long ago by the authority, or by the one before it.
+/// Returns the outcome for a certificate of the given age, signed by the current authority or by the previous one.
 fn shows(is_member: bool, age: Duration, is_old: bool) -> [&'static str; 2] {
     let now = SystemTime::now();
     let [old, present] = [(); 2].map(|()| ClusterCa::create(&CaRequest::default(), now - age).unwrap());
