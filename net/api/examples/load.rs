@@ -77,7 +77,7 @@ async fn run() -> Result<Value, String> {
     }
 }
 
-/// What a client does again and again.
+/// The operation that a client repeats.
 #[derive(Clone, Copy)]
 enum Work {
     Writes,
@@ -93,7 +93,7 @@ struct Registered {
     index: u64,
 }
 
-/// What is checked of an evaluation.
+/// The fields of an evaluation that are checked.
 #[derive(Deserialize)]
 struct Eval {
     #[serde(rename = "Status")]
@@ -102,7 +102,7 @@ struct Eval {
     failed: Option<Map<String, Value>>,
 }
 
-/// What is checked of a namespace.
+/// The field of a namespace that is checked.
 #[derive(Deserialize)]
 struct Namespace {
     #[serde(rename = "Description")]
@@ -115,7 +115,7 @@ struct Client {
     host: String,
     /// The request, and then its answer.
     buffer: Vec<u8>,
-    /// Where the body of the answer begins.
+    /// The offset of the answer's body.
     body: usize,
 }
 

@@ -26,10 +26,10 @@ pub(crate) const MAX_BODY: usize = 256 << 20;
 /// Longest text of an error that is kept, in bytes.
 const MAX_ERROR: usize = 64 << 10;
 
-/// How to reach an agent, and in whose name.
+/// The settings for reaching an agent, and the caller's credentials.
 #[derive(Clone, Debug)]
 pub struct ClientConfig {
-    /// Where the agent listens.
+    /// The agent's address.
     pub address: Address,
     /// Region to ask; `None` leaves it to the agent.
     pub region: Option<String>,
@@ -41,7 +41,7 @@ pub struct ClientConfig {
     pub basic_auth: Option<String>,
     /// TLS files and switches.
     pub tls: TlsFiles,
-    /// How long the head of an answer may take, besides the wait of a blocking query.
+    /// The time limit for the head of an answer, on top of the wait of a blocking query.
     pub timeout: Duration,
     /// Has reads answered also while nobody leads, and remembers that; `None` leaves them refused.
     pub leaderless: Option<Arc<LeaderlessReads>>,
@@ -71,7 +71,7 @@ pub struct Client {
     transport: Arc<Transport>,
 }
 
-/// What a request carries.
+/// The body of a request.
 #[derive(Clone, Debug, Default)]
 pub enum Body {
     /// Nothing.

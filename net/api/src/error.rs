@@ -5,7 +5,7 @@
 
 use crate::transport::TlsSetupError;
 
-/// Why a request has no usable answer.
+/// An error that left a request without a usable answer.
 #[derive(Debug, thiserror::Error)]
 pub enum ApiError {
     /// No connection to the agent.
@@ -17,9 +17,9 @@ pub enum ApiError {
         url: String,
         /// `tcp`, `unix` or `quic`.
         network: &'static str,
-        /// Where to.
+        /// The address that was dialled.
         address: String,
-        /// Why not.
+        /// The cause.
         failure: ConnectFailure,
     },
     /// The connection broke while asking or reading the answer.
@@ -29,7 +29,7 @@ pub enum ApiError {
         verb: String,
         /// The whole URL.
         url: String,
-        /// What happened.
+        /// A description of the failure.
         reason: String,
     },
     /// The other side ended the connection with a TLS alert, as one does that wants another certificate.
@@ -39,7 +39,7 @@ pub enum ApiError {
         verb: String,
         /// The whole URL.
         url: String,
-        /// What happened.
+        /// A description of the failure.
         reason: String,
         /// Whether it says that the caller's certificate has expired.
         is_expired: bool,
@@ -99,7 +99,7 @@ impl ApiError {
     }
 }
 
-/// Why no connection came about.
+/// The cause of a failure to connect.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ConnectFailure {
     /// Nobody listens there.

@@ -7,7 +7,7 @@ use std::sync::{Mutex, PoisonError};
 
 use crate::{ApiError, Method, Request};
 
-/// What a server says that has not heard of a leader since its start.
+/// The last contact reported by a server that has heard from no leader since its start.
 pub const NEVER_MS: u64 = 9_223_372_036_854;
 
 /// Remembers that answers came from a server that knows no leader.

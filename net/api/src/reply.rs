@@ -12,15 +12,15 @@ use crate::{ApiError, Response};
 /// An answer, decoded and raw.
 #[derive(Debug, Clone)]
 pub struct Reply<T> {
-    /// What is shown of it.
+    /// The part of it that is shown.
     pub value: T,
     /// All of it, with the keys in the order of the agent.
     pub raw: Value,
-    /// What the headers said.
+    /// The metadata from the headers.
     pub meta: Meta,
 }
 
-/// What the headers of an answer say.
+/// The metadata in the headers of an answer.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Meta {
     /// Index to wait on in the next blocking query; 0 when the route has none.

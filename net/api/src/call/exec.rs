@@ -18,7 +18,7 @@ const MAX_MESSAGE: usize = 1 << 20;
 
 type Socket = WebSocketStream<TokioIo<Upgraded>>;
 
-/// What a client tells a command.
+/// A message from a client to a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ExecInput {
     /// Input.
@@ -36,23 +36,23 @@ pub enum ExecInput {
     Alive,
 }
 
-/// What comes from a command.
+/// A message from a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ExecOutput {
-    /// What it wrote to its standard output, or to its terminal.
+    /// Bytes that it wrote to its standard output or to its terminal.
     Stdout(Vec<u8>),
-    /// What it wrote to its standard error.
+    /// Bytes that it wrote to its standard error.
     Stderr(Vec<u8>),
     /// It has ended, with this exit code.
     Exited(i32),
 }
 
-/// Where a command's input goes.
+/// The sender of a command's input.
 pub struct ExecSender(SplitSink<Socket, Message>);
-/// Where a command's output comes from.
+/// The receiver of a command's output.
 pub struct ExecReceiver(SplitStream<Socket>);
 
-/// Why a session ended before its command did.
+/// An error that ended a session before its command ended.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ExecError {
     /// The agent said why.

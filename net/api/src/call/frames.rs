@@ -26,7 +26,7 @@ pub struct StreamFrame {
     pub file_event: String,
 }
 
-/// What a frame says.
+/// The content of a frame.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FrameText {
     /// Data of the file.

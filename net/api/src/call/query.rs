@@ -12,7 +12,7 @@ use super::segment;
 pub struct Query {
     /// Index that the answer must exceed; 0 asks at once.
     pub index: u64,
-    /// How long the agent may hold a blocking query.
+    /// The longest time that the agent may hold a blocking query.
     pub wait: Option<Duration>,
     /// Lets any server answer.
     pub stale: bool,
@@ -22,7 +22,7 @@ pub struct Query {
     pub filter: Option<String>,
     /// Entries of a page; 0 is all.
     pub per_page: u32,
-    /// Where the page starts.
+    /// The token at which the page starts.
     pub next_token: Option<String>,
     /// Newest first, on routes that are ordered by time.
     pub reverse: bool,
@@ -71,17 +71,17 @@ impl Query {
     }
 }
 
-/// What of a job's history an answer covers.
+/// The part of a job's history that an answer covers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum JobQuery {
-    /// What belongs to the job as it was last created.
+    /// Only the objects of the job as it was last created.
     #[default]
     Current,
     /// Also what belongs to earlier jobs of the same id.
     All,
 }
 
-/// Where reading a log starts.
+/// The position at which reading a log starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LogOrigin {
     /// So many bytes after the start.
@@ -90,14 +90,14 @@ pub enum LogOrigin {
     End(u64),
 }
 
-/// Which log of an allocation to read.
+/// The selection of an allocation's log to read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogQuery {
     /// Task.
     pub task: String,
     /// `stdout` or `stderr`.
     pub kind: &'static str,
-    /// Where to start.
+    /// The starting position.
     pub origin: LogOrigin,
     /// Goes on with what is written later, until the task has ended. Agents of Nomad never end.
     pub follow: bool,

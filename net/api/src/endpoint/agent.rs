@@ -68,7 +68,7 @@ impl AgentApi<'_> {
     }
 }
 
-/// Which agent a request is about, when it is not the one that is asked.
+/// The agent that a request is about, if it is not the one that receives the request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OfAgent {
     /// Id of a node.
@@ -87,12 +87,12 @@ impl OfAgent {
     }
 }
 
-/// How a log is written while it is followed.
+/// The options for following an agent's log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MonitorQuery {
-    /// Whose log.
+    /// The agent whose log is followed.
     pub of: OfAgent,
-    /// How much is said: `info` when empty.
+    /// The log level; `info` when empty.
     pub level: String,
     /// Lines are JSON.
     pub json: bool,

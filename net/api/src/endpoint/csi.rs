@@ -18,7 +18,7 @@ pub struct CsiApi<'a> {
     client: &'a Client,
 }
 
-/// What a plugin must know and nobody else may, by name.
+/// Secrets that only a plugin may know, by name.
 pub type CsiSecrets = BTreeMap<String, String>;
 
 impl Client {

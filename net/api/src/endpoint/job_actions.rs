@@ -11,7 +11,7 @@ use crate::call::Query;
 use crate::view::{DeploymentView, DispatchResponse, RegisterResponse, ScaleStatusView};
 use crate::{ApiError, JobQuery, Reply, Request};
 
-/// How to dispatch a parameterized job.
+/// The options for dispatching a parameterized job.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DispatchRequest {
     /// Payload; empty is none.

@@ -8,7 +8,7 @@ use crate::call::{Query, segment};
 use crate::view::{RegisterResponse, VersionsView};
 use crate::{ApiError, Reply, Request};
 
-/// What the versions of a job are compared with.
+/// The base with which the versions of a job are compared.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum VersionDiff {
     /// Nothing.

@@ -57,7 +57,7 @@ pub struct RegisterRequest {
     pub eval_priority: Option<u32>,
 }
 
-/// How to stop a job.
+/// The options for stopping a job.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct StopQuery {
     /// Forgets it at once.
@@ -70,14 +70,14 @@ pub struct StopQuery {
     pub eval_priority: Option<u32>,
 }
 
-/// What a plan is asked to say.
+/// The options of a plan request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PlanOptions {
-    /// How the job differs from the registered one.
+    /// Includes the differences from the registered job.
     pub diff: bool,
     /// Goes on where a policy only warns.
     pub policy_override: bool,
-    /// What is said of every node; agents that do not know it say nothing.
+    /// Includes an explanation for every node; agents without this feature omit it.
     pub explain: bool,
 }
 

@@ -9,7 +9,7 @@ use crate::call::{Query, segment};
 use crate::view::{AllocView, IntroductionView, NodeStub, NodeView};
 use crate::{ApiError, Client, Reply, Request};
 
-/// How a node is to be emptied.
+/// The settings of a node's drain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DrainSpec {
     /// Nanoseconds after which everything that is left is stopped; 0 means never, less than 0 at once.

@@ -14,10 +14,10 @@ const AUTOPILOT: &str = "/v1/operator/autopilot/configuration";
 const SNAPSHOT: &str = "/v1/operator/snapshot";
 const SCHEDULER: &str = "/v1/operator/scheduler/configuration";
 
-/// What becomes of the root keys in an archive.
+/// The treatment of the root keys in an archive.
 #[derive(Clone, Default)]
 pub enum SnapshotKeys {
-    /// What the servers' configuration says.
+    /// The servers' configuration decides.
     #[default]
     Configured,
     /// They are sealed with the key that has this secret, in base64.

@@ -13,7 +13,7 @@ pub struct VariablesApi<'a> {
     client: &'a Client,
 }
 
-/// What a write does to the lock of a variable.
+/// The action of a write on the lock of a variable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LockAction {
     /// Takes it.

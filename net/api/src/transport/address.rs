@@ -5,7 +5,7 @@
 
 use std::path::PathBuf;
 
-/// Where an agent listens.
+/// The address of an agent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Address {
     /// TCP, with TLS or without.
@@ -31,7 +31,7 @@ pub enum Address {
     },
 }
 
-/// Why a text is no address.
+/// An error from parsing an address.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub enum AddressError {
     /// No scheme that is known.

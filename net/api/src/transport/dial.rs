@@ -15,14 +15,14 @@ use tokio_rustls::TlsConnector;
 use super::Address;
 use crate::ConnectFailure;
 
-/// How long connecting and the TLS handshake may take, each.
+/// The time limit for connecting, and again for the TLS handshake.
 pub(super) const LIMIT: Duration = Duration::from_secs(5);
 
 /// A stream in both directions.
 pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
-/// What `https://` needs besides the address.
+/// The settings that `https://` needs besides the address.
 pub(super) struct Tls {
     pub(super) config: Arc<ClientConfig>,
     pub(super) server_name: Option<String>,

@@ -22,7 +22,7 @@ const MAX_IDLE: usize = 8;
 
 type Sender = http1::SendRequest<Full<Bytes>>;
 
-/// Why a request did not reach its answer.
+/// An error from sending a request or awaiting its answer.
 pub(crate) enum SendError {
     Connect(ConnectFailure),
     Broken(String),

@@ -32,13 +32,13 @@ pub struct TlsFiles {
     pub skip_verify: bool,
 }
 
-/// Why TLS settings cannot be used.
+/// An error in the TLS settings.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsSetupError {
     /// A file cannot be read.
     #[error("cannot read {what} {path}: {source}")]
     Read {
-        /// Which file.
+        /// The file's role.
         what: &'static str,
         /// Its path.
         path: PathBuf,
@@ -48,11 +48,11 @@ pub enum TlsSetupError {
     /// A file holds no certificate or key.
     #[error("cannot use {what} {path}: {reason}")]
     Pem {
-        /// Which file.
+        /// The file's role.
         what: &'static str,
         /// Its path.
         path: PathBuf,
-        /// What is wrong.
+        /// A description of the problem.
         reason: String,
     },
     /// A certificate without its key, or the other way round.
@@ -61,7 +61,7 @@ pub enum TlsSetupError {
     /// QUIC needs a certificate on both sides.
     #[error("quic:// needs a CA certificate, a client certificate and its key; {missing} is missing")]
     QuicNeeds {
-        /// What is missing.
+        /// The missing setting.
         missing: &'static str,
     },
     /// QUIC cannot skip verification.

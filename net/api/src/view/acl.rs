@@ -19,7 +19,7 @@ view! {
         /// Index that last changed it.
         modify_index: u64,
     }
-    /// Which tasks have a policy by their identity.
+    /// The tasks that get a policy through their identity.
     JobAclView {
         /// Namespace of the job.
         namespace: String,
@@ -61,23 +61,23 @@ view! {
         name: String,
         /// `JWT` or `OIDC`.
         r#type: String,
-        /// Where its tokens are valid.
+        /// The scope in which its tokens are valid: local or global.
         token_locality: String,
-        /// How long its tokens are valid at most.
+        /// The maximum lifetime of its tokens.
         #[serde(rename = "MaxTokenTTL")]
         max_token_ttl: String,
-        /// How its tokens are called.
+        /// The format of its tokens' names.
         token_name_format: String,
         /// Whether a login that names no method uses it.
         default: bool,
-        /// Whom it trusts, as the API has it.
+        /// The configuration of the issuer that it trusts, in the API's form.
         config: serde_json::Value,
         /// Index that created it.
         create_index: u64,
         /// Index that last changed it.
         modify_index: u64,
     }
-    /// What somebody who logs in is given.
+    /// A rule that grants rights to users who log in.
     AclBindingRuleView {
         /// Id.
         #[serde(rename = "ID")]
@@ -92,9 +92,9 @@ view! {
         bind_type: String,
         /// Name of the role or policy.
         bind_name: String,
-        /// When it was made.
+        /// The creation time.
         create_time: String,
-        /// When it was last changed.
+        /// The time of the last change.
         modify_time: String,
         /// Index that created it.
         create_index: u64,
@@ -125,7 +125,7 @@ pub struct AclTokenView {
     /// Its roles.
     #[serde(deserialize_with = "crate::view::or_default")]
     pub roles: Vec<AclLink>,
-    /// When it was made.
+    /// The creation time.
     pub create_time: String,
     /// From when on it is worth nothing.
     #[serde(deserialize_with = "crate::view::or_default")]

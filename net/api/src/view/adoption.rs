@@ -10,9 +10,9 @@ view! {
         job_id: String,
         /// Its namespace.
         namespace: String,
-        /// How many allocations run of it.
+        /// The number of its running allocations.
         allocations: u64,
-        /// Why it is not adopted; empty if it is.
+        /// The reason that it is not adopted; empty if it is.
         refusal: String,
     }
 }

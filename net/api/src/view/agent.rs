@@ -30,7 +30,7 @@ view! {
         status: String,
         /// Version of its gossip.
         protocol_cur: u64,
-        /// What it says about itself.
+        /// The tags that it announces.
         tags: BTreeMap<String, String>,
     }
 
@@ -42,17 +42,17 @@ view! {
         num_nodes: u64,
     }
 
-    /// How an attempt to join clusters ended.
+    /// The result of an attempt to join clusters.
     JoinAnswer {
-        /// How many addresses led to a cluster.
+        /// The number of addresses that led to a cluster.
         #[serde(rename = "num_joined")]
         joined: u64,
-        /// Why none did.
+        /// The error, if none did.
         #[serde(rename = "error")]
         error: String,
     }
 
-    /// Who votes in a region.
+    /// The Raft membership of a region.
     RaftConfiguration {
         /// The servers.
         servers: Vec<RaftServer>,

@@ -29,13 +29,13 @@ view! {
         job_version: u64,
         /// Group.
         task_group: String,
-        /// What the servers want.
+        /// The status that the servers want.
         desired_status: String,
-        /// What the client says.
+        /// The status that the client reports.
         client_status: String,
-        /// Why.
+        /// The reason for the client status.
         client_description: String,
-        /// What else the servers want.
+        /// Further changes that the servers want.
         desired_transition: DesiredTransition,
         /// States by task.
         task_states: BTreeMap<String, TaskStateView>,
@@ -77,15 +77,15 @@ view! {
         allocated_resources: Option<AllocatedResources>,
         /// Metrics of its placement.
         metrics: Option<Metric>,
-        /// What the servers want.
+        /// The status that the servers want.
         desired_status: String,
-        /// Why.
+        /// The reason for the desired status.
         desired_description: String,
-        /// What else the servers want.
+        /// Further changes that the servers want.
         desired_transition: DesiredTransition,
-        /// What the client says.
+        /// The status that the client reports.
         client_status: String,
-        /// Why.
+        /// The reason for the client status.
         client_description: String,
         /// States by task.
         task_states: BTreeMap<String, TaskStateView>,
@@ -110,7 +110,7 @@ view! {
         modify_time: i64,
     }
 
-    /// What the servers want of an allocation beside its status.
+    /// The changes that the servers want for an allocation besides its status.
     DesiredTransition {
         /// It has to leave its node.
         migrate: Option<bool>,
@@ -203,15 +203,15 @@ view! {
         state: String,
         /// Whether it ended badly.
         failed: bool,
-        /// How often it was restarted.
+        /// The number of restarts.
         restarts: u64,
-        /// When last, RFC 3339.
+        /// The time of the last restart, RFC 3339.
         last_restart: String,
         /// Since when, RFC 3339.
         started_at: String,
-        /// When it ended, RFC 3339.
+        /// The time at which it ended, RFC 3339.
         finished_at: String,
-        /// What happened, oldest first.
+        /// Its events, oldest first.
         events: Vec<TaskEventView>,
     }
 
@@ -220,7 +220,7 @@ view! {
         /// Kind.
         #[serde(rename = "Type")]
         kind: String,
-        /// When.
+        /// The time of the event.
         time: i64,
         /// For people.
         display_message: String,
@@ -247,9 +247,9 @@ view! {
         group: String,
         /// Status code of an HTTP answer; 0 without one.
         status_code: u16,
-        /// When it was made, in seconds since the epoch.
+        /// The time of the check, in seconds since the epoch.
         timestamp: i64,
-        /// What was answered, or why nothing was.
+        /// The response, or the reason that there was none.
         output: String,
     }
 }

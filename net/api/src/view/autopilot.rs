@@ -3,7 +3,7 @@
 use super::{RaftServer, view};
 
 view! {
-    /// How the servers look after their group.
+    /// The settings with which the servers maintain their group.
     AutopilotConfigView {
         /// Whether dead servers are taken out.
         cleanup_dead_servers: bool,
@@ -13,7 +13,7 @@ view! {
         max_trailing_logs: u64,
         /// So many voters are left at least.
         min_quorum: u64,
-        /// How long a new server must be healthy before it votes.
+        /// The time for which a new server must be healthy before it votes.
         server_stabilization_time: String,
         /// Without effect.
         enable_redundancy_zones: bool,
@@ -25,11 +25,11 @@ view! {
         modify_index: u64,
     }
 
-    /// How the servers are.
+    /// The health of the servers.
     AutopilotHealth {
         /// Whether all are healthy.
         healthy: bool,
-        /// How many voters may fail.
+        /// The number of voters that may fail.
         failure_tolerance: u64,
         /// Id of the leader.
         leader: String,
@@ -39,7 +39,7 @@ view! {
         servers: Vec<ServerHealthView>,
     }
 
-    /// How a server is.
+    /// The health of one server.
     ServerHealthView {
         /// Id.
         #[serde(rename = "ID")]
@@ -58,7 +58,7 @@ view! {
         voter: bool,
         /// Whether it is healthy.
         healthy: bool,
-        /// How long ago it was heard of, as Go writes durations.
+        /// The time since the last contact with it, in Go's duration format.
         last_contact: String,
         /// Term of its last entry.
         last_term: u64,
@@ -68,11 +68,11 @@ view! {
         stable_since: String,
     }
 
-    /// Who handed leadership to whom.
+    /// The result of a leadership transfer.
     LeadershipTransfer {
-        /// Who led.
+        /// The previous leader.
         from: RaftServer,
-        /// Who leads.
+        /// The new leader.
         to: RaftServer,
         /// Whether it led before.
         noop: bool,

@@ -9,7 +9,7 @@ view! {
     NamespaceView {
         /// Name.
         name: String,
-        /// What it is for.
+        /// A description of its purpose.
         description: String,
         /// Quota that it is held to.
         quota: String,
@@ -47,18 +47,18 @@ view! {
     NodePoolView {
         /// Name.
         name: String,
-        /// What it is for.
+        /// A description of its purpose.
         description: String,
         /// Free-form metadata.
         meta: BTreeMap<String, String>,
-        /// How its nodes are scheduled.
+        /// The scheduler settings for its nodes.
         scheduler_configuration: Option<NodePoolSchedulerView>,
-        /// How long the identities of its nodes are valid, in nanoseconds.
+        /// The lifetime of its nodes' identities, in nanoseconds.
         #[serde(rename = "NodeIdentityTTL")]
         node_identity_ttl: i64,
     }
 
-    /// How the nodes of a pool are scheduled.
+    /// The scheduler settings of a node pool.
     NodePoolSchedulerView {
         /// Algorithm; empty means the cluster's.
         scheduler_algorithm: String,
@@ -74,7 +74,7 @@ view! {
         scheduler_config: SchedulerConfigView,
     }
 
-    /// How the cluster schedules.
+    /// The scheduler settings of the cluster.
     SchedulerConfigView {
         /// `binpack` or `spread`.
         scheduler_algorithm: String,
@@ -86,7 +86,7 @@ view! {
         reject_job_registration: bool,
         /// Stops handing out evaluations.
         pause_eval_broker: bool,
-        /// Which job types may evict others.
+        /// The job types that may preempt others.
         preemption_config: PreemptionView,
         /// Kept for compatibility.
         node_limit_for_feasibility_checks: u64,
@@ -94,7 +94,7 @@ view! {
         modify_index: u64,
     }
 
-    /// Which job types may evict allocations of lower priority.
+    /// The job types that may preempt allocations of lower priority.
     PreemptionView {
         /// System jobs.
         system_scheduler_enabled: bool,

@@ -20,7 +20,7 @@ view! {
         /// The plugin.
         #[serde(rename = "PluginID")]
         plugin_id: String,
-        /// Who made the plugin.
+        /// The vendor of the plugin.
         provider: String,
         /// Version of the plugin.
         provider_version: String,
@@ -40,25 +40,25 @@ view! {
         attachment_mode: String,
         /// Size.
         capacity: u64,
-        /// Where it can be mounted.
+        /// The topologies in which it can be mounted.
         topologies: Vec<CsiTopologyView>,
-        /// How it may be used; not in lists.
+        /// The ways in which it may be used; not in lists.
         requested_capabilities: Vec<CsiCapabilityView>,
         /// The nodes that may have it; not in lists.
         publications: Vec<CsiPublicationView>,
-        /// Who uses it; not in lists.
+        /// The allocations that use it; not in lists.
         allocations: Vec<AllocStub>,
     }
 
     /// A place from which a volume can be reached.
     CsiTopologyView {
-        /// What the plugin says of nodes there.
+        /// The labels that the plugin reports for nodes there.
         segments: BTreeMap<String, String>,
     }
 
     /// One way of using a volume.
     CsiCapabilityView {
-        /// How it is shared.
+        /// The mode in which it is shared.
         access_mode: String,
         /// File system or block device.
         attachment_mode: String,
@@ -72,9 +72,9 @@ view! {
         /// The plugin's name for it.
         #[serde(rename = "ExternalNodeID")]
         external_node_id: String,
-        /// How far publishing has got.
+        /// The stage that publishing has reached.
         state: String,
-        /// Why the last attempt failed.
+        /// The error of the last attempt.
         error: String,
     }
 
@@ -82,7 +82,7 @@ view! {
     CsiExternalVolumesView {
         /// The volumes.
         volumes: Vec<CsiExternalVolumeView>,
-        /// Where the next page begins; empty at the end.
+        /// The token for the next page; empty at the end.
         next_token: String,
     }
 
@@ -105,7 +105,7 @@ view! {
         /// Id.
         #[serde(rename = "ID")]
         id: String,
-        /// Who made it.
+        /// Its vendor.
         provider: String,
         /// Version.
         version: String,
@@ -123,7 +123,7 @@ view! {
         controllers: BTreeMap<String, serde_json::Value>,
         /// Its node plugins by node; not in lists.
         nodes: BTreeMap<String, serde_json::Value>,
-        /// What runs it; not in lists.
+        /// The allocations that run it; not in lists.
         allocations: Vec<AllocStub>,
     }
 
@@ -131,7 +131,7 @@ view! {
     CsiSnapshotsView {
         /// The snapshots.
         snapshots: Vec<CsiSnapshotView>,
-        /// Where the next page begins; empty at the end.
+        /// The token for the next page; empty at the end.
         next_token: String,
     }
 
@@ -145,11 +145,11 @@ view! {
         external_source_volume_id: String,
         /// Size.
         size_bytes: u64,
-        /// When it was made, in seconds since 1970.
+        /// The creation time, in seconds since 1970.
         create_time: i64,
         /// Whether a volume can be made of it.
         is_ready: bool,
-        /// What the plugin wants to know again.
+        /// Parameters that the plugin expects to get back.
         parameters: BTreeMap<String, String>,
     }
 }

@@ -19,7 +19,7 @@ view! {
         job_version: u64,
         /// Status.
         status: String,
-        /// Why.
+        /// The reason for the status.
         status_description: String,
         /// By group.
         task_groups: BTreeMap<String, DeploymentGroup>,
@@ -29,7 +29,7 @@ view! {
         modify_index: u64,
     }
 
-    /// What a change of a deployment led to.
+    /// The result of a change to a deployment.
     DeploymentChange {
         /// The evaluation that follows; empty when there is none.
         #[serde(rename = "EvalID")]
@@ -38,7 +38,7 @@ view! {
         reverted_job_version: Option<u64>,
     }
 
-    /// How far a group is.
+    /// The progress of one group.
     DeploymentGroup {
         /// Goes back to the last version that was good when it fails.
         auto_revert: bool,
@@ -54,7 +54,7 @@ view! {
         healthy_allocs: i64,
         /// Unhealthy ones.
         unhealthy_allocs: i64,
-        /// When it must have made progress, RFC 3339.
+        /// The deadline for its progress, RFC 3339.
         require_progress_by: String,
     }
 }

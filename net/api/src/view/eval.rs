@@ -17,7 +17,7 @@ view! {
         /// Kind of job.
         #[serde(rename = "Type")]
         kind: String,
-        /// What made it.
+        /// The kind of event that triggered it.
         triggered_by: String,
         /// Job.
         #[serde(rename = "JobID")]
@@ -25,16 +25,16 @@ view! {
         /// Node, when one made it.
         #[serde(rename = "NodeID")]
         node_id: String,
-        /// How many nodes it waits for, where a system job waits for very many.
+        /// The number of nodes that it waits for, when a system job waits for very many.
         awaited_nodes: u64,
         /// Deployment.
         #[serde(rename = "DeploymentID")]
         deployment_id: String,
         /// Status.
         status: String,
-        /// Why.
+        /// The reason for the status.
         status_description: String,
-        /// When it runs, RFC 3339.
+        /// The time until which it is delayed, RFC 3339.
         wait_until: String,
         /// Evaluation after it.
         next_eval: String,
@@ -47,7 +47,7 @@ view! {
         /// Groups that could not be placed, and why.
         #[serde(rename = "FailedTGAllocs")]
         failed_tg_allocs: BTreeMap<String, Metric>,
-        /// What the plan does.
+        /// A summary of the plan's changes.
         plan_annotations: Option<PlanAnnotations>,
         /// Index of its making.
         create_index: u64,
@@ -66,18 +66,18 @@ view! {
         id: String,
         /// Priority.
         priority: i64,
-        /// What made it.
+        /// The kind of event that triggered it.
         triggered_by: String,
         /// Node.
         #[serde(rename = "NodeID")]
         node_id: String,
         /// Status.
         status: String,
-        /// Why.
+        /// The reason for the status.
         status_description: String,
     }
 
-    /// What a plan does.
+    /// A summary of a plan's changes.
     PlanAnnotations {
         /// By group.
         #[serde(rename = "DesiredTGUpdates")]
@@ -86,7 +86,7 @@ view! {
         preempted_allocs: Vec<AllocStub>,
     }
 
-    /// What a plan does to a group.
+    /// The changes that a plan makes to one group.
     TaskGroupUpdate {
         /// Left alone.
         ignore: u64,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{Metric, view};
 
 view! {
-    /// What is said of a job, an allocation or an evaluation.
+    /// The explanation of a job, an allocation or an evaluation.
     ExplainView {
         /// The job.
         #[serde(rename = "JobID")]
@@ -35,7 +35,7 @@ view! {
         live: u64,
         /// Allocations that wait for room.
         queued: u64,
-        /// What one allocation asks for.
+        /// The resources that one allocation requests.
         ask: AskView,
         /// Counts over the nodes.
         metric: Metric,
@@ -46,15 +46,15 @@ view! {
         node_name: String,
         /// Allocations that would be preempted there.
         preempted: Vec<String>,
-        /// What would help, the smallest change first.
+        /// The changes that would help, smallest first.
         changes: Vec<ChangeView>,
         /// The nodes, best first.
         nodes: Vec<NodeExplainedView>,
-        /// How many there are.
+        /// The total number of nodes.
         nodes_total: u64,
     }
 
-    /// What one allocation asks for.
+    /// The resources that one allocation requests.
     AskView {
         /// MHz.
         #[serde(rename = "CPU")]
@@ -73,17 +73,17 @@ view! {
     ChangeView {
         /// `lower`, `free`, `drop`, `provide`, `admit`, `datacenter` or `pool`.
         kind: String,
-        /// What is asked for, or freed.
+        /// The resource that is requested or freed.
         resource: String,
         /// Its unit.
         unit: String,
         /// The task that asks for it; empty for the group.
         task: String,
-        /// What is asked for.
+        /// The amount that is requested now.
         from: u64,
-        /// What may be asked for.
+        /// The amount that could be requested.
         to: u64,
-        /// How much is to be freed.
+        /// The amount to free.
         by: u64,
         /// The port that is to be freed.
         port: u64,
@@ -118,7 +118,7 @@ view! {
         priority: i64,
     }
 
-    /// What is said of a node.
+    /// The explanation for one node.
     NodeExplainedView {
         /// The node.
         #[serde(rename = "NodeID")]
@@ -133,7 +133,7 @@ view! {
         group_allocs: u64,
         /// `scored`, `filtered` or `exhausted`.
         verdict: String,
-        /// Why it may not be used.
+        /// The reason that it cannot be used.
         reason: String,
         /// Everything that it lacks.
         lacks: Vec<LackView>,
@@ -141,31 +141,31 @@ view! {
         norm_score: f64,
         /// The terms of it.
         scores: BTreeMap<String, f64>,
-        /// How full it is.
+        /// Its utilisation.
         fill: FillView,
     }
 
     /// One thing that a node lacks.
     LackView {
-        /// What metrics call it.
+        /// Its name in metrics.
         reason: String,
-        /// How much of something it is short of; 0 where that is not the question.
+        /// The amount by which the node falls short; 0 if no amount is involved.
         short: u64,
-        /// How much of it was asked for.
+        /// The amount that was requested.
         asked: u64,
         /// Unit of both.
         unit: String,
-        /// What the node says instead of what was wanted.
+        /// The value that the node has instead of the wanted one.
         has: Option<String>,
         /// Whether the node says nothing of it.
         unset: bool,
         /// Job whose allocation holds what was wanted.
         held_by: String,
-        /// What the node does not have.
+        /// The feature that the node lacks.
         without: String,
     }
 
-    /// How full a node is without the allocation.
+    /// The utilisation of a node without the allocation.
     FillView {
         /// MHz.
         #[serde(rename = "CPU")]
@@ -186,11 +186,11 @@ view! {
 
     /// An amount of one resource.
     AmountView {
-        /// What there is.
+        /// The capacity.
         has: u64,
-        /// What is in use.
+        /// The amount in use.
         used: u64,
-        /// What the allocation asks for.
+        /// The amount that the allocation requests.
         asked: u64,
     }
 }

@@ -87,7 +87,7 @@ view! {
     VersionsView {
         /// Newest first.
         versions: Vec<JobView>,
-        /// What they changed, in the same order, as far as it was asked for.
+        /// Their diffs, in the same order, if requested.
         diffs: Vec<super::JobDiff>,
     }
 
@@ -95,11 +95,11 @@ view! {
     VersionTagView {
         /// The name.
         name: String,
-        /// What it is about.
+        /// A description of the tag.
         description: String,
     }
 
-    /// When a job is launched.
+    /// The schedule on which a job is launched.
     PeriodicView {
         /// Whether it is launched at all.
         enabled: bool,
@@ -111,7 +111,7 @@ view! {
         time_zone: String,
     }
 
-    /// What a dispatch may and must give.
+    /// The required and optional inputs of a dispatch.
     ParameterizedView {
         /// `optional`, `required` or `forbidden`.
         payload: String,
@@ -119,7 +119,7 @@ view! {
         meta_required: Vec<String>,
         /// Keys that may be given.
         meta_optional: Vec<String>,
-        /// How many children may run at a time; 0 is no limit.
+        /// The maximum number of children that run at a time; 0 is no limit.
         max_concurrent: i64,
     }
 
@@ -127,17 +127,17 @@ view! {
     TaskGroupView {
         /// Name.
         name: String,
-        /// How many.
+        /// The number of instances.
         count: i64,
         /// Tasks.
         tasks: Vec<TaskView>,
-        /// How failed allocations are replaced.
+        /// The policy for replacing failed allocations.
         reschedule_policy: Option<ReschedulePolicyView>,
     }
 
-    /// How failed allocations are replaced.
+    /// The policy for replacing failed allocations.
     ReschedulePolicyView {
-        /// How often within the interval.
+        /// The number of attempts within the interval.
         attempts: u64,
         /// Nanoseconds.
         interval: i64,
@@ -149,13 +149,13 @@ view! {
     TaskView {
         /// Name.
         name: String,
-        /// When it runs.
+        /// The phase in which it runs.
         lifecycle: Option<LifecycleView>,
         /// Actions that can be run in it.
         actions: Vec<ActionView>,
     }
 
-    /// When a task runs.
+    /// The phase in which a task runs.
     LifecycleView {
         /// `prestart`, `poststart` or `poststop`.
         hook: String,
@@ -169,7 +169,7 @@ view! {
         name: String,
     }
 
-    /// How a job's allocations are.
+    /// The counts of a job's allocations by status.
     JobSummary {
         /// By group.
         summary: BTreeMap<String, GroupSummary>,
@@ -177,7 +177,7 @@ view! {
         children: Option<ChildrenSummary>,
     }
 
-    /// How a group's allocations are.
+    /// The counts of a group's allocations by status.
     GroupSummary {
         /// Waiting for room.
         queued: i64,
@@ -195,7 +195,7 @@ view! {
         unknown: i64,
     }
 
-    /// How the children of a job are.
+    /// The counts of a job's children by status.
     ChildrenSummary {
         /// Waiting.
         pending: i64,
@@ -232,7 +232,7 @@ view! {
         task_groups: BTreeMap<String, GroupScaleView>,
     }
 
-    /// What was said about the count of a group.
+    /// The scaling events of a group.
     GroupScaleView {
         /// Newest first.
         events: Vec<ScalingEventView>,
@@ -246,12 +246,12 @@ view! {
         previous_count: i64,
         /// Whether a failure was reported.
         error: bool,
-        /// What was said.
+        /// The message given with the event.
         message: String,
         /// The evaluation that followed.
         #[serde(rename = "EvalID")]
         eval_id: String,
-        /// When it was recorded.
+        /// The time at which it was recorded.
         time: i64,
     }
 

@@ -29,7 +29,7 @@ view! {
         dimension_exhausted: BTreeMap<String, u64>,
         /// Quota limits that were hit.
         quota_exhausted: Vec<String>,
-        /// What tasks asked for that was not there.
+        /// The resources that tasks requested and that were not available.
         resources_exhausted: BTreeMap<String, AskedResources>,
         /// Scores of the best nodes.
         score_meta_data: Vec<NodeScore>,
@@ -58,23 +58,23 @@ view! {
         node_name: String,
         /// Its own explanation, such as why it did not detect a driver.
         detail: String,
-        /// How much of something it is short of; 0 where that is not the question.
+        /// The amount by which the node falls short; 0 if no amount is involved.
         short: u64,
-        /// How much of it was asked for.
+        /// The amount that was requested.
         asked: u64,
         /// Unit of both.
         unit: String,
-        /// What the node says instead of what was wanted.
+        /// The value that the node has instead of the wanted one.
         has: Option<String>,
         /// Whether the node says nothing of it.
         unset: bool,
         /// Job whose allocation holds what was wanted.
         held_by: String,
-        /// What the node does not have.
+        /// The feature that the node lacks.
         without: String,
     }
 
-    /// What a task asked for.
+    /// The resources that a task requested.
     AskedResources {
         /// MHz.
         #[serde(rename = "CPU")]

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use super::view;
 
 view! {
-    /// What is said of a node.
+    /// The metadata of a node.
     NodeMetadataView {
-        /// What holds.
+        /// The effective values.
         meta: BTreeMap<String, String>,
-        /// What was said while it ran; none takes a key away.
+        /// The values set at run time; none removes a key.
         dynamic: BTreeMap<String, Option<String>>,
-        /// What its configuration says.
+        /// The values from its configuration.
         #[serde(rename = "Static")]
         fixed: BTreeMap<String, String>,
     }
@@ -78,11 +78,11 @@ view! {
         /// CSI node plugins.
         #[serde(rename = "CSINodePlugins")]
         csi_nodes: BTreeMap<String, serde_json::Value>,
-        /// What happened, oldest first.
+        /// Its events, oldest first.
         events: Vec<NodeEvent>,
-        /// What it has.
+        /// Its resources.
         node_resources: NodeResources,
-        /// What is kept for the host.
+        /// The resources reserved for the host.
         reserved_resources: NodeReservedResources,
     }
 
@@ -92,9 +92,9 @@ view! {
         detected: bool,
         /// Whether it works.
         healthy: bool,
-        /// Why not.
+        /// The reason, if it is unhealthy.
         health_description: String,
-        /// When that was found, RFC 3339.
+        /// The time of that finding, RFC 3339.
         update_time: String,
     }
 
@@ -110,17 +110,17 @@ view! {
 
     /// Something that happened to a node.
     NodeEvent {
-        /// What.
+        /// A description of the event.
         message: String,
         /// Part of the system.
         subsystem: String,
-        /// When, RFC 3339.
+        /// The time of the event, RFC 3339.
         timestamp: String,
         /// Arguments.
         details: BTreeMap<String, String>,
     }
 
-    /// What a node has.
+    /// The resources of a node.
     NodeResources {
         /// Processors.
         cpu: NodeCpu,
@@ -130,7 +130,7 @@ view! {
         disk: NodeDisk,
     }
 
-    /// What is kept for the host.
+    /// The resources reserved for the host.
     NodeReservedResources {
         /// Processors.
         cpu: NodeCpu,
@@ -182,18 +182,18 @@ view! {
 
     /// Alike devices, by their ids.
     DeviceStats {
-        /// Who made them.
+        /// Their vendor.
         vendor: String,
         /// `gpu` or another type.
         #[serde(rename = "Type")]
         device_type: String,
-        /// What they are.
+        /// Their model name.
         name: String,
         /// The devices.
         instance_stats: BTreeMap<String, DeviceInstanceStats>,
     }
 
-    /// What a device says of itself.
+    /// The statistics that a device reports.
     DeviceInstanceStats {
         /// The figure that says most.
         summary: DeviceStat,
@@ -254,7 +254,7 @@ view! {
     HostDisk {
         /// Device.
         device: String,
-        /// Where it is mounted.
+        /// Its mount point.
         mountpoint: String,
         /// Bytes.
         size: u64,
@@ -268,7 +268,7 @@ view! {
         inodes_used_percent: f64,
     }
 
-    /// What an allocation uses.
+    /// The resource usage of an allocation.
     ResourceUsage {
         /// All tasks together.
         resource_usage: UsageParts,
@@ -276,7 +276,7 @@ view! {
         tasks: BTreeMap<String, TaskUsage>,
     }
 
-    /// What a task uses.
+    /// The resource usage of a task.
     TaskUsage {
         /// Its processes together.
         resource_usage: UsageParts,
@@ -302,11 +302,11 @@ view! {
         user_mode: f64,
         /// Of that in the system.
         system_mode: f64,
-        /// How often the limit was reached.
+        /// The number of periods in which the limit was reached.
         throttled_periods: u64,
         /// Nanoseconds spent waiting because of the limit.
         throttled_time: u64,
-        /// Which of these were measured.
+        /// The names of the fields that were measured.
         measured: Vec<String>,
     }
 
@@ -323,7 +323,7 @@ view! {
         usage: u64,
         /// The most bytes there ever were.
         max_usage: u64,
-        /// Which of these were measured.
+        /// The names of the fields that were measured.
         measured: Vec<String>,
     }
 }

@@ -6,7 +6,7 @@ use serde::Deserialize;
 
 use super::{GroupExplainedView, Metric, PlanAnnotations, view};
 
-/// How a thing differs.
+/// The kind of a difference.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 pub enum DiffKind {
     /// Not at all.
@@ -23,14 +23,14 @@ pub enum DiffKind {
 view! {
     /// The answer to planning a job.
     PlanResponse {
-        /// What the plan does.
+        /// A summary of the plan's changes.
         annotations: Option<PlanAnnotations>,
-        /// How the job differs.
+        /// The differences from the registered job.
         diff: Option<JobDiff>,
         /// Groups that could not be placed, and why.
         #[serde(rename = "FailedTGAllocs")]
         failed_tg_allocs: BTreeMap<String, Metric>,
-        /// What is said of every node, by group, if it was asked for.
+        /// The explanation for every node, by group, if requested.
         explained: Vec<GroupExplainedView>,
         /// Index of the job that was compared.
         job_modify_index: u64,
@@ -40,9 +40,9 @@ view! {
         warnings: String,
     }
 
-    /// How a job differs.
+    /// The differences in a job.
     JobDiff {
-        /// How.
+        /// The kind of difference.
         #[serde(rename = "Type")]
         kind: DiffKind,
         /// Id.
@@ -56,9 +56,9 @@ view! {
         task_groups: Vec<GroupDiff>,
     }
 
-    /// How a group differs.
+    /// The differences in a group.
     GroupDiff {
-        /// How.
+        /// The kind of difference.
         #[serde(rename = "Type")]
         kind: DiffKind,
         /// Name.
@@ -69,13 +69,13 @@ view! {
         objects: Vec<DiffObject>,
         /// Tasks.
         tasks: Vec<TaskDiff>,
-        /// What happens to how many allocations.
+        /// The number of allocations for each kind of update.
         updates: BTreeMap<String, u64>,
     }
 
-    /// How a task differs.
+    /// The differences in a task.
     TaskDiff {
-        /// How.
+        /// The kind of difference.
         #[serde(rename = "Type")]
         kind: DiffKind,
         /// Name.
@@ -84,13 +84,13 @@ view! {
         fields: Vec<DiffField>,
         /// Blocks.
         objects: Vec<DiffObject>,
-        /// What the difference causes.
+        /// The consequences of the difference.
         annotations: Vec<String>,
     }
 
-    /// How a field differs.
+    /// The difference in a field.
     DiffField {
-        /// How.
+        /// The kind of difference.
         #[serde(rename = "Type")]
         kind: DiffKind,
         /// Name.
@@ -99,13 +99,13 @@ view! {
         old: String,
         /// Value after.
         new: String,
-        /// What the difference causes.
+        /// The consequences of the difference.
         annotations: Vec<String>,
     }
 
-    /// How a block differs.
+    /// The differences in a block.
     DiffObject {
-        /// How.
+        /// The kind of difference.
         #[serde(rename = "Type")]
         kind: DiffKind,
         /// Name.

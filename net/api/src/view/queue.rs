@@ -12,13 +12,13 @@ view! {
         namespace: String,
         /// The priority that it waits with.
         priority: i64,
-        /// When it began to wait, in nanoseconds since the epoch.
+        /// The time at which it began to wait, in nanoseconds since the epoch.
         since: i64,
-        /// What it waits for, in words.
+        /// The reason that it waits, in words.
         waits_for: String,
         /// Its position among the jobs that wait for the same, from 1.
         position: u64,
-        /// How many those are.
+        /// The number of those jobs.
         length: u64,
     }
 }

@@ -5,21 +5,21 @@ use std::collections::BTreeMap;
 use super::view;
 
 view! {
-    /// What namespaces may use together.
+    /// A limit on the resources that namespaces may use together.
     QuotaView {
         /// Name.
         name: String,
-        /// What it is for.
+        /// A description of its purpose.
         description: String,
         /// One limit for each region that has one.
         limits: Vec<QuotaLimitView>,
     }
 
-    /// What may be used in one region, or is.
+    /// The limit or the usage in one region.
     QuotaLimitView {
         /// The region.
         region: String,
-        /// What it is.
+        /// The amounts.
         region_limit: QuotaResourcesView,
         /// Tells one limit from another.
         hash: String,
@@ -40,7 +40,7 @@ view! {
         memory_max_mb: i64,
         /// Devices.
         devices: Vec<QuotaDeviceView>,
-        /// What is stored outside of allocations.
+        /// Storage outside of allocations.
         storage: QuotaStorageView,
     }
 
@@ -48,11 +48,11 @@ view! {
     QuotaDeviceView {
         /// The name.
         name: String,
-        /// How many.
+        /// The number of devices.
         count: u64,
     }
 
-    /// What is stored outside of allocations.
+    /// Storage outside of allocations.
     QuotaStorageView {
         /// Variables in MiB.
         #[serde(rename = "VariablesMB")]
@@ -62,9 +62,9 @@ view! {
         host_volumes_mb: i64,
     }
 
-    /// What is used of a quota in one region.
+    /// The usage of a quota in one region.
     QuotaUsageView {
-        /// What is used, by the hash of the limit.
+        /// The usage, by the hash of the limit.
         used: BTreeMap<String, QuotaLimitView>,
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::view;
 
 view! {
-    /// What begins with a text.
+    /// The results of a prefix search.
     SearchResponse {
         /// Ids by context.
         matches: BTreeMap<String, Option<Vec<String>>>,

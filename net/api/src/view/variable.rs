@@ -13,15 +13,15 @@ view! {
         path: String,
         /// Its items.
         items: BTreeMap<String, String>,
-        /// Who holds it.
+        /// Its lock, if it is held.
         lock: Option<VariableLockView>,
         /// Index that created it.
         create_index: u64,
         /// Index that last changed it.
         modify_index: u64,
-        /// When it was created.
+        /// The creation time.
         create_time: i64,
-        /// When it was last changed.
+        /// The time of the last change.
         modify_time: i64,
     }
 
@@ -30,23 +30,23 @@ view! {
         /// Proves ownership.
         #[serde(rename = "ID")]
         id: String,
-        /// How long it lives without being renewed, such as `15s`.
+        /// Its lifetime without a renewal, such as `15s`.
         #[serde(rename = "TTL")]
         ttl: String,
-        /// How long nobody gets it after it was not renewed, such as `15s`.
+        /// The time for which nobody can acquire it after it expires, such as `15s`.
         lock_delay: String,
     }
 
-    /// What is known of a root key.
+    /// The metadata of a root key.
     RootKeyView {
         /// Its id.
         #[serde(rename = "KeyID")]
         key_id: String,
-        /// What it is used for.
+        /// Its state, which determines its use.
         state: String,
-        /// When it was made.
+        /// The creation time.
         create_time: i64,
-        /// When it becomes active; 0 when it did at once.
+        /// The time at which it becomes active; 0 if it was active at once.
         publish_time: i64,
     }
 

@@ -12,10 +12,10 @@ view! {
         name: String,
         /// Namespace.
         namespace: String,
-        /// What made it.
+        /// The plugin that created it.
         #[serde(rename = "PluginID")]
         plugin_id: String,
-        /// Where it is.
+        /// The node that holds it.
         #[serde(rename = "NodeID")]
         node_id: String,
         /// Pool of that node.
@@ -26,9 +26,9 @@ view! {
         state: String,
         /// Path on the node; not in lists.
         host_path: String,
-        /// How it may be used; not in lists.
+        /// The ways in which it may be used; not in lists.
         requested_capabilities: Vec<VolumeCapabilityView>,
-        /// Who uses it; not in lists.
+        /// The allocations that use it; not in lists.
         allocations: Vec<AllocStub>,
     }
 
@@ -59,11 +59,11 @@ view! {
         volume_id: String,
     }
 
-    /// What became of a request for a volume.
+    /// The result of a request for a volume.
     VolumeAnswer {
         /// The volume.
         volume: VolumeView,
-        /// What may surprise.
+        /// Warnings about the request.
         warnings: String,
     }
 }

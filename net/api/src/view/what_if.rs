@@ -3,11 +3,11 @@
 use super::{AmountView, GroupExplainedView, view};
 
 view! {
-    /// What would happen.
+    /// The predicted outcome of a change.
     WhatIfView {
-        /// How full nodes are before.
+        /// The utilisation of the nodes before the change.
         before: UtilisationView,
-        /// How full they are after.
+        /// Their utilisation after the change.
         after: UtilisationView,
         /// Allocations that would go to another node.
         moved: u64,
@@ -19,7 +19,7 @@ view! {
         stopped: u64,
         /// Each of them.
         moves: Vec<MoveView>,
-        /// How many there are, listed or not.
+        /// The total number of moves, listed or not.
         moves_total: u64,
         /// Groups that would wait for room.
         unplaced: Vec<UnplacedView>,
@@ -27,7 +27,7 @@ view! {
         awaits_promotion: Vec<String>,
     }
 
-    /// How full nodes are.
+    /// The utilisation of the nodes.
     UtilisationView {
         /// Nodes that are connected.
         nodes: u64,
@@ -90,7 +90,7 @@ view! {
         queued: u64,
         /// Allocations that wait already.
         queued_before: u64,
-        /// Why.
+        /// The explanation.
         why: Option<GroupExplainedView>,
     }
 }

@@ -7,7 +7,7 @@
 
 use crate::view::{DiffField, DiffKind, DiffObject, GroupDiff, JobDiff, TaskDiff};
 
-/// How much of new and removed parts is shown.
+/// The level of detail for new and removed parts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Detail {
     /// Their names.
@@ -40,7 +40,7 @@ pub fn job_diff(diff: &JobDiff, detail: Detail) -> String {
     tree.lines.join("\n")
 }
 
-/// Where the markers of a level start, and how wide they are with their space.
+/// The start column of a level's markers, and their width including the space.
 #[derive(Clone, Copy)]
 struct Level {
     start: usize,

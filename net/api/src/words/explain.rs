@@ -3,7 +3,7 @@
 use super::{mebibytes, over_quota};
 use crate::view::{ChangeView, GroupExplainedView, LackView, Metric, StoppedView};
 
-/// How ids are written: short or whole.
+/// A function that formats ids: short or whole.
 pub type Id = fn(&str) -> &str;
 
 /// Whether a group that is wanted on every node is on some.
