@@ -33,17 +33,17 @@ use crate::{
     answer::ReplyBody, cors, forward, requests,
 };
 
-/// How long it may take to find out whose token it is that is recorded.
+/// The time limit for resolving the token of a request that is audited.
 const WHO_ASKS: Duration = Duration::from_secs(2);
 
 /// Settings of the API.
 #[derive(Clone, Debug, Default)]
 pub struct ApiConfig {
-    /// What the TCP listener refuses.
+    /// The rules by which the TCP listener refuses requests.
     pub guard: Guard,
     /// Headers put on every answer below `/v1` (`http_api_response_headers`).
     pub response_headers: Vec<(HeaderName, HeaderValue)>,
-    /// Where requests are recorded, if anywhere.
+    /// The audit log of requests, if there is one.
     pub audit: Option<Arc<Audit>>,
 }
 

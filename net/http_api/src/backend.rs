@@ -18,7 +18,7 @@ use crate::query::Consistency;
 pub trait Watch: Send + Sync + 'static {
     /// An immutable view of the state; cheap to clone.
     type Snapshot: Clone + Send + Sync + 'static;
-    /// What a query reads: a table, a key, a prefix.
+    /// The subject of a query: a table, a key, a prefix.
     type Topic: Clone + Send + Sync + 'static;
 
     /// Returns the newest view.
@@ -36,7 +36,7 @@ pub trait Watch: Send + Sync + 'static {
     fn changed<'a>(&'a self, seen: &'a Self::Snapshot, topics: &'a [Self::Topic]) -> BoxFuture<'a, ()>;
 }
 
-/// Which part of the cluster this agent is at the moment.
+/// This agent's current role in the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Position {
     /// The leader of its region.
@@ -47,7 +47,7 @@ pub enum Position {
     Client,
 }
 
-/// Where a request goes that cannot be answered here.
+/// The destination of a request that cannot be answered here.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Destination {
     /// Any server of another region.
@@ -58,7 +58,7 @@ pub enum Destination {
     Server,
 }
 
-/// How fresh the local state is.
+/// The freshness of the local state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Contact {
     /// Whether a leader is known.

@@ -14,7 +14,7 @@ use tokio::time::Instant;
 
 use crate::{ApiError, Query, Watch};
 
-/// What a query read, and at which index.
+/// The result of a query, with its index.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Read<T> {
     /// Index of the newest thing that was read.

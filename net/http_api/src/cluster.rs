@@ -53,7 +53,7 @@ pub fn leader_address(servers: &[ServerInfo]) -> &str {
     servers.iter().find(|server| server.leader).map_or("", |server| server.address.as_str())
 }
 
-/// What this agent says of itself.
+/// This agent's description of itself.
 #[derive(Clone, Debug, PartialEq)]
 pub struct AgentInfo {
     /// Its name.
@@ -71,7 +71,7 @@ pub struct AgentInfo {
 /// Every entry that is applied, in order. It ends with [`Missed`] when the reader is too slow.
 pub type Events = BoxStream<'static, Result<LoggedEvent, Missed>>;
 
-/// What a search finds.
+/// The limits on searches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SearchLimits {
     /// Whether parts of names can be searched for.
@@ -179,14 +179,14 @@ pub trait Cluster:
     }
 }
 
-/// What is said of a node.
+/// The metadata of a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeMetadata {
-    /// What holds.
+    /// The effective values.
     pub all: BTreeMap<String, String>,
-    /// What was said while it ran; none takes a key of the configuration away.
+    /// The values set at run time; none removes a key of the configuration.
     pub dynamic: BTreeMap<String, Option<String>>,
-    /// What its configuration says.
+    /// The values from its configuration.
     pub fixed: BTreeMap<String, String>,
 }
 
@@ -201,7 +201,7 @@ pub struct FileInfo {
     pub size: u64,
     /// Mode as `ls` writes it, such as `-rw-r--r--`.
     pub mode: String,
-    /// When it was last changed.
+    /// The time of the last change.
     pub modified: Timestamp,
 }
 

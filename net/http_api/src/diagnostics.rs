@@ -13,22 +13,22 @@ use telemetry::metrics::Report;
 
 use crate::ApiError;
 
-/// What the workers of a server do.
+/// The status of a server's workers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Schedulers {
     /// Evaluations scheduled at a time.
     pub count: usize,
     /// The most that this host allows.
     pub most: usize,
-    /// How many schedule at the moment.
+    /// The number that are scheduling at the moment.
     pub busy: usize,
     /// Kinds of jobs whose evaluations are taken.
     pub kinds: Vec<JobKind>,
-    /// When they were started.
+    /// The time at which they were started.
     pub started: Timestamp,
 }
 
-/// What is wanted of the system's journal.
+/// A query of the system's journal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JournalQuery {
     /// The unit of the service manager that writes it.

@@ -19,13 +19,13 @@ const HOPS: HeaderName = HeaderName::from_static("x-nomadctl-hops");
 const ORIGIN: HeaderName = HeaderName::from_static("x-nomadctl-origin");
 /// The origin of what an agent asks for itself.
 pub(crate) const AGENT: &str = "agent";
-/// How often a request is passed on at most: to its region, to the leader there, to a client, and one for luck.
+/// The most times that a request is forwarded: to its region, to the leader there, to a client, and one to spare.
 pub const MAX_HOPS: u8 = 4;
 
-/// What the envelope says.
+/// The contents of the envelope.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Forwarded {
-    /// How often the request was passed on.
+    /// The number of times that the request was forwarded.
     pub hops: u8,
     /// The listener by which it entered the cluster, for audit.
     pub origin: String,

@@ -19,7 +19,7 @@ pub struct Guard {
     pub hosts: Vec<String>,
 }
 
-/// Why a request was refused at the listener.
+/// The reason that a request was refused at the listener.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum GuardError {
     /// A browser asked on behalf of another site.

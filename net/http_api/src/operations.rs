@@ -18,29 +18,29 @@ use wire::{PeerIdentity, Role};
 
 use crate::ApiError;
 
-/// What became of an attempt to join servers.
+/// The result of an attempt to join servers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Joined {
-    /// How many addresses led to a server.
+    /// The number of addresses that led to a server.
     pub count: usize,
     /// Addresses that did not, and why.
     pub problems: Vec<(String, String)>,
 }
 
-/// What a host without a certificate sends.
+/// The request of a host that has no certificate.
 #[derive(Clone, Debug)]
 pub struct NewHost {
-    /// Which token it has.
+    /// The id of its token.
     pub token: String,
     /// Its signing request, PEM.
     pub request: String,
     /// Proof that it knows the token's secret.
     pub proof: String,
-    /// Where it calls from, if it came over TCP.
+    /// Its source address, if it came over TCP.
     pub address: Option<IpAddr>,
 }
 
-/// What it gets.
+/// The answer to a new host.
 #[derive(Clone, Debug)]
 pub struct Certified {
     /// Its certificate, PEM.
@@ -60,7 +60,7 @@ pub struct RegionAuthority {
     pub certificate: String,
 }
 
-/// What a server gives a member of its region, so that it can go on.
+/// The certificates that a server gives a member of its region to keep it working.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct Membership {
@@ -89,7 +89,7 @@ pub enum Renewal {
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct Rollover {
-    /// How far it is.
+    /// The current stage.
     pub stage: Stage,
     /// Fingerprint of the authority that signs.
     pub authority: String,
@@ -97,7 +97,7 @@ pub struct Rollover {
     pub other: Option<String>,
     /// Servers and clients of the region.
     pub members: usize,
-    /// How many of them have not followed yet.
+    /// The number of members that have not followed yet.
     pub behind_count: usize,
     /// Some of those, with the reason.
     pub behind: Vec<String>,
@@ -172,7 +172,7 @@ pub trait Operations: Send + Sync {
     -> BoxFuture<'a, Result<Departure, ApiError>>;
 }
 
-/// What became of a server that was made to leave.
+/// The result of forcing a server to leave.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Departure {
     /// It is out, or nobody knew it.

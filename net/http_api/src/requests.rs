@@ -14,9 +14,9 @@ struct Endpoint {
     method: &'static str,
     /// Its path in the route table.
     path: &'static str,
-    /// What counts its requests.
+    /// The name of the counter of its requests.
     counter: &'static str,
-    /// What measures them; empty for none.
+    /// The name of their timer; empty for none.
     timer: &'static str,
 }
 

@@ -13,10 +13,10 @@ use state::Applied;
 
 use crate::ApiError;
 
-/// How a new root key is introduced.
+/// The options for introducing a new root key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Rotation {
-    /// When it becomes active; none for at once.
+    /// The time at which it becomes active; none means at once.
     pub publish_time: Option<Timestamp>,
     /// Has everything that older keys sealed be sealed anew.
     pub full: bool,

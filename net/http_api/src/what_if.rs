@@ -20,7 +20,7 @@ use state::State;
 use crate::ApiError;
 use crate::routes::{field, job_draft, refused};
 
-/// How long working out an answer may take.
+/// The time limit for computing an answer.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// The namespace of a question.

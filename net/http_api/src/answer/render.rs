@@ -18,11 +18,11 @@ const KNOWN_LEADER: HeaderName = HeaderName::from_static("x-nomad-knownleader");
 const LAST_CONTACT: HeaderName = HeaderName::from_static("x-nomad-lastcontact");
 const NEXT_TOKEN: HeaderName = HeaderName::from_static("x-nomad-nexttoken");
 pub(super) const JSON: &str = "application/json";
-/// When to come back after a refusal for overload.
+/// The retry delay after a refusal for overload.
 const OVERLOAD_SECONDS: &str = "1";
 const TEXT: &str = "text/plain; charset=utf-8";
 
-/// What the client wants of the form of an answer.
+/// The client's preferences for the format of an answer.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct ResponseFormat {
     /// Indented JSON.

@@ -72,7 +72,7 @@ pub enum ReplyBody {
     Response(Box<Response>),
 }
 
-/// What a handler returns.
+/// The result of a handler.
 #[derive(Debug)]
 pub struct Reply {
     /// The status.

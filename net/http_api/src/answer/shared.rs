@@ -27,7 +27,7 @@ struct Question {
     by_agent: bool,
 }
 
-/// What those who ask a question have in common; it ends with the last of them.
+/// The state shared by all callers that ask the same question; it is dropped with the last of them.
 struct Slot {
     all: Arc<Questions>,
     question: Question,

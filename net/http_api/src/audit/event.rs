@@ -35,7 +35,7 @@ const PLAIN: [&str; 24] = [
     "wait",
 ];
 
-/// What is known of a request when it comes in.
+/// The facts that are known about a request when it arrives.
 #[derive(Clone, Debug)]
 pub(super) struct Event {
     pub(super) id: String,
@@ -78,7 +78,7 @@ pub(super) fn endpoint(uri: &Uri) -> String {
     format!("{}?{}", uri.path(), shown.collect::<Vec<_>>().join("&"))
 }
 
-/// Where a request came from.
+/// Returns the origin of a request.
 pub(super) fn origin(via: &ListenerKind) -> String {
     match via {
         ListenerKind::Tcp { peer, .. } => peer.to_string(),
@@ -87,7 +87,7 @@ pub(super) fn origin(via: &ListenerKind) -> String {
     }
 }
 
-/// Who asks, by what is public of the token.
+/// Describes the caller by the public parts of the token.
 pub(super) fn auth(permit: Option<&dyn Permit>) -> Value {
     let Some(permit) = permit else { return json!({ "name": "Invalid Token" }) };
     match permit.access() {

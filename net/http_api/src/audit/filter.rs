@@ -1,6 +1,6 @@
 //! Filters of the audit log.
 
-/// When a line is written.
+/// The stage of a request at which a line is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
     /// Before a request is carried out.

@@ -17,14 +17,14 @@ use crate::answer::ReplyBody;
 use crate::authorize::Permit;
 use crate::{ApiError, Reply};
 
-/// What is recorded, and where.
+/// The settings of the audit log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AuditSettings {
     /// The file.
     pub file: FileSettings,
     /// Carries out no request whose line cannot be written.
     pub enforced: bool,
-    /// What is left out.
+    /// Filters for events to omit.
     pub filters: Vec<AuditFilter>,
 }
 

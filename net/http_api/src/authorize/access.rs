@@ -41,10 +41,10 @@ impl Default for AclSettings {
     }
 }
 
-/// What a token is worth.
+/// The rights and identity that a token resolves to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Access {
-    /// What it allows.
+    /// Its permissions.
     pub permit: acl::Permit,
     /// Public id of the token; empty for anonymous callers and workloads.
     pub accessor: String,

@@ -53,12 +53,12 @@ impl std::fmt::Debug for Token {
     }
 }
 
-/// Who asks.
+/// The sender of a request.
 #[derive(Clone, Debug)]
 pub struct Caller {
     /// The token, if one came along.
     pub token: Option<Token>,
-    /// Where the request entered this agent.
+    /// The listener through which the request entered this agent.
     pub via: ListenerKind,
     /// Set when another server passed the request on.
     pub forwarded: Option<Forwarded>,

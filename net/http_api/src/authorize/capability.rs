@@ -42,7 +42,7 @@ pub enum Capability {
     AnyToken,
 }
 
-/// Where the capability is checked.
+/// The scope in which the capability is checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
     /// Nowhere: anybody may ask.

@@ -19,7 +19,7 @@ use crate::routes::ask_node;
 
 /// Longer than a client waits for its plugin.
 const CALL_LIMIT: Duration = Duration::from_secs(150);
-/// How long a user's request is retried.
+/// The time for which a user's request is retried.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
 
 /// The plugin of a volume, with the secrets to pass to it.

@@ -18,7 +18,7 @@ use crate::{ApiError, Position};
 /// The circumstances of a step.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Attempt {
-    /// How often it has failed before.
+    /// The number of earlier failures.
     pub failures: u32,
     /// Unpublishes the volume even if its node does not confirm that it is unmounted.
     pub force: bool,

@@ -21,7 +21,7 @@ pub(crate) async fn refuse(mut socket: WebSocket, error: &ApiError) {
     let _ = socket.close().await;
 }
 
-/// What fits into a close frame; an ellipsis says that there was more.
+/// Shortens a text to fit into a close frame; an ellipsis marks the cut.
 fn shortened(text: &str) -> String {
     const MORE: char = '…';
     if text.len() <= MAX_REASON {

@@ -5,9 +5,9 @@ use std::pin::Pin;
 use futures::future::BoxFuture;
 use tokio::io::{AsyncRead, AsyncWrite};
 
-/// What a command reads from.
+/// The stream that feeds a command's input.
 pub type CommandInput = Pin<Box<dyn AsyncWrite + Send>>;
-/// What a command writes to.
+/// A stream that carries a command's output.
 pub type CommandOutput = Pin<Box<dyn AsyncRead + Send>>;
 
 /// A command that runs in a task. Dropping `exit` kills it.

@@ -4,7 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde::Deserialize;
 
-/// What a client says.
+/// A frame from a client.
 #[derive(Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub(super) struct ClientFrame {
@@ -77,7 +77,7 @@ impl Stream {
         }
     }
 
-    /// What the command wrote.
+    /// Builds the frame for output of the command.
     pub(super) fn data(self, bytes: &[u8]) -> String {
         format!("{{\"{}\":{{\"data\":\"{}\"}}}}", self.name(), STANDARD.encode(bytes))
     }

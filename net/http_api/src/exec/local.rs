@@ -23,12 +23,12 @@ use crate::ApiError;
 
 /// Bytes of output in one frame.
 const CHUNK: usize = 32 << 10;
-/// How long output may stay away after the end: processes that the command left behind hold its streams open.
+/// The longest wait for output after the command ends: processes that it left behind hold its streams open.
 const SILENCE: Duration = Duration::from_millis(500);
-/// What ends the input at a terminal (Ctrl-D).
+/// The byte that ends input at a terminal (Ctrl-D).
 const END_OF_INPUT: u8 = 4;
 
-/// When the client is told that a command has ended.
+/// The moment at which the client learns that a command has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Manner {
     /// Once its input has ended, too, as Nomad does.
@@ -37,7 +37,7 @@ pub(crate) enum Manner {
     Prompt,
 }
 
-/// What comes from a client.
+/// A message from a client, or the error from reading one.
 type Received = Result<Message, axum::Error>;
 
 /// Connects a client with a command until one of them ends.

@@ -26,5 +26,5 @@ use std::time::Duration;
 
 /// Largest message of a client in bytes.
 pub(crate) const MAX_MESSAGE: usize = 1 << 20;
-/// How often a session makes sure that its client is there.
+/// The interval at which a session checks that its client is still there.
 const SIGN: Duration = Duration::from_secs(15);

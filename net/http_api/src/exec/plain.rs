@@ -27,7 +27,7 @@ use super::local::{Manner, exchange};
 use crate::ApiError;
 use crate::authorize::Token;
 
-/// What every request of a session has to name.
+/// The allocation and token that every request of a session must name.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Owner {
     pub(crate) alloc: AllocId,

@@ -17,7 +17,7 @@ pub enum ParseError {
     Regex {
         /// The regular expression.
         pattern: String,
-        /// What is wrong with it.
+        /// A description of the problem.
         reason: String,
     },
 }

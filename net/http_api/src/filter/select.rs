@@ -75,7 +75,7 @@ const MAPS: [&str; 56] = [
 /// Fields that hold a map in some objects and a list in others: a map if they are an object here.
 const MAPS_IF_OBJECT: [&str; 4] = ["TaskGroups", "Summary", "ReadAllocs", "WriteAllocs"];
 
-/// What a selector found.
+/// The result of a selector.
 #[derive(Debug)]
 pub(super) enum Selected<'a> {
     /// A value.

@@ -38,7 +38,7 @@ pub(super) struct Match {
     pub(super) negated: bool,
 }
 
-/// What is compared.
+/// A comparison operator with its operand.
 #[derive(Debug)]
 pub(super) enum Operator {
     /// `==`

@@ -29,14 +29,14 @@ use super::rewind::Rewind;
 
 /// Largest request head in bytes.
 const MAX_HEAD: usize = 64 << 10;
-/// How long a client may take to send it, and how long an idle connection is kept.
+/// The time limit for sending a request head, which is also the time for which an idle connection is kept.
 const HEAD_LIMIT: Duration = Duration::from_secs(120);
 /// Stands for the request of a parked connection, so that hyper has something to send its response to.
 const STAND_IN: &[u8] = b"GET / HTTP/1.1\r\n\r\n";
 
 type Answer = BoxFuture<'static, Result<Response, Infallible>>;
 
-/// What a parked connection takes out of hyper and brings back.
+/// The values that a parked connection takes out of hyper and brings back.
 #[derive(Default)]
 struct Handover {
     /// The answer that is being waited for, if the connection may be parked meanwhile.

@@ -31,13 +31,13 @@ impl std::fmt::Debug for TlsFiles {
     }
 }
 
-/// Why TLS cannot be set up.
+/// An error from setting up TLS.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
     /// A file holds nothing usable.
     #[error("cannot read {what}: {reason}")]
     Pem {
-        /// Which file.
+        /// The file's role.
         what: &'static str,
         /// The parser's complaint.
         reason: String,

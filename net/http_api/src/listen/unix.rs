@@ -23,7 +23,7 @@ use super::connection;
 /// Connections served at a time; further ones wait in the kernel's queue.
 const MAX_CONNECTIONS: usize = 1024;
 
-/// Why a socket cannot be made.
+/// An error from creating a socket.
 #[derive(Debug, thiserror::Error)]
 pub enum UnixError {
     /// Another process answers on it.

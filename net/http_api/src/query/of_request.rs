@@ -43,7 +43,7 @@ pub struct Query {
     pub index: u64,
     /// Whether the given index is none: a read that would wait for it is refused.
     pub bad_index: bool,
-    /// How long to wait for that.
+    /// The longest wait for that index.
     pub wait: Duration,
     /// From whom to answer.
     pub consistency: Consistency,

@@ -3,7 +3,7 @@
 //! Purpose: accept and refuse exactly what Go's `strconv` does, since clients see its error texts.
 //! Limits: decimal numbers only.
 
-/// Why a text is no number or switch, in the words that clients know.
+/// An error from parsing a number or a boolean, in the wording that clients know.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("strconv.{function}: parsing {text:?}: {reason}")]
 pub struct ScalarError {

@@ -18,16 +18,16 @@ use model::AllocId;
 use super::{Position, frame};
 use crate::cluster::LocalClient;
 
-/// How often a followed file is looked at again.
+/// The interval at which a followed file is polled.
 const POLL: Duration = Duration::from_millis(100);
-/// How often a silent stream says that it is there.
+/// The interval between heartbeats of an idle stream.
 const SIGN: Duration = Duration::from_secs(1);
 /// Most bytes of a frame.
 const FRAME: usize = 64 << 10;
 /// Bytes of plain text that are sent at a time.
 const PLAIN: usize = 256 << 10;
 
-/// What is streamed, and how.
+/// The source and options of a stream.
 pub(crate) struct Follow {
     pub(crate) alloc: AllocId,
     pub(crate) source: Source,
@@ -38,7 +38,7 @@ pub(crate) struct Follow {
     pub(crate) plain: bool,
 }
 
-/// Where the bytes come from.
+/// The source of the bytes.
 pub(crate) enum Source {
     /// One file, by its path.
     File(String),
@@ -65,7 +65,7 @@ pub(crate) async fn stream(local: Arc<dyn LocalClient>, wanted: Follow) -> io::R
     Ok(Body::from_stream(pieces))
 }
 
-/// What a look at the files found.
+/// The result of one read of the files.
 enum ReadOutcome {
     Piece(Bytes),
     /// The last piece.

@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use serde_json::Value;
 
-/// What a silent stream sends, so that the other side knows that it is there.
+/// The heartbeat that an idle stream sends to show that it is alive.
 pub(super) const ALIVE: Bytes = Bytes::from_static(b"{}");
 
 /// Some bytes of a file, with the offset behind them. Built by hand: escaping base64 would cost more than reading.

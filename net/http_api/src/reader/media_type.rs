@@ -7,7 +7,7 @@ pub(crate) const LOOKED_AT: usize = 512;
 const TEXT: &str = "text/plain; charset=utf-8";
 const BYTES: &str = "application/octet-stream";
 
-/// How files of some kinds begin.
+/// The magic bytes of some file types.
 const MAGIC: [(&[u8], &str); 9] = [
     (b"\x89PNG\r\n\x1a\n", "image/png"),
     (b"\xff\xd8\xff", "image/jpeg"),
@@ -19,7 +19,7 @@ const MAGIC: [(&[u8], &str); 9] = [
     (b"<?xml", "text/xml; charset=utf-8"),
     (b"%!PS-Adobe-", "application/postscript"),
 ];
-/// How pages begin, after blanks and in any case.
+/// The prefixes that mark an HTML page, ignoring leading whitespace and case.
 const PAGES: [&str; 7] = ["<!doctype html", "<html", "<head", "<body", "<script", "<title", "<!--"];
 
 /// Returns the media type of what begins with these bytes.

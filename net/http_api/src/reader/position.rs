@@ -3,7 +3,7 @@
 use crate::ApiError;
 use crate::query::{Parameters, parse_int};
 
-/// Where reading begins.
+/// The position at which reading begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Position {
     /// So many bytes after the start.

@@ -8,7 +8,7 @@ use std::pin::Pin;
 use crate::authorize::{Capability, Scope};
 use crate::{ApiError, Call, Reply};
 
-/// Which methods an endpoint takes.
+/// The methods that an endpoint accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Method {
     /// GET.
@@ -44,7 +44,7 @@ impl Method {
     }
 }
 
-/// Which agents can answer.
+/// The agents that can answer a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reach {
     /// Each agent for itself, client agents included.
@@ -59,7 +59,7 @@ pub enum Reach {
     Authority,
 }
 
-/// How a list is reduced to what the caller may see.
+/// The way in which a list is reduced to the entries that the caller may see.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Filter {
     /// The answer is no list, or the check of the scope is enough.
@@ -68,7 +68,7 @@ pub enum Filter {
     Entries,
 }
 
-/// What a handler returns before it is awaited.
+/// The future that a handler returns.
 pub type HandlerFuture = Pin<Box<dyn Future<Output = Result<Reply, ApiError>> + Send>>;
 /// A handler of any type.
 pub type Handler<B> = Box<dyn Fn(Call<B>) -> HandlerFuture + Send + Sync>;
@@ -81,13 +81,13 @@ pub struct Route<B: ?Sized> {
     pub path: &'static str,
     /// Capabilities of which any one is enough.
     pub capability: &'static [Capability],
-    /// Where they are checked.
+    /// The scope in which they are checked.
     pub scope: Scope,
-    /// How its list is filtered.
+    /// The filtering of its list.
     pub filter: Filter,
-    /// Which agents can answer.
+    /// The agents that can answer.
     pub reach: Reach,
-    /// What answers.
+    /// The function that answers.
     pub handler: Handler<B>,
 }
 
@@ -123,7 +123,7 @@ impl<B: ?Sized> Route<B> {
         Self { method, path, capability, scope: Scope::Cluster, filter: Filter::None, reach, handler }
     }
 
-    /// What any agent answers to methods that a path does not have, whoever asks.
+    /// Builds the route by which any agent answers methods that a path does not support, for any caller.
     pub(crate) fn refusing(path: &'static str, handler: Handler<B>) -> Self {
         Self { scope: Scope::Open, ..Self::of_cluster(Method::Any, path, &[], Reach::Agent, handler) }
     }

@@ -5,7 +5,7 @@
 
 use text::percent_decode;
 
-/// What a path turned out to be.
+/// The result of cleaning a path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Cleaned {
     /// Ready for matching, decoded.

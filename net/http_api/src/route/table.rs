@@ -23,7 +23,7 @@ pub struct RouteTable<B: ?Sized> {
 pub struct RouteMatch<'a, B: ?Sized> {
     /// The route.
     pub route: &'a Route<B>,
-    /// What stands in its holes.
+    /// The values of its path parameters.
     pub params: Params,
 }
 

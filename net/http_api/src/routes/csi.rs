@@ -24,7 +24,7 @@ const READ: &[Capability] = &[Capability::Namespace("csi-read-volume")];
 const LIST: &[Capability] = &[Capability::Namespace("csi-list-volume")];
 const WRITE: &[Capability] = &[Capability::Namespace("csi-write-volume")];
 const MOUNT: &[Capability] = &[Capability::Namespace("csi-mount-volume")];
-/// What a volume is shown with.
+/// The tables that the view of a volume depends on.
 const SHOWN: [Table; 3] = [Table::CsiVolumes, Table::Allocs, Table::Nodes];
 
 /// The endpoints of container storage.

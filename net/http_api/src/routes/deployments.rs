@@ -224,7 +224,7 @@ async fn commit<C: Cluster>(
     changed(call, id, applied.index, Follows { eval, reverted: None })
 }
 
-/// What follows from a change of a deployment.
+/// The consequences of a change to a deployment.
 #[derive(Default)]
 struct Follows {
     eval: Option<model::EvalId>,

@@ -18,11 +18,11 @@ use crate::{ApiError, Call, Reply, Route};
 
 /// The scheduler of the servers' own work, which always runs.
 const CORE: &str = "_core";
-/// How long CPU time is measured at most.
+/// The maximum duration of a CPU profile.
 const LONGEST_PROFILE: Duration = Duration::from_mins(5);
 /// The type of a profile's content.
 const PROFILE: &str = "application/octet-stream";
-/// How long it may take to find out which metrics somebody may see.
+/// The time limit for finding out which metrics a caller may see.
 const WHO_ASKS: Duration = Duration::from_secs(2);
 
 /// The endpoints that look into one agent.
@@ -109,7 +109,7 @@ async fn debug<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     if call.backend.debug_allowed() { profile(&call).await } else { Err(ApiError::unknown_path()) }
 }
 
-/// What can be said of this program under the names of the Go runtime's profiles.
+/// Serves the data that this program can offer under the names of the Go runtime's profiles.
 async fn profile<C: Cluster>(call: &Call<C>) -> Result<Reply, ApiError> {
     let name = call.param("name");
     let (kind, bytes) = match name {

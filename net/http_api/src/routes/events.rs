@@ -25,9 +25,9 @@ use crate::query::parse_int;
 use crate::route::{Filter, Method, Reach, handler};
 use crate::{ApiError, Call, Reply, Route, views};
 
-/// Where the stream is.
+/// The path of the stream.
 pub(crate) const EVENT_STREAM: &str = "/v1/event/stream";
-/// How often a silent stream says that it is there.
+/// The interval between heartbeats of an idle stream.
 const SILENCE: Duration = Duration::from_secs(10);
 /// The line by which it says so.
 const HEARTBEAT: Bytes = Bytes::from_static(b"{}\n");

@@ -56,7 +56,7 @@ async fn begin<C: Cluster>(call: Call<C>, sessions: Sessions, find: Find<C>) -> 
     }
 }
 
-/// What is run, and where.
+/// The command to run and the task to run it in.
 struct SessionRequest {
     alloc: AllocId,
     task: String,

@@ -91,7 +91,7 @@ async fn answer<C: Cluster>(call: Call<C>, subject: Subject) -> Result<Reply, Ap
     Ok(Reply::json(&whole(&call, &state, &explained, &shown))?.with_meta(call.read_meta(state.index)))
 }
 
-/// What is said of all groups.
+/// Renders the explanation of all groups.
 fn whole<C: Cluster>(call: &Call<C>, state: &Snapshot, explained: &Explained, shown: &Shown) -> Value {
     let groups = groups(call, state, explained, shown);
     let job = &explained.job;
@@ -102,7 +102,7 @@ fn whole<C: Cluster>(call: &Call<C>, state: &Snapshot, explained: &Explained, sh
     })
 }
 
-/// What a page says of a job, with so many nodes for each group; nothing when the job went meanwhile.
+/// Returns a job's explanation for a page, with up to `nodes` nodes for each group; none if the job has since been removed.
 pub(super) async fn for_page<C: Cluster>(
     call: &Call<C>,
     state: &Snapshot,
@@ -116,7 +116,7 @@ pub(super) async fn for_page<C: Cluster>(
     view.map(Some).map_err(|error| ApiError::internal(error.to_string()))
 }
 
-/// What the map says of a job: each node's reason for the first group that waits, or else for the first.
+/// Returns a job's explanation for the map: each node's reason for the first waiting group, or else for the first group.
 pub(super) async fn for_map(state: &Snapshot, job: JobKey) -> Result<Option<web::Reasons>, ApiError> {
     let state = Arc::clone(state);
     beside(move || {
@@ -143,7 +143,7 @@ fn groups<C: Cluster>(call: &Call<C>, state: &Snapshot, explained: &Explained, s
     explained.groups.iter().map(group).collect()
 }
 
-/// Where the groups of a job would go that is only planned, in a state in which it is registered.
+/// Explains where the groups of a planned job would be placed, given a state in which it is registered.
 pub(super) async fn planned<C: Cluster>(
     call: &Call<C>,
     state: &Snapshot,
@@ -156,7 +156,7 @@ pub(super) async fn planned<C: Cluster>(
     Ok(groups(call, state, &explained, &shown).into())
 }
 
-/// Which nodes a query wants to see.
+/// Returns the selection of nodes that a query asks for.
 fn shown<C: Cluster>(call: &Call<C>) -> Result<Shown, ApiError> {
     let raw = &call.query.raw;
     let all = raw.boolean("all")?.unwrap_or(false);

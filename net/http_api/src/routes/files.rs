@@ -45,7 +45,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     ]
 }
 
-/// What clients are told of anything else below `/v1/client/fs/`.
+/// Answers any other path below `/v1/client/fs/`.
 async fn unknown<C: Cluster>(_: Call<C>) -> Result<Reply, ApiError> {
     Err(ApiError::not_found("Invalid method"))
 }

@@ -21,7 +21,7 @@ use crate::cluster::Cluster;
 use crate::route::{Method, Reach, handler};
 use crate::{ApiError, Call, Reply, Route};
 
-/// What servers ask a client; no part of the public API.
+/// The path at which servers ask a client for its report; not part of the public API.
 const REPORT: &str = "/v1/client/foreign/report";
 /// Clients that are asked at a time.
 const AT_ONCE: usize = 16;

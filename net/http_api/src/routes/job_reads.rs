@@ -134,7 +134,7 @@ impl Against {
     }
 }
 
-/// What each version changed of the one before, newest first, or of one given version.
+/// Returns the diff of each version against the previous one, newest first, or against one given version.
 fn diffs(versions: &[&Arc<Job>], against: Option<&Against>) -> Result<Value, ApiError> {
     let diff = |old: &Job, new: &Job| {
         serde_json::to_value(model::diff::job_diff(Some(old), Some(new), None))

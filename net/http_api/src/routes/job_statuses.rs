@@ -43,7 +43,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     ]
 }
 
-/// Which jobs are wanted.
+/// The jobs that a request selects.
 struct JobSelection {
     named: Option<BTreeSet<JobKey>>,
     children: bool,
@@ -127,7 +127,7 @@ fn newest_of(state: &Snapshot, job: &Job) -> u64 {
     allocs.chain(children).chain(summary).chain(deployment).fold(job.modify_index, u64::max)
 }
 
-/// What is shown of one job.
+/// Renders the status of one job.
 fn status(state: &Snapshot, job: &Job) -> Value {
     let key = job.key();
     let allocs: Vec<Value> = state.allocs_of_job(&key).map(|alloc| views::alloc_status(alloc)).collect();

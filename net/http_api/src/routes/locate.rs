@@ -11,7 +11,7 @@ use crate::authorize::On;
 use crate::cluster::{Cluster, LocalClient};
 use crate::{ApiError, Call, Destination, Position, Reply};
 
-/// Where a call is answered.
+/// The place where a call is answered.
 pub(super) enum CallTarget {
     /// Here.
     Here(Arc<dyn LocalClient>),

@@ -21,11 +21,11 @@ use crate::cluster::Cluster;
 use crate::route::{Method, Reach, handler};
 use crate::{ApiError, Call, JournalQuery, Reply, Route};
 
-/// How far back the journal is read unless told otherwise.
+/// The default for how far back the journal is read.
 const LOGS_SINCE: Nanos = Nanos::from_mins(72 * 60);
 /// Most bytes of a log in one frame.
 const PIECE: usize = 64 << 10;
-/// How often a silent stream says that it is there.
+/// The interval between heartbeats of an idle stream.
 const HEARTBEAT: Duration = Duration::from_secs(1);
 
 /// The endpoints of the log.
@@ -37,7 +37,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     ]
 }
 
-/// How a stream is written.
+/// A followed log with its output format.
 struct Stream {
     follower: Follower,
     json: bool,

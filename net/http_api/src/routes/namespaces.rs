@@ -116,7 +116,7 @@ async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     commit(&call, Command::DeleteNamespace(Name::from(name))).await
 }
 
-/// What keeps a namespace from being deleted.
+/// Returns the reasons that a namespace cannot be deleted.
 fn uses(state: &State, name: &str, region: &str) -> Vec<String> {
     let jobs = state.jobs().any(|job| job.namespace == name && job.status != "dead");
     let allocs = state.allocs().any(|alloc| alloc.job.namespace == name && !alloc.is_terminal());

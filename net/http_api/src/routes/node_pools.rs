@@ -15,7 +15,7 @@ use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::{ApiError, Call, Meta, PageKey, Read, Reply, Route, views};
 
-/// What everything below a pool needs besides.
+/// The capability that every route below a pool needs in addition to its own.
 const READ: Capability = Capability::NodePool("read");
 
 /// The endpoints of node pools.

@@ -19,7 +19,7 @@ use crate::{ApiError, Call, Reply, Route, body};
 /// Longest answer of a client, in bytes: a plugin may list thousands of volumes.
 const MAX_ANSWER: usize = 16 << 20;
 
-/// What is to be done with a volume on its node.
+/// An operation on a volume on its node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Action {
     /// Its plugin makes it.
@@ -30,10 +30,10 @@ pub(super) enum Action {
     Delete,
 }
 
-/// What a node has made.
+/// A volume that a node has created.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MadeVolume {
-    /// Where it is.
+    /// Its path on the node.
     pub path: String,
     /// Its size; 0 where the plugin does not say.
     pub bytes: i64,

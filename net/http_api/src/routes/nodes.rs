@@ -136,7 +136,7 @@ async fn drain<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     change(&call, id, |state, now, ids| request::drain_node(state, now, ids, &drain)).await
 }
 
-/// What a request wants to be kept with a drain.
+/// Reads the metadata that a request attaches to a drain.
 fn meta(body: &Value) -> Result<BTreeMap<Name, Name>, ApiError> {
     let pairs = match field(body, "Meta") {
         None | Some(Value::Null) => return Ok(BTreeMap::new()),

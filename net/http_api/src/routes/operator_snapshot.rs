@@ -18,7 +18,7 @@ const PATH: &str = "/v1/operator/snapshot";
 const DIGEST: HeaderName = HeaderName::from_static("digest");
 /// Secret of the key that the root keys are sealed with, in base64. Without it the servers' configuration counts.
 const KEY: HeaderName = HeaderName::from_static("x-nomad-snapshot-key");
-/// How many variables of a restored state cannot be read.
+/// The header with the number of unreadable variables in a restored state.
 const UNREADABLE: HeaderName = HeaderName::from_static("x-nomad-unreadable-variables");
 /// Largest archive that is taken, in bytes.
 const MAX_ARCHIVE: usize = 512 << 20;
@@ -33,7 +33,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     ]
 }
 
-/// Which key the root keys are sealed with.
+/// Returns the source of the key that seals the root keys.
 fn key_source<C: Cluster>(call: &Call<C>) -> Result<KeySource, ApiError> {
     if call.query.raw.text("without_keys") == "true" {
         return Ok(KeySource::None);

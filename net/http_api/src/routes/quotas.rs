@@ -113,7 +113,7 @@ async fn usage<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     answer_one(&call, &USES, usage_of).await
 }
 
-/// What is used of a quota in this region, under the hash of the limit that holds here.
+/// Renders the usage of a quota in this region, under the hash of the limit that applies here.
 fn usage_of(state: &State, quota: &Quota) -> Value {
     let spec = &quota.spec;
     let mut used = Map::new();

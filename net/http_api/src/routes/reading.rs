@@ -146,7 +146,7 @@ pub(super) struct Entry {
     pub(super) key: PageKey,
     /// The object that filters see.
     pub(super) document: Value,
-    /// What is shown.
+    /// The form that the list shows.
     pub(super) stub: Value,
 }
 

@@ -29,7 +29,7 @@ pub struct ScalingPolicy {
     pub id: String,
     /// Index of its last change.
     pub modify_index: u64,
-    /// What is scaled: namespace, job, group, task.
+    /// The target of scaling: namespace, job, group, task.
     pub target: Option<GoMap>,
     /// `horizontal`, `vertical_cpu` or `vertical_mem`.
     #[serde(rename = "Type")]
@@ -40,7 +40,7 @@ pub struct ScalingPolicy {
     /// Smallest count; not in lists.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub min: Option<i64>,
-    /// What only the autoscaler understands; not in lists.
+    /// Settings that only the autoscaler understands; not in lists.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub policy: Option<Value>,
 }

@@ -12,7 +12,7 @@ use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
 use crate::{ApiError, Call, Reply, Route, views};
 
-/// What can be searched.
+/// The contexts that can be searched.
 const CONTEXTS: [(&str, Table); 12] = [
     ("allocs", Table::Allocs),
     ("deployment", Table::Deployments),
@@ -29,7 +29,7 @@ const CONTEXTS: [(&str, Table); 12] = [
 ];
 /// Contexts whose ids are UUIDs.
 const BY_UUID: [&str; 6] = ["allocs", "deployment", "evals", "host_volumes", "nodes", "scaling_policy"];
-/// What is only looked for when it is asked for alone.
+/// The context that is searched only when it is requested on its own.
 const QUOTAS: (&str, Table) = ("quotas", Table::Quotas);
 
 /// The newest index of what a search looks through.
@@ -210,7 +210,7 @@ fn find<C: Cluster>(call: &Call<C>, state: &Snapshot, context: &str, prefix: &st
     ids.into_keys().collect()
 }
 
-/// What ids have to begin with, and how many are wanted.
+/// The prefix that ids must have, and the maximum number of matches.
 struct PrefixQuery<'a> {
     prefix: &'a str,
     most: usize,

@@ -37,10 +37,10 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 
 /// Something with a name.
 struct Named {
-    /// What kind it is: a context of the answer.
+    /// Its kind: a context of the answer.
     kind: &'static str,
     name: String,
-    /// Where it is found: namespace, job, group and so on.
+    /// Its location: namespace, job, group and so on.
     scope: Vec<String>,
 }
 

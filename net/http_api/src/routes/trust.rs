@@ -21,7 +21,7 @@ use crate::{ApiError, Call, Membership, NewHost, Renewal, Reply, Route};
 
 /// Longest time that a token may be valid.
 const MAX_TTL: Duration = Duration::from_secs(24 * 3600);
-/// How long it is when nothing else is said.
+/// The default lifetime of a token.
 const DEFAULT_TTL: Duration = Duration::from_secs(15 * 60);
 
 const NOT_INVITING: &str = "a join token takes a management token of ACLs; without one, only root on the server itself gets it: \

@@ -52,7 +52,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     ]
 }
 
-/// What Nomad answers to other methods here: 400 instead of 405.
+/// Answers other methods as Nomad does here: with 400 instead of 405.
 async fn no_such_method<C: Cluster>(_: Call<C>) -> Result<Reply, ApiError> {
     Err(ApiError::bad_request("Invalid method"))
 }
@@ -108,7 +108,7 @@ async fn read<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     .await
 }
 
-/// What a write does to the lock of its variable.
+/// The action of a write on the lock of its variable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum LockOperation {
     Acquire,

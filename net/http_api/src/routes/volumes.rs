@@ -22,7 +22,7 @@ use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
 
 const READ: &[Capability] = &[Capability::Namespace("host-volume-read")];
-/// Which of them is needed depends on the type that is asked for.
+/// The capabilities for listing; the requested type decides which one is needed.
 const LIST: &[Capability] = &[READ[0], Capability::Namespace("csi-list-volume")];
 const CREATE: &[Capability] = &[Capability::Namespace("host-volume-create")];
 const REGISTER: &[Capability] = &[Capability::Namespace("host-volume-register")];

@@ -62,7 +62,7 @@ pub fn alloc(alloc: &Alloc, without_job: bool) -> Value {
     object.into()
 }
 
-/// What lists say of an allocation.
+/// Renders an allocation as a list entry.
 #[must_use]
 pub fn alloc_stub(alloc: &Alloc, with_resources: bool, with_task_states: bool) -> Value {
     let rare = alloc.rare.as_deref();
@@ -91,8 +91,8 @@ pub fn alloc_stub(alloc: &Alloc, with_resources: bool, with_task_states: bool) -
     stub
 }
 
-/// Why the servers want what they want, and how its client is. That a client is missed changes nothing about what is wanted,
-/// and is over with its next report.
+/// Returns the descriptions of the desired status and the client status. A missing client does not change the desired status, and
+/// stops being missing with its next report.
 fn descriptions(alloc: &Alloc) -> (String, String) {
     let missed = StopReason::Unknown;
     let desired = if alloc.reason == missed { String::new() } else { alloc.reason.text() };
@@ -109,7 +109,7 @@ fn transition(transition: AllocTransition) -> Value {
     })
 }
 
-/// What is said of an allocation beside its job.
+/// Renders the summary of an allocation that is shown with its job.
 #[must_use]
 pub fn alloc_status(alloc: &Alloc) -> Value {
     json!({

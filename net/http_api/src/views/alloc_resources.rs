@@ -54,7 +54,7 @@ fn allocated_task(alloc: &Alloc, task: &Task) -> Value {
     })
 }
 
-/// What a task may go up to; 0 when its cluster does not oversubscribe memory.
+/// Returns a task's maximum memory; 0 if its cluster does not oversubscribe memory.
 fn memory_max_of(alloc: &Alloc, asked: &model::Resources) -> i64 {
     if alloc.assigned.memory_max { asked.memory_max_mb } else { 0 }
 }

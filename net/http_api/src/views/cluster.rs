@@ -17,7 +17,7 @@ pub(crate) fn hash(mut document: Value) -> String {
     STANDARD.encode(Sha256::digest(document.to_string()))
 }
 
-/// What there is from the beginning was stored by no entry, and is as old as the first.
+/// Adds a document's hash. A built-in document was stored by no entry, so it gets the index of the first one.
 fn hashed(mut document: Value) -> Value {
     for index in ["CreateIndex", "ModifyIndex"] {
         if document[index] == 0 {

@@ -8,7 +8,7 @@ use state::tables::CsiUse;
 use super::csi_plugin::{Instances, Plugins, csi_plugins};
 use super::{alloc_stub, list};
 
-/// What lists say of a volume.
+/// Renders a volume as a list entry.
 pub(crate) fn csi_volume_stub(state: &State, volume: &CsiVolume, plugins: &Plugins<'_>) -> Value {
     let uses: Vec<&CsiUse> = state.csi().uses_of(volume).map(|(_, one)| one).collect();
     let mut stub = plugins.get(volume.plugin_id.as_str()).unwrap_or(&Instances::default()).health();

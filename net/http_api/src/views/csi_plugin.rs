@@ -34,7 +34,7 @@ impl Instances<'_> {
         self.known().map_or("", |plugin| &plugin.version)
     }
 
-    /// Who made the plugin, and how many of its instances work.
+    /// Renders the plugin's vendor and the counts of its expected and healthy instances.
     pub(super) fn health(&self) -> Value {
         let healthy = |all: &[OnNode<'_>]| {
             all.iter().filter(|(node, plugin)| plugin.healthy && node.status == NodeStatus::Ready).count()
@@ -65,7 +65,7 @@ pub(crate) fn csi_plugins(state: &State) -> Plugins<'_> {
     plugins
 }
 
-/// What lists say of a plugin.
+/// Renders a plugin as a list entry.
 pub(crate) fn csi_plugin_stub(id: &str, instances: &Instances<'_>) -> Value {
     let mut stub = instances.health();
     stub["ID"] = id.into();

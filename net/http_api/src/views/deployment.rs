@@ -25,7 +25,7 @@ pub fn deployment(deployment: &Deployment) -> Value {
     })
 }
 
-/// What is said of a deployment beside its job.
+/// Renders the summary of a deployment that is shown with its job.
 #[must_use]
 pub fn deployment_status(deployment: &Deployment) -> Value {
     let active = deployment.status.is_active();
@@ -39,7 +39,7 @@ pub fn deployment_status(deployment: &Deployment) -> Value {
     })
 }
 
-/// When a group has to have made progress. A pause starts its time anew, which the state records only when it is resumed.
+/// Returns a group's progress deadline. A pause restarts the period, but the state records that only on resuming.
 fn progress_by(deployment: &Deployment, group: &DeploymentGroup) -> Timestamp {
     if deployment.status == DeploymentStatus::Paused && !group.require_progress_by.is_never() {
         deployment.modify_time + group.progress_deadline

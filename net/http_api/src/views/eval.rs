@@ -52,7 +52,7 @@ pub fn eval(eval: &Eval) -> Value {
     Value::Object(object)
 }
 
-/// What is said of an evaluation beside another.
+/// Renders the summary of an evaluation that is shown with a related one.
 #[must_use]
 pub fn eval_stub(eval: &Eval) -> Value {
     json!({
@@ -66,7 +66,7 @@ pub fn eval_stub(eval: &Eval) -> Value {
     })
 }
 
-/// What a plan wants to do, by group.
+/// Renders the changes that a plan proposes, by group.
 #[must_use]
 pub fn annotations(annotations: &PlanAnnotations) -> Value {
     let groups: Map<String, Value> =

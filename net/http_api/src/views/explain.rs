@@ -9,7 +9,7 @@ use state::Snapshot;
 
 use super::list;
 
-/// Which nodes are shown.
+/// The selection of nodes to show.
 #[derive(Clone, Debug)]
 pub struct Shown {
     /// Name, id or beginning of the id of the only ones; empty for all.
@@ -78,7 +78,7 @@ fn ranked(group: &GroupExplained) -> Vec<(Option<usize>, &NodeExplained)> {
     nodes.into_iter().enumerate().map(rank).collect()
 }
 
-/// How far a node is from taking the allocation.
+/// Returns a measure of how far a node is from fitting the allocation.
 fn nearness(node: &NodeExplained) -> (usize, u64) {
     let by = match node.lacks.first() {
         Some((_, Lack::Short { by, .. })) => *by,
@@ -113,14 +113,14 @@ fn node_explained(group: &GroupExplained, rank: Option<usize>, node: &NodeExplai
     json
 }
 
-/// What a node lacks.
+/// Renders one shortcoming of a node.
 fn lacking(reason: &Reason, lack: &Lack) -> Value {
     let mut json = json!({ "Reason": reason.to_string() });
     super::metric::put_lack(&mut json, lack);
     json
 }
 
-/// What a node has and what is in use of it, the new allocation apart.
+/// Renders a node's capacity and usage, with the new allocation counted separately.
 fn fill(group: &GroupExplained, fill: &Fill) -> Value {
     let of = |has: u64, used: u64, asked: u64| json!({ "Has": has, "Used": used, "Asked": asked });
     let (has, used, ask) = (&fill.has, &fill.used, &group.ask);

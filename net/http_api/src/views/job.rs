@@ -15,7 +15,7 @@ pub fn job_status<'a>(state: &State, job: &'a Job) -> &'a str {
     if waits { JobStatus::Running.as_str() } else { &job.status }
 }
 
-/// What lists say of a job.
+/// Renders a job as a list entry.
 #[must_use]
 pub fn job_stub(state: &State, job: &Job, with_meta: bool) -> Value {
     let job_summary = state.job_summary(&job.key());
@@ -35,7 +35,7 @@ pub fn job_stub(state: &State, job: &Job, with_meta: bool) -> Value {
     stub
 }
 
-/// How many allocations of a job are in which state.
+/// Renders the counts of a job's allocations by status.
 #[must_use]
 pub fn summary(key: &JobKey, summary: &JobSummary) -> Value {
     let group = |counts: &model::GroupSummary| {

@@ -40,7 +40,7 @@ pub(super) fn metric_on(node: NodeId, metric: &AllocMetric) -> Value {
     json
 }
 
-/// What the tasks asked for, once for every placement that failed; null when nothing was short.
+/// Renders the resources that the tasks requested, multiplied by the number of failed placements; null if none ran out.
 fn resources_exhausted(metric: &AllocMetric) -> Value {
     let asks = &metric.pass.resources_exhausted;
     if asks.is_empty() {

@@ -28,7 +28,7 @@ pub fn node(node: &Node) -> Value {
     })
 }
 
-/// What lists say of a node.
+/// Renders a node as a list entry.
 #[must_use]
 pub fn node_stub(node: &Node, with_resources: bool, with_os: bool) -> Value {
     let address = node.http_addr.rsplit_once(':').map_or(&*node.http_addr, |(host, _)| host);

@@ -3,7 +3,7 @@
 use model::{Nanos, TaskEvent, TaskEventKind};
 use serde_json::{Map, Value, json};
 
-/// What a kind of event says in the API.
+/// The texts and fields of a kind of event in the API.
 struct Words {
     kind: &'static str,
     display: String,
@@ -33,7 +33,7 @@ impl Words {
     }
 }
 
-/// What kind of event it is, and what happened, for people.
+/// Returns an event's type and its human-readable message.
 #[must_use]
 pub fn event_words(event: &TaskEvent) -> (String, String) {
     if let TaskEventKind::Hook { kind, message, .. } = &event.kind {

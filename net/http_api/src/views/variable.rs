@@ -4,7 +4,7 @@ use model::document::GoMap;
 use model::{RootKey, Timestamp, Variable, VariableKey, VariableLock};
 use serde_json::{Value, json};
 
-/// Where a variable lies and when it changed, without its items.
+/// Renders a variable's location and times of change, without its items.
 #[must_use]
 pub fn variable_metadata(variable: &Variable) -> Value {
     let mut view = json!({
@@ -39,7 +39,7 @@ pub fn no_variable(key: &VariableKey) -> Value {
     })
 }
 
-/// What is known of a root key.
+/// Renders the metadata of a root key.
 #[must_use]
 pub fn root_key(key: &RootKey) -> Value {
     let time = |time: Timestamp| time.0;

@@ -10,7 +10,7 @@ use tokio::net::{TcpListener, TcpStream};
 use crate::agent::api;
 use crate::tcp::ask;
 
-/// How long an answer may take on a busy machine.
+/// The time limit for an answer on a busy machine.
 const DEADLINE: Duration = Duration::from_secs(60);
 /// Connections that are opened and not used.
 const IDLE: usize = 300;

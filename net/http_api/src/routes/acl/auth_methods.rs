@@ -20,7 +20,7 @@ use crate::{ApiError, Call, Read, Reply, Route};
 
 const STUB: [&str; 6] = ["CreateIndex", "Default", "Hash", "ModifyIndex", "Name", "Type"];
 const LEEWAYS: [&str; 3] = ["ExpirationLeeway", "NotBeforeLeeway", "ClockSkewLeeway"];
-/// What a secret is shown as; it means the one that is stored when it comes back.
+/// The placeholder for a secret; in a request it means the stored secret.
 const REDACTED: &str = "redacted";
 
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {

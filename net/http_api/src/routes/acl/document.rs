@@ -38,7 +38,7 @@ pub(super) fn new_id<C: Cluster>(call: &Call<C>) -> String {
     model::EvalId(call.backend.random_id()).to_string()
 }
 
-/// How long what ends may be valid.
+/// Returns the shortest and longest lifetimes allowed for documents that expire.
 pub(super) fn lifetimes<C: Cluster>(call: &Call<C>) -> Lifetimes {
     let settings = call.backend.acl();
     Lifetimes { shortest: settings.shortest, longest: settings.longest }

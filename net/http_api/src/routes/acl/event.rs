@@ -8,13 +8,13 @@ use super::{auth_methods, tokens};
 
 /// A change, for the event stream.
 pub(in crate::routes) struct AclEvent {
-    /// What it is about.
+    /// The topic.
     pub(in crate::routes) topic: &'static str,
-    /// What happened.
+    /// The type of the change.
     pub(in crate::routes) kind: &'static str,
     /// Name or public id.
     pub(in crate::routes) key: String,
-    /// What is stored now, or was stored last.
+    /// The document as it is stored now, or was last stored.
     pub(in crate::routes) payload: Value,
 }
 

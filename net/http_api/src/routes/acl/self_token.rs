@@ -15,7 +15,7 @@ use crate::routes::field;
 use crate::routes::reading::object;
 use crate::{ApiError, Call, Meta, Read, Reply, Route};
 
-/// How long a one-time token may be used.
+/// The lifetime of a one-time token.
 const ONE_TIME: Nanos = Nanos::from_mins(10);
 
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {

@@ -210,7 +210,7 @@ async fn delete<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     change(&call, AclCommand::DeleteTokens(vec![Name::from(call.param("accessor"))])).await
 }
 
-/// What is answered about the caller's token while there are none.
+/// Builds the placeholder token for a caller that is anonymous, or for any caller while ACLs are off.
 pub(super) fn nobody(accessor: &str, name: &str, policies: &Value) -> Value {
     json!({
         "ExpirationTTL": "", "AccessorID": accessor, "SecretID": "", "Name": name, "Type": "client",

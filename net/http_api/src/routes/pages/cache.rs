@@ -38,7 +38,7 @@ pub(super) struct Rendered {
     pub(super) since: Instant,
     /// Whether it had the one before only briefly.
     pub(super) is_busy: bool,
-    /// When its snapshot was about to be taken.
+    /// The moment just before its snapshot was taken.
     pub(super) taken: Instant,
     pub(super) rest: Rest,
     /// From then on it is rendered again even if no table has changed.

@@ -33,7 +33,7 @@ use crate::{ApiError, Call, Reply};
 const MAX_WAIT: Duration = Duration::from_secs(60);
 const MAX_STREAM: Duration = Duration::from_secs(10);
 const QUIET: Duration = Duration::from_secs(1);
-/// How often a waiting reader looks at what no table tells: whether there is a leader, and which servers are alive.
+/// The interval at which a waiting reader polls facts that are in no table: the presence of a leader and the live servers.
 const TICK: Duration = Duration::from_secs(2);
 /// After this time a page is rendered again, since some of what it says depends on the clock.
 const MAX_AGE: Duration = Duration::from_secs(60);

@@ -23,7 +23,7 @@ use crate::{ApiError, Call, Reply, Route};
 
 pub use job_index::{SharedJobIndex, keep_job_index};
 
-/// How a page is made.
+/// The way in which a page is built.
 #[derive(Clone, Copy)]
 enum Source {
     /// From the state alone; it always exists.

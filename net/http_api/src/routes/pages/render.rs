@@ -31,7 +31,7 @@ type Draw = Box<dyn FnOnce(&State, &Reader<'_>, &Question) -> Result<Page, Missi
 pub(super) struct Drawn {
     pub(super) hash: String,
     pub(super) body: Compressed,
-    /// What it would cost to render again: neither waiting for a thread nor keeping the index of jobs counts.
+    /// The cost of rendering it again, without waiting for a thread or maintaining the index of jobs.
     pub(super) took: Duration,
 }
 
@@ -82,7 +82,7 @@ pub(super) async fn render<C: Cluster>(
     work.await.map_err(|_| ApiError::internal("the page could not be rendered"))
 }
 
-/// What an expression sees of a record: the same as in the lists of the API.
+/// Returns a record as a filter expression sees it: the same as in the lists of the API.
 fn document(record: Record<'_>) -> Value {
     match record {
         Record::Job(job) => job.to_json(),

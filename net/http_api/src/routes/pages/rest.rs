@@ -21,9 +21,9 @@ const PER_READER: Duration = Duration::from_micros(200);
 /// The rest after a rendering.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Rest {
-    /// What a rendering is thought to take.
+    /// The estimated duration of a rendering.
     cost: Duration,
-    /// When the page has rested for all renderings so far.
+    /// The time by which the page has rested for all renderings so far.
     settled: Instant,
     /// Until then it is not rendered again for those who follow it.
     pub(super) until: Instant,

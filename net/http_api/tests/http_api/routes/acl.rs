@@ -164,7 +164,7 @@ async fn who_may_do_what_is_as_recorded() {
     session.finish();
 }
 
-/// What callers without a token, with `readonly`, and with `dev` are answered.
+/// The recorded answers to callers without a token, with `readonly`, and with `dev`.
 const PERMISSIONS: &[&str] = &[
     "893-perm-anon-get-jobs",
     "894-perm-ro-get-jobs",

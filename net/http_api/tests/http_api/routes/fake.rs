@@ -33,7 +33,7 @@ use telemetry::metrics::{Gauges, Registry, Report, Series};
 use tokio::sync::watch;
 use wire::Role;
 
-/// When the fake's clock starts, in ns since the epoch.
+/// The start of the fake's clock, in ns since the epoch.
 const START: i64 = 1_795_362_554_000_000_000;
 /// Entries for streams that begin before they are opened.
 const KEPT_EVENTS: usize = 1_000;
@@ -48,7 +48,7 @@ pub(super) struct Fake {
     volume_locks: http_api::csi::VolumeLocks,
     job_index: http_api::routes::SharedJobIndex,
     keyring: Keyring,
-    /// Where the keyring is.
+    /// The directory of the keyring.
     _dir: tempfile::TempDir,
     /// Keys of gossip.
     gossip_keys: Mutex<gossip::Keyring>,

@@ -48,7 +48,7 @@ const KINDS: [(&str, &str); 16] = [
 /// Tokens that are worth nothing.
 const WORTHLESS: [&str; 3] = ["garbage", "expired", "deleted"];
 
-/// What `read` and `write` of a namespace stand for, as far as routes ask for it.
+/// The capabilities that `read` and `write` of a namespace grant, limited to those that routes require.
 const READS: [&str; 9] = [
     "list-jobs",
     "parse-job",
@@ -252,7 +252,7 @@ fn checks_later(path: &str) -> bool {
         || path.starts_with("/v1/client/volume/")
 }
 
-/// What a route must do with a kind of token: refuse it, or not.
+/// Returns whether a route must refuse a kind of token.
 fn is_refused(kind: &str, capability: &[Capability], scope: Scope) -> bool {
     let open = scope == Scope::Open && capability.is_empty();
     if open {
@@ -329,7 +329,7 @@ fn body(path: &str) -> Value {
     }
 }
 
-/// What an answer begins with: all of it, or what a stream says at once.
+/// Reads the start of an answer: all of it, or the part that a stream sends at once.
 async fn first_of(answer: axum::response::Response) -> String {
     let mut body = answer.into_body().into_data_stream();
     let mut text = String::new();

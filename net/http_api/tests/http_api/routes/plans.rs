@@ -14,7 +14,7 @@ use state::Command;
 use super::populate::World;
 use super::replay::testdata;
 
-/// What differs in every run, wherever it stands.
+/// The keys whose values differ in every run, at any depth.
 const VARYING: [&str; 11] = [
     "AllocationTime",
     "ClassEligibility",
@@ -120,7 +120,7 @@ fn succeed(world: &World) {
     }
 }
 
-/// What the client says of allocations that were told to stop.
+/// Reports, as the client would, the end of the allocations that were asked to stop.
 fn end_stopped(world: &World) {
     let state = world.fake.snapshot();
     let stopped = state.allocs().filter(|alloc| alloc.desired != model::DesiredStatus::Run);

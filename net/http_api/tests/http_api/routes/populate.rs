@@ -27,7 +27,7 @@ pub(super) struct World {
     api: Api<Fake>,
 }
 
-/// What came back.
+/// A response from the API.
 pub(super) struct Answer {
     pub(super) status: u16,
     pub(super) content_type: String,
@@ -174,7 +174,7 @@ impl World {
         self.fake.apply(Command::UpdateAllocs { updates, evals: Vec::new() });
     }
 
-    /// What the client says once it has run an allocation: tasks of the job `batch-fail` fail.
+    /// Builds the client's report after it has run an allocation: tasks of the job `batch-fail` fail.
     fn started(&self, alloc: &Alloc) -> AllocUpdate {
         let now = self.fake.now();
         let fails = alloc.job.id == "batch-fail";

@@ -39,12 +39,12 @@ impl Recording {
         headers["X-Nomad-Token"].as_str().or(bearer).unwrap_or_default().to_owned()
     }
 
-    /// What was answered.
+    /// Returns the body of the response.
     pub(super) fn body(&self) -> &Value {
         &self.document["response"]["body"]
     }
 
-    /// What was sent.
+    /// Returns the body of the request.
     pub(super) fn request_body(&self) -> &Value {
         &self.document["request"]["body"]
     }

@@ -29,7 +29,7 @@ impl<'a> Session<'a> {
         self.known.insert(recorded.to_owned(), here.into());
     }
 
-    /// What a recorded value is in this run.
+    /// Returns the counterpart of a recorded value in this run.
     pub(super) fn here(&self, recorded: &str) -> String {
         self.known[recorded].clone()
     }

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-/// What is compared differently. Paths are written `.Key[].Key`; `*` stands for any key, `**` for any beginning.
+/// Exceptions to the comparison. Paths are written `.Key[].Key`; `*` stands for any key, `**` for any prefix.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Rules<'a> {
     /// Not compared at all.

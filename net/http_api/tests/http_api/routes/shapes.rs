@@ -46,7 +46,7 @@ const MAPS: &[&str] = &[
     "**.Items",
 ];
 
-/// What a record leaves out when it is empty: which of them there are depends on the record's history.
+/// The fields that a record omits when they are empty; their presence depends on the record's history.
 const OPTIONAL: &[&str] = &[
     // A setting of ours.
     "**.BinpackScore",
@@ -63,8 +63,8 @@ const OPTIONAL: &[&str] = &[
     "**.StatusDescription",
 ];
 
-/// What is not kept yet: plan annotations of evaluations that are no dry run, signing keys of identities, hashes
-/// for replication, settings of Consul and Vault. May only shrink.
+/// The fields that are not stored yet: plan annotations of evaluations other than dry runs, signing keys of identities, hashes
+/// for replication, settings of Consul and Vault. This list may only shrink.
 const NOT_KEPT: &[&str] = &[
     "[].PlanAnnotations",
     ".PlanAnnotations",
@@ -79,7 +79,7 @@ const NOT_KEPT: &[&str] = &[
     "**.RequiredExtraClaims",
 ];
 
-/// How bodies are compared with recorded ones.
+/// The rules for comparing bodies with recorded ones.
 pub(super) const RULES: Rules<'_> = Rules { ignored: NOT_KEPT, maps: MAPS, optional: OPTIONAL };
 
 /// Sends recorded requests to the cluster of the recordings; a path stands where ids have to be replaced.
