@@ -27,7 +27,7 @@ pub enum ReadError {
     Open {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// It is not compressed as archives are, or it was cut or damaged.
@@ -42,7 +42,7 @@ pub enum ReadError {
     /// Another version wrote it.
     #[error("snapshot has format {found}, this version reads format {FORMAT}", FORMAT = crate::FORMAT)]
     Format {
-        /// What it says.
+        /// The format version of the archive.
         found: u32,
     },
     /// Nomad wrote it.

@@ -5,18 +5,18 @@
 use model::Timestamp;
 use serde::{Deserialize, Serialize};
 
-/// Where a state that is saved comes from.
+/// The origin of a saved state.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Origin {
     /// Region of the servers.
     pub region: String,
     /// Term of the leader.
     pub term: u64,
-    /// When it is saved.
+    /// The time of saving.
     pub created: Timestamp,
 }
 
-/// What an archive says of itself.
+/// The metadata of an archive.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct Meta {
@@ -31,7 +31,7 @@ pub struct Meta {
     pub term: u64,
     /// The region.
     pub region: String,
-    /// When it was saved.
+    /// The time of saving.
     pub created: Timestamp,
     /// Size of the state, in bytes.
     pub size: u64,
@@ -49,7 +49,7 @@ pub struct Meta {
 pub struct SealedKeys {
     /// Name of the key that they are sealed with.
     pub sealed_with: String,
-    /// How many there are.
+    /// The number of keys.
     pub count: usize,
     /// The keys, in base64; left out where an archive is only looked at.
     #[serde(default, skip_serializing_if = "String::is_empty")]

@@ -16,23 +16,23 @@ use crate::{FORMAT, MAX_META, MAX_SUMS, META, Meta, ReadError, STATE, SUMS};
 /// A state with what its archive says of itself.
 #[derive(Debug, Clone)]
 pub struct Saved {
-    /// What the archive says of itself.
+    /// The archive's metadata.
     pub meta: Meta,
     /// The state.
     pub state: State,
 }
 
-/// What an archive holds, without its records.
+/// A summary of an archive's contents, without its records.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Inspected {
-    /// What the archive says of itself.
+    /// The archive's metadata.
     pub meta: Meta,
     /// Rows and bytes by kind, largest first.
     pub census: Vec<Census>,
 }
 
 impl Inspected {
-    /// How many variables there are.
+    /// Returns the number of variables.
     #[must_use]
     pub fn variables(&self) -> u64 {
         self.census.iter().filter(|count| count.kind == "Variable").map(|count| count.rows).sum()
