@@ -19,11 +19,11 @@ pub struct Identity {
     pub generation: u64,
     /// Its region.
     pub region: Arc<str>,
-    /// Where other agents reach it, `host:port`.
+    /// The address at which other agents reach it, `host:port`.
     pub address: Arc<str>,
 }
 
-/// Why a server cannot take part.
+/// An error that keeps a server from taking part in gossip.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 #[error("region and address have {len} characters together, {MAX_TEXT} are possible")]
 pub struct IdentityError {

@@ -35,7 +35,7 @@ impl std::fmt::Debug for Keyring {
     }
 }
 
-/// What is to be done with the keys of a server.
+/// An operation on the gossip keys of a server.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum KeyOrder {
     /// Say which there are.
@@ -48,7 +48,7 @@ pub enum KeyOrder {
     Remove(String),
 }
 
-/// Why the keys were not changed.
+/// An error from changing the gossip keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
     /// It is no key.

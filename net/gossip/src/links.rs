@@ -36,7 +36,7 @@ enum Link {
 #[derive(Default)]
 pub(crate) struct Links(BTreeMap<u64, Link>);
 
-/// What to do about a datagram.
+/// The next step for an outgoing datagram.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum SendOutcome {
     /// Nothing: it is on its way, waits, or is lost.

@@ -25,10 +25,10 @@ use crate::profile::{MAX_PROFILE, Profiles};
 use crate::timers::{FocaRuntime, Timers};
 use crate::{Identity, Pace, Profile, View};
 
-/// How long the news that a server is gone is not news, once it was forgotten: others forget it a little later.
+/// The time for which reports that a forgotten server is gone are ignored: other servers forget it a little later.
 const STAYS_FORGOTTEN: Nanos = Nanos::from_secs(3_600);
 
-/// What happens to a pool.
+/// An input to a pool's machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// Time has passed.
@@ -45,14 +45,14 @@ pub enum Event {
     Forget(u64),
 }
 
-/// What a pool wants done.
+/// An action that a pool asks its shell to carry out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Send a datagram; it may get lost.
     Send {
         /// To whom.
         to: Identity,
-        /// What.
+        /// The payload.
         datagram: Bytes,
     },
     /// Swap whole views with a server.
@@ -89,7 +89,7 @@ impl Status {
 /// A server of a pool.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
-    /// What it says about itself.
+    /// The profile that it advertises.
     pub profile: Profile,
     /// Whether it is there.
     pub status: Status,
@@ -106,7 +106,7 @@ pub struct Machine {
     pace: Pace,
     swap_at: Timestamp,
     leaving: bool,
-    /// When servers were forgotten that had been gone for long.
+    /// The times at which long-gone servers were forgotten.
     forgotten: BTreeMap<u64, Timestamp>,
 }
 

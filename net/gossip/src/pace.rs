@@ -12,19 +12,19 @@ use crate::MAX_DATAGRAM;
 pub(crate) const ENVELOPE: usize = 1 + crate::keyring::SEAL;
 /// Servers that are asked to probe one that does not answer, and that news is told at once.
 const HELPERS: NonZeroUsize = NonZeroUsize::new(3).expect("three is not zero");
-/// How often news is passed on.
+/// The number of times that an update is passed on.
 const TOLD: NonZeroU8 = NonZeroU8::new(8).expect("eight is not zero");
-/// How long a server that is gone is remembered.
+/// The time for which a server that is gone is remembered.
 const REMEMBERED: Duration = Duration::from_secs(24 * 3600);
 
-/// How fast a pool judges.
+/// The timing of a pool's failure detection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Pace {
     /// Time between two probes of some server.
     pub probe_every: Duration,
-    /// How long a probed server may take to answer before others are asked.
+    /// The time a probed server has to answer before others are asked.
     pub answer_within: Duration,
-    /// How long a suspected server has to say that it lives.
+    /// The time a suspected server has to refute the suspicion.
     pub suspect_for: Duration,
     /// Time between two whole views that are swapped with some server, alive or failed.
     pub swap_every: Nanos,

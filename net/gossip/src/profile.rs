@@ -15,10 +15,10 @@ use crate::{Identity, MAX_MEMBERS};
 
 /// Longest profile in bytes.
 pub(crate) const MAX_PROFILE: usize = 600;
-/// What stands between the version and the spelling of the region in [`Profile::build`].
+/// The separator between the version and the spelling of the region in [`Profile::build`].
 const SPELLED: &str = "+region.";
 
-/// What a server says about itself.
+/// The metadata that a server advertises about itself.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Profile {
     /// Its id in consensus.
@@ -31,7 +31,7 @@ pub struct Profile {
     pub region: Arc<str>,
     /// Its datacenter.
     pub datacenter: Arc<str>,
-    /// Where other agents reach it, `host:port`.
+    /// The address at which other agents reach it, `host:port`.
     pub address: Arc<str>,
     /// Its program's version; see [`Profile::spelling`] for what may follow it.
     pub build: Arc<str>,
@@ -95,7 +95,7 @@ struct Table {
     contested: Option<u64>,
 }
 
-/// Which profile a broadcast holds.
+/// The id and version of the profile in a broadcast.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Key {
     id: u64,

@@ -22,7 +22,7 @@ use crate::{Action, Event, Identity, Machine, Member, Pace, Profile, Status};
 /// Dials and swaps at a time; a further one is left to the next round.
 const TASKS: usize = 64;
 
-/// Which pool a datagram belongs to.
+/// The pool that a datagram belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Pool {
     Lan,
@@ -46,7 +46,7 @@ impl Pool {
     }
 }
 
-/// What reaches the loop.
+/// An input to the loop.
 pub(crate) enum Input {
     /// A datagram of a server whose certificate names this region.
     Datagram {
@@ -65,7 +65,7 @@ pub(crate) enum Input {
         swap: Swap,
         answer: Option<oneshot::Sender<Swap>>,
     },
-    /// How a dial ended.
+    /// The outcome of a dial.
     Dialled {
         to: Identity,
         line: Option<Line>,
@@ -80,7 +80,7 @@ pub(crate) struct Running {
     region: Arc<str>,
     lan: Machine,
     wan: Machine,
-    /// When each machine wants to be called again.
+    /// The next wake-up time of each machine.
     wake: [Timestamp; 2],
     links: Links,
     endpoint: Endpoint,
@@ -201,7 +201,7 @@ impl Running {
         }
     }
 
-    /// What a server of `region` may know.
+    /// Returns the views that a server of `region` may see.
     fn views(&self, region: &str) -> Swap {
         let is_neighbour = *region == *self.region;
         Swap { lan: is_neighbour.then(|| self.lan.view()), wan: self.wan.view() }

@@ -27,33 +27,33 @@ const QUEUE: usize = 1_024;
 const MAX_LINES: usize = 1_024;
 /// Longest message on a stream, in bytes.
 pub(crate) const MAX_VIEW: usize = 4 << 20;
-/// How long another server may take to answer.
+/// The timeout for another server's answer.
 pub(crate) const ANSWER: Duration = Duration::from_secs(5);
 /// Time for the last words of a server that leaves.
 const GOODBYE: Duration = Duration::from_millis(200);
-/// How long a join waits until the other server is listed.
+/// The time a join waits for the other server to be listed.
 const LISTED: Duration = Duration::from_secs(1);
 
-/// What a server takes part with.
+/// The gossip configuration of a server.
 #[derive(Clone, Debug)]
 pub struct GossipConfig {
-    /// What it says about itself; the version is the time of its start in ms.
+    /// The profile that it advertises; the version is its start time in ms.
     pub profile: Profile,
     /// Keys beside the certificates; none by default.
     pub keys: SharedKeys,
 }
 
-/// Why a server could not be joined.
+/// An error from joining a server.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct JoinError(String);
 
-/// What became of an order about keys.
+/// The result of a key operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KeyReport {
     /// On how many servers each key is installed.
     pub keys: BTreeMap<String, usize>,
-    /// What servers complained about, by name.
+    /// The errors that servers reported, by server name.
     pub complaints: BTreeMap<String, String>,
     /// Servers that were asked.
     pub servers: usize,

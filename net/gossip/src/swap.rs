@@ -7,11 +7,11 @@ use crate::{Identity, KeyOrder, MAX_MEMBERS, Profile};
 /// All that a server knows of a pool.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct View {
-    /// Who says it.
+    /// The server whose view this is.
     pub this: Identity,
-    /// Who answers, is suspected, or is down.
+    /// The members that are alive, suspected or down.
     pub members: Vec<foca::Member<Identity>>,
-    /// What they say about themselves.
+    /// The profiles that they advertise.
     pub profiles: Vec<Profile>,
 }
 
@@ -29,14 +29,14 @@ pub(crate) struct Swap {
     pub(crate) wan: View,
 }
 
-/// What one server asks another on a stream.
+/// A request from one server to another on a stream.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) enum Question {
     Swap(Box<Swap>),
     Keys(KeyOrder),
 }
 
-/// What it gets.
+/// The response to a [`Question`].
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(rename = "Answer")]
 pub(crate) enum GossipResponse {

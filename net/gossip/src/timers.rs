@@ -26,7 +26,7 @@ impl Timers {
         (first.key().0 <= now).then(|| first.remove())
     }
 
-    /// When the next one is due.
+    /// Returns the time at which the next timer is due.
     pub(crate) fn next(&self) -> Option<Timestamp> {
         self.due.first_key_value().map(|((at, _), _)| *at)
     }

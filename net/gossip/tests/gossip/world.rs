@@ -7,7 +7,7 @@ use model::{Nanos, Timestamp};
 use rand::rngs::SmallRng;
 use rand::{RngExt as _, SeedableRng as _};
 
-/// Where the world begins, in ns since the epoch.
+/// The start time of the world, in ns since the epoch.
 const START: Timestamp = Timestamp(1_000_000_000_000_000_000);
 
 enum Happening {
@@ -23,7 +23,7 @@ pub(crate) struct World {
     machines: BTreeMap<u64, Machine>,
     plan: BTreeMap<(Timestamp, u64), Happening>,
     planned: u64,
-    /// When each machine is woken next.
+    /// The next wake-up time of each machine.
     wakes: BTreeMap<u64, Timestamp>,
     random: SmallRng,
     loss: u32,
@@ -179,14 +179,14 @@ impl World {
         self.now = end;
     }
 
-    /// What a server believes.
+    /// Returns a server's view of the members.
     pub(crate) fn belief_of(&self, id: u64) -> String {
         let members = self.machines[&id].members();
         let words = members.iter().map(|one| format!("{} {}", one.profile.id, one.status.as_str()));
         words.collect::<Vec<_>>().join(", ")
     }
 
-    /// What everybody believes; one line each where they differ.
+    /// Returns the views of all servers; one line each if they differ.
     pub(crate) fn beliefs(&self) -> String {
         let all: Vec<(u64, String)> = self.machines.keys().map(|id| (*id, self.belief_of(*id))).collect();
         if all.iter().all(|(_, belief)| *belief == all[0].1) {
