@@ -18,7 +18,7 @@ use crate::token;
 /// Name of the file of the server's own key pair.
 const DOOR: &str = "door";
 
-/// Why a keyring cannot do what it should.
+/// An error from a keyring operation.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyringError {
     /// A file cannot be read or written.
@@ -26,7 +26,7 @@ pub enum KeyringError {
     File {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// This server does not hold the key.
@@ -197,12 +197,12 @@ fn name_of(id: RootKeyId) -> String {
     id.to_string()
 }
 
-/// What is bound to a sealed root key, so that it cannot be taken for another one.
+/// Returns the associated data of a sealed root key, so that it cannot be mistaken for another one.
 fn about_root(id: RootKeyId) -> Vec<u8> {
     id.0.to_be_bytes().to_vec()
 }
 
-/// What is bound to sealed data: its key, and what it is.
+/// Returns the associated data of sealed data: the id of its key and a description of the data.
 fn about_data(key: RootKeyId, about: &str) -> Vec<u8> {
     [key.0.to_be_bytes().as_slice(), about.as_bytes()].concat()
 }

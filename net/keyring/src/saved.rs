@@ -48,7 +48,7 @@ impl SavedRoots {
         Ok(Self { roots, authority })
     }
 
-    /// Which keys they are.
+    /// Returns the ids of the keys.
     pub fn ids(&self) -> impl Iterator<Item = RootKeyId> {
         self.roots.iter().map(|(id, _)| *id)
     }

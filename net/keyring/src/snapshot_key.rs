@@ -28,7 +28,7 @@ const NAME_DIGITS: usize = 16;
 /// Names the purpose, so that nothing else that the key may seal is taken for root keys.
 const PURPOSE: &[u8] = b"nomadctl root keys in a saved state 1";
 
-/// Why a file is no key for saved states.
+/// An error that makes a file unusable as the key for saved states.
 #[derive(Debug, thiserror::Error)]
 pub enum SnapshotKeyError {
     /// It cannot be read.
@@ -36,7 +36,7 @@ pub enum SnapshotKeyError {
     File {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// It cannot hold enough randomness.
@@ -50,7 +50,7 @@ pub enum SnapshotKeyError {
     },
 }
 
-/// Which key the root keys in a saved state are sealed with.
+/// The source of the key that seals the root keys in a saved state.
 #[derive(Debug)]
 pub enum KeySource {
     /// One that the caller has.

@@ -14,10 +14,10 @@ use crate::KeyringError;
 
 /// Longest token that is read, in bytes.
 const MAX_TOKEN: usize = 16 << 10;
-/// How far the clocks of servers may be apart.
+/// The tolerated clock skew between servers.
 const SKEW: Nanos = Nanos::from_secs(60);
 
-/// Why a token is not accepted.
+/// The reason for rejecting a token.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TokenError {
     /// It is none, or none of ours.
