@@ -1,6 +1,6 @@
 //! Errors of logins.
 
-/// Why somebody is not who they say.
+/// An error from verifying a user's identity.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LoginError {
     /// The token is not one of the issuer, or not one for us, or not valid now.
@@ -9,9 +9,9 @@ pub enum LoginError {
     /// The issuer cannot be asked.
     #[error("{url}: {problem}")]
     Issuer {
-        /// What was asked.
+        /// The requested URL.
         url: String,
-        /// What went wrong.
+        /// The error message.
         problem: String,
     },
     /// The way to log in cannot be used as it is configured.

@@ -17,7 +17,7 @@ pub const MAX_ANSWER: u64 = 1 << 20;
 /// Longest time that an issuer may take.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// What is asked of an issuer.
+/// A request to an issuer.
 pub(crate) enum Ask {
     /// A document, with a token if it is about somebody.
     Get { bearer: Option<String> },
@@ -25,10 +25,10 @@ pub(crate) enum Ask {
     Post { form: Vec<(String, String)>, basic: Option<String> },
 }
 
-/// Why there is no answer.
+/// A failed request to an issuer.
 #[derive(Debug)]
 struct Failed {
-    /// What the issuer answered instead; none when it did not.
+    /// The status that the issuer answered with; none if it did not answer.
     status: Option<StatusCode>,
     problem: String,
 }

@@ -14,12 +14,12 @@ use serde_json::Value;
 use crate::LoginError;
 use crate::fetch::{Ask, json};
 
-/// How long an issuer that cannot be asked is believed what it said last.
+/// The time for which an issuer's last answer stays valid while the issuer is unreachable.
 const LONGEST: Nanos = Nanos::from_mins(24 * 60);
 /// Documents that are remembered.
 const MAX_KNOWN: usize = 64;
 
-/// What issuers said last, by address and the authorities that count for it.
+/// The last answers of issuers, by address and the certificate authorities trusted for it.
 type DocumentCache = BTreeMap<(String, Vec<String>), (Timestamp, Value)>;
 
 static KNOWN: Mutex<DocumentCache> = Mutex::new(DocumentCache::new());

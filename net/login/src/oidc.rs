@@ -21,7 +21,7 @@ use crate::{LoginError, verify_jwt};
 
 /// Logins that may be open at a time.
 pub const MAX_PENDING: usize = 1_024;
-/// How long a login may take.
+/// The time limit for a login.
 const PATIENCE: Nanos = Nanos::from_mins(5);
 
 /// Logins that were begun and not finished.
@@ -38,18 +38,18 @@ struct PendingLogin {
     verifier: Option<String>,
 }
 
-/// What the issuer sends the person back with.
+/// The parameters with which the issuer redirects the user back.
 #[derive(Debug, Clone, Default)]
 pub struct Callback {
     /// Name of the way to log in.
     pub method: String,
-    /// What the caller chose at the beginning.
+    /// The nonce that the caller chose at the start of the login.
     pub nonce: String,
-    /// What ties the answer to the question.
+    /// The value that ties the response to the request.
     pub state: String,
-    /// What the token is had for.
+    /// The authorization code, which is exchanged for the token.
     pub code: String,
-    /// Where the person was sent back to.
+    /// The address that the user was redirected to.
     pub redirect_uri: String,
 }
 

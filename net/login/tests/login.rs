@@ -26,12 +26,12 @@ struct Issuer {
     public: String,
     /// The form that the token endpoint got last, and the claims that it answers with.
     exchange: Arc<Mutex<(String, Value)>>,
-    /// How it wants the secret, and what it says of that.
+    /// The place where it expects the secret, and the methods that it advertises.
     secret: Arc<Mutex<(Secrets, Value)>>,
     down: Arc<AtomicBool>,
 }
 
-/// Where an issuer looks for a client's secret.
+/// The place where an issuer expects a client's secret.
 #[derive(Clone, Copy, PartialEq)]
 enum Secrets {
     Header,
