@@ -24,11 +24,11 @@ pub const ENTRY_BYTES: usize = (1 << 20) - 1024;
 /// [`crate::Machine::decode`], so that applying it need not decode it; it is dropped once the command is applied.
 #[derive(Clone, Default)]
 pub struct Encoded {
-    /// What is stored and sent.
+    /// The bytes that are stored and sent.
     pub bytes: Bytes,
     /// The decoded form, present where the command was proposed or is about to be applied.
     pub decoded: Option<Arc<dyn Any + Send + Sync>>,
-    /// Which part of a longer command this is; the machine is never given one.
+    /// The position of this part in a longer command; the machine never receives a part.
     pub(crate) part: Option<Part>,
 }
 

@@ -19,11 +19,11 @@ pub struct Config {
     pub timing: Timing,
     /// The size of a log file, in bytes; it is reserved when the file is made.
     pub segment_bytes: u64,
-    /// How many bytes of recent entries are kept in memory for replication.
+    /// The size of the in-memory cache of recent entries for replication, in bytes.
     pub cache_bytes: usize,
     /// The longest command that one entry holds, in bytes; longer ones travel in parts of that length.
     pub entry_bytes: usize,
-    /// How many bytes of entries one replication request carries; one bigger entry still travels alone.
+    /// The maximum bytes of entries in one replication request; a larger entry is still sent, alone.
     pub replication_bytes: usize,
     /// A snapshot is made after this many entries.
     pub snapshot_entries: u64,
@@ -31,9 +31,9 @@ pub struct Config {
     pub snapshot_bytes: u64,
     /// So many entries behind the snapshot stay in the log, for followers that are a little late.
     pub keep_entries: u64,
-    /// How many bytes a piece of a snapshot carries on its way to another server.
+    /// The size of the chunks in which a snapshot is sent to another server, in bytes.
     pub chunk_bytes: usize,
-    /// How many bytes of proposals may wait for their commit; more are refused as overloaded.
+    /// The maximum bytes of proposals that await their commit; further ones are refused as overloaded.
     pub in_flight_bytes: usize,
     /// **Unsafe; only the simulation turns it on, to prove that it would see the damage.** A restarted leader goes
     /// on in its old term without an election.
@@ -74,7 +74,7 @@ impl Config {
     }
 }
 
-/// How fast the group notices and acts.
+/// The intervals and timeouts of the group.
 #[derive(Clone, Copy, Debug)]
 pub struct Timing {
     /// A leader is heard of at least this often.
@@ -83,11 +83,11 @@ pub struct Timing {
     pub election_min: Duration,
     /// The longest random wait of an election, and the leader's lease.
     pub election_max: Duration,
-    /// How long one request to another server may take.
+    /// The timeout for one request to another server.
     pub request: Duration,
-    /// How long one piece of a snapshot, and installing all of it, may take.
+    /// The timeout for one chunk of a snapshot, and for installing the whole snapshot.
     pub snapshot: Duration,
-    /// How long a proposal waits for its commit before its outcome is reported as unknown; a long one waits longer.
+    /// The time a proposal waits for its commit before its outcome is reported as unknown; a large one waits longer.
     pub propose: Duration,
 }
 

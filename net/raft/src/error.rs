@@ -21,9 +21,9 @@ pub enum OpenError {
     /// It was written in a format that this version does not read.
     #[error("data directory has format {found}, this version reads format {expected}")]
     Format {
-        /// What the directory says.
+        /// The format of the directory.
         found: u32,
-        /// What this version writes.
+        /// The format that this version writes.
         expected: u32,
     },
     /// It belongs to another region.
@@ -31,9 +31,9 @@ pub enum OpenError {
         "data directory belongs to region \"{found}\", this server is configured for region \"{expected}\""
     )]
     Region {
-        /// What the directory says.
+        /// The region recorded in the directory.
         found: String,
-        /// What the configuration says.
+        /// The configured region.
         expected: String,
     },
     /// It belongs to another cluster.
@@ -41,9 +41,9 @@ pub enum OpenError {
         "data directory belongs to cluster \"{found}\", this server is configured for cluster \"{expected}\""
     )]
     Cluster {
-        /// What the directory says.
+        /// The cluster recorded in the directory.
         found: String,
-        /// What the configuration says.
+        /// The configured cluster.
         expected: String,
     },
     /// A file holds something that was never written there.
@@ -51,9 +51,9 @@ pub enum OpenError {
     Corrupt {
         /// The file's name.
         file: String,
-        /// Where in it, in bytes.
+        /// The offset in the file, in bytes.
         offset: u64,
-        /// What is wrong there.
+        /// A description of the damage.
         reason: String,
     },
     /// The log ends before what it says was committed.
@@ -70,11 +70,11 @@ pub enum OpenError {
     /// The disk failed.
     #[error("cannot {action} {file}")]
     Io {
-        /// What was being done.
+        /// The operation that failed.
         action: &'static str,
         /// The file it was done to.
         file: String,
-        /// What the disk said.
+        /// The underlying I/O error.
         source: io::Error,
     },
 }
@@ -154,7 +154,7 @@ pub enum ProposeError {
     /// Too many bytes of proposals are waiting; the command was not taken.
     #[error("too many proposals are waiting ({in_flight} bytes)")]
     Overloaded {
-        /// How many bytes are waiting.
+        /// The number of bytes that await their commit.
         in_flight: usize,
     },
     /// The command is too long; it was not taken.

@@ -19,9 +19,9 @@ use crate::rpc::group_key;
 /// Generations that a group can have.
 const GENERATIONS: u64 = 1 << 16;
 
-/// Which group this server belongs to, and whether that has gone on without it.
+/// The group that this server belongs to, and whether the group has moved on without it.
 pub(crate) struct Group {
-    /// What requests carried before the group was recovered for the first time.
+    /// The group key that requests carried before the group's first recovery.
     first: u64,
     generation: AtomicU64,
     left_behind: Mutex<Option<oneshot::Sender<FatalError>>>,

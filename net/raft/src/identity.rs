@@ -14,7 +14,7 @@ pub(crate) const FILE: &str = "IDENTITY";
 const TMP: &str = "IDENTITY.tmp";
 const MAX_BYTES: u64 = 4096;
 
-/// What a data directory is: made once for one server of one cluster and region, and never again.
+/// The identity of a data directory: created once for one server of one cluster and region, and never again.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Identity {
     /// The region it belongs to.

@@ -18,14 +18,14 @@ impl fmt::Display for ServerId {
     }
 }
 
-/// How a server is called and reached.
+/// The name and addresses of a server.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeInfo {
     /// The name that people gave it.
     pub name: String,
-    /// Where other servers reach it (`host:port`).
+    /// The address at which other servers reach it (`host:port`).
     pub address: String,
-    /// Where its HTTP API answers (`host:port`).
+    /// The address of its HTTP API (`host:port`).
     pub http_address: String,
 }
 
@@ -41,13 +41,13 @@ pub struct Member {
 /// A server of the group and whether it has a vote.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupMember {
-    /// Who it is.
+    /// The server's id, name and addresses.
     pub member: Member,
     /// Whether it has a vote.
     pub voter: bool,
 }
 
-/// What the log and snapshots hold of a server of the group.
+/// A server of the group as stored in the log and in snapshots.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename = "NodeInfo")]
 pub(crate) struct StoredNode {

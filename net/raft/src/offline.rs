@@ -13,9 +13,9 @@ use crate::snapshot::{Stored, newest_on};
 use crate::wal::{Entry, LogId, Membership, Payload, generation_of, look};
 use crate::{GroupMember, Identity, Member, OpenError};
 
-/// What a server's directory holds.
+/// The contents of a server's directory.
 pub struct Directory {
-    /// Whose it is.
+    /// The identity of the server that owns it.
     pub identity: Identity,
     /// The entries of the log that are still there, oldest first.
     pub entries: Vec<Logged>,
@@ -25,7 +25,7 @@ pub struct Directory {
     pub last: (u64, u64),
     /// The servers of its group, as it last knew them.
     pub group: Vec<GroupMember>,
-    /// How often the group was recovered.
+    /// The number of times that the group was recovered.
     pub generation: u64,
     snapshot: Option<Stored>,
 }
@@ -37,11 +37,11 @@ pub struct Logged {
     pub index: u64,
     /// The term of the leader that wrote it.
     pub term: u64,
-    /// What it holds.
+    /// The entry's payload.
     pub content: Content,
 }
 
-/// What an entry holds.
+/// The payload of an entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Content {
     /// Nothing: a new leader begins with one.

@@ -14,12 +14,12 @@ use bytes::{Bytes, BytesMut};
 use crate::wal::LogId;
 use crate::{Encoded, MAX_COMMAND_BYTES};
 
-/// Which part of a command an entry holds.
+/// The position of an entry among the parts of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Part {
     /// Its place, from 0.
     pub(crate) number: u32,
-    /// How many there are, at least two.
+    /// The number of parts, at least two.
     pub(crate) count: u32,
 }
 
@@ -50,7 +50,7 @@ pub(crate) fn cut(command: Encoded, most: usize) -> Vec<Encoded> {
     (0..count).map(part).collect()
 }
 
-/// What there is of a command that is not whole yet.
+/// The parts so far of an incomplete command.
 #[derive(Debug, Default)]
 pub(crate) struct Unfinished {
     /// The last entry before it.

@@ -12,7 +12,7 @@ use crate::Member;
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("server unreachable: {reason}")]
 pub struct Unreachable {
-    /// Why, for the log.
+    /// The cause, for the log.
     pub reason: String,
 }
 

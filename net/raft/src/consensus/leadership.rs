@@ -17,7 +17,7 @@ use super::node::{Node, why_stopped};
 use crate::engine::{Halted, Raft, Types};
 use crate::{FatalError, Member, ServerId};
 
-/// Who leads in which term.
+/// A term and its leader.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Leadership {
     /// The term.

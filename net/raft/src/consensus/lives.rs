@@ -59,7 +59,7 @@ impl<Rt: AsyncRuntime> Clone for Present<Rt> {
     }
 }
 
-/// Where the present is found.
+/// The holder of the current life.
 pub(super) struct Stage<Rt: AsyncRuntime>(Mutex<(Present<Rt>, oneshot::Sender<()>)>);
 
 impl<Rt: AsyncRuntime> Stage<Rt> {
@@ -114,7 +114,7 @@ impl<Rt: AsyncRuntime> Lives<Rt> {
         matches!(reason, FatalError::Storage(_)) && self.may_follow()
     }
 
-    /// Where the present life is found; none where there is only one.
+    /// Returns the holder of the current life; none if there is only one life.
     pub(super) fn stage(&self) -> Option<Arc<Stage<Rt>>> {
         self.may_follow().then(|| Arc::clone(&self.stage))
     }

@@ -35,9 +35,9 @@ pub(super) struct Node<Rt: AsyncRuntime> {
     pub(super) in_flight: AtomicUsize,
     /// Membership changes come one at a time.
     pub(super) changing: futures::lock::Mutex<()>,
-    /// When the leader was last heard of.
+    /// The time of the last contact with the leader.
     pub(super) heard: Mutex<Option<Rt::Instant>>,
-    /// Where the log stood, in bytes, when a snapshot was last asked for because of its size.
+    /// The log position, in bytes, at which the log's size last triggered a snapshot.
     pub(super) snapshot_mark: AtomicU64,
     /// Ends with the log's writer.
     pub(super) writer: Mutex<Option<oneshot::Receiver<()>>>,

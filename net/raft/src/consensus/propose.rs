@@ -23,7 +23,7 @@ use crate::{Encoded, MAX_COMMAND_BYTES, ProposeError, Reply};
 pub struct Committed {
     /// Its index in the log.
     pub index: u64,
-    /// What the machine answered.
+    /// The machine's reply.
     pub reply: Reply,
 }
 
@@ -150,7 +150,7 @@ impl<Rt: AsyncRuntime> Drop for Room<'_, Rt> {
     }
 }
 
-/// How long a leader without a quorum is waited for.
+/// The time limit for waiting on a leader without a quorum.
 pub(super) struct Patience<Rt: AsyncRuntime> {
     end: Rt::Instant,
     pause: Duration,

@@ -12,7 +12,7 @@ use crate::engine::Types;
 use crate::rpc::{Kind, encode};
 use crate::{Member, ProposeError, ReadError};
 
-/// How sure a read has to be.
+/// The consistency guarantee that a read needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Barrier {
     /// The leader's lease is enough: right unless clocks run apart by more than the lease.

@@ -18,7 +18,7 @@ use crate::snapshot::{Incoming, Snapshots, Stored};
 use crate::wal::{Limits, SnapshotMeta, Wal, generation_of};
 use crate::{Config, Identity, Machine, OpenError, StartError, Transport};
 
-/// What a data directory held.
+/// The contents of an opened data directory.
 struct Opened {
     identity: Identity,
     wal: Wal,
@@ -28,7 +28,7 @@ struct Opened {
     restored: io::Result<Option<SnapshotMeta>>,
 }
 
-/// What a server is made of.
+/// The components of a server.
 #[derive(Clone)]
 pub(super) struct Parts {
     pub(super) config: Config,

@@ -14,7 +14,7 @@ use crate::{Member, ServerId};
 /// A server that gave no sign of life for this long does not answer.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(3);
 
-/// What a server is in the group.
+/// The role of a server in the group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     /// Gets the log, has no vote.
@@ -34,7 +34,7 @@ pub enum Role {
 pub struct Status {
     /// Its id.
     pub id: ServerId,
-    /// What it is.
+    /// Its role in the group.
     pub role: Role,
     /// The term it is in.
     pub term: u64,
@@ -48,19 +48,19 @@ pub struct Status {
     pub applied: Option<u64>,
     /// The index that its snapshot covers.
     pub snapshot: Option<u64>,
-    /// How long ago a quorum last confirmed it as leader; only a leader knows.
+    /// The time since a quorum last confirmed it as leader; only a leader knows it.
     pub quorum_acked: Option<Duration>,
-    /// How long ago the leader was last heard of; none on a leader, and before the first time.
+    /// The time since the last contact with the leader; none on a leader, and before the first contact.
     pub leader_heard: Option<Duration>,
     /// Whether a change of the group is under way; until it ends, the old and the new majority are both needed.
     pub changing: bool,
-    /// How often the group was recovered after most of its servers had been lost.
+    /// The number of times that the group was recovered after losing most of its servers.
     pub generation: u64,
     /// All servers of the group.
     pub members: Vec<MemberStatus>,
 }
 
-/// How many voters answer this server, itself included.
+/// The number of voters that answer this server, itself included.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Voters {
     /// Those that answer.
@@ -89,7 +89,7 @@ impl Status {
 /// A picture of one server of the group.
 #[derive(Clone, Debug)]
 pub struct MemberStatus {
-    /// Who it is.
+    /// The server's id, name and addresses.
     pub member: Member,
     /// Whether it has a vote.
     pub voter: bool,
@@ -97,7 +97,7 @@ pub struct MemberStatus {
     pub matched: Option<u64>,
     /// The term of that entry.
     pub matched_term: Option<u64>,
-    /// How long ago it last answered; only the leader knows.
+    /// The time since its last answer; only the leader knows it.
     pub last_contact: Option<Duration>,
     /// Whether it gave this server a sign of life lately; voters that have no leader ask each other all the time.
     pub answers: bool,

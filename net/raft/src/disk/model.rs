@@ -16,7 +16,7 @@ use openraft::AsyncRuntime;
 use super::pages::{Content, Fate};
 use super::{Disk, DiskFile, Done};
 
-/// How long syncs take.
+/// The latency of syncs.
 #[derive(Clone, Copy, Debug)]
 pub struct Latency {
     /// The shortest sync.
@@ -25,7 +25,7 @@ pub struct Latency {
     pub max: Duration,
     /// One of so many syncs stalls; 0 for never.
     pub stall_one_in: u64,
-    /// How long a stalled sync takes.
+    /// The duration of a stalled sync.
     pub stall: Duration,
 }
 
@@ -59,7 +59,7 @@ impl Latency {
     }
 }
 
-/// What becomes of unsynced data when the power goes.
+/// The effect of a power cut on unsynced data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PowerCut {
     /// Everything was written back in time: only the process died.
@@ -87,7 +87,7 @@ struct Platter {
     durable_names: BTreeMap<String, u64>,
     /// Changes of names since the last sync: the name and what it stands for afterwards.
     pending: Vec<Vec<(String, Option<u64>)>>,
-    /// How many changes of names ever became durable.
+    /// The total number of name changes that have become durable.
     settled: usize,
     next_file: u64,
     latency: Latency,

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 pub(super) const PAGE: u64 = 4096;
 
-/// What happens to one unsynced page at a power cut.
+/// The effect of a power cut on one unsynced page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fate {
     /// It was written back in time.

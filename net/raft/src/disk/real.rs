@@ -16,7 +16,7 @@ use rustix::fs::{Advice, FallocateFlags, fadvise, fallocate, statvfs};
 use super::{Disk, DiskFile, Done, lock};
 use crate::OpenError;
 
-/// What is reserved to find out whether there is room; an unfinished file of the log to whoever starts next.
+/// The file that is allocated to test for free space; the next start treats it as an unfinished log file.
 const ROOM: &str = "wal-room.tmp";
 
 /// A directory of the file system, locked for this process.
@@ -27,7 +27,7 @@ pub struct RealDisk {
     notes: Arc<DiskHealth>,
 }
 
-/// What is known of a disk by its answers.
+/// The state of a disk, as seen from the results of its operations.
 #[derive(Debug, Default)]
 struct DiskHealth {
     syncs: AtomicU64,

@@ -38,7 +38,7 @@ pub(crate) struct Network<Rt: AsyncRuntime> {
     id: ServerId,
     timing: Timing,
     chunk_bytes: usize,
-    /// When other servers last answered or asked.
+    /// The time of the last response or request from each other server.
     heard: Arc<Mutex<BTreeMap<ServerId, Rt::Instant>>>,
 }
 

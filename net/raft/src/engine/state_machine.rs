@@ -36,7 +36,7 @@ type Answers<Rt> = Vec<(ApplyResponder<Types<Rt>>, Reply)>;
 
 type StoredSnapshot = Snapshot<LeaderId, ServerId, StoredNode, Stored>;
 
-/// Why the machine goes on no more, in its own words; empty while it does.
+/// The machine's own message on why it halted; empty while it runs.
 pub(crate) type Halted = Arc<OnceLock<String>>;
 
 /// The machine together with what consensus keeps beside it.
@@ -288,7 +288,7 @@ impl<Rt: AsyncRuntime> RaftStateMachine<Types<Rt>> for StateMachine {
 pub(crate) struct Builder {
     meta: SnapshotMeta,
     state: Mutex<Option<Box<dyn Frozen>>>,
-    /// Where the log stood, in bytes.
+    /// The log position, in bytes.
     log_written: u64,
     snapshots: Arc<Snapshots>,
 }

@@ -18,7 +18,7 @@ use crate::wal::{LogId, SnapshotMeta, Vote};
 const PROTOCOL: u8 = 0;
 const HEAD: usize = 26;
 
-/// What is asked for.
+/// The type of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     Append = 1,
@@ -29,7 +29,7 @@ pub(crate) enum Kind {
     ReadIndex = 6,
 }
 
-/// Who asks whom.
+/// The type, group, sender and recipient of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Envelope {
     pub(crate) kind: Kind,
@@ -38,7 +38,7 @@ pub(crate) struct Envelope {
     pub(crate) to: ServerId,
 }
 
-/// Why a request was not handled.
+/// The reason for refusing a request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Refusal {
     #[error("the request is malformed")]

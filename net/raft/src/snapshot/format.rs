@@ -43,10 +43,10 @@ pub(super) fn trailer(len: u64, crc: u32) -> [u8; TRAILER] {
     bytes
 }
 
-/// What a checked file holds.
+/// The metadata and layout of a verified file.
 pub(super) struct Checked {
     pub(super) meta: SnapshotMeta,
-    /// Where the body begins, in bytes.
+    /// The offset of the body, in bytes.
     pub(super) body: u64,
     /// The length of the body, in bytes.
     pub(super) len: u64,

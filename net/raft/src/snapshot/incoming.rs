@@ -9,14 +9,14 @@ use super::store::Snapshots;
 use crate::disk::DiskFile;
 use crate::wal::{LogId, Vote};
 
-/// What a transfer is told apart by: who sends which snapshot.
+/// The identity of a transfer: its sender and its snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Key {
     pub(crate) vote: Vote,
     pub(crate) last: Option<LogId>,
 }
 
-/// Where a transfer stands after a piece.
+/// The state of a transfer after a chunk.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Progress {
     /// The next piece begins here, in bytes.

@@ -28,7 +28,7 @@ pub(crate) struct Stored {
 }
 
 impl Stored {
-    /// What there is before the first snapshot: nothing, up to no entry.
+    /// Returns the placeholder used before the first snapshot: it is empty and covers no entry.
     pub(crate) fn none() -> Self {
         let meta = SnapshotMeta { last_log_id: None, last_membership: StoredMembership::default() };
         Self { meta, name: String::new(), file: Arc::new(Nothing), body: 0, len: 0 }
@@ -58,7 +58,7 @@ impl Stored {
 pub(crate) struct Snapshots {
     disk: Arc<dyn Disk>,
     newest: Mutex<Option<Stored>>,
-    /// Where the log stood, in bytes, when the state of the newest snapshot was frozen or came.
+    /// The log position, in bytes, at which the state of the newest snapshot was frozen or received.
     log_covered: AtomicU64,
     publishing: futures::lock::Mutex<()>,
     next: AtomicU64,

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 
 use super::entry::{Entry, LogId, Payload, size_of};
 
-/// Where an entry's record is.
+/// The location of an entry's record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Place {
     pub(super) segment: u64,

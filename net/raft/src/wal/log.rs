@@ -25,7 +25,7 @@ use crate::disk::{Disk, DiskFile};
 pub(crate) struct Limits {
     /// The size of a segment, in bytes.
     pub(crate) segment_bytes: u64,
-    /// How many bytes of entries stay in memory.
+    /// The size of the in-memory cache of entries, in bytes.
     pub(crate) cache_bytes: usize,
 }
 

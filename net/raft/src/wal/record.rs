@@ -10,7 +10,7 @@
 pub(super) const HEADER: usize = 24;
 pub(super) const MAX_PAYLOAD: usize = (1 << 24) - 1;
 
-/// What a record says.
+/// The type of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Vote = 1,
@@ -34,7 +34,7 @@ pub(super) struct Record<'a> {
     pub(super) kind: Kind,
     pub(super) payload: &'a [u8],
     pub(super) durable: u64,
-    /// Where the next record begins, in bytes of the same slice.
+    /// The offset of the next record in the same slice, in bytes.
     pub(super) next: usize,
 }
 

@@ -24,11 +24,11 @@ use crate::disk::{Disk, DiskFile, read_all, read_all_into};
 pub(crate) struct Torn {
     /// The file.
     pub(crate) file: String,
-    /// Where the whole records end, in bytes.
+    /// The offset at which the complete records end, in bytes.
     pub(crate) offset: u64,
 }
 
-/// What was found.
+/// The result of recovering the log.
 pub(super) struct Recovered {
     pub(super) state: LogState,
     pub(super) files: BTreeMap<u64, Arc<dyn DiskFile>>,

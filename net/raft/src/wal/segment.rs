@@ -12,7 +12,7 @@ use crate::{FORMAT, OpenError};
 pub(super) const HEADER: usize = 56;
 const MAGIC: &[u8; 8] = b"nomadWAL";
 
-/// What the header says.
+/// The fields of a segment's header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Header {
     pub(super) sequence: u64,

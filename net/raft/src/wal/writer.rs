@@ -33,7 +33,7 @@ pub(super) struct Writer {
     pub(super) position: u64,
 }
 
-/// What a new segment repeats at its beginning, as of the last record written.
+/// The values that a new segment repeats at its start, as of the last record written.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Marks {
     pub(super) vote: Option<Vote>,

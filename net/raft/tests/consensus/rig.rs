@@ -25,7 +25,7 @@ pub(crate) struct Ledger {
     state: Arc<Mutex<(u64, Vec<Bytes>)>>,
     /// Commands that were decoded before it was their turn.
     ahead: Arc<AtomicUsize>,
-    /// How many commands there were each time that readers were shown them.
+    /// The number of commands at each publication to readers.
     shown: Arc<Mutex<Vec<usize>>>,
     old: bool,
 }
