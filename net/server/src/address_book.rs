@@ -20,7 +20,7 @@ const MAX_LEFT: usize = 8;
 /// Addresses at which a server of the group may be.
 const MAX_NAMED: usize = 32;
 
-/// Where the other servers of the group answer.
+/// The addresses of the other servers of the group.
 #[derive(Debug, Default)]
 pub(crate) struct AddressBook(Mutex<Entries>);
 

@@ -20,12 +20,12 @@ use crate::server_handle::Server;
 
 /// Time between two looks.
 const LOOK: Duration = Duration::from_secs(60);
-/// How long another server may take to answer.
+/// The timeout for another server's answer.
 const ANSWER: Duration = Duration::from_secs(3);
 /// The first release does not know the questions.
 const LEVEL: u8 = 1;
 
-/// What the agent says of its authority, and what it hears of it.
+/// The link to the agent about the certificate authority: its progress in a rotation, and notices of changes.
 #[derive(Clone)]
 pub(crate) struct AuthorityDesk {
     standing: Arc<Mutex<RotationProgress>>,
@@ -41,7 +41,7 @@ impl Default for AuthorityDesk {
 }
 
 impl AuthorityDesk {
-    /// How far this server has followed.
+    /// Returns this server's progress in adopting the authority.
     pub(crate) fn standing(&self) -> RotationProgress {
         self.standing.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -154,7 +154,7 @@ impl Server {
         change(&mut desk.standing.lock().unwrap_or_else(PoisonError::into_inner));
     }
 
-    /// How far this server has followed.
+    /// Returns this server's progress in adopting the authority.
     #[must_use]
     pub fn standing(&self) -> RotationProgress {
         self.inner.calls.local.authority.standing()

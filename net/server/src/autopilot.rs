@@ -16,7 +16,7 @@ use crate::seed::now;
 /// Time between two looks at the servers.
 const LOOK: Duration = Duration::from_millis(500);
 
-/// How long one look tries to end a change that was left half done.
+/// The time that one check spends trying to finish a half-done change.
 const FINISH: Duration = Duration::from_secs(2);
 
 /// Looks after the group whenever this server leads; ends with the server.

@@ -31,17 +31,17 @@ use crate::watchers::Watchers;
 /// Clients connected to one server at a time.
 pub(crate) const MAX_CLIENTS: usize = 65_536;
 
-/// How often a client looks whether its connection is there; the connection itself sends pings as often.
+/// The interval at which a client checks its connection; the connection itself sends pings at the same interval.
 const PING_EVERY: Nanos = Nanos::from_millis(1_000);
 
-/// Why a connection is closed whose node was purged or collected as garbage.
+/// The reason given for closing the connection of a node that was purged or garbage-collected.
 const FORGOTTEN: &str = "the node was forgotten: register again";
 
 /// Wakes the push of one client, which finds here what it has to look at.
 struct Wake {
     arrived: Notify,
     dirty: Mutex<Dirty>,
-    /// What the client is to be told besides; only the last counts.
+    /// An additional message for the client; only the latest is kept.
     notice: Mutex<Option<ServerMessage>>,
 }
 
@@ -67,7 +67,7 @@ struct Connected {
     number: u64,
 }
 
-/// Who is connected to this server.
+/// The clients connected to this server.
 #[derive(Default)]
 pub(crate) struct Clients {
     table: Mutex<Table>,
@@ -196,7 +196,7 @@ impl Clients {
     }
 }
 
-/// What the handlers of all clients' connections share.
+/// The state shared by the handlers of all client connections.
 pub(crate) struct ClientContext {
     pub(crate) clients: Arc<Clients>,
     pub(crate) store: Arc<Store>,
@@ -223,7 +223,7 @@ struct Registered {
     version: u16,
 }
 
-/// Why a client that knows these versions of the protocol cannot be served; none if it can.
+/// Returns the reason why a client with these protocol versions cannot be served; none if it can.
 fn no_common_version(known: &RangeInclusive<u16>) -> Option<String> {
     let who = match (*known.end() < OLDEST_LINK_VERSION, *known.start() > LINK_VERSION) {
         (false, false) => return None,

@@ -36,27 +36,27 @@ pub struct ServerConfig {
     pub gossip_keys: SharedKeys,
     /// Short timings for servers of one process.
     pub dev: bool,
-    /// How long nodes may be silent.
+    /// The heartbeat timeouts of nodes.
     pub heartbeat: HeartbeatOptions,
-    /// What its workers do.
+    /// The settings of its workers.
     pub workers: WorkerSettings,
-    /// How long terminal things are kept.
+    /// The retention periods of terminal objects.
     pub gc: GcOptions,
-    /// How long root keys live.
+    /// The lifetimes of root keys.
     pub root_keys: Lifetimes,
     /// File of the key that root keys in saved states are sealed with.
     pub snapshot_key_file: Option<PathBuf>,
     /// Changes kept for event streams that come later; 0 for none.
     pub event_buffer: usize,
-    /// How a new cluster's servers look after their group.
+    /// The initial autopilot configuration of a new cluster.
     pub autopilot: AutopilotConfig,
-    /// How a new cluster schedules.
+    /// The initial scheduler configuration of a new cluster.
     pub scheduler: SchedulerConfig,
     /// URL under which others find the keys that check identities; none if they are not published.
     pub oidc_issuer: Option<String>,
     /// Settings for the identities with which workloads log in to Vault and Consul.
     pub integrations: model::Integrations,
-    /// How new clients are introduced.
+    /// The rules for introducing new clients.
     pub introductions: IntroductionRules,
     /// Stretches heartbeats and elections; 1 leaves them as they are.
     pub raft_multiplier: u32,

@@ -16,7 +16,7 @@ use crate::peers::Local;
 use crate::seed::{now, random};
 use crate::server_handle::Server;
 
-/// What a server needs to sign identities, beside its keyring.
+/// The settings that a server needs to sign identities, besides its keyring.
 #[derive(Debug, Clone)]
 pub(crate) struct SignsAs {
     pub(crate) region: String,
@@ -25,7 +25,7 @@ pub(crate) struct SignsAs {
     integrations: model::Integrations,
 }
 
-/// Why an identity is not signed.
+/// An error from signing an identity.
 #[derive(Debug, thiserror::Error)]
 pub enum SignError {
     /// The workload has no such identity, or does not run.
@@ -120,7 +120,7 @@ pub(crate) async fn sign(
     signing.await.map_err(|_| SignError::NoKey)?
 }
 
-/// Who signs, for [`Local`].
+/// Builds the signing settings for [`Local`].
 pub(crate) fn signs_as(config: &crate::ServerConfig) -> Arc<SignsAs> {
     Arc::new(SignsAs {
         region: config.region.clone(),

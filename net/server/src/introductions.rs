@@ -9,7 +9,7 @@ use crate::peers::Local;
 use crate::seed::{now, random};
 use crate::server_handle::Server;
 
-/// Why nobody is introduced.
+/// An error from issuing an introduction.
 #[derive(Debug, thiserror::Error)]
 pub enum IntroduceError {
     /// It would be valid for too long.

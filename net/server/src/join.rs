@@ -27,13 +27,13 @@ use crate::search;
 
 /// Time between two looks while the cluster is being founded.
 const LOOK: Duration = Duration::from_millis(200);
-/// How long nothing is said of servers that do not answer, which may just start, and after which time it is said again.
+/// The delay before unresponsive servers, which may just be starting, are logged; the message repeats every `TOLD_AGAIN`.
 const UNTOLD: Duration = Duration::from_secs(3);
 const TOLD_AGAIN: Duration = Duration::from_secs(60);
 /// Time between two looks of a member whether it still is one.
 const STAY_LOOK: Duration = Duration::from_secs(1);
 
-/// Where other servers of the region may be.
+/// The candidate addresses of other servers of the region.
 pub(crate) struct Seeds {
     /// Addresses of the configuration.
     pub(crate) configured: Vec<String>,

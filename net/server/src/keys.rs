@@ -27,10 +27,10 @@ use crate::watchers::Watchers;
 const LOOK: Duration = Duration::from_secs(30);
 /// Time to the next look after something failed.
 const PAUSE: Duration = Duration::from_millis(500);
-/// How long sealing waits for the first key of a cluster.
+/// The time that sealing waits for the first key of a cluster.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Why a variable cannot be sealed or opened, or a key not be made.
+/// An error from sealing or opening a variable, or from creating a key.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
     /// There is no root key yet.
@@ -67,7 +67,7 @@ impl From<ProposeFailure> for KeyError {
 /// A new root key.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct NewKey {
-    /// When it becomes active; none for at once.
+    /// The time at which it becomes active; none means immediately.
     pub publish_time: Option<Timestamp>,
     /// Has everything be sealed anew.
     pub full: bool,
@@ -148,7 +148,7 @@ async fn carry_out(calls: &Calls, snapshot: &Snapshot, task: KeyringTask, server
     done.is_ok()
 }
 
-/// What became of asking the other servers for a key.
+/// The result of asking the other servers for a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fetched {
     /// It is here now.

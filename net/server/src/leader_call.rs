@@ -14,15 +14,15 @@ use wire::{Connection, Endpoint, Expect, Pool, Region, Target, with_causes};
 use crate::peers::Local;
 use crate::protocol::{PEER_FRAME, PeerRequest, PeerResponse};
 
-/// How long a call waits for somebody to lead.
+/// The time a call waits for a leader.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// How long one server may take to answer, beyond what the request itself waits for.
+/// The timeout for one server's answer, on top of the time that the request itself waits.
 const LIMIT: Duration = Duration::from_secs(15);
-/// How much longer it may take for each placement of a plan.
+/// The extra time allowed for each placement of a plan.
 const PER_PLACEMENT: Duration = Duration::from_micros(500);
-/// How long one may take to be connected to, where only its certificate is wanted.
+/// The timeout for connecting to a server when only its certificate is needed.
 const TO_CONNECT: Duration = Duration::from_secs(2);
-/// How long a server that belongs to its group is without a leader at most.
+/// The longest time that a server which belongs to its group goes without a leader.
 const WITHOUT_LEADER: Duration = Duration::from_secs(5);
 /// Time between two tries; it grows by a quarter each time, as thousands of clients may wait for the same leader.
 const PAUSE: Duration = Duration::from_millis(50);
@@ -30,7 +30,7 @@ const LONGEST_PAUSE: Duration = Duration::from_millis(400);
 /// Connections to other servers.
 const MAX_PEERS: usize = 64;
 
-/// How calls reach the leader.
+/// The router of calls to the leader.
 #[derive(Clone)]
 pub(crate) struct Calls {
     pub(crate) consensus: Consensus,
@@ -138,7 +138,7 @@ impl Calls {
     }
 }
 
-/// How many placements a request brings.
+/// Returns the number of placements in a request.
 fn placements(request: &PeerRequest) -> u32 {
     let PeerRequest::Submit { outcome, .. } = request else { return 0 };
     let placements: usize = outcome.plan.placements.iter().map(|run| run.placements.len()).sum();

@@ -24,7 +24,7 @@ use crate::store::Store;
 
 /// Longest time between two looks at the members.
 const LOOK: Duration = Duration::from_secs(5);
-/// How long a member may take to answer.
+/// The timeout for a member's answer.
 const ANSWER: Duration = Duration::from_secs(1);
 /// Questions that may wait; a further one waits for its place.
 const QUESTIONS: usize = 64;
@@ -39,14 +39,14 @@ pub(crate) struct Levels {
     common: watch::Receiver<u8>,
 }
 
-/// What [`run`] answers, and where it tells what all members know.
+/// The questions that [`run`] answers, and the channel on which it publishes the level that all members know.
 pub(crate) struct LevelRequests {
     questions: mpsc::Receiver<Question>,
     common: watch::Sender<u8>,
 }
 
 impl Levels {
-    /// Who may be asked, and what [`run`] answers.
+    /// Creates the handle for asking, and the requests that [`run`] answers.
     pub(crate) fn new(store: Arc<Store>) -> (Self, LevelRequests) {
         let (questions, asked) = mpsc::channel(QUESTIONS);
         let (common, known) = watch::channel(0);

@@ -22,7 +22,7 @@ use crate::clients::ClientContext;
 
 /// Longest wait for something newer; well below the time that a client gives a call.
 const LONGEST_WAIT: Duration = Duration::from_secs(5);
-/// What questions are answered from.
+/// The tables from which lookups are answered.
 const TABLES: [Table; 2] = [Table::Services, Table::Variables];
 
 /// Answers a node, at once or when something is newer than it knows.

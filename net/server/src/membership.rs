@@ -12,14 +12,14 @@ use crate::server_handle::Server;
 
 /// A server that was heard of within this time runs.
 pub(crate) const ANSWERS_WITHIN: Duration = Duration::from_secs(3);
-/// How long a hand-over of leadership may take.
+/// The timeout for a transfer of leadership.
 const HAND_OVER: Duration = Duration::from_secs(3);
-/// How long a server that leaves waits until it is taken out.
+/// The time a leaving server waits to be removed.
 const TAKEN_OUT: Duration = Duration::from_secs(5);
 /// Time between two looks whether it happened.
 const LOOK: Duration = Duration::from_millis(10);
 
-/// Why the group of servers was not changed.
+/// An error from changing the group of servers.
 #[derive(Debug, thiserror::Error)]
 pub enum MembershipFailure {
     /// No member has that id, name or address.

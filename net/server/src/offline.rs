@@ -9,7 +9,7 @@ use raft::offline::{Content, Directory};
 use serde_json::{Value, json};
 use state::{State, codec};
 
-/// Why a log cannot be read.
+/// An error from reading a log.
 #[derive(Debug, thiserror::Error)]
 pub enum OfflineError {
     /// There is none.
@@ -28,7 +28,7 @@ pub enum OfflineError {
 
 /// A log that nobody writes.
 pub struct OfflineLog {
-    /// Where it lies.
+    /// The location of the log.
     pub path: PathBuf,
     pub(crate) directory: Directory,
 }

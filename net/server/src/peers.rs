@@ -35,7 +35,7 @@ use crate::store::Store;
 /// Longest time that a dequeue waits for an evaluation.
 const LONGEST_WAIT: Nanos = Nanos::from_secs(5);
 
-/// What a new server hears whose gossip nobody would understand: it would have a vote, and no operator would see it.
+/// The refusal for a new server whose gossip no member could decrypt: it would have a vote, yet no operator would see it.
 const OTHER_KEY: &str = "its gossip key (server.encrypt) is not the one that the cluster uses, which 'nomadctl operator \
      gossip keyring list' shows on another server";
 
@@ -52,19 +52,19 @@ pub(crate) struct Local {
     pub(crate) signs_as: Arc<SignsAs>,
     pub(crate) introductions: Arc<IntroductionRules>,
     pub(crate) this: Introduction,
-    /// Where the other servers answer.
+    /// The addresses of the other servers.
     pub(crate) book: Arc<AddressBook>,
     pub(crate) gossip_keys: SharedKeys,
-    /// When it was last said that a server is not taken in.
+    /// The throttle for log messages about refused servers.
     pub(crate) refused: Arc<LogThrottle>,
     pub(crate) leading: watch::Receiver<bool>,
-    /// How a new cluster's servers look after their group.
+    /// The initial autopilot configuration of a new cluster.
     pub(crate) seed: Arc<AutopilotConfig>,
-    /// How a new cluster schedules.
+    /// The initial scheduler configuration of a new cluster.
     pub(crate) first_scheduler: Arc<SchedulerConfig>,
 }
 
-/// Why a write was not carried out.
+/// An error from proposing a write.
 #[derive(Debug, Clone, thiserror::Error)]
 pub(crate) enum ProposeFailure {
     /// The entry is too large or cannot be encoded.
@@ -255,7 +255,7 @@ impl Local {
         PeerResponse::Hello { this: self.introduce(), known }
     }
 
-    /// How this server introduces itself now.
+    /// Builds this server's current introduction.
     pub(crate) fn introduce(&self) -> Introduction {
         let status = self.consensus.status();
         let founded = !status.members.is_empty();
@@ -269,7 +269,7 @@ impl Local {
         }
     }
 
-    /// How the servers look after their group.
+    /// Returns the autopilot configuration in effect.
     pub(crate) fn autopilot(&self) -> Arc<AutopilotConfig> {
         let config = Arc::clone(&self.store.snapshot().autopilot);
         if config.create_index == 0 { Arc::clone(&self.seed) } else { config }
@@ -350,7 +350,7 @@ impl Local {
         other.gossip_keys.as_ref().is_none_or(|proofs| self.gossip_keys.understand(other.id, proofs))
     }
 
-    /// Where a member runs that is recorded at an address.
+    /// Returns the current address of a member, given its recorded one.
     fn present(&self, id: ServerId, recorded: &str) -> String {
         if id == self.consensus.id() { self.this.address.clone() } else { self.book.present(id, recorded) }
     }
@@ -382,7 +382,7 @@ impl Local {
     }
 }
 
-/// Why a server cannot take part in a cluster that was recovered; none if it can.
+/// Returns the reason why a server cannot take part in a recovered cluster; none if it can.
 fn left_behind(status: &Status, other: &Introduction) -> Option<String> {
     if status.generation == 0 || status.members.iter().any(|one| one.member.id.0 == other.id) {
         return None;
@@ -399,7 +399,7 @@ fn left_behind(status: &Status, other: &Introduction) -> Option<String> {
     })
 }
 
-/// Why a server cannot be a member of a cluster that has used a feature level; none if it can.
+/// Returns the reason why a server is too old for a cluster that has used a feature level; none if it is not.
 pub(crate) fn too_old(server: &Introduction, used: u8) -> Option<String> {
     let reason = || {
         format!(

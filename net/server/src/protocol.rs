@@ -32,7 +32,7 @@ impl Request for ToServer {
     type Response = FromServer;
 }
 
-/// How a server introduces itself.
+/// A server's description of itself to other servers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Introduction {
     /// Its id in consensus.
@@ -62,22 +62,22 @@ pub(crate) struct Introduction {
     /// Whether its version knows that clusters can be recovered.
     #[serde(default)]
     pub(crate) knows_recovery: bool,
-    /// How often the cluster had been recovered that it belonged to when it was started; none if it belonged to none.
+    /// The number of recoveries of the cluster that it belonged to at startup; none if it belonged to no cluster.
     #[serde(default)]
     pub(crate) generation: Option<u64>,
     /// Index of the last entry of its log; 0 where it does not say so.
     #[serde(default)]
     pub(crate) last_log: u64,
-    /// Why its cluster has no leader; none while there is one, and where it does not say so.
+    /// The reason why its cluster has no leader; none if there is one, or if the server does not report it.
     #[serde(default)]
     pub(crate) trouble: Option<String>,
-    /// What its clock showed when it said this; none where it does not say so.
+    /// Its clock reading at the time of this introduction; none if the server does not report it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) now: Option<Timestamp>,
 }
 
 impl Introduction {
-    /// How a member of a cluster is introduced.
+    /// Builds the introduction of a cluster member.
     pub(crate) fn of_member(member: &Member) -> Self {
         Self {
             id: member.id.0,
@@ -99,7 +99,7 @@ impl Introduction {
     }
 }
 
-/// What one server asks another, and what a server asks itself when it leads.
+/// A request from one server to another, or to itself when it is the leader.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) enum PeerRequest {
     /// Tells who is there.
@@ -140,7 +140,7 @@ pub(crate) enum PeerRequest {
     NodeEvents { node: NodeId, events: Vec<NodeEvent> },
     /// Whether a node is connected to this server.
     HasNode(NodeId),
-    /// What to seal root keys for, so that only this server can read them.
+    /// Wants the door to seal root keys for, so that only this server can read them.
     RootKeyDoor,
     /// Keeps a root key that was sealed for this server.
     KeepRootKey { id: RootKeyId, sealed: Blob },
@@ -157,23 +157,23 @@ pub(crate) enum PeerRequest {
 /// The answer to a [`PeerRequest`].
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) enum PeerResponse {
-    /// Who answers, and whom it knows.
+    /// The responding server and the servers that it knows.
     Hello { this: Introduction, known: Vec<Introduction> },
     /// Done.
     Done,
     /// An evaluation, or none in time.
     Delivery(Option<Box<RemoteDelivery>>),
-    /// What was committed of a plan.
+    /// The committed part of a plan.
     Plan(PlanResult),
     /// Yes or no.
     Is(bool),
-    /// What to seal for.
+    /// The door to seal root keys for.
     RootKeyDoor(Blob),
     /// A sealed root key; none if it is not here.
     RootKey(Option<Blob>),
     /// The sealed authority of the region; none if it is not here.
     Authority(Option<Blob>),
-    /// How far the server has followed.
+    /// The server's progress in adopting the authority.
     Standing(RotationProgress),
     /// The answering server does not lead.
     NotLeader,

@@ -15,10 +15,10 @@ use crate::join::Seeds;
 use crate::leader_call::Calls;
 use crate::protocol::{Introduction, PeerRequest, PeerResponse};
 
-/// What helps when most servers are gone for good.
+/// The advice for the case that most servers are gone for good.
 const WAY_OUT: &str =
     "start the others; if they are gone for good, see 'nomadctl operator raft recover -help'";
-/// How long a server may be without a leader or a cluster before its log says so.
+/// The time a server may be without a leader or a cluster before it logs that.
 const PATIENCE: Duration = Duration::from_secs(5);
 /// Time between two lines about the same.
 const AGAIN: Duration = Duration::from_secs(60);

@@ -107,7 +107,7 @@ impl RestoreError {
     }
 }
 
-/// What became of a restore.
+/// The result of a restore.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Restored {
     /// The index from which the state is there.

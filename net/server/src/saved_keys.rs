@@ -17,12 +17,12 @@ use crate::keys::{Fetched, fetch, hand_over};
 use crate::restore::{RestoreError, SaveError};
 use crate::server_handle::Server;
 
-/// How long other servers may take to give or take keys.
+/// The timeout for other servers to send or accept keys.
 const PATIENCE: Duration = Duration::from_secs(5);
 /// Time between two tries.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// How many variables each root key seals.
+/// The number of variables that each root key seals.
 pub(crate) type Needed = BTreeMap<RootKeyId, usize>;
 
 /// Counts what the root keys of a state seal.

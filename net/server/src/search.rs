@@ -24,18 +24,18 @@ use crate::protocol::{Introduction, PeerRequest, PeerResponse};
 
 /// Time between two rounds.
 const PAUSE: Duration = Duration::from_millis(100);
-/// How long a server may take to answer in the first round; twice as long in each later one, up to [`LONGEST`].
+/// The timeout for a server's answer in the first round; it doubles in each later round, up to [`LONGEST`].
 const FIRST: Duration = Duration::from_millis(200);
 const LONGEST: Duration = Duration::from_secs(4);
 /// Addresses that are asked in one round.
 const MAX_ASKED: usize = 128;
-/// How long nothing is said of members that are not found, and after which time it is said again.
+/// The delay before missing members are logged; the message repeats every `TOLD_AGAIN`.
 const UNTOLD: Duration = Duration::from_secs(10);
 const TOLD_AGAIN: Duration = Duration::from_secs(60);
 
 /// A server that answered.
 struct FoundServer {
-    /// Where it was asked.
+    /// The address at which it was asked.
     asked: String,
     server: Introduction,
     /// The members of its group.

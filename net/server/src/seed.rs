@@ -15,7 +15,7 @@ pub(crate) fn now() -> Timestamp {
     next.time
 }
 
-/// What was answered last, and when that was by a clock that nobody sets.
+/// The time that was last returned, with the monotonic clock's reading at that moment.
 #[derive(Clone, Copy)]
 struct LastReading {
     time: Timestamp,

@@ -56,7 +56,7 @@ pub(crate) struct Inner {
     pub(crate) snapshot_key_file: Option<PathBuf>,
     /// Held while a saved state is restored.
     pub(crate) restoring: tokio::sync::Mutex<()>,
-    /// What keeps this server in its group.
+    /// The task that keeps this server in its group.
     pub(crate) joining: AbortHandle,
     pub(crate) tasks: tokio::sync::Mutex<JoinSet<()>>,
 }
@@ -64,15 +64,15 @@ pub(crate) struct Inner {
 /// A moment's picture of the servers of the region.
 #[derive(Debug, Clone)]
 pub struct ServerView {
-    /// What consensus knows.
+    /// The consensus status.
     pub status: Status,
     /// Whether this server leads and its machines run.
     pub leading: bool,
-    /// How often its disk was synced.
+    /// The number of disk syncs.
     pub disk_syncs: u64,
 }
 
-/// Why a write was not carried out.
+/// An error from a write.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum WriteError {
     /// Another server leads, or none.
@@ -89,7 +89,7 @@ pub enum WriteError {
     Refused(String),
 }
 
-/// Where a node can be reached.
+/// The route to a node.
 pub enum NodePath {
     /// Over its own connection to this server.
     Direct(Connection<wire::Client>),
@@ -100,7 +100,7 @@ pub enum NodePath {
 }
 
 impl Server {
-    /// What this server does itself, without asking the leader.
+    /// Returns the handle for operations that this server performs itself, without asking the leader.
     pub(crate) fn local(&self) -> Local {
         self.inner.calls.local.clone()
     }
@@ -151,7 +151,7 @@ impl Server {
         *self.inner.leading.borrow()
     }
 
-    /// Who leads.
+    /// Returns the current term and leader.
     #[must_use]
     pub fn leadership(&self) -> Leadership {
         let mut leadership = self.inner.consensus.leadership().current();
@@ -195,13 +195,13 @@ impl Server {
         self.inner.consensus.barrier(barrier).await.map(|_| ())
     }
 
-    /// How the servers are, as this one saw it at its last look; none unless it leads.
+    /// Returns the health of the servers as of this server's last check; none unless it leads.
     #[must_use]
     pub fn health(&self) -> Option<GroupHealth> {
         self.is_leader().then(|| self.inner.health.borrow().clone())
     }
 
-    /// What the workers do, and how many of them schedule at the moment.
+    /// Returns the workers' settings and the number of workers that are scheduling now.
     #[must_use]
     pub fn workers(&self) -> (WorkerSettings, usize) {
         self.inner.pool.view()
@@ -212,7 +212,7 @@ impl Server {
         self.inner.pool.set(settings);
     }
 
-    /// What the leader's machines are busy with; all zero on a follower, and once the server stops.
+    /// Returns the load statistics of the leader's machines; all zero on a follower, and once the server stops.
     pub async fn stats(&self) -> ServerStats {
         let (answer, stats) = tokio::sync::oneshot::channel();
         let sent = self.inner.inputs.send(Input::Stats(answer)).await;
@@ -231,7 +231,7 @@ impl Server {
         Arc::clone(&self.inner.calls.local.keyring)
     }
 
-    /// When the server was started.
+    /// Returns the server's start time.
     #[must_use]
     pub fn started(&self) -> Timestamp {
         self.inner.started

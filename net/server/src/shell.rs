@@ -36,7 +36,7 @@ const QUEUE: usize = 16_384;
 /// Reports of its own tasks that may wait for the loop; a task waits with a further one.
 const REPORTS: usize = 1_024;
 
-/// What others want of the machine.
+/// A request to the machine.
 pub(crate) enum Input {
     Call(LeaderCall, Waiting),
     Pings(Vec<NodeId>),
@@ -47,9 +47,9 @@ pub(crate) enum Input {
 
 pub(crate) type DequeueResult = Result<Option<Delivery>, CallError>;
 
-/// What comes back from tasks that the loop started.
+/// A result from a task that the loop started.
 enum Report {
-    /// What became of a proposal.
+    /// The outcome of a proposal.
     Proposed { id: u64, fate: Fate },
     /// Everything that was committed before a term is applied here; none when that could not be found out.
     CaughtUp(Option<u64>),
@@ -62,7 +62,7 @@ pub(crate) enum Waiting {
     Plain(oneshot::Sender<Result<(), CallError>>),
 }
 
-/// How others reach the loop.
+/// The handle for sending inputs to the loop.
 #[derive(Clone)]
 pub(crate) struct Inputs(mpsc::Sender<Input>);
 
@@ -251,7 +251,7 @@ impl Running {
         self.handle(Event::Watched { term: change.term, leading: change.leading });
     }
 
-    /// What the leader's machines begin with.
+    /// Builds the initial state of the leader's machines.
     fn start(&self) -> Start {
         Start { snapshot: self.shell.store.snapshot(), seed: random() }
     }

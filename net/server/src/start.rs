@@ -39,7 +39,7 @@ const CLUSTER: &str = "nomad";
 /// Evaluations that may be ready before workers of other servers are given some.
 const REMOTE_THRESHOLD: usize = 8;
 
-/// Why a server could not start.
+/// An error from starting a server.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// The region's name cannot be used.
@@ -165,7 +165,7 @@ fn start_workers(tasks: &mut JoinSet<()>, config: &ServerConfig, calls: &Calls) 
     pool
 }
 
-/// What the handlers of clients' connections need.
+/// Builds the context for the handlers of client connections.
 fn client_context(config: &ServerConfig, calls: &Calls, watchers: &Arc<Watchers>) -> ClientContext {
     ClientContext {
         clients: Arc::clone(&calls.local.clients),
@@ -182,7 +182,7 @@ async fn open(data_dir: &Path) -> Result<Arc<RealDisk>, StartError> {
     Ok(Arc::new(RealDisk::open(data_dir)?))
 }
 
-/// How a server introduces itself to others.
+/// Builds a server's introduction to other servers.
 fn introduction(config: &ServerConfig, consensus: &Consensus) -> Introduction {
     let status = consensus.status();
     Introduction {

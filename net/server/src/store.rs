@@ -17,7 +17,7 @@ use tokio::sync::{Notify, watch};
 #[derive(Debug)]
 pub(crate) struct Store {
     working: Mutex<Working>,
-    /// What readers saw when all began anew; they see nothing older again.
+    /// The index that readers saw when the store last started over; they never see an older one.
     seen: AtomicU64,
     newest: ArcSwap<State>,
     news: Mutex<News>,

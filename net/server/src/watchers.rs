@@ -16,7 +16,7 @@ use crate::store::Store;
 /// Different lists of keys that are waited for.
 const MAX_GROUPS: usize = 65_536;
 
-/// Who waits for which change.
+/// The waiters, by the change that they wait for.
 pub(crate) struct Watchers(Mutex<Waiting>);
 
 struct Waiting {

@@ -18,7 +18,7 @@ use crate::protocol::{PeerRequest, PeerResponse};
 use crate::seed::now;
 use crate::store::Store;
 
-/// How long a dequeue waits for an evaluation.
+/// The time a dequeue waits for an evaluation.
 const DEQUEUE_WAIT: Nanos = Nanos::from_millis(2_000);
 /// Characters of a panic's text that are kept.
 const MAX_PANIC: usize = 300;
@@ -28,17 +28,17 @@ const IN_WORK: usize = 16;
 /// Placements of a plan that other workers keep clear of; those of a larger one they may collide with.
 const MAX_CLAIMED: usize = 1_000;
 
-/// What the workers of one server share.
+/// The state shared by the workers of one server.
 pub(crate) struct WorkerPool {
     /// A seat for each evaluation that may be scheduled at a time.
     free: Arc<Semaphore>,
-    /// Which evaluations are taken, and how many are scheduled at a time.
+    /// The kinds of evaluations to take, and the number to schedule at a time.
     settings: Mutex<WorkerSettings>,
     /// Placements that are on their way to the leader.
     claims: Mutex<Arc<Claims>>,
 }
 
-/// What the workers of a server do.
+/// The settings of a server's workers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WorkerSettings {
     /// Evaluations scheduled at a time.
@@ -62,7 +62,7 @@ impl WorkerPool {
         self.settings.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What the workers do, and how many of them schedule at the moment.
+    /// Returns the workers' settings and the number of workers that are scheduling now.
     pub(crate) fn view(&self) -> (WorkerSettings, usize) {
         let settings = self.locked().clone();
         let busy = settings.seats.saturating_sub(self.free.available_permits());
@@ -115,7 +115,7 @@ impl Drop for Claimed<'_> {
 /// The evaluation that a worker has, for the metrics.
 struct TakenEval {
     since: Instant,
-    /// How long it was ready before; none for one that waited for room, which is no matter of workers.
+    /// The time it was ready before it was taken; none for a blocked one, whose wait does not depend on workers.
     waited: Option<Duration>,
 }
 
@@ -329,7 +329,7 @@ mod tests {
 
     use super::*;
 
-    /// What a worker is told when the scheduler does this.
+    /// Returns the event that a worker gets when the scheduler behaves like `schedule`.
     fn told(schedule: impl FnOnce() -> Result<Outcome, ScheduleError>) -> WorkerEvent {
         let job = JobKey::new("default", "web");
         guarded(&Eval::new(EvalId(1), job, JobKind::Service, 50, EvalTrigger::JobRegister), schedule)

@@ -12,7 +12,7 @@ use wire::{Connection, Endpoint, Expect, Region, with_causes};
 use super::Recovery;
 use crate::protocol::{Introduction, PEER_FRAME, PeerRequest, PeerResponse};
 
-/// How long a server may take to answer.
+/// The timeout for a server's answer.
 const LIMIT: Duration = Duration::from_secs(4);
 
 /// The result of probing the address of a server.
@@ -35,7 +35,7 @@ pub enum ProbeResult {
 pub struct AskedPeer {
     /// The server.
     pub member: Member,
-    /// What answers.
+    /// The result of probing its address.
     pub found: ProbeResult,
 }
 

@@ -22,7 +22,7 @@ use crate::offline::OfflineLog;
 const FILE: &str = "peers.json";
 const MAX_BYTES: u64 = 64 << 10;
 
-/// Why a `peers.json` cannot take effect. The server does not start, and nothing was changed.
+/// An error from applying a `peers.json`. The server does not start, and nothing was changed.
 #[derive(Debug, thiserror::Error)]
 #[error("{}: {problem}; correct or remove the file", path.display())]
 pub struct PeersFileError {
@@ -168,7 +168,7 @@ mod tests {
 
     use super::*;
 
-    /// Who is kept of three servers, of which the first reads the file.
+    /// Returns the servers that are kept out of three, the first of which reads the file.
     fn kept(text: &str) -> String {
         let member = |id: u64| Member {
             id: ServerId(id),

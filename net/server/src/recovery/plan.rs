@@ -12,7 +12,7 @@ use state::codec;
 
 use crate::offline::{OfflineError, OfflineLog};
 
-/// Why a server cannot be recovered.
+/// An error from recovering a server.
 #[derive(Debug, thiserror::Error)]
 pub enum RecoveryError {
     /// Its directory cannot be used.
@@ -30,7 +30,7 @@ pub enum RecoveryError {
     /// A server that is to be kept is none of the group.
     #[error("no server {wanted:?} is part of the group: it has {known}")]
     Unknown {
-        /// What was asked for.
+        /// The requested name, id or address.
         wanted: String,
         /// The servers that there are.
         known: String,
@@ -52,23 +52,23 @@ impl RecoveryError {
 /// A server that does not run, and who its group would be.
 #[derive(Debug)]
 pub struct Recovery {
-    /// Where its log lies.
+    /// The location of its log.
     pub path: PathBuf,
     /// Its region.
     pub region: String,
     /// The server.
     pub this: Member,
-    /// Who goes on, this server among them.
+    /// The servers that remain, including this one.
     pub kept: Vec<GroupMember>,
-    /// Who is given up.
+    /// The servers that are dropped.
     pub dropped: Vec<GroupMember>,
-    /// Who had a vote.
+    /// The servers that had a vote.
     pub(super) voting: Vec<ServerId>,
     /// Root keys that are not in the keyring of this server: what they seal cannot be read any more.
     pub lost_keys: Vec<String>,
     /// Index and term of the newest entry of its log.
     pub last: (u64, u64),
-    /// When that was written, as far as the log says.
+    /// The time at which that entry was written, if the log records it.
     pub written: Option<Timestamp>,
     /// Entries at the end of the log that were not known to be committed. They count from then on.
     pub uncertain: u64,
