@@ -14,9 +14,9 @@ use crate::operator::is_settled;
 use crate::run::Faults;
 use crate::subject::{Site, Subject};
 
-/// How long a failing disk is left alone.
+/// The time for which a failing disk is left alone.
 const FAILS_FOR: Duration = Duration::from_secs(4);
-/// How far clocks jump at most, in milliseconds.
+/// The largest clock jump, in milliseconds.
 const CLOCK_OFF_MS: u64 = 60_000;
 
 /// Brings faults on the servers.

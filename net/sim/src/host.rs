@@ -19,7 +19,7 @@ use crate::run::Options;
 use crate::subject::{Boot, Site, Subject};
 use crate::world::Stage;
 
-/// How long it takes until a host whose disk failed is started again.
+/// The delay before a host whose disk failed is restarted.
 const REPAIR: Duration = Duration::from_millis(500);
 
 /// A host that runs `S`.

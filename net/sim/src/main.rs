@@ -104,7 +104,7 @@ fn line(report: &Report) -> String {
     line
 }
 
-/// What to run.
+/// The simulations to run.
 struct Plan {
     seeds: RangeInclusive<u64>,
     duration: Duration,

@@ -16,7 +16,7 @@ use crate::world::Stage;
 
 const PERIOD: Duration = Duration::from_millis(500);
 
-/// How long a change of the group that was left half done is tried to end before anything else is looked at.
+/// The time spent trying to finish a half-done change of the group before anything else is checked.
 const FINISH: Duration = Duration::from_secs(2);
 
 /// Looks after the membership of the group.

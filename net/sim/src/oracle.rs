@@ -25,7 +25,7 @@ struct Applied {
     by: usize,
 }
 
-/// What is known to be true.
+/// The ground truth against which the servers are checked.
 #[derive(Debug, Default)]
 pub(crate) struct Oracle {
     history: BTreeMap<u64, Applied>,
@@ -60,7 +60,8 @@ impl Oracle {
         self.once.sent(command);
     }
 
-    /// What the command at `index` did on server `by` hashes to `digest`; event streams show it if it `changed` anything.
+    /// Records `digest`, the hash of the effect of the command at `index` on server `by`; event streams show the effect if it
+    /// `changed` anything.
     pub(crate) fn effect(&mut self, by: usize, index: u64, digest: u64, changed: bool) {
         if changed {
             self.streams.changed(index, digest);
@@ -70,7 +71,7 @@ impl Oracle {
         }
     }
 
-    /// Who reads an event stream and knew everything up to `after` was told next of what was done at `index`.
+    /// Records that a reader of an event stream, which knew everything up to `after`, next received the effect of `index`.
     pub(crate) fn streamed(&mut self, after: u64, index: u64, digest: u64) {
         if let Some(text) = self.streams.violation(after, index, digest) {
             self.violation(text);

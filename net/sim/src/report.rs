@@ -8,11 +8,11 @@ use std::time::Duration;
 pub struct Report {
     /// The seed.
     pub seed: u64,
-    /// How long the cluster was under fire, in virtual time.
+    /// The duration of fault injection, in virtual time.
     pub duration: Duration,
     /// The hash of everything that happened; the same for the same seed.
     pub trace: u64,
-    /// How many events that hash sums up.
+    /// The number of events that the hash covers.
     pub events: u64,
     /// Writes that were acknowledged.
     pub acknowledged: u64,
@@ -38,7 +38,7 @@ pub struct Report {
     pub replaced: u64,
     /// Snapshots that a server began from.
     pub restores: u64,
-    /// What went wrong; nothing should.
+    /// The violations found; there should be none.
     pub violations: Vec<String>,
 }
 

@@ -22,20 +22,20 @@ use crate::{Counter, Plant, Report, panics};
 /// Fresh writes that a healed group must take.
 const FRESH: u64 = 20;
 
-/// What is simulated beside the seed.
+/// The parameters of a simulation, apart from the seed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Options {
-    /// How many servers the group has, 1 to 7.
+    /// The number of servers in the group, 1 to 7.
     pub servers: usize,
-    /// How many clients write and read.
+    /// The number of clients that write and read.
     pub clients: u64,
-    /// What is broken on purpose.
+    /// The planted bug.
     pub plant: Plant,
-    /// Which faults come.
+    /// The faults to inject.
     pub faults: Faults,
 }
 
-/// Which faults come.
+/// The kinds of faults to inject.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Faults {
     /// All kinds, all the time.

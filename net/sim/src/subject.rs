@@ -13,13 +13,13 @@ use crate::{Plant, Random, Report};
 
 /// A state machine that the simulation can drive and compare.
 pub trait Subject: Machine + Sized {
-    /// What its clients know: what they were promised, for the verdict.
+    /// The record of the promises made to its clients, for the verdict.
     type Ledger: Default + Send + Sync + 'static;
 
-    /// How long healing may take at most, in virtual time.
+    /// The time limit for healing, in virtual time.
     const HEALING: Duration = Duration::from_secs(60);
 
-    /// How long plain writers pause between two requests, in microseconds.
+    /// The pause of plain writers between two requests, in microseconds.
     const PAUSE: Range<u64> = 500..20_000;
 
     /// Returns the empty machine of a server, with a planted bug if it is one of the machine.

@@ -15,7 +15,7 @@ use crate::random::Random;
 use crate::report::Report;
 use crate::trace::Trace;
 
-/// What all tasks of a simulation share.
+/// The state shared by all tasks of a simulation.
 pub(crate) struct Stage {
     start: SimInstant,
     inner: Mutex<Inner>,
@@ -45,7 +45,7 @@ struct Slot {
     consensus: Option<Consensus>,
     /// Servers that this one cannot reach.
     cut_from: Vec<usize>,
-    /// How far its clock has jumped, in milliseconds.
+    /// The offset of its clock after jumps, in milliseconds.
     clock_off: i64,
     /// It does nothing until this time.
     paused_until: Duration,

@@ -29,7 +29,7 @@ pub(super) struct Agent {
     site: Arc<Site<ControlPlane>>,
     node: NodeId,
     runners: BTreeMap<AllocId, Runner>,
-    /// What the servers have not taken yet: the last report of each allocation.
+    /// The reports that the servers have not accepted yet: the latest for each allocation.
     pub(super) reports: BTreeMap<AllocId, AllocUpdate>,
     connected: bool,
     /// Whether it has ended processes of which neither it nor its servers know.
@@ -239,7 +239,7 @@ impl Agent {
         });
     }
 
-    /// What the servers want to go on must not be ended by what one of them says.
+    /// Checks that no single server's message ends an allocation that the servers want to keep running.
     fn judge_end(&self, id: AllocId, told_at: u64) {
         let newest = self.site.hosts.iter().filter_map(|host| host.machine());
         let newest = newest.map(|machine| machine.subject().snapshot()).max_by_key(|state| state.index);

@@ -22,7 +22,7 @@ const PATIENCE: Duration = Duration::from_secs(5);
 const LIMIT: Duration = Duration::from_secs(15);
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// What a leader is asked.
+/// A request to a leader.
 #[derive(Clone, Debug)]
 pub(crate) enum Ask {
     Call(LeaderCall),
@@ -37,7 +37,7 @@ pub(crate) enum Ask {
     ForceGc,
 }
 
-/// What it answers.
+/// A leader's response.
 #[derive(Clone, Debug)]
 pub(crate) enum LeaderAnswer {
     /// It was not carried out: there is no leader, or it is too busy.

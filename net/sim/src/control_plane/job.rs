@@ -20,7 +20,7 @@ const SYSTEM_CPU_MHZ: i64 = 20;
 const HEALTHY_AFTER: Nanos = Nanos::from_millis(1_500);
 /// Longer than anything that is simulated.
 const A_YEAR: Nanos = Nanos::from_mins(365 * 24 * 60);
-/// How long some groups wait for clients that went away: not all of them are back by then.
+/// The time some groups wait for disconnected clients; not all clients are back by then.
 const LOST_AFTER: Nanos = Nanos::from_secs(20);
 /// Services whose new versions begin with a canary: few enough to find room beside everything else.
 const WITH_CANARY: [&str; 2] = ["service-0-0", "service-2-1"];

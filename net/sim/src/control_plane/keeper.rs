@@ -17,7 +17,7 @@ use crate::subject::Site;
 
 /// Time between two things that it does, in microseconds.
 const PAUSE: std::ops::Range<u64> = 500_000..8_000_000;
-/// How long a drain is left alone, in microseconds.
+/// The time for which a drain is left alone, in microseconds.
 const DRAINS_FOR: std::ops::Range<u64> = 500_000..20_000_000;
 /// Deadlines of drains, in milliseconds: none, at once, and some time.
 const DEADLINES_MS: [i64; 4] = [0, -1, 3_000, 15_000];

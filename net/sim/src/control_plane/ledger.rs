@@ -10,7 +10,7 @@ use model::JobKey;
 
 use super::processes::Processes;
 
-/// What a job may be: its owner's last acknowledged wish, and those after it whose outcome is unknown.
+/// The permitted states of a job: its owner's last acknowledged request, and later ones whose outcome is unknown.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Promise {
     /// Nothing before the first acknowledgement: the job may also not be there.
@@ -18,18 +18,18 @@ pub(crate) struct Promise {
     pub(crate) open: Vec<DesiredJob>,
 }
 
-/// What an owner wants of a job.
+/// The state that an owner wants a job to have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct DesiredJob {
     /// The number of the owner's request that registered it.
     pub(crate) number: u64,
-    /// How many instances it should have; none for a job that does not count them.
+    /// The desired number of instances; none for a job without a count.
     pub(crate) count: Option<i64>,
     /// Whether it should be stopped.
     pub(crate) stopped: bool,
 }
 
-/// What all people were promised.
+/// The promises made to all users.
 #[derive(Debug, Default)]
 pub struct Ledger {
     jobs: Mutex<BTreeMap<JobKey, Promise>>,
@@ -65,7 +65,7 @@ impl Ledger {
         self.lock().get(job).cloned().unwrap_or_default()
     }
 
-    /// Who follows a part of the state saw that its newest record has this index.
+    /// Records the index of the newest record that the reader of a part of the state has seen.
     pub(crate) fn saw(&self, part: &'static str, newest: u64) {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner).insert(part, newest);
     }

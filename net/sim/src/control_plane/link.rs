@@ -62,7 +62,7 @@ impl Link {
         self.leader.is_open() && matches!(self.leader.ask(Ask::Ping(self.node)).await, LeaderAnswer::Done)
     }
 
-    /// What the server has to tell; an error when it hangs up, since it has forgotten the node.
+    /// Returns the server's next push, if any; an error when it hangs up because it has forgotten the node.
     pub(super) fn watch(&mut self) -> Result<Option<AllocPush>, Forgotten> {
         let Some(machine) = self.leader.site.hosts[self.leader.server].machine() else { return Ok(None) };
         // In this order: the snapshot holds what was noted.

@@ -13,7 +13,7 @@ use super::call::LeaderClient;
 use super::machine::ControlPlane;
 use crate::subject::Site;
 
-/// How long it waits for the next event.
+/// The time it waits for the next event.
 const PERIOD: Duration = Duration::from_millis(250);
 /// Once in so many events it is busy with something else,
 const BUSY: u64 = 100;

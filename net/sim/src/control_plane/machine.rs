@@ -24,7 +24,7 @@ const SKIPPED: u64 = 50;
 /// Entries that are kept for who reads the event stream later: few, so that some are missing.
 const EVENTS_KEPT: usize = 50;
 
-/// What the last entry did: only there can it have broken a rule.
+/// The nodes and jobs that the last entry touched: only there can it have broken a rule.
 #[derive(Debug, Default)]
 pub(super) struct Touched {
     pub(super) nodes: BTreeSet<NodeId>,
@@ -52,22 +52,22 @@ impl Touched {
 #[derive(Debug)]
 pub struct ControlPlane {
     working: Mutex<Working>,
-    /// What readers see.
+    /// The snapshot that readers see.
     newest: Mutex<Snapshot>,
     sender: UnboundedSender<Input>,
     receiver: Mutex<Option<UnboundedReceiver<Input>>>,
-    /// Who waits for a change of what readers see.
+    /// The waiters for a change of that snapshot.
     pub(super) watching: Watching,
     /// Nodes that are connected to it.
     pub(super) clients: Clients,
     plant: Plant,
-    /// How far the server's clock is off.
+    /// The offset of the server's clock.
     skew: Nanos,
     /// The state before the last entry.
     before: Mutex<Option<Snapshot>>,
     /// Whether what was applied last is not shown yet, where that is planted.
     is_late: AtomicBool,
-    /// What the last entry did, its hash, and whether it changed anything.
+    /// The effect of the last entry, its hash, and whether it changed anything.
     effect: Mutex<(Touched, u64, bool)>,
     /// The last entries, for who reads the event stream.
     events: Mutex<EventRing>,

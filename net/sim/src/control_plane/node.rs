@@ -38,7 +38,7 @@ const HOURS: std::ops::Range<u64> = 1..240;
 const PATIENCE: Duration = Duration::from_secs(5);
 /// Time after which the servers have given a silent node up.
 const NOTICED: Duration = Duration::from_secs(15);
-/// What an agent that is killed still does at most.
+/// The limit on the actions that an agent still carries out while it is being killed.
 const LAST_ACTIONS: u64 = 12;
 
 /// One host.
@@ -48,11 +48,11 @@ pub(super) struct SimNode {
     records: Records,
     agent: Agent,
     link: Option<Link>,
-    /// When the link was cut, and until when.
+    /// The start and end times of the link's outage.
     cut: Option<(Duration, Duration)>,
 }
 
-/// What happens to a host.
+/// A fault that hits a host.
 #[derive(Clone, Copy, Debug)]
 enum Trouble {
     KilledAgent,

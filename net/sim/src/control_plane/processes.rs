@@ -11,19 +11,19 @@ use model::{AllocId, JobKind, NodeId};
 use super::job;
 use crate::Random;
 
-/// How long a process runs that does not run on, in microseconds.
+/// The run time of a process that ends by itself, in microseconds.
 const RUNS_FOR: std::ops::Range<u64> = 100_000..6_000_000;
 /// One of so many processes fails.
 const FAILS: u64 = 8;
 /// One of so many does not heed the signal that asks it to stop.
 const STUBBORN: u64 = 10;
-/// How long the others take to stop, in microseconds.
+/// The time the other processes take to stop, in microseconds.
 const STOPS_WITHIN: std::ops::Range<u64> = 0..500_000;
 
 /// A process, or what is left of one that ended.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Process {
-    /// When it ends, and its exit code.
+    /// Its end time and exit code.
     end: Option<(Duration, i32)>,
 }
 
@@ -86,7 +86,7 @@ impl Processes {
         self.table.retain(|(host, _), _| *host != node);
     }
 
-    /// What a host has of allocations.
+    /// Returns the allocations that have processes on a host.
     pub(super) fn on(&self, node: NodeId) -> Vec<AllocId> {
         self.all().filter(|(host, _)| *host == node).map(|(_, alloc)| alloc).collect()
     }

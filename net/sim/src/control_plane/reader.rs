@@ -16,11 +16,11 @@ use super::job;
 use super::machine::ControlPlane;
 use crate::subject::Site;
 
-/// How often it looks whether its server is still on.
+/// The interval at which it checks whether its server is still up.
 const PERIOD: Duration = Duration::from_secs(1);
-/// How long an answer and the next question take, in microseconds.
+/// The delay between an answer and the next query, in microseconds.
 const PAUSE: std::ops::Range<u64> = 0..3_000;
-/// How long it waits for a server that is behind the one before.
+/// The time it waits for a server that lags behind the previous one.
 const BEHIND: Duration = Duration::from_millis(100);
 
 /// A part of the state that can be followed.
@@ -32,7 +32,7 @@ pub(crate) struct Part {
     pub(crate) newest: fn(&State) -> u64,
 }
 
-/// What is followed, each by one reader.
+/// The parts of the state that are followed, each by one reader.
 pub(crate) const PARTS: [Part; 5] = [
     Part {
         name: "the jobs",

@@ -34,7 +34,7 @@ impl Record {
         }
     }
 
-    /// What the next agent begins with; `runs` says whether the process, or what is left of it, is there.
+    /// Returns the state that the next agent starts with; `runs` says whether the process, or its remains, still exists.
     pub(super) fn recorded(&self, runs: bool, rebooted: bool) -> (Recorded, BTreeMap<Name, TaskRecovery>) {
         let (tasks, restarts) = (self.tasks.clone(), self.restarts.clone());
         let found = match (runs, self.started) {
@@ -54,7 +54,7 @@ impl Record {
 #[derive(Debug, Default)]
 pub(super) struct Records {
     records: BTreeMap<AllocId, Record>,
-    /// What the disk still has of those that changed since the last write.
+    /// The on-disk versions of the records that changed since the last write.
     written: BTreeMap<AllocId, Option<Record>>,
 }
 

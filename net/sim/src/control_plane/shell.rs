@@ -24,12 +24,12 @@ use crate::Plant;
 use crate::observed::command_hash;
 use crate::subject::Boot;
 
-/// How long news may be held back, in microseconds.
+/// The time for which news may be held back, in microseconds.
 const LATE: std::ops::Range<u64> = 10..5_000;
 /// One of so many news is missed where that is planted.
 const MISSED: u64 = 30;
 
-/// What reaches the loop.
+/// An input to the loop.
 #[derive(Debug)]
 pub(crate) enum Input {
     /// Somebody asks the leader.
@@ -45,7 +45,7 @@ pub(crate) enum Input {
     Led(Leadership),
     /// Everything that was committed before a term is applied here; none when that could not be found out.
     CaughtUp(Option<u64>),
-    /// What became of a proposal.
+    /// The outcome of a proposal.
     Proposed {
         id: u64,
         fate: Fate,
@@ -251,7 +251,7 @@ impl Shell {
         }));
     }
 
-    /// What the leader's machines begin with.
+    /// Builds the initial state of the leader's machines.
     fn start(&self) -> Start {
         let seed = if self.planted(Plant::RepeatedIds) { 7 } else { seed(&self.boot.site.stage) };
         Start { snapshot: self.boot.machine.subject().snapshot(), seed }

@@ -32,11 +32,11 @@ const WORKERS: u64 = 2;
 pub(super) const NODES: u64 = 6;
 /// People who register jobs.
 const PEOPLE: u64 = 3;
-/// How long the last fault may go on after the end of all others: healing begins only then.
+/// The time the last fault may continue after all others have ended; healing begins only then.
 const LAST_FAULT: Duration = Duration::from_secs(60);
-/// Where the virtual calendar begins.
+/// The start of the virtual calendar.
 const EPOCH: Timestamp = Timestamp(1_000_000_000_000_000_000);
-/// How far the clock of each server is before that of the one numbered before it.
+/// The lead of each server's clock over that of the previous server.
 const SKEW: Nanos = Nanos::from_millis(250);
 /// Namespaces that plain writes change.
 const NAMESPACES: u64 = 20;

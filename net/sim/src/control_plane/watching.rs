@@ -12,7 +12,7 @@ use state::{News, State};
 
 const MAX_WATCHERS: usize = 1_000;
 
-/// Who waits for which change.
+/// The waiters, by the change that they wait for.
 #[derive(Debug)]
 pub(super) struct Watching(Mutex<(Watches, BTreeMap<Ticket, oneshot::Sender<()>>)>);
 

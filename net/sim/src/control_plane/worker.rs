@@ -20,7 +20,7 @@ use crate::subject::Boot;
 
 const DEQUEUE_WAIT: Nanos = Nanos::from_millis(2_000);
 const LOOK: Duration = Duration::from_millis(2);
-/// How long the scheduler takes, in microseconds.
+/// The scheduler's run time, in microseconds.
 const THINKING: std::ops::Range<u64> = 200..20_000;
 
 /// Works until the server is switched off.

@@ -4,7 +4,7 @@ use state::State;
 
 use crate::control_plane::{Ledger, PARTS, STREAMS};
 
-/// Who reads an event stream may be so many entries behind: there is always something new.
+/// The number of entries by which a reader of an event stream may lag, since new ones keep arriving.
 const BEHIND: u64 = 100;
 
 /// Returns what somebody was not told; the newest event that this server knows of is that of `event`.

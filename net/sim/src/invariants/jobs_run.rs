@@ -44,7 +44,7 @@ fn described(allocs: &[&Arc<Alloc>]) -> String {
     allocs.iter().map(one).collect::<Vec<_>>().join(", ")
 }
 
-/// What is to happen with a job next: its evaluations that are not over, and its deployments that go on.
+/// Describes a job's pending work: its unfinished evaluations and its active deployments.
 fn pending(state: &State, job: &Job) -> String {
     let key = job.key();
     let evals = state.evals_of_job(&key).filter(|eval| !eval.status.is_terminal());

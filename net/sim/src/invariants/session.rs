@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-/// What one reader saw on each boot of each server.
+/// The index that one reader saw on each boot of each server.
 #[derive(Debug, Default)]
 pub(crate) struct Session {
     seen: BTreeMap<(usize, u64), u64>,
