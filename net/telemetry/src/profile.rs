@@ -11,10 +11,10 @@ const MAX_SAMPLES: usize = 4_096;
 /// Nanoseconds of a tick of the clock that the kernel counts CPU time with.
 const TICK_NS: u64 = 10_000_000;
 
-/// What a profile shows: pairs of a name and an amount.
+/// The data of a profile: pairs of a name and an amount.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Profile {
-    /// What is measured, and in what.
+    /// The measured quantity and its unit.
     pub kind: (&'static str, &'static str),
     /// Amounts by the name of a thread or a mapping.
     pub samples: BTreeMap<String, u64>,
@@ -32,7 +32,7 @@ pub fn cpu() -> Profile {
     Profile { kind: ("cpu", "nanoseconds"), samples: of_threads("stat", stat) }
 }
 
-/// What was used between two readings.
+/// Returns the usage between two readings.
 #[must_use]
 pub fn used(before: &Profile, mut now: Profile) -> Profile {
     for (name, amount) in &mut now.samples {
@@ -42,7 +42,7 @@ pub fn used(before: &Profile, mut now: Profile) -> Profile {
     now
 }
 
-/// How many threads there are of each name.
+/// Counts the threads of each name.
 #[must_use]
 pub fn threads() -> Profile {
     Profile { kind: ("threads", "count"), samples: of_threads("comm", |_| Some(1)) }

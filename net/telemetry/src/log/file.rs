@@ -11,7 +11,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 /// Name of the file where only a folder is given.
 const NAME: &str = "nomad.log";
 
-/// Where a log is written, and when a new file begins.
+/// The path and rotation settings of a log file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FileSettings {
     /// A file, or a folder when it ends with a slash or is one.
@@ -22,7 +22,7 @@ pub struct FileSettings {
     pub max_age: Duration,
     /// Older files that are kept; 0 for all.
     pub max_files: usize,
-    /// Who may read and write them.
+    /// The permission bits of the files.
     pub mode: u32,
 }
 

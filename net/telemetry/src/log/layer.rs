@@ -16,7 +16,7 @@ use super::line::Line;
 use super::repeats::{Repeats, Verdict};
 use super::syslog::Syslog;
 
-/// What the agent itself wants to be written.
+/// The agent's own log level.
 pub(super) static OWN: SharedLevel = SharedLevel::new(Level::Off);
 
 /// Writes events everywhere they should go.

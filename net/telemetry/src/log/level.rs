@@ -24,18 +24,18 @@ const LIBRARIES: [&str; 16] = [
     "ureq",
 ];
 
-/// How much is said; each level has those before it.
+/// The verbosity of the log; each level includes those before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
     /// Nothing.
     Off,
-    /// What went wrong.
+    /// Failures.
     Error,
-    /// What may go wrong.
+    /// Possible problems.
     Warn,
-    /// What happens.
+    /// Normal events.
     Info,
-    /// Why it happens.
+    /// The details behind events.
     Debug,
     /// Everything.
     Trace,

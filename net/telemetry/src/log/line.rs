@@ -12,11 +12,11 @@ use super::Level;
 /// One event.
 #[derive(Clone, Debug)]
 pub struct Line {
-    /// When it happened.
+    /// The time of the event.
     pub time: Timestamp,
-    /// How much it matters.
+    /// The severity.
     pub level: Level,
-    /// Who says it, such as `client::engine`.
+    /// The source module, such as `client::engine`.
     pub target: &'static str,
     /// File and line of the code that says it.
     pub place: Option<(&'static str, u32)>,

@@ -15,7 +15,7 @@ const MOST: u32 = 100;
 /// Texts that are remembered.
 const MAX_KNOWN: usize = 4_096;
 
-/// What to do with a line.
+/// The decision whether to write a line.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
     /// It is written; so many like it were left out before.

@@ -2,10 +2,10 @@
 
 use super::{Facility, FileSettings, Level};
 
-/// Where the log goes, and how much of it.
+/// The destinations and verbosity of the log.
 #[derive(Clone, Debug)]
 pub struct Settings {
-    /// How much is said.
+    /// The verbosity.
     pub level: Level,
     /// Lines are JSON.
     pub json: bool,

@@ -11,7 +11,7 @@ use super::layer::{OWN, Sinks};
 use super::syslog::Syslog;
 use super::{Level, Settings};
 
-/// Why there is no log.
+/// An error from starting the log.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// Its file cannot be written.
@@ -19,7 +19,7 @@ pub enum StartError {
     File {
         /// The file or folder.
         path: PathBuf,
-        /// Why.
+        /// The underlying I/O error.
         source: std::io::Error,
     },
     /// The system's log does not listen.

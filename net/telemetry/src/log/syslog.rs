@@ -6,10 +6,10 @@ use std::str::FromStr;
 
 use super::{Level, Line};
 
-/// Where the system listens.
+/// The socket of the system's syslog daemon.
 const SOCKET: &str = "/dev/log";
 
-/// What kind of program speaks, by its number.
+/// A syslog facility: the number for the kind of program that logs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Facility(u8);
 

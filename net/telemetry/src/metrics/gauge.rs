@@ -5,7 +5,7 @@ use super::Series;
 /// A figure of this moment.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Gauge {
-    /// What it is about.
+    /// The series that it belongs to.
     pub series: Series,
     /// The figure.
     pub value: f64,

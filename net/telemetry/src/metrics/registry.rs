@@ -6,13 +6,13 @@ use std::time::{Duration, Instant};
 
 use super::{Gauge, Measured, Report, Series};
 
-/// How long figures are gathered before they are shown together.
+/// The interval over which figures are aggregated before they are shown.
 pub const INTERVAL: Duration = Duration::from_secs(10);
 
 /// Most series of counters and times.
 pub const MAX_SERIES: usize = 10_000;
 
-/// How long a time counts for the quantiles of its series.
+/// The window over which the quantiles of a series are computed.
 const RECENT: Duration = Duration::from_secs(60);
 /// Times of a series that count for them.
 const MAX_RECENT: usize = 256;
@@ -22,7 +22,7 @@ const QUANTILES: [(&str, f64); 3] = [("0.5", 0.5), ("0.9", 0.9), ("0.99", 0.99)]
 /// The latest times of a series, in milliseconds.
 type Recent = VecDeque<(Instant, f64)>;
 
-/// What this process counts and measures.
+/// The counters and timings of this process.
 static OF_PROCESS: LazyLock<Registry> = LazyLock::new(Registry::default);
 
 /// Counts something that this process did.
@@ -54,7 +54,7 @@ pub fn took(name: &'static str, time: Duration) {
     OF_PROCESS.time(Series::new(name), time);
 }
 
-/// What this process counted and measured, beside `gauges`. Agents of one process have these figures in common.
+/// Returns this process's counters and timings, together with `gauges`. Agents in one process share these figures.
 #[must_use]
 pub fn report(gauges: Vec<Gauge>) -> Report {
     OF_PROCESS.report(gauges)
@@ -89,7 +89,7 @@ struct Figures {
     recent: Recent,
 }
 
-/// What happened in a stretch of time.
+/// The counters and timings of one interval.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Interval {
     pub(super) counters: BTreeMap<Series, Measured>,
@@ -116,8 +116,7 @@ impl Registry {
         self.turned(now).time(series, now, took);
     }
 
-    /// What is known now: `gauges`, and what was gathered in the last whole interval, or since the start while there is
-    /// none.
+    /// Returns `gauges` and the figures of the last complete interval, or those since the start if none is complete yet.
     #[must_use]
     pub fn report(&self, gauges: Vec<Gauge>) -> Report {
         let now = Instant::now();

@@ -8,10 +8,10 @@ use serde_json::{Map, Value, json};
 use super::registry::{INTERVAL, Interval};
 use super::{Gauge, Series, prometheus};
 
-/// What was measured of one series.
+/// The aggregated samples of one series.
 #[derive(Clone, Copy, Debug, PartialEq, Default)]
 pub struct Measured {
-    /// How often.
+    /// The number of samples.
     pub count: u64,
     /// All values together.
     pub sum: f64,
