@@ -12,7 +12,7 @@ use state::tables::JobWork;
 use crate::look::Mark;
 use crate::why;
 
-/// How long a restart counts as trouble.
+/// The time for which a restart counts as trouble.
 const RECENT: Nanos = Nanos::from_mins(10);
 
 /// Numbers of a job's allocations.

@@ -14,7 +14,7 @@ const NAMESPACES: usize = 200;
 /// A finished page.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Page {
-    /// What stands in the title of the window.
+    /// The window title.
     pub title: String,
     /// The HTML of all that is to be seen.
     pub html: String,

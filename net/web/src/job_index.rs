@@ -21,11 +21,11 @@ pub(crate) struct Row<'a> {
     pub(crate) job: &'a Job,
     pub(crate) mark: Mark,
     pub(crate) word: &'static str,
-    /// How many jobs it counts for: itself, and those of its class that were not picked.
+    /// The number of jobs that it represents: itself, and those of its class that were not picked.
     pub(crate) weight: usize,
 }
 
-/// Which jobs of each class are wanted.
+/// The jobs to pick from each class.
 #[derive(Clone, Copy)]
 pub(crate) enum Pick {
     All,
@@ -65,7 +65,7 @@ pub struct JobIndex {
     places: HashMap<JobKey, (Arc<Class>, i64)>,
     /// Jobs that may stop failing with no change of the state.
     restarted: BTreeSet<JobKey>,
-    /// When those were last looked at.
+    /// The time of their last review.
     reviewed: Timestamp,
 }
 

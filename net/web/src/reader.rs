@@ -37,7 +37,7 @@ pub enum Right<'a> {
     WriteNodes,
 }
 
-/// How the reader signed in.
+/// The reader's sign-in state.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Account {
     /// Everybody may do everything: there are no tokens.
@@ -62,12 +62,12 @@ pub enum Record<'a> {
 /// A filter expression of the API: tells whether a record matches, or why it cannot be evaluated.
 pub type Expression<'a> = &'a dyn Fn(Record<'_>) -> Result<bool, String>;
 
-/// Who reads a page, and where.
+/// The viewer of a page, with their region and namespace.
 #[derive(Clone, Copy)]
 pub struct Reader<'a> {
     /// Tells what they may do.
     pub may: &'a dyn Fn(Right<'_>) -> bool,
-    /// How they signed in.
+    /// Their sign-in state.
     pub account: &'a Account,
     /// The region that answers.
     pub region: &'a str,
@@ -77,7 +77,7 @@ pub struct Reader<'a> {
     pub settings: &'a Value,
     /// The namespace that lists are about; `*` for all.
     pub namespace: &'a str,
-    /// What they typed into the filter of a list, if it is an expression.
+    /// The text that they typed into a list's filter, if it is an expression.
     pub expression: Option<Expression<'a>>,
     /// The index of the snapshot's jobs, if one is kept.
     pub jobs: Option<&'a JobIndex>,

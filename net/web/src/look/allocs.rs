@@ -11,7 +11,7 @@ use super::{Action, List, Mark, alloc_link, job_link, node_link, of_alloc, task_
 use crate::condition::{crashed_task, holdup, trouble};
 use crate::{Question, Reader, Record, Right};
 
-/// What the list is about, and need not be said in every row.
+/// The subject of the list, which need not be repeated in every row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Of {
     /// A job.
@@ -29,7 +29,7 @@ pub(crate) fn newest_first<'a>(allocs: impl Iterator<Item = &'a Arc<Alloc>>) -> 
     allocs
 }
 
-/// What is wrong with an allocation that fails, was restarted or cannot start; nothing for those that ended as they should.
+/// Describes the problem of an allocation that fails, was restarted or cannot start; none for one that ended normally.
 fn why(alloc: &Alloc, mark: Mark) -> Option<String> {
     let restarted = || alloc.tasks.values().any(|task| task.restarts > 0);
     let concerns = mark == Mark::Bad || (matches!(mark, Mark::Ok | Mark::Busy) && restarted());

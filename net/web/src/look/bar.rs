@@ -37,7 +37,7 @@ pub(crate) fn percent(used: u64, has: u64) -> u64 {
     if has == 0 { 0 } else { (used as f64 / has as f64 * 100.0).round_ties_even() as u64 }
 }
 
-/// How full something is, with the figure.
+/// Renders a utilization bar with its figure.
 pub(crate) fn fill(used: u64, has: u64) -> Markup {
     let full = percent(used, has);
     html! {

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use model::{Alloc, ClientStatus, Deployment, DeploymentStatus, Node, NodeStatus};
 
-/// How something is.
+/// The status category of an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Mark {
     /// It fails, or is down.
@@ -58,7 +58,7 @@ pub(crate) fn status(mark: Mark, word: &str) -> Markup {
     html! { span .status { (shape(mark)) (word) } }
 }
 
-/// How an allocation is.
+/// Returns the mark and status word of an allocation.
 pub(crate) fn of_alloc(alloc: &Alloc) -> (Mark, &'static str) {
     let ends = alloc.desired.is_terminal();
     match alloc.client {
@@ -80,7 +80,7 @@ pub(crate) fn of_alloc(alloc: &Alloc) -> (Mark, &'static str) {
     }
 }
 
-/// How a node is.
+/// Returns the mark and status word of a node.
 pub(crate) fn of_node(node: &Node) -> (Mark, &'static str) {
     match node.status {
         NodeStatus::Down => (Mark::Bad, "down"),
@@ -92,7 +92,7 @@ pub(crate) fn of_node(node: &Node) -> (Mark, &'static str) {
     }
 }
 
-/// How a deployment is.
+/// Returns the mark and status word of a deployment.
 pub(crate) fn of_deployment(deployment: &Deployment) -> (Mark, &'static str) {
     let mark = match deployment.status {
         DeploymentStatus::Successful => Mark::Ok,

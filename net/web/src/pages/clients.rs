@@ -14,7 +14,7 @@ use crate::frame::{Section, page};
 use crate::look::{List, Mark, bar, figure, fill, heading, natural, node_link, of_node, percent};
 use crate::{Page, Question, Reader, Record, Right};
 
-/// How much of a resource is reserved.
+/// The reserved share of a resource.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Share {
     used: u64,

@@ -87,7 +87,7 @@ pub(super) fn card(state: &State, reader: &Reader<'_>, one: &Deployment, is_curr
     }
 }
 
-/// How an allocation counts for its deployment.
+/// Returns the mark and word for an allocation's health in its deployment.
 fn health(alloc: &Alloc) -> (Mark, &'static str) {
     match alloc.health.and_then(|health| health.healthy) {
         Some(true) => (Mark::Ok, "healthy"),

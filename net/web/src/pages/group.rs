@@ -53,7 +53,7 @@ pub(super) fn group(
     }
 }
 
-/// When a task runs, relative to the others of its group.
+/// Describes when a task runs relative to the others of its group.
 pub(super) fn lifecycle(task: &Task) -> String {
     match &task.lifecycle {
         Some(cycle) if cycle.sidecar => format!("{} sidecar", cycle.hook),

@@ -104,7 +104,7 @@ fn has_tab(reader: &Reader<'_>, job: &Job, tab: &str) -> bool {
     }
 }
 
-/// How the job is, what it is, and what can be done with it. What the page below says is not said twice.
+/// Renders a job's status, description and actions, without repeating what the page below says.
 fn head(state: &State, reader: &Reader<'_>, job: &Job, said: bool) -> Markup {
     let (mark, word) = condition(state, job, reader.now);
     let parent = JobKey::new(job.namespace.as_str(), job.parent_id.as_str());

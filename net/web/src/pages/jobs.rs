@@ -150,7 +150,7 @@ fn list(state: &State, reader: &Reader<'_>, question: &Question, rows: &[Row<'_>
         .render()
 }
 
-/// How many allocations run of those that are wanted.
+/// Renders the number of running allocations out of the desired number.
 pub(super) fn running(state: &State, job: &Job) -> Markup {
     let counts = counts(state, job);
     if job.is_periodic() || job.is_parameterized() {

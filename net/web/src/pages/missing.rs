@@ -6,7 +6,7 @@ use state::State;
 use crate::frame::{Section, page};
 use crate::{Page, Reader};
 
-/// What a page is about is not there.
+/// An error for a page whose subject does not exist.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0} not found")]
 pub struct Missing(pub &'static str);

@@ -15,7 +15,7 @@ use crate::{Question, ROWS, Reader};
 /// Cells in the grids of all groups together.
 const CELLS: usize = 1_000;
 
-/// How many nodes of each group the page of a job shows with their reasons.
+/// Returns the number of nodes per group that a job's page shows with their reasons.
 #[must_use]
 pub fn explained_nodes(state: &State, question: &Question, key: &JobKey) -> usize {
     if question.view() != "placement" {
@@ -30,7 +30,7 @@ pub(super) fn says_why(explained: &ExplainView) -> bool {
     explained.groups.iter().any(|group| group.queued > 0 && group.node_id.is_empty())
 }
 
-/// What the summary says of groups that wait: the reason and the smallest changes.
+/// Renders the summary of waiting groups: the reason and the smallest changes.
 pub(super) fn waiting(reader: &Reader<'_>, explained: &ExplainView) -> Markup {
     let key = &job_key(explained);
     let waiting = explained.groups.iter().filter(|group| group.queued > 0 && group.node_id.is_empty());
@@ -119,7 +119,7 @@ fn rules(filtered: &BTreeMap<String, u64>) -> Vec<(String, u64)> {
     vec![(named.join(" and "), filtered.values().sum())]
 }
 
-/// How many nodes are left after each kind of rule.
+/// Renders the number of nodes left after each kind of rule.
 fn sieve(group: &GroupExplainedView) -> Markup {
     let metric = &group.metric;
     let rules = rules(&metric.constraint_filtered)
@@ -144,7 +144,7 @@ fn sieve(group: &GroupExplainedView) -> Markup {
     }
 }
 
-/// What would let the group be placed, the smallest change first.
+/// Renders the changes that would let the group be placed, smallest first.
 fn changes(reader: &Reader<'_>, key: &JobKey, group: &GroupExplainedView) -> Markup {
     html! {
         @if group.node_id.is_empty() && !group.changes.is_empty() {

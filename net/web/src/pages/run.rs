@@ -13,7 +13,7 @@ use crate::look::{
 };
 use crate::{Page, Question, Reader, Right};
 
-/// What a new job may begin with.
+/// The example that a new job can start from.
 const EXAMPLE: &str = r#"job "example" {
   group "web" {
     count = 1
@@ -118,7 +118,7 @@ fn templates(state: &State, reader: &Reader<'_>, question: &Question) -> Markup 
     }
 }
 
-/// What a plan says: what would not be placed and why, and every difference.
+/// Renders a plan: the failed placements with their reasons, and every difference.
 #[must_use]
 pub fn plan(plan: &PlanResponse) -> String {
     let html = html! {

@@ -24,7 +24,7 @@ struct Result {
     how: Markup,
 }
 
-/// What was found for the text that was typed.
+/// Renders the results for the search text.
 #[must_use]
 pub fn search(state: &State, reader: &Reader<'_>, question: &Question) -> Page {
     let text = question.text("q").trim().to_lowercase();

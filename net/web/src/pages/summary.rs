@@ -66,7 +66,7 @@ fn taken_back(state: &State, job: &Job) -> Markup {
     }
 }
 
-/// How an allocation failed, with the last lines of its log.
+/// Renders an allocation's failure, with the last lines of its log.
 pub(super) fn failure(state: &State, reader: &Reader<'_>, alloc: &Alloc) -> Markup {
     let retry = state.eval(alloc.followup_eval).filter(|eval| {
         alloc.next.is_none() && eval.status == EvalStatus::Pending && !eval.wait_until.is_never()

@@ -20,11 +20,11 @@ const CELLS: usize = 1_000;
 const GROUPS: usize = 100;
 /// Up to this many clients are drawn as tiles with their names.
 const NAMED: usize = 48;
-/// What tells reasons apart besides their colour.
+/// The letters that distinguish reasons in addition to their colour.
 const LETTERS: [&str; 8] = ["A", "B", "C", "D", "E", "F", "G", "H"];
 const LEVELS: [&str; 6] = ["empty", "up to 25 %", "up to 50 %", "up to 75 %", "up to 90 %", "full"];
 
-/// Why clients would not take one more allocation of a group.
+/// The reasons why clients would not take one more allocation of a group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reasons {
     /// The name of the group.

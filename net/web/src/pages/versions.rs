@@ -92,7 +92,7 @@ fn actions(reader: &Reader<'_>, job: &Job, newest: u64) -> Markup {
     }
 }
 
-/// What changed between two versions, as `job history -p` prints it.
+/// Renders the changes between two versions, as `job history -p` prints them.
 pub(super) fn difference(old: &Job, new: &Job) -> Markup {
     let json = serde_json::to_vec(&model::diff::job_diff(Some(old), Some(new), None));
     match json.and_then(|json| serde_json::from_slice(&json)) {

@@ -42,7 +42,7 @@ fn editor(state: &State, name: Option<&str>) -> Option<Editor> {
     })
 }
 
-/// What each of several policies allows.
+/// Renders the permissions of each of several policies.
 pub(super) fn all_in_words<'a>(state: &State, names: impl IntoIterator<Item = &'a String>) -> Markup {
     html! {
         h2 { "What it allows" }

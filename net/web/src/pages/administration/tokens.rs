@@ -77,7 +77,7 @@ fn editor(state: &State, accessor: Option<&str>) -> Option<Editor> {
     })
 }
 
-/// What a token is and what it allows.
+/// Renders a token's details and permissions.
 pub(in crate::pages) fn rights(state: &State, token: &AclToken) -> Markup {
     let roles = token.roles.iter().filter_map(|role| state.acl_role(&role.id));
     let of_roles = roles.flat_map(|role| &role.policies).map(|policy| &policy.name);
