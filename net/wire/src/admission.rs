@@ -5,7 +5,7 @@
 
 use crate::{Alpn, PeerIdentity, Region, Role};
 
-/// Why a peer may not speak a protocol here.
+/// The reason why a peer may not use a protocol here.
 #[derive(Clone, Debug, thiserror::Error, PartialEq, Eq)]
 pub enum AdmissionError {
     /// The protocol is not for this role.
@@ -31,7 +31,7 @@ pub enum AdmissionError {
     /// It is trusted for another region only.
     #[error("the authority that signed the certificate of {name} may not vouch for that region")]
     Authority {
-        /// Whom the certificate names.
+        /// The name in the certificate.
         name: String,
     },
 }

@@ -19,7 +19,7 @@ use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 pub struct ChainOnly {
     /// Authorities one of which must have signed; none accepts any certificate.
     pub roots: Option<Arc<RootCertStore>>,
-    /// What signatures are checked with.
+    /// The provider that verifies signatures.
     pub provider: Arc<CryptoProvider>,
 }
 

@@ -12,7 +12,7 @@ use crate::{Region, Role};
 /// A peer as its certificate proves it.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct PeerIdentity {
-    /// What kind of process it is.
+    /// The kind of process.
     pub role: Role,
     /// The region whose name its certificate carries.
     pub region: Region,
@@ -20,7 +20,7 @@ pub struct PeerIdentity {
     pub key_fingerprint: [u8; 32],
 }
 
-/// Why a certificate names no peer.
+/// An error from reading a peer's identity from its certificate.
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
     /// The peer sent no certificate at all.

@@ -22,11 +22,11 @@ pub struct Limits {
     pub per_second: usize,
     /// Connections of all addresses.
     pub total: usize,
-    /// How long the TLS handshake of one may take (`https_handshake_timeout`, `rpc_handshake_timeout`).
+    /// The timeout for a connection's TLS handshake (`https_handshake_timeout`, `rpc_handshake_timeout`).
     pub handshake: Duration,
 }
 
-/// How long a handshake may take unless told otherwise.
+/// The default handshake timeout.
 const HANDSHAKE: Duration = Duration::from_secs(5);
 
 impl Default for Limits {
@@ -43,7 +43,7 @@ pub struct Counter(Arc<Mutex<Counts>>);
 struct Counts {
     total: usize,
     by_address: BTreeMap<IpAddr, Count>,
-    /// When addresses without connections were last forgotten.
+    /// The last time that addresses without connections were removed.
     tidied: Option<Instant>,
 }
 

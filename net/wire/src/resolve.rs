@@ -7,13 +7,13 @@ use std::time::Duration;
 
 /// The port that servers listen on (UDP) unless told otherwise.
 const DEFAULT_PORT: u16 = 4647;
-/// How long a lookup may take.
+/// The timeout for a lookup.
 const LIMIT: Duration = Duration::from_secs(5);
 
 /// Addresses of one name that are looked at.
 const MAX_ADDRESSES: usize = 16;
 
-/// Why a name stands for no address.
+/// An error from resolving a name.
 #[derive(Debug, thiserror::Error)]
 pub enum ResolveError {
     /// The system does not know it.

@@ -8,7 +8,7 @@ use std::fmt;
 /// The domain that ends every role name.
 pub(crate) const DOMAIN: &str = "nomad";
 
-/// What kind of process holds a certificate.
+/// The kind of process that holds a certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
@@ -62,7 +62,7 @@ impl fmt::Display for Role {
 #[serde(try_from = "String", into = "String")]
 pub struct Region(String);
 
-/// Why a text is no region name.
+/// An error from parsing a region name.
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
 pub enum RegionError {
     /// The name is empty or longer than [`Region::MAX_LEN`] bytes.

@@ -24,7 +24,7 @@ use crate::endpoint::ADMISSION;
 use crate::regions::Regions;
 use crate::{Alpn, IdentityError, PeerIdentity, Region};
 
-/// Who this agent is, how it proves it and whom it trusts.
+/// This agent's identity, the certificate and key that prove it, and the authorities that it trusts.
 pub struct Credentials {
     chain: Vec<CertificateDer<'static>>,
     key: PrivateKeyDer<'static>,
@@ -36,13 +36,13 @@ pub struct Credentials {
     pub(crate) is_provisional: bool,
 }
 
-/// Why credentials cannot be used.
+/// An error that makes credentials unusable.
 #[derive(Debug, thiserror::Error)]
 pub enum CredentialsError {
     /// A PEM text holds nothing usable.
     #[error("cannot read {what}: {reason}")]
     Pem {
-        /// Which of the three texts.
+        /// The name of the faulty one of the three texts.
         what: &'static str,
         /// The parser's complaint.
         reason: String,
@@ -59,10 +59,10 @@ pub enum CredentialsError {
         /// The library's complaint.
         reason: String,
     },
-    /// Who should be a server has another certificate.
+    /// The certificate is not that of a server of the expected region.
     #[error("the certificate belongs to {name}, which is no server of region {region}")]
     NoServer {
-        /// Whose certificate it is.
+        /// The certificate's holder.
         name: String,
         /// The region of the server that was expected.
         region: Region,

@@ -13,7 +13,7 @@ use time::{Duration, OffsetDateTime};
 
 use super::{CaError, PemPair};
 
-/// How long before its making a certificate is already valid, for clocks that disagree.
+/// The time by which a certificate's validity is backdated, to allow for clock skew.
 const CLOCK_SKEW: Duration = Duration::hours(1);
 /// Longest validity in days (about 273 years): keeps the end inside what X.509 can express.
 const MAX_DAYS: u32 = 100_000;
@@ -37,7 +37,7 @@ pub struct Subject {
     pub postal_code: String,
 }
 
-/// What a new CA shall look like.
+/// The parameters of a new CA.
 #[derive(Clone, Debug)]
 pub struct CaRequest {
     /// Common name; `None` makes one from the serial number.

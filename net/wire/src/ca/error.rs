@@ -2,7 +2,7 @@
 //!
 //! Purpose: one error for making and reading them. Limits: never carries key material.
 
-/// Why a certificate could not be made or read.
+/// An error from creating or reading a certificate.
 #[derive(Debug, thiserror::Error)]
 pub enum CaError {
     /// A certificate or key could not be made.
@@ -22,7 +22,7 @@ pub enum CaError {
     /// A PEM text could not be parsed as a certificate.
     #[error("cannot read the certificate: {reason}")]
     Read {
-        /// What is wrong with it.
+        /// A description of the problem.
         reason: String,
     },
     /// A validity that no certificate can express.

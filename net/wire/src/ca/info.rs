@@ -13,7 +13,7 @@ use x509_parser::x509::X509Name;
 use super::CaError;
 use super::leaf::UNPROVEN;
 
-/// What a certificate says about itself.
+/// The descriptive fields of a certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CertInfo {
     /// Serial number in decimal, as other tools print it.

@@ -18,12 +18,12 @@ const SECRET: usize = 24;
 pub struct JoinToken {
     /// Tells the server which token is meant.
     pub id: String,
-    /// Where the server that made it redeems it, with the scheme.
+    /// The address, with the scheme, at which the issuing server redeems it.
     pub address: String,
     secret: [u8; SECRET],
 }
 
-/// Why a text is no token.
+/// An error from parsing a join token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("a join token looks like ID.SECRET@http://HOST:PORT")]
 pub struct JoinTokenError;

@@ -31,7 +31,7 @@ impl std::fmt::Debug for PemPair {
     }
 }
 
-/// What a new role certificate shall look like.
+/// The parameters of a new role certificate.
 #[derive(Clone, Debug)]
 pub struct LeafRequest {
     /// The holder's role.
@@ -50,7 +50,7 @@ pub struct LeafRequest {
     pub unproven: bool,
 }
 
-/// What such a certificate says, as the organizational unit of its holder.
+/// The organizational unit that marks a certificate as unproven.
 pub(super) const UNPROVEN: &str = "joined without a proof";
 
 impl LeafRequest {

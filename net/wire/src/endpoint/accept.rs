@@ -31,7 +31,7 @@ pub struct Listener {
     counter: Counter,
 }
 
-/// Why a peer that reached the port was turned away.
+/// The reason for rejecting a peer that reached the port.
 #[derive(Debug, thiserror::Error)]
 enum RejectError {
     #[error("the handshake failed: {0}")]

@@ -61,7 +61,7 @@ impl EndpointConfig {
     }
 }
 
-/// Why an endpoint could not be opened.
+/// An error from opening an endpoint.
 #[derive(Debug, thiserror::Error)]
 pub enum BindError {
     /// The UDP port cannot be bound.
@@ -77,7 +77,7 @@ pub enum BindError {
     Credentials(#[from] CredentialsError),
 }
 
-/// What changes when credentials are replaced.
+/// The state that changes when credentials are replaced.
 pub(super) struct Secrets {
     pub(super) identity: PeerIdentity,
     pub(super) regions: Regions,

@@ -15,19 +15,19 @@ use crate::{AdmissionError, Connection, Gossip, IdentityError, PeerIdentity, Pro
 /// TLS alert codes (RFC 8446, section 6), as QUIC carries them: 0x100 + alert.
 const NO_PROTOCOL: u64 = 0x178;
 const CERTIFICATE_REQUIRED: u64 = 0x174;
-/// What QUIC says of a connection that was refused before its handshake (RFC 9000, section 20.1).
+/// The QUIC error code for a connection refused before its handshake (RFC 9000, section 20.1).
 const CONNECTION_REFUSED: u64 = 0x2;
 const CERTIFICATE_ALERTS: std::ops::RangeInclusive<u64> = 0x12a..=0x130;
 const UNKNOWN_AUTHORITY: u64 = 0x130;
 
-/// What is said of an authority that one of the two does not know.
+/// The message for the case that one side does not know the other's authority.
 const TWO_AUTHORITIES: &str = "the two have certificates of different authorities; agents join with those of one, \
                                made by `nomadctl tls init` on the first host and `nomadctl tls token` for others";
 
-/// What stands for the name of a server whose region is not known; no certificate is compared with it.
+/// The placeholder name for a server of unknown region; no certificate is compared with it.
 const ANY_SERVER: &str = "server.nomad";
 
-/// Whom a dialler expects to meet.
+/// The peer that a dialler expects.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Expect {
     /// The peer's role.
@@ -50,13 +50,13 @@ impl Expect {
     }
 }
 
-/// Why a connection could not be made.
+/// An error from making a connection.
 #[derive(Debug, thiserror::Error)]
 pub enum DialError {
     /// The address cannot be dialled at all.
     #[error("cannot dial {addr}: {reason}")]
     Address {
-        /// Where to.
+        /// The peer's address.
         addr: SocketAddr,
         /// The endpoint's complaint.
         reason: String,
@@ -64,25 +64,25 @@ pub enum DialError {
     /// The peer has its hands full with others who want to connect.
     #[error("{addr} has too many new connections at the moment")]
     Busy {
-        /// Where to.
+        /// The peer's address.
         addr: SocketAddr,
     },
     /// Nobody answered in time.
     #[error("no answer from {addr} within 5 s")]
     NoAnswer {
-        /// Where to.
+        /// The peer's address.
         addr: SocketAddr,
     },
     /// The peer requires a certificate and got none.
     #[error("{addr} requires a client certificate, and none was presented")]
     CertificateRequired {
-        /// Where to.
+        /// The peer's address.
         addr: SocketAddr,
     },
     /// The peer does not trust our certificate.
     #[error("{addr} does not trust our certificate: {reason}")]
     NotTrusted {
-        /// Where to.
+        /// The peer's address.
         addr: SocketAddr,
         /// The alert it sent.
         reason: String,
@@ -90,17 +90,17 @@ pub enum DialError {
     /// The peer's certificate is not that of `expected`, or is not signed by a trusted CA.
     #[error("{addr} could not prove to be {expected}: {reason}")]
     WrongPeer {
-        /// Where to.
+        /// The peer's address.
         addr: SocketAddr,
         /// The certificate name that was expected.
         expected: String,
-        /// What is wrong with its certificate.
+        /// The problem with its certificate.
         reason: String,
     },
     /// The peer does not speak the protocol.
     #[error("{addr} does not speak {alpn}")]
     WrongProtocol {
-        /// Where to.
+        /// The peer's address.
         addr: SocketAddr,
         /// The protocol that was asked for.
         alpn: &'static str,
@@ -108,15 +108,15 @@ pub enum DialError {
     /// The peer knows who we are and refused us, in its own words.
     #[error("{addr} refused the connection: {reason}")]
     Refused {
-        /// Where to.
+        /// The peer's address.
         addr: SocketAddr,
-        /// What the peer said.
+        /// The reason that the peer gave.
         reason: String,
     },
     /// The peer speaks another version of the exchange.
     #[error("{addr} speaks version {theirs} of the connection, this program speaks {ours}", ours = hello::VERSION)]
     Version {
-        /// Where to.
+        /// The peer's address.
         addr: SocketAddr,
         /// The peer's version.
         theirs: u8,
@@ -127,9 +127,9 @@ pub enum DialError {
     /// The connection broke for another reason.
     #[error("the connection to {addr} failed")]
     Broken {
-        /// Where to.
+        /// The peer's address.
         addr: SocketAddr,
-        /// What happened.
+        /// The underlying connection error.
         source: ConnectionError,
     },
 }

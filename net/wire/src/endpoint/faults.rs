@@ -18,7 +18,7 @@ use quinn::udp::Transmit;
 /// Packets under way late.
 const LATE: usize = 16_384;
 
-/// What is wrong with the network of one endpoint; nothing at first. Clones share it.
+/// The network faults injected into one endpoint; none at first. Clones share them.
 #[derive(Clone, Debug, Default)]
 pub struct Faults(Arc<RwLock<Wrong>>);
 
@@ -54,7 +54,7 @@ impl Faults {
         self.change(|wrong| *wrong = Wrong::default());
     }
 
-    /// How late a packet to an address is to be sent; `None` when it is lost.
+    /// Returns the delay of a packet to an address; `None` if the packet is lost.
     fn fate(&self, to: &SocketAddr) -> Option<Duration> {
         let wrong = self.0.read().unwrap_or_else(PoisonError::into_inner);
         (!wrong.silent && !wrong.cut.contains(to)).then_some(wrong.delay)

@@ -61,7 +61,7 @@ impl Gate {
         self.state().servers.contains(&canonical(addr))
     }
 
-    /// How long the packet that is read next has waited, at the most.
+    /// Returns an upper bound on the time that the next packet to be read has waited.
     pub(super) fn behind(&self, now: Instant) -> Duration {
         self.state().behind(now)
     }

@@ -11,10 +11,10 @@ use quinn::{Connection, ConnectionError};
 
 /// Version of everything that this crate puts on a connection.
 pub(crate) const VERSION: u8 = 1;
-/// How long handshake and hello may take, each.
+/// The timeout for the handshake, and again for the hello.
 pub(super) const LIMIT: Duration = Duration::from_secs(5);
 
-/// What a hello can fail with.
+/// An error from a hello.
 pub(super) enum HelloError {
     /// The connection ended first.
     Closed(ConnectionError),

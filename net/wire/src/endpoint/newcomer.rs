@@ -27,9 +27,9 @@ use crate::{Alpn, Credentials, CredentialsError, Region, Role, tls};
 pub(crate) const ADMISSION: &str = "nomad/admission";
 /// Largest question or answer in bytes: a few certificates.
 const CAP: usize = 64 << 10;
-/// How long the exchange may take after the handshake.
+/// The timeout for the exchange after the handshake.
 const LIMIT: Duration = Duration::from_secs(10);
-/// What stands for the name of a server that is not known; no certificate is compared with it.
+/// The placeholder name for an unknown server; no certificate is compared with it.
 const ANY_SERVER: &str = "server.nomad";
 
 /// A caller that has no certificate, and may ask one question.
@@ -46,7 +46,7 @@ pub struct Stranger {
     chain: Vec<CertificateDer<'static>>,
 }
 
-/// Why a question has no answer.
+/// An error from a newcomer's request.
 #[derive(Debug, thiserror::Error)]
 pub enum AskError {
     /// There is no connection.
@@ -71,7 +71,7 @@ impl Newcomer {
         Newcomer { quic, _held: (permit, turn) }
     }
 
-    /// Where it calls from, as the socket says.
+    /// Returns its remote address, as the socket reports it.
     #[must_use]
     pub fn address(&self) -> SocketAddr {
         self.quic.remote_address()

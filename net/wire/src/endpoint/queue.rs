@@ -24,13 +24,13 @@ const MOST: usize = 256;
 const LEAST: usize = 16;
 /// The same at the start.
 const FIRST: usize = 64;
-/// How late a server may be. A handshake is a few pieces of work, each of which waits as long.
+/// The lag that a server may have. A handshake has several steps, each of which waits that long.
 pub(super) const LATE: Duration = Duration::from_millis(100);
-/// How long a newcomer waits for its turn. A dialler gives up 5 s after its first packet, and a handshake takes a while.
+/// The longest wait for a newcomer's turn. A dialler gives up 5 s after its first packet, and a handshake takes a while.
 const LONGEST_WAIT: Duration = Duration::from_secs(3);
 /// The wait from which on a queue needs no further newcomers.
 const LONG_WAIT: Duration = Duration::from_secs(1);
-/// How long a client agent may take from its first packet to its registration.
+/// The time a client agent has from its first packet to its registration.
 const LONGEST_TURN: Duration = Duration::from_secs(10);
 
 /// Newcomers in the order in which they came.
@@ -47,7 +47,7 @@ impl<T> Queue<T> {
         Queue { turns: Arc::default(), waiting: VecDeque::new(), longest }
     }
 
-    /// How many wait or are being worked on.
+    /// Returns the number of newcomers that are waiting or being handled.
     pub(super) fn len(&self) -> usize {
         self.waiting.len() + self.turns.pace().taken
     }
@@ -87,7 +87,7 @@ impl<T> Queue<T> {
     }
 }
 
-/// How many newcomers are worked on, and how many may be.
+/// The number of newcomers being handled, and the limit on it.
 #[derive(Debug)]
 struct Pace {
     taken: usize,

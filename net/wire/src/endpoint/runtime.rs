@@ -82,13 +82,13 @@ impl AsyncTimer for GridTimer {
     }
 }
 
-/// When a timer for this deadline expires.
+/// Returns the time at which a timer for this deadline expires.
 fn on_grid(deadline: Instant) -> Instant {
     let left = deadline.saturating_duration_since(TokioRuntime.now());
     deadline + slack(left, || SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())
 }
 
-/// How much later than after `left` a timer expires.
+/// Returns the extra delay of a timer that is due after `left`.
 fn slack(left: Duration, wall_clock: impl FnOnce() -> Duration) -> Duration {
     if left < LONG {
         return Duration::ZERO;

@@ -25,8 +25,8 @@ const SEND_WINDOW: u64 = 8 << 20;
 const DATAGRAM_BUFFER: usize = 256 << 10;
 /// Unidirectional streams that a peer may hold open: the one of the hello.
 const UNI_STREAMS: u32 = 1;
-/// How much larger a packet has to become to be worth a further probe. With half of what Ethernet has above the smallest
-/// packet, its size is tried first and settles the search; smaller steps cost each new connection a dozen packets.
+/// The smallest gain in packet size that is worth another probe. At half the gap between the smallest packet and Ethernet's size,
+/// the latter is tried first and ends the search; smaller steps cost each new connection a dozen packets.
 const PACKET_STEP: u16 = 127;
 /// Buffers of handshake bytes; certificate chains are far smaller.
 const CRYPTO_BUFFER: usize = 16 << 10;

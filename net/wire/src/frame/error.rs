@@ -26,7 +26,7 @@ pub enum FrameError {
     TooLarge {
         /// Length of the frame in bytes.
         len: usize,
-        /// What is allowed.
+        /// The size limit.
         cap: usize,
     },
     /// The peer speaks another version.
@@ -51,7 +51,7 @@ pub enum FrameError {
     Slow,
 }
 
-/// Why a call has no answer.
+/// An error from a call.
 #[derive(Debug, thiserror::Error)]
 pub enum CallError {
     /// The connection has ended; the request may or may not have been seen.
@@ -72,7 +72,7 @@ pub enum CallError {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 #[error("{text}")]
 pub struct Refusal {
-    /// What kind of refusal it is; the protocol of the call defines the numbers.
+    /// The kind of refusal; the protocol of the call defines the numbers.
     pub code: u16,
     /// The reason, for people.
     pub text: String,

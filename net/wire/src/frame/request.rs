@@ -12,6 +12,6 @@ use crate::Protocol;
 pub trait Request: Serialize + DeserializeOwned + Send + Sync + 'static {
     /// The protocol it belongs to: it cannot be sent or decoded on a connection of another one.
     type Protocol: Protocol;
-    /// What comes back.
+    /// The type of the response.
     type Response: Serialize + DeserializeOwned + Send + Sync + 'static;
 }

@@ -16,7 +16,7 @@ use super::{FrameError, Refusal, Request, codec};
 use crate::endpoint::VERSION;
 use crate::{Connection, Protocol};
 
-/// How long a caller may take to send its request.
+/// The time a caller has to send its request.
 const REQUEST_LIMIT: Duration = Duration::from_secs(10);
 
 /// Answers the requests of one protocol.
@@ -29,7 +29,7 @@ pub trait Handler<R: Request>: Send + Sync + 'static {
     ) -> impl Future<Output = Result<(), Refusal>> + Send;
 }
 
-/// Where a handler sends its answers.
+/// The stream on which a handler sends its answers.
 #[derive(Debug)]
 pub struct Answer<T> {
     stream: SendStream,

@@ -15,7 +15,7 @@ use super::CarriesHttp;
 use super::headers::MAX_HEAD;
 use crate::Connection;
 
-/// Why an exchange failed.
+/// An error from an HTTP exchange.
 #[derive(Debug, thiserror::Error)]
 pub enum ExchangeError {
     /// The connection has ended.

@@ -29,7 +29,7 @@ use crate::ca::Presented;
 use crate::streams::OpenStream;
 use crate::{Client, Connection, Http, Protocol};
 
-/// How long a peer may take to send a request's head.
+/// The time a peer has to send a request's head.
 const HEAD_LIMIT: Duration = Duration::from_secs(10);
 
 /// Protocols whose streams can carry HTTP: `nomad/http` in both directions, and `nomad/client` from the server

@@ -16,31 +16,31 @@ use crate::{Connection, DialError, Endpoint, Expect, Protocol};
 /// A peer and whom to expect there.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Target {
-    /// Where to dial.
+    /// The address to dial.
     pub addr: SocketAddr,
-    /// Whom to meet.
+    /// The expected peer.
     pub expect: Expect,
 }
 
-/// Why the pool has no connection for a peer.
+/// An error from getting a connection to a peer from the pool.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum PoolError {
     /// The dial just failed.
     #[error("cannot reach {addr}")]
     Dial {
-        /// Where to.
+        /// The peer's address.
         addr: SocketAddr,
-        /// Why.
+        /// The cause.
         source: Arc<DialError>,
     },
     /// A dial failed a moment ago; the next one is not due yet.
     #[error("{addr} was unreachable a moment ago, next attempt in {wait_ms} ms")]
     BackingOff {
-        /// Where to.
+        /// The peer's address.
         addr: SocketAddr,
         /// Time until the next attempt.
         wait_ms: u128,
-        /// Why the last attempt failed.
+        /// The error of the last attempt.
         source: Arc<DialError>,
     },
 }

@@ -43,7 +43,7 @@ async fn raw(cluster: &Cluster, endpoint: &quinn::Endpoint, to: SocketAddr, alpn
     endpoint.connect_with(config, to, "server.global.nomad").unwrap().await.unwrap()
 }
 
-/// What a hostile peer writes on stream `number`: nothing, noise, a frame that claims 4 GiB, half a frame, a wrong version.
+/// Returns a hostile peer's bytes for stream `number`: nothing, noise, a frame that claims 4 GiB, half a frame, a wrong version.
 fn nonsense(number: usize) -> Vec<u8> {
     match number % 5 {
         0 => Vec::new(),
