@@ -16,7 +16,7 @@ use crate::{CommandError, Environment, Ui};
 /// Output, environment and clock of a command.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Context<'a> {
-    /// Where to print.
+    /// The destination of output.
     pub ui: &'a Ui,
     /// Name that the program was called by.
     pub program: &'static str,

@@ -22,7 +22,7 @@ impl Exit {
     pub const LEFT_OUT: Exit = Exit(2);
 }
 
-/// What kind of failure it was; each has one exit code.
+/// The kind of a failure; each has one exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ErrorKind {
     /// The command could not do what it was asked to.
@@ -45,19 +45,19 @@ impl ErrorKind {
     }
 }
 
-/// Why a command failed, and what may help.
+/// The error of a failed command, with hints.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct CommandError {
-    /// What kind of failure.
+    /// The kind of failure.
     pub kind: ErrorKind,
-    /// What happened.
+    /// The error message.
     pub message: String,
-    /// What may help, one line each.
+    /// Suggested remedies, one line each.
     pub hints: Vec<String>,
 }
 
-/// What a command returns.
+/// The result of a command.
 pub type CommandResult = Result<Exit, CommandError>;
 
 impl CommandError {

@@ -10,7 +10,7 @@ use api::{Address, Client, ClientConfig, TlsFiles};
 
 use crate::{CommandError, Environment};
 
-/// Where an agent listens unless told otherwise.
+/// The default address of an agent.
 const DEFAULT_ADDRESS: &str = "http://127.0.0.1:4646";
 
 /// General options.

@@ -11,7 +11,7 @@ use clap::{Arg, ArgAction, Command};
 use model::Nanos;
 use text::{nearest_name, parse_bool};
 
-/// What the words after a command's name mean.
+/// The result of parsing the words after a command's name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Parsed {
     /// Words for clap: `--name`, `--name=value`, `--` and the arguments.

@@ -20,7 +20,7 @@ use crate::{CommandError, Environment, ErrorKind, PROGRAM, Ui, VERSION, help, ma
 /// The name that scripts know, by which the program can be called as well.
 pub const NOMAD: &str = "nomad";
 
-/// What a process was started with.
+/// The arguments and environment that a process was started with.
 #[derive(Clone, Debug)]
 pub struct Invocation {
     /// Name that the program was called by: [`PROGRAM`], or [`NOMAD`] through a link.

@@ -28,7 +28,7 @@ pub struct Ui {
     closed: AtomicBool,
 }
 
-/// What a command printed.
+/// The captured output of a command.
 #[derive(Clone, Debug, Default)]
 pub struct Captured {
     out: Arc<Mutex<Vec<u8>>>,

@@ -259,7 +259,7 @@ impl AgentArgs {
     }
 }
 
-/// Where an agent for trying things out keeps what it needs while it runs.
+/// Returns the temporary data directory of a development agent.
 fn dev_dir() -> PathBuf {
     std::env::temp_dir().join(format!("nomadctl-agent-{}", std::process::id()))
 }

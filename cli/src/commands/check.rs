@@ -42,7 +42,7 @@ impl CheckArgs {
         Ok(Exit::OK)
     }
 
-    /// What is missing; none when the agent is well.
+    /// Returns the agent's problem; none if it is healthy.
     fn problem(&self, stats: &Value) -> Option<String> {
         let text = |part: &str, key: &str| stats[part][key].as_str();
         if let Some(peers) = text("raft", "num_peers") {

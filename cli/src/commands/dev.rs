@@ -146,7 +146,7 @@ fn order(words: &[String]) -> Result<Option<Order>, CommandError> {
     }
 }
 
-/// What a ready cluster consists of.
+/// Describes the parts of a ready cluster.
 fn describe(report: &DevReport) -> String {
     let mut lines = Vec::new();
     if report.swept > 0 {

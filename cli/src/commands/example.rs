@@ -33,7 +33,7 @@ pub(crate) struct ExampleArgs {
 
 /// An example in both forms.
 pub(super) struct Example {
-    /// What it is an example of.
+    /// The subject of the example.
     pub(super) of: &'static str,
     /// Name of the file without its last part.
     pub(super) stem: &'static str,

@@ -9,9 +9,9 @@ use serde_json::Value;
 
 use crate::{CommandError, Environment};
 
-/// Where Consul listens unless told otherwise.
+/// The default address of Consul.
 const CONSUL: &str = "127.0.0.1:8500";
-/// Where Vault listens unless told otherwise.
+/// The default address of Vault.
 const VAULT: &str = "https://127.0.0.1:8200";
 
 /// A Consul or Vault service to talk to.

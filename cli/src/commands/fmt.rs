@@ -122,7 +122,7 @@ fn is_hcl(path: &Path) -> bool {
     path.extension().is_some_and(|ending| ending == "nomad" || ending == "hcl")
 }
 
-/// What one run has found so far.
+/// The state and findings of one run.
 struct Run<'a> {
     args: &'a FmtArgs,
     context: &'a Context<'a>,

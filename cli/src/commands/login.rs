@@ -14,7 +14,7 @@ use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// How long a person may take at the issuer.
+/// The time a user has to log in at the issuer.
 const PATIENCE: Duration = Duration::from_secs(300);
 /// Longest line of a browser's request, in bytes.
 const MAX_LINE: u64 = 16 << 10;

@@ -13,7 +13,7 @@ use api::view::{AllocView, NodeView};
 
 use super::lost_work::{is_lost, lost_of};
 
-/// What has been said so far.
+/// The progress of a drain that has been printed so far.
 #[derive(Clone, Debug, Default)]
 pub struct DrainMonitor {
     complete: bool,
@@ -21,7 +21,7 @@ pub struct DrainMonitor {
     allocs: BTreeMap<String, Seen>,
 }
 
-/// What is known of an allocation.
+/// The last known state of an allocation.
 #[derive(Clone, Debug)]
 struct Seen {
     marked: bool,

@@ -13,7 +13,7 @@ use api::view::{AllocStub, EvalView, Metric};
 
 use crate::format::{Length, metric_lines, why_lines};
 
-/// What has been said so far.
+/// The progress of an evaluation that has been printed so far.
 #[derive(Clone, Debug)]
 pub struct EvalMonitor {
     length: Length,
@@ -23,7 +23,7 @@ pub struct EvalMonitor {
     allocs: BTreeMap<String, String>,
 }
 
-/// How an evaluation ended.
+/// The outcome of an evaluation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// It did all it should.

@@ -14,9 +14,9 @@ use crate::context::Context;
 use crate::format::Length;
 use crate::{CommandError, CommandResult, Exit};
 
-/// How long an agent may hold a question about an evaluation. Its allocations change without it.
+/// The wait time of a blocking query for an evaluation. Its allocations can change while it does not.
 const EVAL_WAIT: Duration = Duration::from_secs(1);
-/// How long an agent may hold a question about a deployment.
+/// The wait time of a blocking query for a deployment.
 const DEPLOYMENT_WAIT: Duration = Duration::from_secs(2);
 /// Failed questions in a row that are forgiven.
 const MAX_FAILURES: u32 = 10;

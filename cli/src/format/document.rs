@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 
 use super::go_duration;
 
-/// How a kind of documents is printed.
+/// The rules for printing one kind of document.
 #[derive(Debug)]
 pub struct Document {
     /// Fields that are always there, as JSON: with what they are when an agent says nothing of them.

@@ -26,10 +26,10 @@ pub use render::go_time;
 pub use table::Table;
 pub use template::{TemplateError, render_template};
 
-/// What stands for an empty value.
+/// The placeholder for an empty value.
 pub const NONE: &str = "<none>";
 
-/// How long ids are, and how times are given.
+/// The display format of ids and times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Length {
     /// Eight characters, times relative to now.

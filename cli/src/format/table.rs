@@ -7,7 +7,7 @@ use comfy_table::{ContentArrangement, Table as Grid, presets};
 
 use super::NONE;
 
-/// What an empty cell shows.
+/// The rendering of an empty cell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Blank {
     Marked,

@@ -9,7 +9,7 @@ use serde_json::Value;
 /// Passes of all loops of a template.
 const MAX_LOOPS: u64 = 1_000_000;
 
-/// Why a template gave no text.
+/// An error from rendering a template.
 #[derive(Debug, thiserror::Error)]
 pub enum TemplateError {
     /// It cannot be parsed, or the data does not fit it.

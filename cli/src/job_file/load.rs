@@ -24,7 +24,7 @@ pub(crate) struct JobFile {
     pub job: Value,
     /// The text it was made from.
     pub submission: Submission,
-    /// What is odd about it, one line each.
+    /// Warnings about it, one line each.
     pub warnings: Vec<String>,
 }
 

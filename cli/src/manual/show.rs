@@ -9,7 +9,7 @@ use super::layout::lay_out;
 use super::topics::Topic;
 use crate::{Environment, Ui};
 
-/// What shows long texts on a terminal when `PAGER` is not set: it ends at once when the text fits.
+/// The pager for long texts on a terminal when `PAGER` is not set; it exits at once if the text fits.
 const PAGER: &str = "less -FRX";
 
 /// Columns of a page: longer lines are hard to read, shorter ones break tables.

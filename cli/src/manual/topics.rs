@@ -8,7 +8,7 @@ use crate::PROGRAM;
 pub(crate) struct Topic {
     /// The word that asks for it.
     pub(crate) name: &'static str,
-    /// What it is about, in one line.
+    /// A one-line summary.
     pub(crate) about: &'static str,
     /// The page, in Markdown.
     pub(super) text: &'static str,

@@ -14,7 +14,7 @@ pub(super) struct Escape {
     held: bool,
 }
 
-/// What is left of some keys.
+/// The typed input that remains after escape sequences are handled.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Typed {
     /// Keys for the command.

@@ -21,7 +21,7 @@ pub(crate) struct SessionArgs {
     escape: String,
 }
 
-/// How a session goes.
+/// The options of a session.
 pub(super) struct Manner {
     /// Whether input is passed on.
     pub(super) interactive: bool,

@@ -11,7 +11,7 @@ use super::terminal::{Raw, size};
 use crate::context::Context;
 use crate::{CommandError, CommandResult, Exit};
 
-/// How often the agent is told that somebody is here.
+/// The interval between keep-alive messages to the agent.
 const SIGN: Duration = Duration::from_secs(10);
 
 /// Connects this process with a command and returns its exit code.

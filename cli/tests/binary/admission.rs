@@ -87,7 +87,7 @@ fn status(open: &Open, headers: &[&str], method: &str, path: &str) -> String {
     open.wires.run("guest", Path::new("curl"), &words, &[]).stdout
 }
 
-/// What happens in the case of one row.
+/// Returns the observed outcome of one row's case.
 fn observe(open: &mut Open, strict: &mut Strict, name: &str, row: [&str; 3]) -> &'static str {
     let invited = |is: bool| if is { "gets a join token" } else { "gets no join token" };
     match row {

@@ -31,7 +31,7 @@ pub(crate) fn begin(seed: u64) {
     SEED.store(seed, Ordering::Relaxed);
 }
 
-/// What a drill draws, one after the other.
+/// The sequence of random numbers that a drill draws.
 pub(crate) struct Chance(u64);
 
 impl Chance {

@@ -16,7 +16,7 @@ use agents::{Cluster, Vanish};
 use jobs::Job;
 use verdict::Verdict;
 
-/// How long everything may take to come to rest.
+/// The timeout for everything to settle.
 const REST: Duration = Duration::from_secs(900);
 /// Verdicts without a fault that must follow one another: what runs by chance does not stay.
 const CALM: usize = 3;
@@ -24,7 +24,7 @@ const CALM: usize = 3;
 const AGENTS: usize = 50;
 /// Simulated clients, all of them in this process.
 const SIMULATED: usize = 450;
-/// How long a client is away at most.
+/// The longest absence of a client.
 const LONGEST: Duration = Duration::from_secs(60);
 /// Time between two client agents that vanish, between two runs of simulated clients, and between two changes of a job.
 const PACE: [Duration; 3] = [Duration::from_secs(3), Duration::from_secs(7), Duration::from_secs(8)];
@@ -51,7 +51,7 @@ impl Chance {
     }
 }
 
-/// What is due, and when again.
+/// The schedule of a recurring action.
 struct Due {
     next: Instant,
     every: Duration,

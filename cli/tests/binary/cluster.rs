@@ -9,9 +9,9 @@ pub(crate) use crate::process::free_port;
 use crate::process::{Running, eventually, nomadctl, run};
 use crate::work_dir::WorkDir;
 
-/// How long a cluster may take to be ready, on a loaded machine.
+/// The timeout for a cluster to become ready, on a loaded machine.
 const READY: Duration = Duration::from_secs(30);
-/// How long a job may take to be where it should be.
+/// The timeout for a job to reach its expected state.
 pub(crate) const SETTLE: Duration = Duration::from_secs(40);
 
 /// A job of so many instances that only sleep.

@@ -22,7 +22,7 @@ const CALLS: &str =
     "pwrite64,pwritev,pwritev2,fsync,fdatasync,rename,renameat,renameat2,unlink,unlinkat,ftruncate";
 /// The last point in any case.
 const LAST_POINT: usize = 500;
-/// How long a server may take to reach its point.
+/// The timeout for a server to reach its crash point.
 const REACHED: Duration = Duration::from_secs(60);
 /// Writers at a time: writes of several share a sync.
 const WRITERS: usize = 2;

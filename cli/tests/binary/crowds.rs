@@ -15,7 +15,7 @@ const IDLE: usize = 10_000;
 const FILES: usize = IDLE + 1_000;
 /// Calls that are measured.
 const CALLS: usize = 500;
-/// What 99 of 100 calls stay below.
+/// The limit on the 99th percentile of call latency.
 const PATIENCE: Duration = Duration::from_millis(500);
 /// Memory in kB that may stay after the last of them has gone.
 const KEPT: u64 = 16 << 10;

@@ -8,9 +8,9 @@ use crate::chance::Chance;
 use crate::cluster::{DevCluster, SETTLE, running, task_processes};
 use crate::process::eventually;
 
-/// How many instances there are.
+/// The number of instances.
 const COUNT: usize = 20;
-/// How long a replacement has to run before the next may leave.
+/// The time a replacement must run before the next instance may leave.
 const SETTLED: Duration = Duration::from_millis(200);
 
 fn herd(min_healthy_time: &str) -> String {

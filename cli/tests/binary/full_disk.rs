@@ -43,7 +43,7 @@ fn job(name: &str) -> String {
     )
 }
 
-/// What runs goes on, what fails is started again once there is room, new work waits and says for what.
+/// Checks that running tasks continue, failed ones restart once there is room, and new work waits and says why.
 pub(crate) fn a_node_goes_on_once_there_is_room() {
     let dir = WorkDir::new("full-disk");
     let data = dir.path().join("data");

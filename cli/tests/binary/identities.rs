@@ -16,7 +16,7 @@ const CANARY: &str = "canary-51c8e2";
 /// Stands in the job itself.
 const MARK: &str = "mark-83ab17";
 
-/// What the task asks, each answer on a line of its own.
+/// The task's script of requests; it prints each answer on its own line.
 const SCRIPT: &str = r#"
 ask() { curl -sS --unix-socket "$NOMAD_SECRETS_DIR/api.sock" "$@"; echo; }
 ask -w '%{http_code}' -o /dev/null -H "X-Nomad-Token: $NOMAD_TOKEN" http://task/v1/var/nomad/jobs/who

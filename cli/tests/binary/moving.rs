@@ -16,7 +16,7 @@ const JOBS: usize = 200;
 /// The first token of every cluster here.
 const ROOT: &str = "5a271281-63e7-85c2-c60f-5d54c0d77300";
 
-/// What was recorded as the answer to a question.
+/// Returns the recorded response to a request.
 fn recorded(name: &str) -> Value {
     let path = format!("{}/../testdata/api/{name}.json", env!("CARGO_MANIFEST_DIR"));
     let mut recording: Value = serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap();

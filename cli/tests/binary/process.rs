@@ -15,7 +15,7 @@ pub(crate) fn binary() -> PathBuf {
         .map_or_else(|| PathBuf::from(env!("CARGO_BIN_EXE_nomadctl")), PathBuf::from)
 }
 
-/// What a program printed and how it ended.
+/// The output and exit code of a program.
 #[derive(Debug)]
 pub(crate) struct Finished {
     pub(crate) code: i32,

@@ -311,5 +311,5 @@ pub(crate) fn client_requests() {
     world.cluster.interrupt();
 }
 
-/// How long a web socket may be silent before nothing more is expected, as when it was recorded.
+/// The silence on a web socket after which nothing more is expected, the same as during recording.
 pub(crate) const SILENCE: Duration = Duration::from_secs(2);

@@ -13,7 +13,7 @@ use crate::wires::Wires;
 use crate::work_dir::WorkDir;
 
 const REGIONS: [&str; 2] = ["east", "west"];
-/// How long a request may take whose region cannot be reached.
+/// The time limit for a request to an unreachable region.
 const PATIENCE: Duration = Duration::from_secs(12);
 /// Threads that write into the other region while its leader dies.
 const WRITERS: usize = 4;

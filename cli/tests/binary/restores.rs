@@ -154,7 +154,7 @@ pub(crate) fn new_servers_find_everything() {
     eventually(SETTLE, || pids().is_empty().then_some(()));
 }
 
-/// What the error says is all that an operator needs.
+/// Checks that the error message gives an operator all that is needed after losing the token.
 fn lose_the_token(world: &World) {
     let refused = world.nomadctl(0, "", &["acl", "bootstrap"]);
     let told = refused.stderr.split_once("write ").and_then(|(_, rest)| rest.split_once(" on server "));

@@ -14,7 +14,7 @@ use crate::process::{Running, binary, eventually, run};
 use crate::wires::Wires;
 use crate::work_dir::WorkDir;
 
-/// Who runs a job once the client is back.
+/// The allocation that runs a job once the client is back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Left {
     /// The process that ran there all the time.
@@ -24,7 +24,7 @@ enum Left {
     Nobody,
 }
 
-/// What happens to a job while its client is away.
+/// The fate of a job while its client is away.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Meanwhile {
     Replaced,

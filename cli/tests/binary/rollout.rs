@@ -7,9 +7,9 @@ use serde_json::Value;
 use crate::cluster::{DevCluster, SETTLE};
 use crate::process::{eventually, run};
 
-/// What differs between the versions of the service.
+/// The settings that differ between the versions of the service.
 struct Version {
-    /// What it answers.
+    /// The text that it responds with.
     text: &'static str,
     /// The path that its check asks for.
     path: &'static str,
@@ -94,7 +94,7 @@ fn deployment(cluster: &DevCluster) -> Value {
     cluster.get("/v1/job/roll/deployment")
 }
 
-/// What the running instances answer, sorted.
+/// Returns the responses of the running instances, sorted.
 fn answers(cluster: &DevCluster) -> Vec<String> {
     let ask = |alloc: &Value| {
         let alloc = cluster.get(&format!("/v1/allocation/{}", alloc["ID"].as_str()?));

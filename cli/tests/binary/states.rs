@@ -147,7 +147,7 @@ impl Cluster {
     }
 }
 
-/// What the task printed: its pid, once.
+/// The file with the task's output: its pid, once.
 const PRINTED: &str = "alloc/logs/t.stdout.0";
 /// Time in which half a gigabyte moves from one client to the other, also on a busy host.
 const COPIED: Duration = Duration::from_secs(150);

@@ -19,7 +19,7 @@ const CLIENT: usize = SERVERS;
 const ROOT: &str = "c0ffee00-1111-4222-8333-ddddeeeeffff";
 pub(crate) const DAY: Duration = Duration::from_hours(24);
 
-/// What an operator does after `tls init` on the first server.
+/// A step that an operator takes after `tls init` on the first server.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Step {
     /// Brings the other hosts in by tokens.
@@ -206,7 +206,7 @@ impl Strict {
         }
     }
 
-    /// What becomes of the client when it starts with such a certificate, in the words of the manual.
+    /// Starts the client with such a certificate and returns the outcome, in the words of the manual.
     pub(crate) fn client_shows(&mut self, age: Duration, is_ours: bool) -> &'static str {
         let old = self.age(CLIENT, age, is_ours);
         self.agents.truncate(CLIENT);
@@ -230,7 +230,7 @@ impl Strict {
         self.asks_for_renewal(CLIENT, &format!(r#"{{"Client": {{"node": "{ROOT}", "secret": "{ROOT}"}}}}"#))
     }
 
-    /// What the first server answers to a host that asks for a new certificate as this member.
+    /// Returns the first server's answer to a host that asks for a new certificate as this member.
     fn asks_for_renewal(&self, host: usize, member: &str) -> &'static str {
         let body = self.dir.write("body", member);
         let mut command = Command::new("sh");

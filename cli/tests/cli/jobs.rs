@@ -39,7 +39,7 @@ fn field(name: &str, old: &str, new: &str) -> Value {
     json!({ "Type": kind, "Name": name, "Old": old, "New": new })
 }
 
-/// What a version of the job `versioned` changed.
+/// Builds the diff of a version of the job `versioned`.
 fn versioned_diff(rev: &str, count: &str, memory: &str) -> Value {
     let resources = [
         field("CPU", "20", "20"),

@@ -35,7 +35,7 @@ mod what_if;
 use nomadctl::format::Clock;
 use nomadctl::{Environment, Invocation, Ui};
 
-/// What a command printed, and its exit code.
+/// The output and exit code of a command.
 pub(crate) struct Ran {
     pub(crate) code: i32,
     pub(crate) out: String,

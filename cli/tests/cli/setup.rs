@@ -15,7 +15,7 @@ fn setup(words: &[&str], program: &Agent) -> Ran {
     run_with(&[&["setup"], words].concat(), Environment::of(env), "")
 }
 
-/// What was written, without bodies.
+/// Returns the write requests, without bodies.
 fn written(program: &Agent) -> Vec<String> {
     let asked = program.asked().into_iter().filter(|asked| !asked.starts_with("GET "));
     asked.map(|asked| asked.split(' ').take(2).collect::<Vec<_>>().join(" ")).collect()

@@ -6,7 +6,7 @@ use crate::agent::Agent;
 use crate::recorded::{Recorded, check};
 use crate::{golden, recorded_stdout, run};
 
-/// What was printed of a variable is what the agent answered, in another order.
+/// Returns a variable's recorded output, which equals the agent's response in a different order.
 fn printed(name: &str) -> String {
     recorded_stdout(&golden(&format!("texts/{name}.txt")))
 }

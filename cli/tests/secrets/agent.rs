@@ -10,7 +10,7 @@ use crate::process::{Finished, Running, binary, nomadctl};
 use crate::work_dir::WorkDir;
 use crate::{PATIENCE, until};
 
-/// What tasks run. It notes its environment, each start, and what it finds when it gets SIGHUP.
+/// The script that tasks run. It records its environment, each start, and what it finds when it gets SIGHUP.
 const SCRIPT: &str = "trap 'echo $(cat secrets/vault_token) $(cat local/token) >> local/signals' HUP; \
     env > local/env.new; mv local/env.new local/env; echo $VAULT_TOKEN >> local/starts; \
     sleep 86400 & while kill -0 $!; do wait; done";

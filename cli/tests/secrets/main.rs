@@ -31,7 +31,7 @@ use std::time::{Duration, Instant};
 
 use libtest_mimic::{Arguments, Trial};
 
-/// How long anything may take on a busy machine.
+/// The timeout for any step, on a busy machine.
 const PATIENCE: Duration = Duration::from_mins(2);
 
 macro_rules! trials {

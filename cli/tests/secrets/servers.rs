@@ -125,7 +125,7 @@ impl Bao {
         self.api.put(&format!("secret/data/{path}"), json!({ "data": { "value": value } }));
     }
 
-    /// What it knows of a token; null if that is not valid.
+    /// Returns its data on a token; null if the token is invalid.
     pub(crate) fn token(&self, token: &str) -> Value {
         self.api.with_token(token).get("auth/token/lookup-self")["data"].clone()
     }

@@ -102,7 +102,7 @@ impl LogsArgs {
         self.task_flag.as_deref().or(self.task.as_deref())
     }
 
-    /// Which logs of a task are printed, and where.
+    /// Returns the logs of a task to print, each with its destination.
     const fn streams(&self) -> &'static [(&'static str, Target)] {
         match (self.stdout, self.stderr, self.follow) {
             (false, true, _) => &[("stderr", Target::Out)],

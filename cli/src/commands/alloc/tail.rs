@@ -17,14 +17,14 @@ const MAX_BURST: usize = 4 << 20;
 /// Bytes that a line of a log has on average; more are asked for than are shown.
 const LINE_BYTES: u64 = 256;
 
-/// Where a stream is printed.
+/// The destination of a printed stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Target {
     Out,
     Err,
 }
 
-/// How much of the end of a file is shown first.
+/// The amount of a file's end to show first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tail {
     Lines(u64),
@@ -122,7 +122,7 @@ fn last_lines(text: &[u8], lines: u64) -> &[u8] {
     }
 }
 
-/// What a failed question about a file becomes.
+/// Converts the error of a file request into a command error.
 pub(super) fn reading(error: api::ApiError) -> CommandError {
     CommandError::request("reading file", &error)
 }

@@ -37,7 +37,7 @@ pub(super) struct NodesArgs {
 }
 
 impl NodesArgs {
-    /// How long ids are.
+    /// Returns the display length of ids.
     pub(super) fn length(&self) -> Length {
         Length::verbose(self.verbose)
     }

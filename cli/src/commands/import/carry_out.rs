@@ -42,7 +42,7 @@ pub(super) async fn carry_out(ui: &Ui, here: &Client, items: &mut [Item]) -> Res
     Ok(())
 }
 
-/// Why a request has not done what it should.
+/// Returns the reason why a request did not have its intended effect, if any.
 fn failure(answer: Result<Reply<Value>, ApiError>) -> Option<String> {
     const CHANGED: &str = "somebody changed it here meanwhile: import again to see what differs";
     match answer {

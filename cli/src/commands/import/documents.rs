@@ -11,25 +11,25 @@ use super::item::{Item, Kind};
 use super::reader::text;
 use super::survey::{Listing, Pair, Regions, Survey};
 
-/// What each cluster gives by itself.
+/// The fields that each cluster assigns itself.
 const OF_THE_CLUSTER: [&str; 6] = ["ID", "Hash", "CreateIndex", "ModifyIndex", "CreateTime", "ModifyTime"];
 /// Durations that some of these documents show as text.
 const DURATIONS: [&str; 5] =
     ["NodeIdentityTTL", "MaxTokenTTL", "ExpirationLeeway", "NotBeforeLeeway", "ClockSkewLeeway"];
-/// What a secret is shown as. Written back it means the one that is stored.
+/// The placeholder for a secret. When written back, it keeps the stored secret.
 const REDACTED: &str = "redacted";
 
-/// How one kind is read, compared and written.
+/// The rules for reading, comparing and writing one kind.
 struct Rule {
     kind: Kind,
     list: &'static str,
-    /// Where one of them is, for lists that show only a part.
+    /// Returns the path of one full entry, for lists that show only a part.
     whole: Option<fn(&Value) -> String>,
     /// Fields by which it is found in the other cluster.
     identity: &'static [&'static str],
-    /// What of it counts.
+    /// Extracts the content that is compared.
     content: fn(&Value, &Regions) -> Result<Value, DecodeError>,
-    /// Where it is written, when one is known here or not.
+    /// Returns the path to write it to, given the matching entry here, if any.
     path: fn(&Value, Option<&Value>) -> String,
 }
 
@@ -151,7 +151,7 @@ fn item(rule: &Rule, pair: &Pair, regions: &Regions) -> Item {
     item
 }
 
-/// What one of them is called: all that it is found by, in one line.
+/// Returns the name of an entry: all its identifying fields, in one line.
 fn name(rule: &Rule, entry: &Value) -> String {
     let parts = rule.identity.iter().map(|field| text(entry, field)).filter(|part| !part.is_empty());
     parts.collect::<Vec<_>>().join(" ")

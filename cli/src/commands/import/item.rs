@@ -35,7 +35,7 @@ pub(crate) enum Kind {
     Jobs,
 }
 
-/// What is to be done.
+/// The action to take for an item.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
     /// It is not here yet.
@@ -53,28 +53,28 @@ pub(crate) enum Step {
 /// One thing of the other cluster.
 #[derive(Debug)]
 pub(crate) struct Item {
-    /// What it is.
+    /// The kind of object.
     pub(crate) kind: Kind,
     /// Its namespace; empty when it belongs to none.
     pub(crate) namespace: String,
     /// Its name there.
     pub(crate) name: String,
-    /// What is to be done.
+    /// The action to take.
     pub(crate) step: Step,
-    /// What else there is to know about it.
+    /// Additional remarks about it.
     pub(crate) notes: Vec<String>,
-    /// What does it, in order.
+    /// The requests that carry out the step, in order.
     pub(crate) requests: Vec<Request>,
     /// Nodes that it waits for, as there are none of that kind here.
     pub(crate) lacks: Option<String>,
     /// Whether it does work in both clusters from then on.
     pub(crate) runs_twice: bool,
-    /// Why it could not be done, once that was tried.
+    /// The error, if the step was tried and failed.
     pub(crate) failure: Option<String>,
 }
 
 impl Kind {
-    /// What people call several of them.
+    /// Returns the display name in the plural.
     pub(crate) const fn title(self) -> &'static str {
         match self {
             Kind::NodePools => "Node Pools",
@@ -92,7 +92,7 @@ impl Kind {
         }
     }
 
-    /// What people call one of them.
+    /// Returns the display name in the singular.
     pub(crate) const fn one(self) -> &'static str {
         match self {
             Kind::NodePools => "node pool",
@@ -188,7 +188,7 @@ impl Item {
         }
     }
 
-    /// What programs read.
+    /// Returns the machine-readable form.
     pub(crate) fn to_json(&self) -> Value {
         json!({
             "Kind": self.kind.to_possible_value().map(|word| word.get_name().to_owned()),

@@ -26,7 +26,7 @@ const WAITING: &str = "imported";
 enum Arrival {
     /// At once.
     Runs,
-    /// When somebody starts it: it runs there still.
+    /// Only when a user starts it, since it still runs there.
     Waits,
     /// It was stopped there.
     Stopped,

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use super::item::{Item, Kind, Step};
 
-/// What no cluster tells over its public API, or what only has a meaning there.
+/// The note on data that no cluster exposes over its public API, or that only has a meaning in the other cluster.
 pub(super) const STAYS: &str = "\
 Stays in the other cluster: nodes, allocations, evaluations, deployments, older versions of jobs, and what periodic and
 parameterized jobs have started; root keys, so that another issuer signs the identities of tasks; locks of variables;

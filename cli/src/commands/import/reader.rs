@@ -14,7 +14,7 @@ pub(super) const MAX_READ: usize = 1 << 30;
 /// Entries of one page.
 const PAGE: u32 = 500;
 
-/// What a list holds.
+/// The result of reading a list.
 pub(super) enum Listed {
     /// Its entries.
     Entries(Vec<Value>),

@@ -44,7 +44,7 @@ fn item(there: &Value, here: Value) -> Item {
     item.compare(&wanted, Some(&known), request)
 }
 
-/// What people decide. Which score fills nodes is a setting of this program's own, so both names of it are one.
+/// Extracts the settings that users choose. The score that fills nodes is nomadctl's own setting, so both its names count as one.
 fn content(config: &Value) -> Value {
     let algorithm = match config["SchedulerAlgorithm"].as_str() {
         Some("spread") => "spread",

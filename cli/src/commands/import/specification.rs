@@ -12,7 +12,7 @@ use serde_json::Value;
 use super::reader::{Listed, Reader, in_namespace, text};
 use crate::format::{Detail, job_diff};
 
-/// What each cluster keeps of a job by itself, and where the job is.
+/// The job fields that each cluster maintains itself, and the job's region.
 const OF_THE_CLUSTER: [&str; 12] = [
     "CreateIndex",
     "JobModifyIndex",
@@ -56,7 +56,7 @@ pub(super) fn difference(known: &Job, wanted: &Job) -> String {
     shown.map_or_else(|_| "its specification".to_owned(), |diff| job_diff(&diff, Detail::Folded))
 }
 
-/// What jobs may name and this cluster has by now.
+/// The namespaces, pools and nodes that jobs can refer to and that this cluster has so far.
 pub(super) struct Places {
     namespaces: BTreeSet<String>,
     pools: BTreeSet<String>,

@@ -13,7 +13,7 @@ use super::reader::{Listed, Reader, text};
 /// Requests that wait for an answer at the same time.
 const AT_ONCE: usize = 8;
 
-/// What is wanted of the other cluster.
+/// The options for importing from the other cluster.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Wishes {
     /// Only these namespaces; all when empty.
@@ -34,14 +34,14 @@ pub(super) struct Survey<'a> {
     pub(super) now: Timestamp,
 }
 
-/// What the regions of both clusters are called.
+/// The region names of both clusters.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Regions {
     pub(super) there: String,
     pub(super) here: String,
 }
 
-/// Which cluster an entry is from.
+/// The cluster that an entry comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Side {
     There,
@@ -51,13 +51,13 @@ pub(super) enum Side {
 /// A list that both clusters have.
 pub(super) struct Listing<'a> {
     pub(super) path: &'a str,
-    /// Where the whole of an entry is; none when the list has all of it.
+    /// Returns the path of a full entry; none if the list has complete entries.
     pub(super) whole: Option<&'a dyn Fn(&Value) -> String>,
-    /// What entries of both clusters have in common when they are the same.
+    /// Returns the key by which entries of both clusters are matched.
     pub(super) identity: &'a dyn Fn(Side, &Value) -> String,
     /// Whether the list says that already, without the whole entries.
     pub(super) is_named: bool,
-    /// Which entries of the other cluster count.
+    /// Selects the entries of the other cluster to consider.
     pub(super) counts: &'a dyn Fn(&Value) -> bool,
 }
 
@@ -68,11 +68,11 @@ pub(super) struct Pair {
     pub(super) here: Option<Value>,
 }
 
-/// What the other cluster has, with the same here.
+/// The entries of the other cluster, each with its counterpart here.
 #[derive(Debug, Default)]
 pub(super) struct Pairs {
     pub(super) all: Vec<Pair>,
-    /// Why this cluster can have none of it.
+    /// The reason why this cluster cannot have any of them.
     pub(super) unknown_here: Option<String>,
 }
 

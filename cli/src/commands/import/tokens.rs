@@ -52,7 +52,7 @@ fn item(pair: &Pair, own: Option<&str>) -> Item {
     item.compare(&content, here.as_ref().map(self::content).as_ref(), request)
 }
 
-/// What people decide of a token. Its roles have other ids in each cluster.
+/// Extracts the fields of a token that users set. Its roles have different ids in each cluster.
 fn content(token: &Value) -> Value {
     let names = |field: &str, name: fn(&Value) -> Value| -> Vec<Value> {
         token.get(field).and_then(Value::as_array).into_iter().flatten().map(name).collect()

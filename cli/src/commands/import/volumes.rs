@@ -71,7 +71,7 @@ fn of_plugin(pair: &Pair, plugins: &[String]) -> Item {
     item
 }
 
-/// What people decide of a volume of a plugin, as far as it can be read.
+/// Extracts the fields of a CSI volume that users set, as far as they can be read.
 fn csi_content(volume: &Value) -> Result<Value, DecodeError> {
     let mut content = content::<CsiVolume>(volume)?;
     if content["Topologies"].is_null() {
@@ -160,7 +160,7 @@ fn of_node(pair: &Pair, there: &Nodes, here: &Nodes) -> Item {
     item.compare(&content, known.as_ref(), request)
 }
 
-/// What people decide of a volume of a node.
+/// Extracts the fields of a host volume that users set.
 fn host_content(volume: &Value) -> Result<Value, DecodeError> {
     let mut content = content::<DynamicVolume>(volume)?;
     if let Some(fields) = content.as_object_mut() {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use api::view::{AllocStub, JobView};
 
-/// How a client describes an allocation that it cut off. Its status is `complete` all the same, as in Nomad.
+/// The client's description of an allocation that it cut off. Its status is still `complete`, as in Nomad.
 const EXPIRED: &str = "allocation exceeded max_run_duration";
 
 /// Wanted allocations by how the last of each ended.
@@ -43,7 +43,7 @@ pub(super) fn task_exit_code<'a>(allocs: &[&'a AllocStub]) -> Option<(&'a str, u
     })
 }
 
-/// What the client says of the first allocation that it cut off, or of the first task that failed.
+/// Returns the client's message about the first allocation that it cut off, or about the first task that failed.
 pub(super) fn cause(allocs: &[&AllocStub]) -> Option<String> {
     // These follow every failure and name none.
     const AFTERMATH: [&str; 4] = ["Not Restarting", "Alloc Unhealthy", "Killed", "Terminated"];
@@ -77,7 +77,7 @@ impl Ended {
         self.failed > 0
     }
 
-    /// What is missing for a success; none if it is one.
+    /// Describes the shortfall from a success; none for a success.
     pub(super) fn shortfall(&self) -> Option<String> {
         let unplaced = self.wanted - self.succeeded - self.failed - self.stopped;
         let counts = [(self.failed, "failed"), (self.stopped, "stopped"), (unplaced, "never placed")];

@@ -16,7 +16,7 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Deadline that a drain has when none is given: an hour.
 const DEADLINE_NS: i64 = 3_600_000_000_000;
-/// How long an agent may hold a question while the drain is followed.
+/// The wait time of a blocking query while the drain is followed.
 const WAIT: Duration = Duration::from_secs(1);
 /// Pause between two questions about the allocations.
 const PAUSE: Duration = Duration::from_millis(200);

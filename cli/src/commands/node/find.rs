@@ -7,12 +7,12 @@ use crate::commands::alloc::even_prefix;
 use crate::commands::show::{self, NodeColumns};
 use crate::format::Length;
 
-/// What a failed question about nodes becomes.
+/// Converts the error of a node query into a command error.
 pub(super) fn querying(error: ApiError) -> CommandError {
     CommandError::request("querying node status", &error)
 }
 
-/// What a command says that needs a node and was given none.
+/// The error message of a command that needs a node and was given none.
 pub(super) const NO_NODE: &str = "Node ID must be specified if -self isn't being used";
 
 /// Returns the id of the node that a command means: the asked agent's own, or the only one whose id begins so; none

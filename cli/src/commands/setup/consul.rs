@@ -14,7 +14,7 @@ const POLICY: &str = "nomad-tasks";
 const ROLE: &str = "nomad-tasks-default";
 /// The endpoint of binding rules.
 const RULE: &str = "binding-rule";
-/// What tasks may read. Consul hides the instances of a service from those who may not read their nodes.
+/// The resources that tasks may read. Consul hides a service's instances from callers that may not read their nodes.
 const READABLE: [&str; 3] = ["key_prefix", "service_prefix", "node_prefix"];
 /// The fields that decide who logs in, and what they may read.
 const COMPARED: [&str; 4] = ["/Config/JWKSURL", "/Config/JWKSCACert", "/Config/BoundAudiences", "/Rules"];

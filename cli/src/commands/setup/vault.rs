@@ -10,9 +10,9 @@ use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Where Vault has the way to log in.
+/// The mount path of the auth method in Vault.
 const MOUNT: &str = "jwt-nomad";
-/// How long a token of Vault is valid without being renewed.
+/// The time for which a Vault token is valid without renewal.
 const PERIOD: &str = "30m";
 /// The fields that decide who logs in, and what they may read.
 const COMPARED: [&str; 5] = ["/jwks_url", "/jwks_ca_pem", "/policy", "/user_claim", "/bound_audiences"];
@@ -63,7 +63,7 @@ impl VaultArgs {
         Ok(Exit::OK)
     }
 
-    /// What is written once the auth method is mounted and has its accessor: title, method, path and body.
+    /// Returns the objects to write once the auth method is mounted and has its accessor: title, method, path and body.
     fn objects(&self, ca: &str, accessor: &str) -> [(String, Method, String, Value); 3] {
         let config = json!({
             "jwks_url": self.trust.jwks_url, "jwks_ca_pem": ca, "jwt_supported_algs": ["RS256", "EdDSA"],

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use crate::format::{KeyValue, NONE, Table, go_duration, go_time};
 
-/// How Go prints a time.
+/// The layout in which Go prints a time.
 const GO_TIME: &str = "2006-01-02 15:04:05";
 
 /// Returns a time as Go prints it; `<none>` for no time.

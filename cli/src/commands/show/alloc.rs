@@ -14,7 +14,7 @@ pub struct AllocPage {
     pub alloc: AllocView,
     /// Results of its checks.
     pub checks: BTreeMap<String, CheckStatus>,
-    /// What it uses; `None` when its node does not say.
+    /// Its resource usage; `None` if its node does not report it.
     pub usage: Option<ResourceUsage>,
     /// Shows in detail what the tasks use.
     pub stats: bool,

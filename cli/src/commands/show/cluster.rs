@@ -7,7 +7,7 @@ use api::view::{JobStub, NamespaceView, NodePoolView, NodeStub, SchedulerConfigV
 use super::job_list;
 use crate::format::{Clock, KeyValue, Length, Table, go_duration};
 
-/// How long the identities of nodes are valid when a pool says nothing: a day.
+/// The lifetime of node identities when a pool sets none: a day.
 const IDENTITY_TTL_NS: i64 = 86_400_000_000_000;
 
 /// Returns namespaces as a table.

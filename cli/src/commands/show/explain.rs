@@ -138,7 +138,7 @@ fn scored(group: &GroupExplainedView, length: Length) -> Option<String> {
     Some(format!("Nodes that take it\n{}\n{note}", table.render()))
 }
 
-/// How full something would be.
+/// Formats the utilization that would result, as a percentage.
 fn percent(amount: &AmountView) -> String {
     if amount.has == 0 {
         return "-".to_owned();

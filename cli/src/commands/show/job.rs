@@ -13,7 +13,7 @@ use crate::format::{Clock, KeyValue, Length, Table, metric_lines};
 pub struct JobPage {
     /// The job.
     pub job: JobView,
-    /// How its allocations are.
+    /// The status summary of its allocations.
     pub summary: JobSummary,
     /// Its evaluations.
     pub evals: Vec<EvalView>,
@@ -23,9 +23,9 @@ pub struct JobPage {
     pub allocs: Vec<AllocStub>,
     /// Its launched or dispatched jobs.
     pub children: Vec<JobStub>,
-    /// When it is launched next, with the distance; `None` when it is not periodic or nobody says.
+    /// Its next launch time, with the time until then; `None` if it is not periodic or the time is unknown.
     pub next_launch: Option<String>,
-    /// Where it is in the queue, if it waits.
+    /// Its position in the queue, if it is waiting.
     pub queue_position: Option<String>,
     /// Shows the evaluations.
     pub show_evals: bool,

@@ -17,7 +17,7 @@ pub struct NodePage {
     pub csi_volumes: Vec<String>,
     /// Measurements of its host; `None` when it does not say.
     pub host: Option<HostStats>,
-    /// What its running allocations use, of those that say.
+    /// The resource usage of those running allocations that report it.
     pub usage: Vec<ResourceUsage>,
     /// Shows every processor and disk of the host.
     pub stats: bool,
@@ -89,7 +89,7 @@ fn head(page: &NodePage, full: bool) -> String {
         .render()
 }
 
-/// What the node runs for another cluster, and how that is ended.
+/// Lists the node's foreign allocations, with instructions for ending them.
 fn foreign(node: &NodeView, length: Length) -> Option<String> {
     let mut table = Table::new(&["ID", "Namespace", "Job ID", "Task Group"]);
     let named = |(key, value): (&String, &String)| {
@@ -167,7 +167,7 @@ fn events(node: &NodeView, clock: &Clock, full: bool) -> String {
     table.render()
 }
 
-/// What a node has for allocations: MHz, MiB of memory, MiB of disk.
+/// Returns a node's capacity for allocations: MHz, MiB of memory, MiB of disk.
 fn capacity(node: &NodeView) -> (i64, i64, i64) {
     let (all, kept) = (&node.node_resources, &node.reserved_resources);
     (

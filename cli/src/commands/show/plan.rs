@@ -11,7 +11,7 @@ pub struct PlanPage<'a> {
     pub plan: &'a PlanResponse,
     /// Shows the differences.
     pub diff: bool,
-    /// How much of them.
+    /// The level of detail of the differences.
     pub detail: Detail,
     /// Arguments that the hint repeats, with a space behind each.
     pub flags: &'a str,

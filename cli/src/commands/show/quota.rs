@@ -77,7 +77,7 @@ pub fn quota(
     text
 }
 
-/// What is used of a limit, such as `5 / inf`; `?` where the region gave no answer.
+/// Formats the usage of a limit, such as `5 / inf`; `?` if the region gave no answer.
 fn share(used: Option<i64>, limit: i64) -> String {
     let used = used.map_or("?".to_owned(), |used| used.to_string());
     match limit {

@@ -10,11 +10,11 @@ use crate::format::{Clock, Detail, KeyValue, NONE, Table, canonical_json, colour
 pub struct VersionPage<'a> {
     /// The job in this version.
     pub job: &'a JobView,
-    /// What it changed; `None` for nothing.
+    /// The changes in this version; `None` if there are none.
     pub diff: Option<&'a JobDiff>,
     /// The job as it came, when it is shown whole.
     pub whole: Option<&'a Value>,
-    /// How much of new parts is shown.
+    /// The level of detail for added parts.
     pub detail: Detail,
     /// Colours the differences.
     pub colour: bool,

@@ -25,7 +25,7 @@ pub fn what_if(view: &WhatIfView, length: Length) -> String {
     sections.join("\n\n")
 }
 
-/// Who goes from where to where: single moves while they are few, else how many of each group.
+/// Lists the moves of allocations: individually if there are few, otherwise as counts per group.
 fn moves(view: &WhatIfView, length: Length) -> Option<String> {
     if view.moves.is_empty() {
         return None;

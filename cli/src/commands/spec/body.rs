@@ -14,7 +14,7 @@ use crate::CommandError;
 pub(in crate::commands) struct Spec {
     /// The file, for errors.
     file: String,
-    /// Where in the file, for errors: empty, or `block: `.
+    /// The position in the file, for errors: empty, or `block: `.
     place: String,
     body: Body,
 }
@@ -156,7 +156,7 @@ impl Spec {
         self.body.blocks().filter(move |block| block.identifier() == kind).map(|block| self.inner(block))
     }
 
-    /// What is wrong with a value.
+    /// Builds the error for an invalid value.
     pub(in crate::commands) fn wrong(&self, name: &str, problem: &dyn std::fmt::Display) -> CommandError {
         self.error(&format!("{name}: {problem}"))
     }

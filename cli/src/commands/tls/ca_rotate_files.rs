@@ -15,12 +15,12 @@ use super::file;
 use crate::context::{Context, shown_certificate};
 use crate::{CommandError, CommandResult, Exit};
 
-/// What both steps need.
+/// The inputs that both steps need.
 pub(super) struct Move<'a> {
     pub(super) context: &'a Context<'a>,
     pub(super) client: &'a Client,
     pub(super) dir: &'a Path,
-    /// How long members are waited for.
+    /// The time to wait for members.
     pub(super) wait: Duration,
     /// Whether those that have not followed by then are left behind.
     pub(super) force: bool,

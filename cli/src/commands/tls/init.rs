@@ -146,7 +146,7 @@ fn write(dir: &Path, name: &str, cert: &str, key: &str) -> Result<(), CommandErr
     file::write_pair((&cert_path, cert), (&key_path, key))
 }
 
-/// What goes into the agent's configuration.
+/// Returns the text with the block to add to the agent's configuration.
 fn block(dir: &Path, has_ca_key: bool) -> String {
     let mut lines = vec![format!("==> The certificates are in {}", dir.display())];
     lines.push(

@@ -17,7 +17,7 @@ use crate::context::Context;
 /// A variable to be written.
 #[derive(Debug, Default)]
 pub(super) struct Input {
-    /// Where it is to lie.
+    /// The path to store it at.
     pub(super) path: String,
     /// The namespace that its specification names.
     pub(super) namespace: Option<String>,

@@ -24,7 +24,7 @@ use crate::{CommandError, CommandResult, Exit};
 const PAUSE: Duration = Duration::from_secs(1);
 /// Longest time between two tries with -backoff.
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
-/// How long a program may take to end after its lock was lost.
+/// The time a program has to exit after its lock was lost.
 const GRACE: Duration = Duration::from_secs(10);
 
 /// Run a program while holding the lock of a variable

@@ -14,7 +14,7 @@ use crate::format::Length;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// How long a node may take to offer a new volume.
+/// The number of polls to wait for a node to offer a new volume.
 const PATIENCE: u32 = 150;
 /// Pause between two looks at it.
 const PAUSE: Duration = Duration::from_millis(200);

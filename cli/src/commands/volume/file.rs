@@ -70,7 +70,7 @@ pub(super) fn add_sizes(file: &Spec, sizes: &[(&str, &str)], volume: &mut Value)
     Ok(())
 }
 
-/// How the volume may be used.
+/// Reads the volume's capabilities: its access and attachment modes.
 pub(super) fn capabilities(file: &Spec) -> Result<Value, CommandError> {
     let capability = |block: Spec| {
         block.check_names(&["access_mode", "attachment_mode"], &[])?;

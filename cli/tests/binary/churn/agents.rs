@@ -19,7 +19,7 @@ use crate::process::{binary, eventually, run, signal};
 use crate::work_dir::WorkDir;
 
 const SERVERS: usize = 3;
-/// How long those that start at a time may take to be ready, on a loaded machine.
+/// The timeout for agents that start together to become ready, on a loaded machine.
 const READY: Duration = Duration::from_secs(300);
 /// Agents that start at a time, so that a loaded machine gets them all to run.
 const AT_ONCE: usize = 5;
@@ -30,7 +30,7 @@ const LOGS: &str = "logs";
 /// Of so many client agents one is in each group that a system job may ask for.
 pub(super) const GROUPS: usize = 5;
 
-/// How an agent vanishes.
+/// A way in which an agent vanishes.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Vanish {
     /// The agent is killed; its tasks go on.
@@ -48,10 +48,10 @@ struct Agent {
     name: String,
     http: u16,
     dir: PathBuf,
-    /// What it prints.
+    /// The file with its output.
     log: PathBuf,
     process: Option<Child>,
-    /// How it vanished and when it is to come back, if it is away.
+    /// The way it vanished and the time of its return, if it is away.
     away: Option<(Vanish, Instant)>,
 }
 
@@ -247,13 +247,13 @@ impl Cluster {
         }
     }
 
-    /// How many clients the servers take for ready.
+    /// Returns the number of clients that the servers consider ready.
     pub(super) fn ready(&self) -> usize {
         let nodes = self.get("/v1/nodes");
         nodes.as_array().into_iter().flatten().filter(|node| node["Status"] == "ready").count()
     }
 
-    /// How many clients there are, client agents first.
+    /// Returns the numbers of client agents and of simulated clients.
     pub(super) fn sizes(&self) -> (usize, usize) {
         (self.clients.len(), self.simulated)
     }

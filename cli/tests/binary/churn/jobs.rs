@@ -7,14 +7,14 @@ use crate::churn::agents::GROUPS;
 use crate::process::{Finished, nomadctl};
 use crate::work_dir::WorkDir;
 
-/// Who runs a job.
+/// The kind of clients that run a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Home {
     Agents,
     Simulated,
 }
 
-/// How long a task of a batch job runs that comes to its end.
+/// The run time of a task of a batch job that finishes.
 const SHORT: u32 = 15;
 
 /// A kind of job.
@@ -25,9 +25,9 @@ struct Kind {
     job_type: &'static str,
     /// Instances that it has at least, and at most.
     count: (u64, u64),
-    /// What its `update` block says beside the times.
+    /// The contents of its `update` block, apart from the times.
     update: &'static str,
-    /// What its group says of clients that are away.
+    /// Its group's settings for disconnected clients.
     disconnect: &'static str,
 }
 
@@ -87,7 +87,7 @@ impl Job {
         self.kind.job_type == "system"
     }
 
-    /// How many instances should run among so many client agents; none if they come to their end.
+    /// Returns the number of instances that should run, given the number of client agents; none if they finish by themselves.
     pub(super) fn wanted(&self, agents: usize) -> Option<usize> {
         match (self.count, self.kind.job_type) {
             (None, _) => Some(0),

@@ -150,7 +150,7 @@ fn renew_gossip_key(world: &mut World, chance: &mut Chance, next: &str) {
     }
 }
 
-/// What was written before and after is read everywhere.
+/// Checks that variables written before and after a rotation of the root key can be read everywhere.
 fn renew_root_key(world: &World, chance: &mut Chance) {
     let put =
         |path: &str, asked: usize| world.nomadctl(asked, ROOT, &["var", "put", path, "x=s3cret"]).expect(0);

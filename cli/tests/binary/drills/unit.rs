@@ -11,7 +11,7 @@ use crate::cluster::{SETTLE, free_port, get};
 use crate::process::{Running, binary, eventually, nomadctl};
 use crate::work_dir::WorkDir;
 
-/// What the unit does: a score that agents have and tasks must not have.
+/// The unit's script: it sets an OOM score that agents have and tasks must not have.
 const SCRIPT: &str = "echo 500 > /proc/self/oom_score_adj; exec \"$0\" agent -config \"$1\"";
 const PAUSE: Duration = Duration::from_secs(1);
 

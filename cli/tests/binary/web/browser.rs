@@ -17,7 +17,7 @@ pub(super) const ENTER: char = '\u{e007}';
 pub(super) const ESCAPE: char = '\u{e00c}';
 const CONTROL: char = '\u{e009}';
 
-/// What the scripts of tests may use.
+/// The helpers available to test scripts.
 const PRELUDE: &str =
     "const $ = (s) => document.querySelector(s), $$ = (s) => [...document.querySelectorAll(s)];";
 

@@ -14,14 +14,14 @@ use super::patience;
 use super::site::{Site, mock_job};
 use crate::process::eventually;
 
-/// What Chromium sends along, since the server keeps it while a page waits.
+/// The headers that Chromium sends, included because the server keeps them while a page waits.
 const HEADERS: &str = "Connection: keep-alive\r\nPragma: no-cache\r\nCache-Control: no-cache\r\n\
     sec-ch-ua-platform: \"Linux\"\r\nsec-ch-ua: \"Chromium\";v=\"140\", \"Not=A?Brand\";v=\"24\"\r\nsec-ch-ua-mobile: ?0\r\n\
     User-Agent: Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 Safari/537.36\r\n\
     Accept: */*\r\nSec-Fetch-Site: same-origin\r\nSec-Fetch-Mode: cors\r\nSec-Fetch-Dest: empty\r\n\
     Accept-Encoding: gzip, deflate, br, zstd\r\nAccept-Language: en-US,en;q=0.9\r\n";
 
-/// When a reader got a list of jobs, by [`clock`], and how many jobs it counted.
+/// The time, by [`clock`], at which a reader got a list of jobs, and the number of jobs that it counted.
 pub(super) type Sighting = (f64, usize);
 
 /// Milliseconds since 1970, as a browser counts them.

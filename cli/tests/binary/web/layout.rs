@@ -121,7 +121,7 @@ fn follow_link(browser: &Browser, path: &str) -> String {
     text(&place[1])
 }
 
-/// What a screen reader would miss on the current page.
+/// Lists the problems that a screen reader would have on the current page.
 fn accessibility_problems(browser: &Browser) -> Vec<String> {
     let tree = browser.accessibility_tree();
     let is_unnamed = |[role, name]: &&[String; 2]| NAMED.contains(&role.as_str()) && name.trim().is_empty();
@@ -132,7 +132,7 @@ fn accessibility_problems(browser: &Browser) -> Vec<String> {
     unnamed.chain(missing.map(|landmark| format!("no {landmark}"))).chain(structure).collect()
 }
 
-/// What is wrong with the boxes of the current page and its dialogs, on a phone, zoomed in, and on a laptop.
+/// Lists the layout problems of the current page and its dialogs: on a phone, zoomed in, and on a laptop.
 fn layout_problems(browser: &Browser, number: usize, schemes: &[&str]) -> Vec<String> {
     let mut problems = Vec::new();
     for scheme in schemes {

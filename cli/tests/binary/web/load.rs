@@ -176,7 +176,7 @@ fn usual_delay(confirmed: &[f64], earlier: usize, readers: &[Vec<Sighting>]) -> 
     percentile(delays, 95)
 }
 
-/// What placing jobs on a new cluster took.
+/// The cost of placing jobs on a new cluster.
 struct Round {
     seconds: f64,
     processor: f64,

@@ -56,7 +56,7 @@ fn is_full() -> bool {
     std::env::var_os("NOMADCTL_WEB_FULL").is_some()
 }
 
-/// How long a cluster may take to start or to place its jobs.
+/// Returns the timeout for a cluster to start or to place its jobs.
 fn patience() -> Duration {
     if is_full() { Duration::from_secs(300) } else { crate::cluster::SETTLE }
 }

@@ -7,7 +7,7 @@ use crate::commands::show;
 use crate::context::Context;
 use crate::{CommandError, CommandResult};
 
-/// What an agent that asks for no tokens calls the one in use.
+/// The name that an agent with ACLs disabled reports for the current token.
 const DISABLED: &str = "acls-disabled";
 
 /// Show the ACL token in use

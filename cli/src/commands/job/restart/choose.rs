@@ -6,7 +6,7 @@ use api::view::AllocStub;
 
 use crate::CommandError;
 
-/// How many allocations are restarted at a time.
+/// The number of allocations to restart at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum BatchSize {
     /// So many.
@@ -41,7 +41,7 @@ impl BatchSize {
     }
 }
 
-/// What of a job is restarted.
+/// The groups and tasks of a job to restart.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Choice<'a> {
     /// Only these groups; all when there is none.

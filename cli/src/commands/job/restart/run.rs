@@ -17,7 +17,7 @@ use crate::format::Length;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// How long a replacement may take until it runs.
+/// The time a replacement has to start running.
 const PATIENCE: Duration = Duration::from_secs(15 * 60);
 /// Time between two looks at a replacement.
 const LOOK: Duration = Duration::from_millis(500);

@@ -10,7 +10,7 @@ use serde_json::Value;
 /// Services of which the whole job is read.
 const MAX_JOBS: usize = 200;
 
-/// What is read, by the name that rules use.
+/// The endpoints that are read, by the name that rules use.
 const SOURCES: [(&str, &str); 10] = [
     ("self", "/v1/agent/self"),
     ("members", "/v1/agent/members"),

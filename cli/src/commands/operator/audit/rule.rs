@@ -4,22 +4,22 @@ use serde_json::{Value, json};
 
 use super::facts::Facts;
 
-/// What breaks a rule, one text each; the error says what could not be read.
+/// The violations of a rule, one text each; the error names what could not be read.
 pub(super) type Findings = Result<Vec<String>, String>;
 
 /// Something that a good cluster does.
 pub(super) struct Rule {
     /// Its name.
     pub(super) id: &'static str,
-    /// What is bad about breaking it.
+    /// The risk of breaking it.
     pub(super) reason: &'static str,
-    /// How to keep it.
+    /// The remedy for a violation.
     pub(super) fix: &'static str,
     /// Whether it is kept.
     pub(super) check: fn(&Facts) -> Findings,
 }
 
-/// What came of a rule.
+/// The result of checking a rule.
 pub(super) struct Checked {
     pub(super) rule: &'static Rule,
     pub(super) findings: Findings,
@@ -35,7 +35,7 @@ impl Checked {
         }
     }
 
-    /// What breaks the rule, or why it could not be checked.
+    /// Returns the violations of the rule, or the reason why it could not be checked.
     pub(super) fn details(&self) -> Vec<String> {
         match &self.findings {
             Ok(findings) => findings.clone(),

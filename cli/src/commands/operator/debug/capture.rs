@@ -13,7 +13,7 @@ use super::shared_bundle::SharedBundle;
 use crate::context::Context;
 use crate::{CommandError, CommandResult, Exit};
 
-/// What is read once, as (name in the bundle, path).
+/// The endpoints that are read once, as (name in the bundle, path).
 const ONCE: [(&str, &str); 9] = [
     ("cluster/agent-self.json", "/v1/agent/self"),
     ("cluster/members.json", "/v1/agent/members"),
@@ -26,7 +26,7 @@ const ONCE: [(&str, &str); 9] = [
     ("operator/scheduler-configuration.json", "/v1/operator/scheduler/configuration"),
 ];
 
-/// What is read again and again.
+/// The endpoints that are read repeatedly.
 const REPEATED: [(&str, &str); 8] = [
     ("jobs.json", "/v1/jobs?namespace=*"),
     ("allocations.json", "/v1/allocations?namespace=*"),

@@ -10,7 +10,7 @@ use super::shared_bundle::SharedBundle;
 use crate::commands::external_service::{ConnectionFlags, ExternalService};
 use crate::{CommandError, Environment};
 
-/// What is read of Consul, as (name in the bundle, path).
+/// The Consul endpoints that are read, as (name in the bundle, path).
 const CONSUL: [(&str, &str); 5] = [
     ("consul/agent-host.json", "/v1/agent/host"),
     ("consul/agent-members.json", "/v1/agent/members"),
@@ -18,7 +18,7 @@ const CONSUL: [(&str, &str); 5] = [
     ("consul/leader.json", "/v1/status/leader"),
     ("consul/peers.json", "/v1/status/peers"),
 ];
-/// What is read of Vault.
+/// The Vault endpoints that are read.
 const VAULT: [(&str, &str); 1] = [("vault/sys-health.json", "/v1/sys/health?standbyok=true&sealedcode=200")];
 
 /// Flags for connecting to Consul and Vault.

@@ -15,7 +15,7 @@ pub(super) struct SharedBundle<'a> {
     failures: RefCell<Vec<String>>,
     /// The first thing that could not be written.
     broken: Cell<Option<io::Error>>,
-    /// Where each thing is named; none says nothing.
+    /// The output on which each added file is listed; none for silence.
     told: Option<&'a Ui>,
 }
 

@@ -47,7 +47,7 @@ pub(super) fn read(dir: &Path) -> Result<OfflineLog, CommandError> {
     OfflineLog::read(dir).map_err(|error| failed("opening", dir, &error))
 }
 
-/// What a failure to read a directory becomes.
+/// Converts a failure to read a directory into a command error.
 pub(super) fn failed(doing: &str, dir: &Path, error: &(dyn std::error::Error + 'static)) -> CommandError {
     CommandError::failed(format!("Error {doing} the log in {}: {}", dir.display(), wire::with_causes(error)))
 }

@@ -31,7 +31,7 @@ fn table(policies: &[ScalingPolicy], length: Length) -> String {
     table.render()
 }
 
-/// What is scaled, from the namespace to the task.
+/// Formats the scaling target, from the namespace to the task.
 fn target(policy: &ScalingPolicy) -> String {
     let part = |name: &&str| Some(format!("{name}:{}", policy.target.as_ref()?.get(*name)?));
     let parts: Vec<String> = ["Namespace", "Job", "Group", "Task"].iter().filter_map(part).collect();
