@@ -16,7 +16,7 @@ use rustix::thread::set_no_new_privs;
 use crate::error::FetchError;
 use crate::request::Request;
 
-/// What can be read and run: `git` and its helpers, libraries, and what names and certificates are looked up in.
+/// Readable and executable paths: `git` and its helpers, libraries, and the files for name resolution and certificates.
 const READABLE: [&str; 22] = [
     "/usr",
     "/bin",
@@ -41,7 +41,7 @@ const READABLE: [&str; 22] = [
     "/run/systemd/resolve",
     "/dev/urandom",
 ];
-/// Where the staging directory may be shown; the first that hides nothing that is to be read.
+/// Candidate mount points for the staging directory; the first that hides no readable path is used.
 const PLACES: [&str; 3] = ["/tmp", "/mnt", "/srv"];
 /// Bytes of memory.
 const MAX_MEMORY: u64 = 4 << 30;

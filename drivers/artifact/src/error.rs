@@ -4,7 +4,7 @@ use std::io;
 
 use crate::request::FetchOutcome;
 
-/// Why something could not be fetched.
+/// An error from fetching an artifact.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum FetchError {
     /// The job asks for something that cannot be.
@@ -16,23 +16,23 @@ pub(crate) enum FetchError {
     /// It is larger than it may be.
     #[error("more than {limit} {what}")]
     OverBudget {
-        /// How much is allowed.
+        /// The limit that was exceeded.
         limit: u64,
-        /// Of what.
+        /// The quantity that it limits.
         what: &'static str,
     },
     /// An archive holds something that must not be unpacked.
     #[error("the archive holds {what}: {path:?}")]
     Forbidden {
-        /// What it is.
+        /// The kind of entry.
         what: &'static str,
-        /// Where.
+        /// Its path in the archive.
         path: String,
     },
     /// The disk, or a damaged archive.
     #[error("{what}")]
     Io {
-        /// What was being done.
+        /// The operation that failed.
         what: &'static str,
         /// The system's answer.
         source: io::Error,
@@ -51,7 +51,7 @@ impl FetchError {
         }
     }
 
-    /// What the agent hears.
+    /// Converts the error into the outcome that is reported to the agent.
     pub(crate) fn answer(&self) -> FetchOutcome {
         let recoverable = matches!(self, Self::Unavailable(_) | Self::Io { .. });
         FetchOutcome::Failed { message: text::with_causes(self), recoverable }

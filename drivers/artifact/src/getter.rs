@@ -15,7 +15,7 @@ use tokio::process::Command;
 use crate::install::{InstallError, take_over};
 use crate::request::{FetchOutcome, Limits, MAX_LINE, Mode, Request};
 
-/// How artifacts are fetched on this host.
+/// The settings for fetching artifacts on this host.
 #[derive(Clone, Debug)]
 pub struct Getter {
     /// The program that is the child: this binary with [`crate::SUBCOMMAND`].
@@ -32,22 +32,22 @@ pub struct Getter {
     pub environment: Vec<String>,
 }
 
-/// What is to be fetched, with every reference replaced.
+/// An artifact to fetch, with every reference interpolated.
 #[derive(Clone, Debug, Default)]
 pub struct Artifact {
-    /// Where it comes from, as go-getter writes it.
+    /// The source address, in go-getter syntax.
     pub source: String,
     /// Options beside those in the source.
     pub options: BTreeMap<String, String>,
     /// Headers of HTTP requests.
     pub headers: BTreeMap<String, String>,
-    /// What is to come out.
+    /// The expected kind of result.
     pub mode: Mode,
     /// Skips verification of certificates.
     pub insecure: bool,
 }
 
-/// Where it goes. All paths are relative to the allocation's directory and stay below it.
+/// The destination of an artifact. All paths are relative to the allocation's directory and stay below it.
 #[derive(Clone, Debug)]
 pub struct Target {
     /// The allocation's directory, by a name that only we control.
@@ -58,7 +58,7 @@ pub struct Target {
     pub destination: PathBuf,
 }
 
-/// Who gets what was fetched.
+/// The owner of the fetched files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Owner {
     /// User.
@@ -67,13 +67,13 @@ pub struct Owner {
     pub gid: u32,
 }
 
-/// Why an artifact was not fetched.
+/// An error from fetching or installing an artifact.
 #[derive(Debug, thiserror::Error)]
 pub enum ArtifactError {
     /// The child says so.
     #[error("{message}")]
     Fetch {
-        /// Why.
+        /// The error message.
         message: String,
         /// Whether trying again may help.
         recoverable: bool,
@@ -81,7 +81,7 @@ pub enum ArtifactError {
     /// The child cannot be started, or says nothing.
     #[error("cannot run the process that downloads")]
     Child(#[source] io::Error),
-    /// What was fetched cannot be put into its place.
+    /// The fetched files cannot be moved to their destination.
     #[error(transparent)]
     Install(#[from] InstallError),
 }

@@ -20,21 +20,21 @@ use crate::fetch::RESULT;
 /// Levels of directories.
 const MAX_DEPTH: usize = 100;
 
-/// Why what was fetched cannot be put into its place.
+/// An error from moving fetched files to their destination.
 #[derive(Debug, thiserror::Error)]
 pub enum InstallError {
     /// It holds something that is not taken over.
     #[error("{path} is {what}")]
     Refused {
-        /// Where.
+        /// The path of the entry.
         path: String,
-        /// What it is.
+        /// The kind of entry.
         what: &'static str,
     },
     /// The system refuses.
     #[error("cannot place {what}")]
     Io {
-        /// What was to be placed.
+        /// The entry that could not be placed.
         what: String,
         /// The system's answer.
         source: io::Error,
@@ -87,7 +87,7 @@ fn own(file: impl std::os::fd::AsFd, owner: Owner, mode: u32) -> io::Result<()> 
     Ok(fchmod(&file, Mode::from_raw_mode(mode & 0o777))?)
 }
 
-/// What there is below a directory, and who is to have it.
+/// A directory of fetched files and the owner they are to get.
 struct Mover<'a> {
     result: &'a Root,
     owner: Owner,

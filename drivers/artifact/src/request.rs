@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 /// Longest request and longest answer, in bytes.
 pub(crate) const MAX_LINE: u64 = 1 << 20;
 
-/// What is to come out of a source.
+/// The kind of result expected from a source.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Mode {
     /// Whatever it is.
@@ -21,7 +21,7 @@ pub enum Mode {
     Dir,
 }
 
-/// How much an artifact may cost.
+/// The size and time limits of an artifact.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Limits {
     /// Bytes of a download.
@@ -30,11 +30,11 @@ pub struct Limits {
     pub unpacked_bytes: u64,
     /// Files, directories and links in an archive.
     pub unpacked_files: u64,
-    /// How long a download by HTTP may take.
+    /// The timeout of an HTTP download.
     pub http_timeout: Duration,
-    /// How long `git` may take.
+    /// The timeout of `git`.
     pub git_timeout: Duration,
-    /// How long a download from S3 may take.
+    /// The timeout of an S3 download.
     pub s3_timeout: Duration,
 }
 
@@ -56,13 +56,13 @@ impl Default for Limits {
 /// A request.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Request {
-    /// Where it comes from, as go-getter writes it.
+    /// The source address, in go-getter syntax.
     pub(crate) source: String,
     /// Options beside those in the source.
     pub(crate) options: BTreeMap<String, String>,
     /// Headers of HTTP requests.
     pub(crate) headers: BTreeMap<String, String>,
-    /// What is to come out.
+    /// The expected kind of result.
     pub(crate) mode: Mode,
     /// Name of the file in mode [`Mode::File`].
     pub(crate) file_name: String,
@@ -70,7 +70,7 @@ pub(crate) struct Request {
     pub(crate) insecure: bool,
     /// Budgets.
     pub(crate) limits: Limits,
-    /// Who to become; `None` when the agent has no rights to give up.
+    /// The user and group to switch to; `None` when the agent has no privileges to drop.
     pub(crate) identity: Option<(u32, u32)>,
     /// Whether Landlock is left out.
     pub(crate) unconfined: bool,
@@ -85,7 +85,7 @@ pub(crate) enum FetchOutcome {
     Fetched,
     /// It does not.
     Failed {
-        /// Why.
+        /// The error message.
         message: String,
         /// Whether trying again may help.
         recoverable: bool,

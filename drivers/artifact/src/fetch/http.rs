@@ -18,7 +18,7 @@ use crate::request::Request;
 use crate::source::Address;
 use crate::unpack::Counted;
 
-/// How the error of a missing file ends.
+/// The end of the error message for a missing file.
 pub(super) const NOT_FOUND: &str = "bad response code: 404";
 /// Longest text that is read into memory, such as a list of checksums.
 const MAX_TEXT: u64 = 4 << 20;

@@ -26,12 +26,12 @@ use crate::request::{Limits, Mode, Request};
 use crate::source::{Getter, Source};
 use crate::unpack::unpack;
 
-/// Where what is wanted lies in the end, relative to the staging directory.
+/// The path of the final result, relative to the staging directory.
 pub(crate) const RESULT: &str = "result";
 const DOWNLOAD: &str = "download";
 const TREE: &str = "tree";
 
-/// What a getter brought.
+/// The kind of output that a download produced.
 enum Brought {
     /// One file, as [`DOWNLOAD`].
     File,
@@ -39,7 +39,7 @@ enum Brought {
     Tree,
 }
 
-/// How long a source may take.
+/// Returns the timeout for fetching a source.
 pub(crate) const fn timeout(source: &Source, limits: &Limits) -> Duration {
     match source.getter {
         Getter::Http | Getter::File => limits.http_timeout,

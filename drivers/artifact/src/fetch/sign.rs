@@ -14,7 +14,7 @@ const PATH: &AsciiSet = &VALUE.remove(b'/');
 /// SHA-256 of nothing.
 const NO_BODY: &str = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
-/// What a request is signed with.
+/// The credentials that sign a request.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Credentials {
     pub(super) key_id: String,

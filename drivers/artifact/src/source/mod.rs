@@ -13,7 +13,7 @@ pub(crate) use address::Address;
 use crate::error::FetchError;
 use crate::unpack::Packing;
 
-/// What speaks to the other side.
+/// The protocol that fetches a source.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Getter {
     /// HTTP and HTTPS.
@@ -26,16 +26,16 @@ pub(crate) enum Getter {
     File,
 }
 
-/// Where an artifact comes from.
+/// The parsed source of an artifact.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Source {
-    /// What speaks to the other side.
+    /// The protocol that fetches it.
     pub(crate) getter: Getter,
     /// The address, without what is ours.
     pub(crate) address: Address,
     /// The part that is wanted; empty for everything. May have `*` and `?`.
     pub(crate) subdir: String,
-    /// What it is packed in.
+    /// Its archive or compression format.
     pub(crate) packing: Option<Packing>,
     /// `type:hex`, `file:address`, or empty.
     pub(crate) checksum: String,

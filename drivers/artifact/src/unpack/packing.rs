@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// How bytes are compressed.
+/// A compression format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Coding {
     /// Not at all.
@@ -17,7 +17,7 @@ pub(crate) enum Coding {
     Zstd,
 }
 
-/// What something is packed in.
+/// The archive and compression format of a download.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Packing {
     /// One compressed file.

@@ -6,7 +6,7 @@ use std::net::{TcpListener, TcpStream};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
-/// What is answered to a path.
+/// The response served at a path.
 #[derive(Clone)]
 pub(crate) enum Page {
     Bytes(Vec<u8>),
