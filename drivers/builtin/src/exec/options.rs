@@ -18,9 +18,9 @@ const HIDDEN: [&str; 3] = ["/etc/nomad.d", "/etc/nomad", "/etc/nomadctl.d"];
 /// Configuration of the driver.
 #[derive(Clone, Debug)]
 pub struct ExecOptions {
-    /// What `plugin "exec"` says.
+    /// The settings of `plugin "exec"`.
     pub settings: ExecSettings,
-    /// What of the host is in a task's root: host path to path in the root.
+    /// The host paths that appear in a task's root: host path to path in the root.
     pub chroot_env: BTreeMap<String, String>,
     /// Absolute paths of the host that no task sees, such as the agent's own directories.
     pub hidden: Vec<PathBuf>,

@@ -9,7 +9,7 @@ use super::ExecOptions;
 use super::config::Config;
 use crate::process::{DeniedIds, check_user};
 
-/// Who runs a task whose job names nobody.
+/// The user of a task whose job names none.
 pub(super) const DEFAULT_USER: &str = "nobody";
 
 /// Returns what a task may do: the default, what it asks for and may have, without what it drops.

@@ -20,14 +20,14 @@ pub(crate) const FIELDS: &[Field] = &[
 /// Processes and threads of one task, unless configured: a fork bomb must not fill the host.
 const PIDS: u64 = 8_192;
 
-/// What operators say about the driver.
+/// The operator's settings for the driver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExecSettings {
     /// Whether the root is moved over the old one instead of taking its place, for hosts that run from a ramfs.
     pub no_pivot_root: bool,
-    /// Which processes a task sees when its job says nothing.
+    /// The PID namespace mode of a task whose job sets none.
     pub default_pid_mode: Share,
-    /// Which IPC objects a task sees when its job says nothing.
+    /// The IPC namespace mode of a task whose job sets none.
     pub default_ipc_mode: Share,
     /// Capabilities that jobs may ask for.
     pub allow_caps: CapabilitySet,

@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use crate::program::Program;
 
-/// How long a Java may take to say who it is.
+/// The timeout for Java to print its version.
 const ANSWER: Duration = Duration::from_secs(10);
 
-/// What a Java says of itself.
+/// The version information that Java prints.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Version {
     /// For example `17.0.15`.

@@ -59,7 +59,7 @@ pub(super) struct Config {
     pub(super) network: Option<DriverNetwork>,
 }
 
-/// What runs, prints and exits: the task, or a command in it.
+/// The run time, output and exit of the task, or of a command in it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Command {
     pub(super) run_for: Duration,

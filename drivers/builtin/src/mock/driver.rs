@@ -25,11 +25,11 @@ const NAME: &str = "mock_driver";
 /// Configuration of the driver.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MockOptions {
-    /// What it claims about isolation.
+    /// The file system isolation that it reports.
     pub fs_isolation: FsIsolation,
     /// Whether it is unhealthy at first, for `shutdown_periodic_duration`.
     pub shutdown_periodic_after: bool,
-    /// How long.
+    /// The length of that unhealthy period.
     pub shutdown_periodic_duration: Duration,
 }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::config::Config;
 
-/// How a mock task ends.
+/// The outcome of a mock task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum End {
     /// With this code, or by this signal.
@@ -16,9 +16,9 @@ pub(super) enum End {
 /// A task's end, as planned now. Times are since the task's start.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Plan {
-    /// When it ends.
+    /// The time at which it ends.
     pub(super) at: Duration,
-    /// How it ends.
+    /// Its outcome.
     pub(super) end: End,
 }
 

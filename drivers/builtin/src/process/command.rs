@@ -11,7 +11,7 @@ use tokio::net::UnixStream;
 
 use super::handle::Task;
 
-/// Where most terminals can do what `xterm` does.
+/// The value of `TERM`: most terminals are compatible with `xterm`.
 const TERMINAL: &str = "xterm";
 
 /// Starts a command in a task. `candidates` are the places of its program.

@@ -212,7 +212,7 @@ pub(crate) fn text(path: &Path) -> String {
     path.to_string_lossy().into_owned()
 }
 
-/// What is about the task itself fails again; what is about the host's moment may pass.
+/// Classifies a launch error: a fault of the task itself is fatal, a passing condition of the host is recoverable.
 fn start_error(error: LaunchError) -> StartError {
     match error {
         LaunchError::Task(

@@ -17,7 +17,7 @@ pub(crate) const FIELDS: &[Field] = &[
     Field::optional("port_map", Kind::TextMap),
 ];
 
-/// How a machine can see its disk.
+/// The interfaces through which a disk can be attached to a machine.
 const INTERFACES: [&str; 8] = ["ide", "scsi", "sd", "mtd", "floppy", "pflash", "virtio", "none"];
 const ACCELERATORS: [&str; 2] = ["tcg", "kvm"];
 

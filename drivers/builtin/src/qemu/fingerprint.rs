@@ -13,7 +13,7 @@ use crate::program::{self, Program};
 /// Kinds of machines whose emulator is asked, after that of the host's own kind. Any of them makes the driver work: jobs
 /// name theirs.
 const KINDS: [&str; 7] = ["x86_64", "aarch64", "i386", "arm", "riscv64", "ppc64", "s390x"];
-/// How long it may take to say who it is.
+/// The timeout for QEMU to print its version.
 const ANSWER: Duration = Duration::from_secs(10);
 
 /// The last answer, so that QEMU is started once and not twice a minute.

@@ -9,7 +9,7 @@ use super::QemuSettings;
 /// Configuration of the driver.
 #[derive(Clone, Debug)]
 pub struct QemuOptions {
-    /// What `plugin "qemu"` says.
+    /// The settings of `plugin "qemu"`.
     pub settings: QemuSettings,
     /// The program that is an executor.
     pub executor: Program,

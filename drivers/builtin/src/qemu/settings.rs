@@ -9,7 +9,7 @@ pub(crate) const FIELDS: &[Field] = &[
     Field::optional("emulators_allowlist", Kind::TextList),
 ];
 
-/// What operators say about the driver.
+/// The operator's settings for the driver.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QemuSettings {
     /// Directories of the host whose images may be used, besides the allocation's own.

@@ -15,7 +15,7 @@ const DEFAULT_PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/s
 pub(super) struct CommandNotFound {
     /// As the job has it.
     pub(super) command: String,
-    /// Where was looked.
+    /// The paths that were searched.
     pub(super) searched: Vec<PathBuf>,
 }
 

@@ -12,7 +12,7 @@ pub(crate) const FIELDS: &[Field] = &[
     Field::optional("denied_envvars", Kind::TextList),
 ];
 
-/// What operators say about the driver.
+/// The operator's settings for the driver.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RawExecSettings {
     /// User ids that tasks may not run as, as ranges: `0,10-20`.

@@ -92,7 +92,7 @@ impl Fixture for ExecHost {
     }
 }
 
-/// Where a task's standard output is.
+/// Returns the path of a task's standard output.
 pub(crate) fn stdout(task: &TaskConfig) -> PathBuf {
     task.logs.dir.join("web 1.stdout.0")
 }

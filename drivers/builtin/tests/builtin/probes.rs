@@ -12,7 +12,7 @@ use crate::raw_exec::on_runtime;
 pub(crate) const TESTS: &[(&str, fn())] =
     &[("none_of_sixty_escapes_works_for_root_in_an_exec_task", none_of_sixty_escapes_works)];
 
-/// What the probes are built from.
+/// The helper functions that the probes share.
 const TOOLS: &str = r#"
 import ctypes, errno, os, socket, stat, sys
 libc = ctypes.CDLL(None, use_errno=True)
@@ -155,7 +155,7 @@ const PROBES: [(&str, &str); 72] = [
     ("restart the machine", "call(169, 0xfee1dead, 672274793, 0x89abcdef, 0)"),
 ];
 
-/// What a task may do: were one refused, the probes would prove nothing.
+/// Operations that a task is allowed: if one were refused, the probes would prove nothing.
 const ORDINARY: [(&str, &str); 7] = [
     ("write a file", r#"write("/local/own", "x")"#),
     ("use shared memory", r#"write("/dev/shm/own", "x")"#),
@@ -165,7 +165,7 @@ const ORDINARY: [(&str, &str); 7] = [
     ("open a socket", "raw_socket(socket.AF_INET, socket.SOCK_STREAM, 0)"),
     ("start a thread", "__import__('threading').Thread(target=len, args=('',)).start()"),
 ];
-/// What a refusal looks like; anything else would be a mistake in a probe.
+/// The error codes that count as a refusal; any other would be a mistake in a probe.
 const REFUSALS: [&str; 7] = ["EPERM", "EACCES", "EROFS", "ENOENT", "ENOSYS", "EAFNOSUPPORT", "ESRCH"];
 
 fn script() -> String {
