@@ -30,21 +30,21 @@ use crate::sweep::{Roots, remove_empty_cgroup, sweep_leftovers};
 use crate::volumes::{self, VolumeError, Volumes};
 use crate::{AllocWait, LinkError, Registration, TaskCounts, VaultSettings};
 
-/// How long the servers may take for the last words of a client.
+/// The timeout for a client's last messages to the servers.
 const LAST_WORDS: Duration = Duration::from_secs(1);
 /// Time between two looks at what is left of a drain.
 const LOOK: Duration = Duration::from_millis(100);
-/// How long directories may take to be removed when everything has ended.
+/// The timeout for removing directories after everything has ended.
 const CLEANUP: Duration = Duration::from_secs(5);
 
-/// How a client goes.
+/// The way in which a client shuts down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ShutdownMode {
     /// For good: every task is stopped. An ephemeral client leaves nothing behind.
     Leave,
     /// For a while: tasks go on, and the next agent takes them over.
     Detach {
-        /// When it will be back.
+        /// The time until it will be back.
         back_in: Duration,
     },
 }
@@ -62,11 +62,11 @@ pub struct LocalAlloc {
     pub running: bool,
     /// Whether all its tasks have ended.
     pub ended: bool,
-    /// What each of its tasks does, by name.
+    /// The run state of each of its tasks, by name.
     pub tasks: Vec<(Name, RunState)>,
-    /// What has happened to each of its tasks.
+    /// The event counters of each of its tasks.
     pub counts: BTreeMap<Name, TaskCounts>,
-    /// What it waits for before it begins.
+    /// The reason why it has not started yet.
     pub wait: Option<AllocWait>,
 }
 
@@ -79,7 +79,7 @@ pub struct Client {
     loops: Mutex<Option<Loops>>,
 }
 
-/// What runs for a client.
+/// The background loops of a client.
 pub(crate) struct Loops {
     pub(crate) tasks: JoinSet<()>,
     pub(crate) _lock: Option<Lock>,

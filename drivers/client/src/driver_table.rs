@@ -14,7 +14,7 @@ use driver::{ConfigMap, Driver};
 
 use crate::{Config, DriverSettings};
 
-/// When a node has a driver.
+/// The condition under which a node offers a driver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Offered {
     /// Unless it is switched off; the node reports that then.
@@ -31,7 +31,7 @@ pub enum Offered {
 pub struct DriverRow {
     /// Its name and the keys that it takes.
     pub keys: DriverKeys,
-    /// When a node has it.
+    /// The condition under which a node offers it.
     pub offered: Offered,
     /// Reads the `config` of its `plugin` block.
     pub configure: fn(&mut DriverSettings, &ConfigMap) -> Result<(), ConfigErrors>,

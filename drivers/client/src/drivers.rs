@@ -24,7 +24,7 @@ const SIMULATED: [&str; 3] = ["mock_driver", "exec", "docker"];
 #[derive(Default)]
 pub(crate) struct Drivers {
     by_name: BTreeMap<&'static str, Arc<dyn Driver>>,
-    /// What is configured and cannot be had, with the reason.
+    /// The drivers that are configured but unavailable, each with the reason.
     left_out: BTreeMap<String, String>,
     /// A driver that the node does not list unless it is detected.
     optional: Option<&'static str>,

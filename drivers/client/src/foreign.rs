@@ -22,7 +22,7 @@ pub(crate) struct Foreign {
 }
 
 impl Foreign {
-    /// What is to be said of an allocation that has not ended.
+    /// Builds the summary of an allocation that has not ended.
     pub(crate) fn new(id: AllocId, job: &Job, group: &Name, assigned: &Assigned) -> Self {
         let exclusive = assigned.exclusive.as_deref();
         let ask = job.group(group).map(GroupAsk::of).unwrap_or_default();

@@ -16,7 +16,7 @@ use crate::tls::{self, Tls};
 /// Bytes of an answer's headers that are read.
 const MAX_HEADERS: usize = 64 << 10;
 
-/// Why a request could not be made.
+/// An error from making a request.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum AskError {
     #[error("cannot connect")]
@@ -27,10 +27,10 @@ pub(crate) enum AskError {
     Exchange(#[from] hyper::Error),
 }
 
-/// What came back.
+/// An HTTP response.
 pub(crate) struct HttpAnswer {
     pub(crate) status: StatusCode,
-    /// Where it sends whoever asks.
+    /// The target of a redirect.
     pub(crate) location: Option<String>,
     pub(crate) headers: HeaderMap,
     /// The beginning of its body.

@@ -14,7 +14,7 @@ const FILE: &str = "node-id";
 pub(crate) struct Identity {
     /// The id.
     pub(crate) id: NodeId,
-    /// What proves it.
+    /// The secret that proves it.
     pub(crate) secret: SecretId,
     /// Whether they were made just now.
     pub(crate) fresh: bool,

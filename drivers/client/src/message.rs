@@ -13,7 +13,7 @@ pub(crate) enum Message {
     Alloc {
         /// The allocation.
         id: AllocId,
-        /// What.
+        /// The event.
         event: alloc::Event,
     },
     /// Something happened to a task.
@@ -22,7 +22,7 @@ pub(crate) enum Message {
         id: AllocId,
         /// The task.
         task: Name,
-        /// What.
+        /// The event.
         event: task::Event,
     },
     /// A task ended.
@@ -31,9 +31,9 @@ pub(crate) enum Message {
         id: AllocId,
         /// The task.
         task: Name,
-        /// Which of its runs.
+        /// The number of the run.
         run: u32,
-        /// How.
+        /// Its exit status.
         exit: task::Exit,
     },
     /// The servers were found or lost.
@@ -71,7 +71,7 @@ pub(crate) enum Message {
     Leave(oneshot::Sender<()>),
 }
 
-/// Why something that people ask of the client cannot be done.
+/// An error from a user's request to the client.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ControlError {
     /// There is no such allocation here.

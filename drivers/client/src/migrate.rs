@@ -29,12 +29,12 @@ use crate::stats;
 const SOON: Duration = Duration::from_millis(100);
 /// The longest pause.
 const AGAIN: Duration = Duration::from_secs(1);
-/// How often a running allocation is asked about.
+/// The maximum number of polls of an allocation that is still running.
 const MAX_WAITS: u32 = 3_600;
-/// How often an answer is tried for that does not come.
+/// The maximum number of retries of a request that gets no answer.
 const MAX_TRIES: u32 = 13;
 
-/// Why data did not arrive.
+/// An error from transferring data.
 #[derive(Debug, thiserror::Error)]
 enum MoveError {
     /// The servers or the other node.

@@ -16,12 +16,12 @@ pub(crate) struct NodeRecord {
     current: RwLock<Arc<Node>>,
     /// Notified when the node has to be registered again.
     pub(crate) changed: Notify,
-    /// Why the node has no room to work; none while it has.
+    /// The reason why the node has no room to work; none while it has room.
     pub(crate) shortage: watch::Sender<Option<Name>>,
     /// The metadata of its configuration.
     pub(crate) fixed: BTreeMap<String, String>,
     dynamic: Mutex<Dynamic>,
-    /// What runs here for another cluster and has not ended.
+    /// The foreign allocations that run here and have not ended.
     foreign: Mutex<Vec<Foreign>>,
 }
 

@@ -18,7 +18,7 @@ const AGAIN: Duration = Duration::from_secs(60);
 #[derive(Debug, Default)]
 pub(crate) struct Outage {
     failures: u32,
-    /// When the first call began that failed.
+    /// The start time of the first call that failed.
     since: Option<Instant>,
     told: Option<Instant>,
 }

@@ -2,7 +2,7 @@
 //!
 //! Limits: kills for lack of memory are counted since this agent started.
 
-/// Why an allocation has not begun yet.
+/// The reason why an allocation has not started yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AllocWait {
     /// The allocation that it replaces has not ended.
@@ -11,12 +11,12 @@ pub enum AllocWait {
     Migrating,
 }
 
-/// What has happened to one task.
+/// The event counters of one task.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TaskCounts {
-    /// How often it was restarted.
+    /// The number of restarts.
     pub restarts: u32,
-    /// How often it was killed for lack of memory.
+    /// The number of times it was killed for lack of memory.
     pub oom_kills: u32,
     /// Whether it has failed for good.
     pub failed: bool,

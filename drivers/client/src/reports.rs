@@ -14,13 +14,13 @@ use tokio::time::Instant;
 
 use crate::{LinkError, ServerLink};
 
-/// How long a report waits for others.
+/// The time that a report waits for others to join its batch.
 const QUIET: Duration = Duration::from_millis(10);
-/// How long after a batch the next one leaves when there is always more to add.
+/// The interval between batches when reports keep arriving.
 const TICK: Duration = Duration::from_millis(100);
 /// The shortest time between two batches.
 const LEAST: Duration = Duration::from_millis(25);
-/// How long after a failure the next try is made.
+/// The delay before a retry after a failure.
 const RETRY: Duration = Duration::from_millis(250);
 
 /// The reports that wait.

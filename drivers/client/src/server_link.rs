@@ -78,7 +78,7 @@ pub trait ServerLink: Send + Sync + 'static {
     }
 }
 
-/// Which data is wanted, and by whom.
+/// A request for the data of a previous allocation, on behalf of its successor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DataRequest {
     /// The allocation that has it.
@@ -89,7 +89,7 @@ pub struct DataRequest {
     pub secret: SecretId,
 }
 
-/// What became of a [`DataRequest`].
+/// The outcome of a [`DataRequest`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DataAnswer {
     /// All of it was written.
@@ -98,16 +98,16 @@ pub enum DataAnswer {
     NotYet,
 }
 
-/// What the servers answer to a registration.
+/// The servers' response to a registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Registered {
     /// Send a ping at least this often.
     pub ping_every: Duration,
-    /// How long the servers wait for a silent node before they replace its allocations.
+    /// The time that the servers wait for a silent node before they replace its allocations.
     pub grace: Duration,
 }
 
-/// Why a call failed.
+/// An error from a call to the servers.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LinkError {
     /// The servers will not have this node: trying again soon is of no use.
@@ -121,7 +121,7 @@ pub enum LinkError {
     Busy(String),
 }
 
-/// Where the client stands with its servers.
+/// The state of the client's registration with its servers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Registration {
     /// Not registered, or the connection is gone.

@@ -3,10 +3,10 @@
 use executor::chain;
 use model::{Name, TaskEventKind};
 
-/// Why a step failed.
+/// An error from a setup step.
 #[derive(Debug)]
 pub(crate) struct SetupError {
-    /// What is shown.
+    /// The task event that reports it.
     pub(crate) kind: TaskEventKind,
     /// Whether trying again may help.
     pub(crate) recoverable: bool,

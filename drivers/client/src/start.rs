@@ -27,7 +27,7 @@ use crate::sweep::{Roots, sweep_leftovers};
 use crate::volumes::Volumes;
 use crate::{Config, ServerLink, credentials, csi, external, gc, session};
 
-/// Why a client cannot start.
+/// An error from starting a client.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// A directory cannot be made.
@@ -58,7 +58,7 @@ pub enum StartError {
     Runtime(#[from] tokio::task::JoinError),
 }
 
-/// What the disk has of a client.
+/// A client's state on disk, once opened.
 struct Opened {
     lock: Option<Lock>,
     identity: Identity,

@@ -15,10 +15,10 @@ use crate::alloc_dir::{AllocPaths, remove_alloc};
 use crate::driver_table::{DRIVERS, executors_dir, external_dir};
 use crate::network::remove_leftovers;
 
-/// How long processes in cgroups may take to die.
+/// The time to wait for the killed processes in cgroups to exit.
 const KILL: Duration = Duration::from_secs(10);
 
-/// Where an agent kept everything.
+/// The directories, cgroup parent and bridge that an agent used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Roots {
     /// Its state; everything in it is removed but the lock.
@@ -32,7 +32,7 @@ pub struct Roots {
 }
 
 impl Roots {
-    /// Where a client with this configuration keeps everything.
+    /// Returns the roots of a client with this configuration.
     pub(crate) fn of(config: &Config) -> Self {
         Self {
             state_dir: config.state_dir.clone(),

@@ -13,18 +13,18 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
-/// Whom to expect on the other side.
+/// The TLS settings for a connection: the expected peer, and the identity to present.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Tls {
     /// Name or address in its certificate.
     pub(crate) name: String,
-    /// Whose certificates count.
+    /// The certificates to trust.
     pub(crate) trust: Trust,
     /// Files of the certificate that is shown, and of its key.
     pub(crate) identity: Option<(PathBuf, PathBuf)>,
 }
 
-/// Whose certificates count.
+/// The source of trusted certificates.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Trust {
     /// Those of the authorities that this host trusts.

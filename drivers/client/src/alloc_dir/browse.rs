@@ -26,7 +26,7 @@ pub struct FileEntry {
     pub size: u64,
     /// Mode as `ls` writes it, such as `-rw-r--r--`.
     pub mode: String,
-    /// When it was last changed.
+    /// The time of its last modification.
     pub modified: Timestamp,
 }
 

@@ -36,7 +36,7 @@ impl AllocPaths {
         self.root.join("alloc/logs")
     }
 
-    /// Where data from another node waits until all of it is there. No task runs yet, so nobody sees it.
+    /// Returns the paths at which data from another node is staged until it is complete. No task runs yet, so nobody sees it.
     pub(crate) fn moved(&self) -> Self {
         Self { root: self.root.join("alloc/.moved") }
     }

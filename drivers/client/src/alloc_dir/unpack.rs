@@ -16,7 +16,7 @@ use tar::{Archive, Entry, EntryType};
 use super::pack::{COMPLETE, MAX_DEPTH};
 
 const MAX_ENTRIES: usize = 10_000_000;
-/// What may follow the last entry, in bytes: a tar archive ends in two empty blocks.
+/// The maximum number of bytes after the last entry: a tar archive ends in two empty blocks.
 const MAX_TRAILER: u64 = 10_240;
 
 /// Unpacks an archive of [`pack`](super::pack()) into a directory that exists.

@@ -10,7 +10,7 @@ use plugin::PluginConfig;
 
 use super::NameFilter;
 
-/// Which drivers there are.
+/// The settings that select and configure the drivers.
 #[derive(Clone, Debug)]
 pub struct DriverSettings {
     /// The built-in drivers that were set, and with `None` those that were switched off.
@@ -19,13 +19,13 @@ pub struct DriverSettings {
     pub external: Vec<PluginConfig>,
     /// The drivers that may be used. Plugins reveal their names only when they run.
     pub filter: NameFilter,
-    /// What of the host is in the root of an isolated task, host path to path in the root; empty is the default.
+    /// The host paths in the root of an isolated task, host path to path in the root; empty is the default.
     pub chroot_env: BTreeMap<String, String>,
     /// Variables of the agent that no task gets to see, besides those that usually hold secrets.
     pub denied_environment: Vec<String>,
     /// Users that no isolated task runs as.
     pub denied_users: Vec<String>,
-    /// What is configured and left out, by name, with the reason: the node says it, and goes on without.
+    /// The configured drivers that are left out, by name, with the reason: the node reports them and runs without them.
     pub left_out: BTreeMap<String, String>,
 }
 

@@ -29,9 +29,9 @@ pub struct Config {
     pub node: NodeSettings,
     /// Region of the servers.
     pub region: String,
-    /// Where the client keeps its state and the executors theirs; only root may read it.
+    /// The directory for the state of the client and its executors; only root may read it.
     pub state_dir: PathBuf,
-    /// Where the directories of allocations are.
+    /// The parent of the allocation directories.
     pub alloc_dir: PathBuf,
     /// Cgroup below which tasks get theirs, such as `nomad.slice`; `None` runs them without.
     pub cgroup_parent: Option<String>,
@@ -51,21 +51,21 @@ pub struct Config {
     pub secret_plugin_dir: PathBuf,
     /// The drivers.
     pub drivers: DriverSettings,
-    /// Which of the [`FINGERPRINTS`](crate::FINGERPRINTS) are taken.
+    /// The filter that selects among the [`FINGERPRINTS`](crate::FINGERPRINTS).
     pub fingerprints: NameFilter,
     /// Longest kill timeout that a job may ask for.
     pub max_kill_timeout: Duration,
     /// The program that is an executor.
     pub executor: Program,
-    /// How artifacts are fetched.
+    /// The settings for fetching artifacts.
     pub artifacts: ArtifactSettings,
-    /// How templates are rendered.
+    /// The settings for rendering templates.
     pub templates: TemplateSettings,
     /// Finds an address of the host by a template of go-sockaddr, such as `{{ GetPrivateIP }}`.
     pub expand_address: fn(&str) -> Result<String, String>,
-    /// Which directories of ended allocations are kept.
+    /// The limits on keeping the directories of ended allocations.
     pub gc: GcOptions,
-    /// What the node is not there for.
+    /// The functions that the node does not offer.
     pub withheld: Withheld,
     /// Kills and removes at the start whatever an earlier agent left.
     pub sweep_on_start: bool,
@@ -116,7 +116,7 @@ impl Config {
     }
 }
 
-/// What a node is not there for; by default, for everything.
+/// The functions that a node does not offer; by default it offers all.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Withheld {
     /// Nobody runs commands in its tasks.
@@ -127,12 +127,12 @@ pub struct Withheld {
     pub allocations: bool,
 }
 
-/// How artifacts are fetched.
+/// The settings for fetching artifacts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ArtifactSettings {
     /// Budgets.
     pub limits: artifact::Limits,
-    /// Who downloads when the agent is root.
+    /// The user that downloads run as when the agent is root.
     pub user: String,
     /// Leaves Landlock out.
     pub unconfined: bool,
@@ -154,20 +154,20 @@ impl Default for ArtifactSettings {
     }
 }
 
-/// How templates are rendered.
+/// The settings for rendering templates.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TemplateSettings {
     /// Functions that no template may call.
     pub denied_functions: Vec<String>,
     /// Lets templates read any file of the host.
     pub open_files: bool,
-    /// How long a change is given to settle: shortest and longest time, unless a template says otherwise.
+    /// The minimum and maximum time for a change to settle, unless a template sets its own.
     pub wait: (Duration, Duration),
     /// Bounds of what templates may say.
     pub wait_bounds: Option<(Duration, Duration)>,
-    /// How long a query of Consul blocks.
+    /// The wait time of a blocking Consul query.
     pub block_query_wait: Duration,
-    /// How far behind its leader an answering Consul server may be; with 0 only the leader answers.
+    /// The maximum lag of an answering Consul server behind its leader; with 0 only the leader answers.
     pub max_stale: Duration,
     /// Retries of queries of Consul.
     pub consul_retry: RetryPolicy,

@@ -18,9 +18,9 @@ pub struct NetworkSettings {
     pub hairpin: bool,
     /// Whether ports of the default host network are open on every address of the host.
     pub wildcard: bool,
-    /// Where CNI plugins are looked for.
+    /// The search path for CNI plugins.
     pub cni_path: Vec<PathBuf>,
-    /// Where networks of CNI plugins are described.
+    /// The directory of CNI network configurations.
     pub cni_config_dir: PathBuf,
 }
 

@@ -13,7 +13,7 @@ pub struct NodeSettings {
     pub class: String,
     /// Pool.
     pub pool: String,
-    /// What operators say of the node.
+    /// The metadata that operators set on the node.
     pub meta: BTreeMap<String, String>,
     /// Address of the agent's HTTP API, `host:port`.
     pub http_addr: String,

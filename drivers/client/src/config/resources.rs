@@ -8,7 +8,7 @@ use model::{HostNetwork, PortRange, Reserved};
 pub struct ResourceSettings {
     /// Dynamic ports are taken from this range.
     pub dynamic_ports: PortRange,
-    /// What is kept for the host.
+    /// The resources reserved for the host.
     pub reserved: Reserved,
     /// CPU of the node in MHz, instead of the cores'.
     pub cpu_total_mhz: Option<u64>,
@@ -28,7 +28,7 @@ pub struct ResourceSettings {
     pub host_networks: Vec<HostNetwork>,
     /// Speed of `network_interface` in Mbit/s, instead of what it says.
     pub network_mbits: Option<u32>,
-    /// Which of its addresses comes first.
+    /// The preferred family among its addresses.
     pub address_family: Option<AddressFamily>,
 }
 

@@ -10,7 +10,7 @@ use model::HostVolume;
 pub struct VolumeSettings {
     /// Directories that groups may mount.
     pub configured: BTreeMap<String, HostVolume>,
-    /// Where dynamic volumes are made.
+    /// The directory in which dynamic volumes are created.
     pub dir: PathBuf,
     /// Programs that make dynamic volumes.
     pub plugin_dir: PathBuf,

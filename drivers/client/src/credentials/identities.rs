@@ -20,7 +20,7 @@ use crate::task::{AllocContext, Rights, write_file};
 /// Time between two calls when no server answers.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// Why a task has no identity or token.
+/// An error from obtaining a task's identity or token.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum CredentialError {
     /// The servers do not sign it.
@@ -150,7 +150,7 @@ pub(super) async fn write_tokens(
     written.await.ok_or(CredentialError::ShuttingDown)?
 }
 
-/// Where the task finds an identity, relative to its directory.
+/// Returns the path of an identity's file, relative to the task's directory.
 fn file_of(identity: &Identity) -> String {
     match (identity.filepath.as_str(), identity.name.as_str()) {
         ("", DEFAULT) => "secrets/nomad_token".to_owned(),

@@ -20,7 +20,7 @@ use crate::task::AllocContext;
 const RETRIES: u32 = 4;
 /// Reasons for waiting that get an event, for one login.
 const MAX_EVENTS: usize = 4;
-/// How long Vault may take for a login.
+/// The timeout of a Vault login.
 const TIMEOUT: Duration = Duration::from_secs(15);
 
 /// A task that logs in.

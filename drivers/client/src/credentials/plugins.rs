@@ -40,7 +40,7 @@ const RESERVED: [&str; 17] = [
     "SHELLOPTS",
 ];
 
-/// Why a plugin gave no secret.
+/// An error from a secrets plugin.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum PluginError {
     #[error("this client has no secrets plugin {0:?}")]

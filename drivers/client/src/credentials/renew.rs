@@ -17,7 +17,7 @@ use crate::task::{AllocContext, send_signal};
 
 /// Shortest time between two renewals, whatever a job asks for.
 const SHORTEST: Duration = Duration::from_secs(1);
-/// How long a renewal that failed is left alone.
+/// The delay before a failed renewal is retried.
 const RETRY: Duration = Duration::from_secs(10);
 
 /// Whether a running task needs [`follow`]; one that was taken over from an earlier agent always does.

@@ -22,13 +22,13 @@ use crate::shared::Shared;
 use crate::shared::access::{Access, VaultToken};
 use crate::task::AllocContext;
 
-/// How long a denied request says nothing about a new token: a standby may not have seen it yet.
+/// The period in which a denied request does not count against a new token: a standby may not have seen it yet.
 const GRACE: Duration = Duration::from_secs(5);
 /// Shortest time between two checks of a token that are caused by denied requests.
 const CHECK_EVERY: Duration = Duration::from_secs(30);
 /// Pause after a new login of a running task was refused.
 const RELOGIN: Duration = Duration::from_secs(15);
-/// How long Vault may take to renew or revoke a token.
+/// The timeout for Vault to renew or revoke a token.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Gets the tokens that a task lacks, and writes their files. Waits for Vault and Consul.

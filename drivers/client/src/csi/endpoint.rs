@@ -9,7 +9,7 @@ use grpc::{Channel, Code, Status};
 use model::{CsiError, CsiErrorKind};
 use prost::Message;
 
-/// How long a plugin may take for a call about a volume.
+/// The timeout of a plugin call that concerns a volume.
 pub(super) const CALL_TIMEOUT: Duration = Duration::from_secs(120);
 /// Characters of a plugin's error message that are kept.
 const MAX_MESSAGE: usize = 1_000;

@@ -38,18 +38,18 @@ pub(super) fn base_dir(state_dir: &Path, plugin: &CsiPlugin) -> PathBuf {
     root(state_dir).join(escape(&plugin.plugin_type)).join(escape(&plugin.id))
 }
 
-/// Where a volume is staged, relative to the base directory.
+/// Returns the staging path of a volume, relative to the base directory.
 pub(super) fn staging(namespace: &str, volume: &str, ask: &VolumeRequest) -> String {
     format!("staging/{}/{}/{}", escape(namespace), escape(volume), usage(ask))
 }
 
-/// Where a volume is published for an allocation, relative to the base directory.
+/// Returns the path at which a volume is published for an allocation, relative to the base directory.
 pub(super) fn target(alloc: AllocId, volume: &str, ask: &VolumeRequest) -> String {
     format!("per-alloc/{alloc}/{}/{}", escape(volume), usage(ask))
 }
 
 impl Mounts {
-    /// Where a volume of an allocation is on the host, once it is published.
+    /// Returns the host path of an allocation's volume, once it is published.
     pub(crate) fn path_of(&self, alloc: &AllocContext, ask: &VolumeRequest) -> Option<PathBuf> {
         let record = self.get(&target(alloc.id, &ask.source_of(alloc.index), ask));
         record.filter(MountRecord::is_published).map(|record| record.host_path())

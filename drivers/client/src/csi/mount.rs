@@ -224,7 +224,7 @@ fn is_empty(target: &Path) -> bool {
     }
 }
 
-/// What is at a target on the host.
+/// Checks whether a target on the host is mounted, merely present, or absent.
 pub(super) async fn inspect(shared: &Shared, target: PathBuf) -> Option<MountProgress> {
     let look = move || {
         if mounts_below(&target).ok()?.is_empty() {

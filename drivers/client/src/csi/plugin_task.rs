@@ -16,7 +16,7 @@ const MAX_SOCKET_PATH: usize = 107;
 /// A link in the task's directory to the socket's, for when the real path is too long.
 const SHORTCUT: &str = ".csi";
 
-/// Why a task cannot run as a plugin.
+/// An error that prevents a task from running as a plugin.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum PluginTaskError {
     #[error(

@@ -9,7 +9,7 @@ use super::node::NodeService;
 use super::{controller, unmount};
 use crate::shared::Shared;
 
-/// How long a request waits for a volume to be unmounted.
+/// The time that a request waits for a volume to be unmounted.
 const RELEASE_WAIT: Duration = Duration::from_secs(5);
 
 /// Answers one request.

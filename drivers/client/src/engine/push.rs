@@ -284,7 +284,7 @@ fn place<'a>(
     }
 }
 
-/// What the tasks of an assignment are set up from.
+/// Builds the context from which the tasks of an assignment are set up.
 pub(super) fn context(shared: &Shared, assignment: &Assignment, job: &Arc<Job>) -> AllocContext {
     AllocContext {
         id: assignment.id,

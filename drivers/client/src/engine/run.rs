@@ -28,7 +28,7 @@ pub(crate) struct Engine {
     /// Allocations of an earlier agent of which nothing runs any more, with what would start them: another client may have
     /// their work by now, so they wait for the first complete push.
     pub(super) unconfirmed: BTreeMap<AllocId, Vec<Action>>,
-    /// What runs beside the loop; all of it ends with the engine.
+    /// The operations that run beside the loop; all of them end with the engine.
     pub(super) operations: JoinSet<()>,
     pub(super) sender: mpsc::Sender<Message>,
     pub(super) wakes: BTreeSet<(Timestamp, AllocId)>,

@@ -20,13 +20,13 @@ pub(super) type Ended = oneshot::Receiver<()>;
 pub(super) struct Runner {
     /// Decides.
     pub(super) machine: AllocMachine,
-    /// What its tasks are set up from.
+    /// The context from which its tasks are set up.
     pub(super) context: Arc<AllocContext>,
     /// Its tasks, once something was done for them.
     pub(super) tasks: BTreeMap<Name, TaskSlot>,
     /// The services that its machine offers.
     pub(super) offers: Vec<Offer>,
-    /// How their checks are made.
+    /// The specifications of their checks.
     pub(super) specs: Vec<CheckSpec>,
     /// Ids of the services that Consul is to know instead of the servers.
     pub(super) of_consul: BTreeMap<Name, OfConsul>,
@@ -36,7 +36,7 @@ pub(super) struct Runner {
     pub(super) checks: BTreeMap<Name, AbortHandle>,
     /// Its last operation.
     pub(super) last: Option<Ended>,
-    /// When its machine wants to be woken.
+    /// The next wake-up time of its machine.
     pub(super) wake: Option<Timestamp>,
     /// The stop that the machine was told of, and whether it leaves delays out.
     pub(super) stop_told: Option<bool>,
@@ -46,13 +46,13 @@ pub(super) struct Runner {
     pub(super) previous: AllocId,
     /// Dropped to give up fetching that one's data from another node.
     pub(super) moving: Option<oneshot::Sender<()>>,
-    /// When it ended, while its directory is still there.
+    /// The time at which it ended, while its directory still exists.
     pub(super) ended_at: Option<Timestamp>,
     /// Index at which the servers last changed it.
     pub(super) modify_index: u64,
     /// Id of the cluster that it was made for; empty when the first release recorded it.
     pub(super) cluster: Name,
-    /// When the servers made it.
+    /// The time at which the servers created it.
     pub(super) created: Timestamp,
     /// Whether it belongs to another cluster than the one whose servers the client has met.
     pub(super) foreign: bool,
@@ -69,14 +69,14 @@ pub(super) struct TaskSlot {
     pub(super) run: u32,
     /// Waits for its end.
     pub(super) watcher: Option<AbortHandle>,
-    /// What follows its templates and its identities.
+    /// The background tasks that keep its templates and identities up to date.
     pub(super) followers: Vec<AbortHandle>,
     /// Dropped to give up the step of its setup that goes on.
     pub(super) interrupt: Option<oneshot::Sender<()>>,
 }
 
 impl Runner {
-    /// What is compared with the wishes of the servers.
+    /// Returns the local state that is compared with the servers' desired state.
     pub(super) const fn local(&self) -> Local {
         Local {
             modify_index: self.modify_index,

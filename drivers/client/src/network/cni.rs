@@ -193,7 +193,7 @@ async fn call(
     })))
 }
 
-/// What a plugin reads.
+/// Builds the JSON input of a plugin.
 fn input(made: &Made, plugin: &Map<String, Value>) -> Value {
     let mut input = plugin.clone();
     input.insert("name".to_owned(), made.config.name.as_str().into());

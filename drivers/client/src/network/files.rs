@@ -8,8 +8,8 @@ use model::Dns;
 
 const RESOLVERS: &str = "/etc/resolv.conf";
 const SERVER: &str = "nameserver";
-/// Where daemons that listen on loopback keep the resolvers that they ask themselves: systemd-resolved, NetworkManager
-/// and dnsmasq.
+/// The files in which daemons that listen on loopback list their upstream resolvers: systemd-resolved, NetworkManager and
+/// dnsmasq.
 const UPSTREAM: [&str; 3] = [
     "/run/systemd/resolve/resolv.conf",
     "/run/NetworkManager/no-stub-resolv.conf",

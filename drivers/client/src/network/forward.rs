@@ -16,7 +16,7 @@ use super::tools;
 use crate::NetworkSettings;
 
 const FORWARD: &str = "FORWARD";
-/// Where dockerd wants exceptions: its own rules come right after, before all others of the host.
+/// The chain that dockerd provides for exceptions: its own rules come right after, before all others of the host.
 const DOCKER_USER: &str = "DOCKER-USER";
 const FIREWALLD: &str = "firewalld";
 
@@ -155,7 +155,7 @@ impl Chain {
     }
 }
 
-/// What `nft` prints; nothing when it fails.
+/// Runs `nft` and returns its output; empty when it fails.
 fn nft(arguments: &[&str]) -> String {
     tools::find("nft").and_then(|program| tools::run(&program, arguments, "").ok()).unwrap_or_default()
 }

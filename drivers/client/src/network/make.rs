@@ -18,7 +18,7 @@ use crate::shared::Shared;
 use crate::shared::networks::{Made, Network, Networks, PortMap, Subject, dir};
 use crate::task::AllocContext;
 
-/// Why an allocation gets no network.
+/// An error from creating an allocation's network.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum MakeError {
     /// There is no such mode.
@@ -45,7 +45,7 @@ pub(crate) enum MakeError {
         plugin: String,
         /// `ADD` or `DEL`.
         operation: String,
-        /// What it says.
+        /// Its error message.
         reason: String,
     },
     /// A driver that makes networks could not.
@@ -54,7 +54,7 @@ pub(crate) enum MakeError {
     /// The system refuses.
     #[error("cannot make the network: {step}: {source}")]
     Io {
-        /// What was tried.
+        /// The step that failed.
         step: &'static str,
         /// The system's answer.
         source: io::Error,
@@ -100,7 +100,7 @@ impl Networks {
         }));
     }
 
-    /// What is to be made, with an address that nobody else has. One that is known keeps its own.
+    /// Plans the network to create, with an unused address. A network that is already known keeps its address.
     fn plan(
         &self,
         settings: &NetworkSettings,

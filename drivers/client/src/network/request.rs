@@ -10,7 +10,7 @@ use crate::NetworkSettings;
 use crate::shared::networks::PortMap;
 use crate::task::{AllocContext, NO_SECRETS, Scope, own_ports, service_environment};
 
-/// Where a network comes from.
+/// The kind of network that an allocation gets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Mode {
     /// It is the host's, with a host name or resolvers of its own.
@@ -23,7 +23,7 @@ pub(super) enum Mode {
     Cni(String),
 }
 
-/// What a group asks of its network.
+/// The network requirements of a group.
 #[derive(Clone, Debug)]
 pub(super) struct NetworkRequest {
     pub(super) mode: Mode,

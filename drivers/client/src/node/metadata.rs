@@ -12,14 +12,14 @@ use crate::state_db::StateDb;
 /// Bytes of dynamic keys and values together.
 const MAX_BYTES: usize = 64 << 10;
 
-/// What is said of a node.
+/// The metadata of a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Metadata {
-    /// What holds.
+    /// The effective values.
     pub all: BTreeMap<String, String>,
-    /// What was said while it ran; none takes a key of the configuration away.
+    /// The values set at run time; none removes a key that the configuration sets.
     pub dynamic: BTreeMap<String, Option<String>>,
-    /// What its configuration says.
+    /// The values from its configuration.
     pub fixed: BTreeMap<String, String>,
 }
 

@@ -22,7 +22,7 @@ const LEAST_BYTES: u64 = 16 << 20;
 const LEAST_FILES: u64 = 1_000;
 const SHARE: u64 = 50;
 
-/// What a file system has.
+/// The capacity and free space of a file system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Room {
     bytes: u64,
@@ -58,7 +58,7 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
     }
 }
 
-/// Why the node cannot work, given why it could not before and why its state cannot be written.
+/// Returns the reason why the node cannot work, given the previous reason and any error from writing its state.
 async fn shortage(shared: &Shared, before: Option<Name>, problem: Option<Name>) -> Option<Name> {
     let dirs = [shared.config.alloc_dir.clone(), shared.config.state_dir.clone()];
     let was_full = before.is_some();

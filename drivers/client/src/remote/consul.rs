@@ -20,7 +20,7 @@ const NAME: &str = "Consul";
 const TIMEOUT: Duration = Duration::from_secs(5);
 const AUTH_METHOD: &str = "nomad-workloads";
 
-/// Where the agent is.
+/// The settings for connecting to the Consul agent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ConsulSettings {
     /// `host:port`, or the path of a unix socket.
@@ -37,7 +37,7 @@ pub struct ConsulSettings {
     pub ca_file: Option<PathBuf>,
     /// Certificate that is shown to it, and the key of that.
     pub identity: Option<(PathBuf, PathBuf)>,
-    /// How long a request may take, if not 5 s.
+    /// The timeout of a request; 5 s by default.
     pub timeout: Option<Duration>,
     /// The auth method that services log in with; `nomad-workloads` when empty.
     pub service_auth_method: String,
@@ -181,6 +181,6 @@ pub(crate) struct Indexed {
     pub(crate) body: Value,
     /// None if the endpoint cannot block.
     pub(crate) index: Option<u64>,
-    /// How long ago the answering server heard from its leader.
+    /// The time since the answering server last heard from its leader.
     pub(crate) staleness: Duration,
 }

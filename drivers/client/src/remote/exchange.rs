@@ -18,7 +18,7 @@ use crate::tls::Tls;
 const MAX_RESPONSE: usize = 16 << 20;
 const MAX_MESSAGE: usize = 300;
 
-/// Why a request to Vault or Consul failed. The message quotes no token and nothing secret that was sent.
+/// An error from a request to Vault or Consul. The message quotes no token and nothing secret that was sent.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RemoteError {
     /// The server is unreachable, sealed, overloaded or broken.

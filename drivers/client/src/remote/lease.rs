@@ -16,9 +16,9 @@ const LONGEST: u64 = 50 * 365 * 24 * 3600;
 /// The schedule of one token or secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Lease {
-    /// When it is to be renewed or replaced.
+    /// The time at which it must be renewed or replaced.
     pub(crate) due: Timestamp,
-    /// When it stops working.
+    /// The time at which it stops working.
     pub(crate) expires: Timestamp,
     /// The seconds that a renewal asks for; none if it is replaced instead.
     pub(crate) increment: Option<u64>,

@@ -21,7 +21,7 @@ const PROBE_EVERY: Duration = Duration::from_secs(1);
 pub(crate) struct Pacer {
     /// The time of the next login, and the spacing after it. The lock is fair, and is the queue itself.
     head: Mutex<Option<(Instant, Duration)>>,
-    /// Why the server takes no logins. Each entry of the queue has one receiver.
+    /// The reason why the server accepts no logins. Each entry of the queue has one receiver.
     outage: watch::Sender<Option<String>>,
 }
 

@@ -9,7 +9,7 @@ const MAX_OUTAGE_PAUSE: Duration = Duration::from_secs(15);
 /// Shortest pause, whatever is configured.
 const MIN_PAUSE: Duration = Duration::from_millis(100);
 
-/// How failed requests are retried.
+/// The policy for retrying failed requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RetryPolicy {
     /// Retries of a request that is refused; 0 means no limit.

@@ -17,15 +17,15 @@ use crate::tls::{Tls, Trust};
 
 const NAME: &str = "Vault";
 const TIMEOUT: Duration = Duration::from_secs(60);
-/// How long Vault may take to say whether it is sealed.
+/// The timeout for Vault to report whether it is sealed.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// How a client reaches Vault and logs in.
+/// The settings for connecting and logging in to Vault.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VaultSettings {
     /// Its URL.
     pub address: String,
-    /// Where its JWT auth method is mounted.
+    /// The mount path of its JWT auth method.
     pub auth_path: String,
     /// The role of tasks that name none; the method's default when empty.
     pub role: String,

@@ -31,7 +31,7 @@ pub(crate) struct CheckSpec {
     pub(crate) name: Name,
     /// Its service.
     pub(crate) service: Name,
-    /// What of the service is registered, by its id.
+    /// The id of the registered service instance.
     pub(crate) instance: Name,
     /// The task of the service; empty for one of the group.
     pub(crate) task: Name,
@@ -39,13 +39,13 @@ pub(crate) struct CheckSpec {
     pub(crate) group: Name,
     /// Whether the health of the allocation depends on it.
     pub(crate) counts: bool,
-    /// What Consul takes it for before it was made; empty means that it fails.
+    /// Its status in Consul before its first run; empty means failing.
     pub(crate) initial: Name,
-    /// What is done.
+    /// The probe to perform.
     pub(crate) kind: CheckKind,
     /// Time between the end of one and the next.
     pub(crate) interval: Duration,
-    /// How long one may take.
+    /// The timeout of one run.
     pub(crate) timeout: Duration,
     /// Successes in a row after which it counts as passing, and failures after which it counts as failed.
     pub(crate) turns_after: (u32, u32),
@@ -62,16 +62,16 @@ impl CheckSpec {
     }
 }
 
-/// What is done.
+/// The probe that a check performs.
 #[derive(Clone, Debug)]
 pub(crate) enum CheckKind {
     /// Connects to `host:port`.
     Tcp(String),
     /// Asks `host:port`.
     Http {
-        /// Where.
+        /// The address to connect to.
         address: String,
-        /// How.
+        /// The HTTP method.
         method: String,
         /// Path with query.
         path: String,
@@ -79,18 +79,18 @@ pub(crate) enum CheckKind {
         headers: Vec<(String, String)>,
         /// Body.
         body: String,
-        /// Whom to expect there; none without TLS.
+        /// The TLS settings; none without TLS.
         tls: Option<Tls>,
         /// Whether a warning counts as passing.
         warning_passes: bool,
     },
     /// Asks a gRPC server at `host:port`.
     Grpc {
-        /// Where.
+        /// The address to connect to.
         address: String,
         /// Name of the service; empty means the whole server.
         service: String,
-        /// Whom to expect there; none without TLS.
+        /// The TLS settings; none without TLS.
         tls: Option<Tls>,
     },
     /// Runs a command in a task.
@@ -99,7 +99,7 @@ pub(crate) enum CheckKind {
     Unsupported(String),
 }
 
-/// What a check found.
+/// The result of one run of a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Outcome {
     pub(super) passing: bool,
@@ -119,7 +119,7 @@ impl Outcome {
         Self { passing: true, warning: false, status_code: 0, output: output.to_owned() }
     }
 
-    /// What checks of tasks that do not exist find.
+    /// Returns the outcome of a check on a simulated task.
     pub(super) fn simulated() -> Self {
         Self::passed("nomad: simulated")
     }

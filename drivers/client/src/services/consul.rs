@@ -31,9 +31,9 @@ use crate::shared::consul::{Consul, ConsulService, OfConsul, Refusal, Registered
 const TICK: Duration = Duration::from_secs(1);
 /// Time between two questions what the agent has.
 const LOOK: Duration = Duration::from_secs(30);
-/// How long an agent that does not answer is left alone.
+/// The delay before an agent that does not answer is tried again.
 const RETRY: Duration = Duration::from_secs(5);
-/// How long a service that the agent refuses waits for the next try: at first, and at most.
+/// The initial and maximum delay before a service that the agent refused is tried again.
 const PATIENCE: (Duration, Duration) = (Duration::from_secs(5), Duration::from_mins(5));
 /// Says in the metadata of a service which node it is from.
 const NODE: &str = "nomadctl-node";

@@ -18,7 +18,7 @@ use crate::shared::consul::OfConsul;
 use crate::task::{AllocContext, NO_SECRETS, Scope, known_ports, service_environment};
 use crate::tls::{Tls, Trust};
 
-/// What the services of an allocation are worked out from.
+/// The inputs from which the services of an allocation are derived.
 pub(crate) struct ServiceContext<'a> {
     /// The allocation.
     pub(crate) alloc: &'a AllocContext,
@@ -36,12 +36,12 @@ pub(crate) struct ServiceContext<'a> {
     pub(crate) consul: bool,
 }
 
-/// What an allocation offers.
+/// The services that an allocation offers.
 #[derive(Default)]
 pub(crate) struct Offered {
     /// Its services.
     pub(crate) offers: Vec<Offer>,
-    /// How their checks are made.
+    /// The specifications of their checks.
     pub(crate) specs: Vec<CheckSpec>,
     /// The services that Consul is to know instead of the servers, by id, with what only Consul keeps.
     pub(crate) of_consul: BTreeMap<Name, OfConsul>,
@@ -197,7 +197,7 @@ impl Owned<'_> {
         })
     }
 
-    /// What Consul keeps besides name, tags and address.
+    /// Builds the data that Consul stores besides name, tags and address.
     fn of_consul(&self, instance: &ServiceInstance) -> OfConsul {
         let service = self.service;
         let texts = |map: &GoMap| -> BTreeMap<String, String> {
@@ -228,7 +228,7 @@ impl Owned<'_> {
         }
     }
 
-    /// Where a port is reached: a label of the allocation's ports, or a number on the node's address.
+    /// Resolves the address of a port: a label of the allocation's ports, or a number on the node's address.
     fn address(&self, label: &str, mode: &str, fixed: &str) -> Result<(String, u16), String> {
         let assigned = self.ports.iter().find(|port| *port.label == *label);
         let node_ip = || self.place.node.resources.networks.first().map(|network| network.ip.to_string());
@@ -246,7 +246,7 @@ impl Owned<'_> {
         }
     }
 
-    /// Where a port is reached within the network of the allocation.
+    /// Resolves the address of a port within the allocation's network.
     fn inner_address(
         &self,
         label: &str,
@@ -357,7 +357,7 @@ impl Owned<'_> {
         hash.finalize().iter().map(|byte| format!("{byte:02x}")).collect()
     }
 
-    /// When tasks are restarted: the named one, that of the service, or all.
+    /// Builds the restart rules of a check. They apply to the named task, else the service's task, else all tasks.
     fn restart(&self, check: &Check, rules: &CheckRestart) -> Option<CheckRestartRules> {
         let limit = u32::try_from(rules.limit).ok().filter(|limit| *limit > 0)?;
         let named =
@@ -424,12 +424,12 @@ impl Owned<'_> {
         })
     }
 
-    /// What the result of a check means for deployments.
+    /// Returns the policy by which a check's result affects deployments.
     fn on_update<'b>(&'b self, check: &'b Check) -> &'b str {
         if check.on_update.is_empty() { &self.service.on_update } else { &check.on_update }
     }
 
-    /// Whom a check expects to answer over TLS.
+    /// Builds the TLS settings of a check.
     fn tls(&self, check: &Check, host: String) -> Tls {
         let name = self.scope.text(&check.tls_server_name);
         Tls {

@@ -13,7 +13,7 @@ use crate::tls::Tls;
 pub(super) struct Step {
     /// `host:port`.
     pub(super) address: String,
-    /// Whom to expect there; none without TLS.
+    /// The TLS settings; none without TLS.
     pub(super) tls: Option<Tls>,
     pub(super) method: String,
     /// Path with query.

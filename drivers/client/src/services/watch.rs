@@ -19,7 +19,7 @@ pub(crate) struct Watch {
     verdict: Verdict,
 }
 
-/// What a check counts as: one result that differs may be an exception.
+/// The settled status of a check: a single differing result may be an outlier.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Verdict {
     passing: bool,

@@ -12,7 +12,7 @@ use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::{AllocContext, Scene, Scope};
 
-/// What the getter works in, below the task's directory.
+/// The getter's working directory, below the task's directory.
 const STAGING: &str = ".artifact";
 
 /// Fetches every artifact.

@@ -11,7 +11,7 @@ use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::{AllocContext, unsupported_in_task};
 
-/// Why a task has no directories.
+/// An error from creating a task's directories.
 #[derive(Debug, thiserror::Error)]
 enum DirectoryError {
     /// The job has no such task.
@@ -59,7 +59,7 @@ pub(super) async fn make(
     opened.map_err(|source| SetupError::new(&DirectoryError::Socket(source), true))
 }
 
-/// Whose users a task's user is one of.
+/// The user database in which a task's user is looked up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Users {
     /// The host's; this one runs a task whose job names nobody.

@@ -10,7 +10,7 @@ use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::AllocContext;
 
-/// Why there is no payload.
+/// An error from decoding or writing a payload.
 #[derive(Debug, thiserror::Error)]
 enum PayloadError {
     /// It cannot be read.

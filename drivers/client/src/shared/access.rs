@@ -17,7 +17,7 @@ use crate::state_db::StateDb;
 
 /// The access of one task.
 pub(crate) struct Access {
-    /// What its templates read.
+    /// The watchers of the data that its templates read.
     pub(crate) watchers: Watchers,
     /// Notified when Vault denies a request: the token may have been revoked.
     pub(crate) denied: Notify,
@@ -141,7 +141,7 @@ impl Access {
         message
     }
 
-    /// What keeps the Vault token valid.
+    /// Locks the background task that renews the Vault token.
     pub(crate) fn renewer(&self) -> MutexGuard<'_, Option<Background>> {
         self.renewer.lock().unwrap_or_else(PoisonError::into_inner)
     }

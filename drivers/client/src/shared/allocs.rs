@@ -10,18 +10,18 @@ use super::context::AllocContext;
 use super::credentials::TaskCredentials;
 use crate::{AllocWait, TaskCounts};
 
-/// What others may see of an allocation, while the engine owns it.
+/// The view of an allocation that others may read while the engine owns it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Seen {
     /// States of its tasks.
     pub(crate) tasks: Vec<(Name, RunState)>,
-    /// What has happened to its tasks.
+    /// The event counters of its tasks.
     pub(crate) counts: BTreeMap<Name, TaskCounts>,
-    /// What it waits for.
+    /// The reason why it has not started yet.
     pub(crate) wait: Option<AllocWait>,
     /// Whether its directory is there.
     pub(crate) has_dir: bool,
-    /// What it runs.
+    /// The job and group that it runs.
     pub(crate) context: Option<Arc<AllocContext>>,
     /// Addresses that drivers have given to its tasks.
     pub(crate) addresses: BTreeMap<Name, DriverNetwork>,

@@ -7,7 +7,7 @@ use std::sync::{Mutex, PoisonError};
 
 use model::{AllocId, Name, Timestamp};
 
-/// How a check went.
+/// The status of a check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CheckStatus {
     /// It has not been made yet.
@@ -45,15 +45,15 @@ pub struct CheckResult {
     pub group: Name,
     /// Whether the health of the allocation depends on it.
     pub counts: bool,
-    /// How it went.
+    /// The outcome of the check.
     pub status: CheckStatus,
     /// Whether it only warned.
     pub warning: bool,
     /// Status code of an HTTP answer; 0 without one.
     pub status_code: u16,
-    /// What was answered, or why nothing was.
+    /// The response, or the reason why there was none.
     pub output: String,
-    /// When it was made.
+    /// The time at which the check ran.
     pub at: Timestamp,
 }
 

@@ -10,7 +10,7 @@ use tokio::sync::Notify;
 use super::consul_tokens::ConsulTokens;
 use crate::state_db::StateDb;
 
-/// What the agent is to have, and what it was told.
+/// The services that the Consul agent should have, and those already registered with it.
 #[derive(Debug, Default)]
 pub(crate) struct Consul {
     wanted: Mutex<BTreeMap<AllocId, Vec<ConsulService>>>,
@@ -19,7 +19,7 @@ pub(crate) struct Consul {
     pub(crate) told: tokio::sync::Mutex<RegisteredState>,
 }
 
-/// What only Consul keeps of a service.
+/// The parts of a service that only Consul stores.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct OfConsul {
     /// The task that hears of problems.
@@ -32,7 +32,7 @@ pub(crate) struct OfConsul {
     pub(crate) weights: Option<(i64, i64)>,
     /// Lets others change the tags.
     pub(crate) enable_tag_override: bool,
-    /// What it is to the mesh; empty for a plain service.
+    /// Its role in the mesh; empty for a plain service.
     pub(crate) kind: String,
     /// The identity that it logs in with; without one the agent's token is used.
     pub(crate) identity: Option<IdentityName>,
@@ -50,17 +50,17 @@ pub(crate) struct ConsulService {
 pub(crate) struct WantedCheck {
     pub(crate) id: Name,
     pub(crate) name: Name,
-    /// What it counts as before it was made.
+    /// Its status before its first run.
     pub(crate) initial: Name,
     pub(crate) notes: Name,
-    /// How long Consul believes a result.
+    /// The time for which Consul considers a result valid.
     pub(crate) ttl: Duration,
 }
 
 /// A service that the agent refuses.
 #[derive(Debug)]
 pub(crate) struct Refusal {
-    /// What it refused; none when that is to go.
+    /// The refused registration; none for a refused deregistration.
     pub(crate) wanted: Option<ConsulService>,
     pub(crate) wait: Duration,
     pub(crate) next: Instant,

@@ -7,10 +7,10 @@ use tokio::sync::watch;
 
 use crate::Registration;
 
-/// Where the client stands with its servers.
+/// The state of the client's contact with its servers.
 pub(crate) struct Contact {
     pub(crate) registration: watch::Sender<Registration>,
-    /// When a server last heard from this client.
+    /// The last time that a server heard from this client.
     heard: Mutex<Option<Instant>>,
 }
 
@@ -26,7 +26,7 @@ impl Contact {
         *self.heard.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
     }
 
-    /// How long ago one did.
+    /// Returns the time since a server last heard from this client.
     pub(crate) fn last_heard(&self) -> Option<Duration> {
         self.heard.lock().unwrap_or_else(PoisonError::into_inner).map(|heard| heard.elapsed())
     }

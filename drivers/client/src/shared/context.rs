@@ -23,7 +23,7 @@ pub(crate) struct AllocContext {
     pub(crate) index: u32,
     /// Ports, cores and devices.
     pub(crate) assigned: Assigned,
-    /// Where its files are; none on a simulated node.
+    /// The paths of its files; none on a simulated node.
     pub(crate) paths: Option<AllocPaths>,
     /// Identities and secrets of its tasks.
     pub(crate) given: TaskCredentials,
@@ -45,7 +45,7 @@ impl AllocContext {
         self.given.access(db, self.id, task)
     }
 
-    /// What a driver calls one of its tasks.
+    /// Returns the id by which a driver knows one of its tasks.
     pub(crate) fn task_id(&self, task: &str) -> TaskId {
         TaskId { alloc: self.id.to_string(), task: task.to_owned() }
     }

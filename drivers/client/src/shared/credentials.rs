@@ -22,7 +22,7 @@ pub(crate) fn wanted(task: &Task) -> impl Iterator<Item = &Identity> {
     task.identity.iter().chain(&task.identities).filter(|identity| identity.env || identity.file)
 }
 
-/// What the tasks of an allocation were given. Clones share it.
+/// The credentials issued to the tasks of an allocation. Clones share it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TaskCredentials(Arc<Mutex<BTreeMap<Name, OfTask>>>);
 

@@ -32,15 +32,15 @@ pub(crate) struct MountRecord {
     pub(crate) ended: bool,
     /// Whether the agent has unmounted it itself. The record then stays only until the plugin has been told.
     pub(crate) forced: bool,
-    /// What the volume was mounted with. It has secrets, so it is not written to disk.
+    /// The arguments that the volume was mounted with. They contain secrets, so they are not written to disk.
     #[serde(skip)]
     pub(crate) arguments: Option<Arc<MountArguments>>,
-    /// Why the last attempt to unmount it failed.
+    /// The error from the last attempt to unmount it.
     #[serde(skip)]
     pub(crate) error: Option<CsiError>,
 }
 
-/// How far a mount may have got.
+/// The furthest stage that a mount may have reached.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum MountProgress {
     /// It may be staged, and is not published.

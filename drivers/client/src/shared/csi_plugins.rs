@@ -9,7 +9,7 @@ use model::{AllocId, CsiError, CsiNodePlugin, CsiPlugin, Timestamp};
 #[derive(Clone)]
 pub(crate) struct Plugin {
     pub(crate) alloc: AllocId,
-    /// When its allocation was created.
+    /// The creation time of its allocation.
     pub(crate) created: Timestamp,
     pub(crate) config: CsiPlugin,
     pub(crate) socket: PathBuf,

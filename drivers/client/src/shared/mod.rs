@@ -38,7 +38,7 @@ use crate::reports::Reports;
 use crate::state_db::StateDb;
 use crate::{Config, ServerLink};
 
-/// What the loops of a client share.
+/// The state that the loops of a client share.
 pub(crate) struct Shared {
     pub(crate) config: Config,
     pub(crate) node: NodeRecord,
@@ -65,7 +65,7 @@ pub(crate) struct Shared {
     pub(crate) rebooted: bool,
 }
 
-/// What a client is made of.
+/// The components that a client is built from.
 pub(crate) struct Parts {
     pub(crate) config: Config,
     pub(crate) drivers: Drivers,
@@ -110,7 +110,7 @@ impl Shared {
         self.config.sim.is_some()
     }
 
-    /// Where the files of an allocation are; nowhere on a simulated node.
+    /// Returns the paths of an allocation's files; none on a simulated node.
     pub(crate) fn paths(&self, alloc: AllocId) -> Option<AllocPaths> {
         (!self.is_simulated()).then(|| AllocPaths::new(&self.config.alloc_dir, alloc))
     }

@@ -24,7 +24,7 @@ pub(crate) struct Network {
     pub(crate) address: Option<Ipv4Addr>,
     pub(crate) ports: Vec<PortMap>,
     pub(crate) cni: Option<Made>,
-    /// What the servers are told.
+    /// The status that is reported to the servers.
     pub(crate) status: Option<NetworkStatus>,
 }
 
@@ -82,7 +82,7 @@ impl Networks {
     }
 }
 
-/// Where namespaces are kept.
+/// Returns the directory that holds the network namespaces.
 pub(crate) fn dir(state_dir: &Path) -> PathBuf {
     state_dir.join("network")
 }

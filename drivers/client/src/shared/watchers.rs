@@ -27,7 +27,7 @@ pub(crate) struct Entry {
     pub(crate) watcher: Background,
 }
 
-/// Why a need has no answer, or an old one.
+/// The reason why a need has no answer, or a stale one.
 #[derive(Clone, Debug)]
 pub(crate) struct Problem {
     pub(crate) error: RemoteError,

@@ -17,7 +17,7 @@ const NEW: &str = "client.redb.new";
 /// Values by key.
 pub(super) type Entries = BTreeMap<String, Vec<u8>>;
 
-/// What is to be written.
+/// A batch of data to write.
 #[derive(Debug)]
 pub(super) enum Writes {
     /// New values; none removes a key.

@@ -9,6 +9,6 @@ use serde::{Deserialize, Serialize};
 pub(crate) struct IssuedIdentity {
     /// The identity.
     pub(crate) signed: SignedIdentity,
-    /// When it came, by the clock of this host: servers may have another one.
+    /// The time at which it arrived, by this host's clock: the servers' clocks may differ.
     pub(crate) since: Timestamp,
 }

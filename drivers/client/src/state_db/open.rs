@@ -9,7 +9,7 @@ use super::read::TABLE;
 pub(super) const FILE: &str = "client.redb";
 /// Version of what the values hold.
 pub(super) const FORMAT: &[u8] = b"1";
-/// Where the table has it.
+/// Its key in the table.
 pub(super) const FORMAT_KEY: &str = "format";
 pub(super) const CACHE_BYTES: usize = 1 << 20;
 
@@ -49,7 +49,7 @@ pub(super) fn open(state_dir: &Path) -> Result<Database, StateError> {
     }
 }
 
-/// What a failure of the database becomes.
+/// Wraps a database error in a [`StateError`].
 pub(super) fn open_error(path: &Path, source: redb::Error) -> StateError {
     StateError::Open { path: path.to_path_buf(), source: Box::new(source) }
 }

@@ -18,7 +18,7 @@ pub(super) const TABLE: TableDefinition<'static, &str, &[u8]> = TableDefinition:
 /// An allocation, as it is kept.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct StoredAlloc {
-    /// What the server assigned.
+    /// The assignment from the server.
     pub(super) assignment: Assignment,
     /// Key of its job in the table.
     pub(super) job: String,
@@ -27,10 +27,10 @@ pub(super) struct StoredAlloc {
 /// Restarts of one task: its name, how many, and the beginning of their window.
 pub(super) type StoredRestarts = (Name, i64, Timestamp);
 
-/// What an earlier agent left of an allocation.
+/// The state of an allocation as an earlier agent recorded it.
 #[derive(Clone, Debug)]
 pub(crate) struct Recorded {
-    /// What the server assigned.
+    /// The assignment from the server.
     pub(crate) assignment: Assignment,
     /// The version of the job that it runs.
     pub(crate) job: Arc<Job>,
@@ -105,7 +105,7 @@ pub(super) fn cluster(entries: &BTreeMap<String, Vec<u8>>, alloc: Option<AllocId
     Name::from(String::from_utf8_lossy(bytes))
 }
 
-/// Where a cluster is recorded. A key of its own: the first release reads past it.
+/// Returns the key under which a cluster is recorded. It is a separate key so that the first release ignores it.
 pub(super) fn cluster_key(alloc: Option<AllocId>) -> String {
     alloc.map_or_else(|| "cluster".to_owned(), |alloc| format!("cluster/{alloc}"))
 }

@@ -15,7 +15,7 @@ use tokio::time::Instant;
 use super::file::Writes;
 use super::write::{Inner, NotRecorded, StateDb, Waiting};
 
-/// How long writes that nobody waits for may be held back.
+/// The longest delay for writes that nobody waits for.
 const LAZY: Duration = Duration::from_millis(50);
 /// Time between two tries to write everything anew.
 const RETRY: Duration = Duration::from_secs(2);

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 pub struct NodeVolume {
     /// Name by which jobs ask for it.
     pub name: String,
-    /// Where it is.
+    /// Its path on the host.
     pub path: String,
     /// Its size; 0 where the plugin does not say.
     pub bytes: i64,

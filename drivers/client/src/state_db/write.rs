@@ -38,7 +38,7 @@ pub(super) struct Inner {
     pub(super) file: Arc<Mutex<StateFile>>,
     pub(super) urgent: Notify,
     pub(super) lazy: Notify,
-    /// Why nothing can be written.
+    /// The error that currently prevents writing.
     pub(super) problem: watch::Sender<Option<Name>>,
 }
 

@@ -14,18 +14,18 @@ use crate::shared::Shared;
 /// Tasks of which the last reading is kept; beyond that all are forgotten.
 const MAX_SAMPLES: usize = 10_000;
 
-/// What an allocation uses.
+/// The resource usage of an allocation.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct AllocStats {
     /// All tasks together.
     pub total: TaskUsage,
     /// Tasks that run, by name.
     pub tasks: BTreeMap<Name, UsageOfTask>,
-    /// When it was read.
+    /// The time of the sample.
     pub at: Timestamp,
 }
 
-/// What one task uses.
+/// The resource usage of one task.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct UsageOfTask {
     /// The figures.
@@ -36,7 +36,7 @@ pub struct UsageOfTask {
     pub devices: Vec<GpuUsage>,
     /// Devices of plugins.
     pub plugin_devices: Vec<plugin::DeviceStats>,
-    /// When they were read.
+    /// The time of the sample.
     pub at: Timestamp,
 }
 
@@ -158,7 +158,7 @@ fn usage(now: &TaskStats, before: Option<&TaskStats>, mhz: f64) -> TaskUsage {
     }
 }
 
-/// What each process of a task uses; one that has just begun has used no CPU yet.
+/// Returns the usage of each process of a task; one that has just started has used no CPU yet.
 fn by_process(now: &TaskStats, before: Option<&TaskStats>, mhz: f64) -> BTreeMap<i32, TaskUsage> {
     let alone = |process: &ProcessStats, at_ns| TaskStats {
         cpu: process.cpu,

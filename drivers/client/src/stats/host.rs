@@ -14,7 +14,7 @@ use crate::shared::Shared;
 /// File systems that are shown at most.
 const MAX_DISKS: usize = 64;
 
-/// What the host uses. A simulated node uses nothing.
+/// The resource usage of the host. A simulated node uses nothing.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct HostStats {
     /// Each core, since somebody last asked; the first time since the host was started.
@@ -31,11 +31,11 @@ pub struct HostStats {
     pub plugin_devices: Vec<plugin::DeviceStats>,
     /// Seconds since the host was started.
     pub uptime_s: u64,
-    /// When it was read.
+    /// The time of the sample.
     pub at: Timestamp,
 }
 
-/// How a core spent its time, in percent.
+/// The breakdown of a core's time, in percent.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct CpuCore {
     /// Its name, such as `cpu0`.
@@ -55,7 +55,7 @@ pub struct CpuCore {
 pub struct HostMemory {
     /// All.
     pub total: u64,
-    /// What tasks could get.
+    /// The memory available to tasks.
     pub available: u64,
     /// Unused.
     pub free: u64,
@@ -68,7 +68,7 @@ pub struct HostMemory {
 pub struct DiskStats {
     /// Its device, such as `/dev/vda`.
     pub device: String,
-    /// Where it is mounted.
+    /// The path at which it is mounted.
     pub mount_point: String,
     /// Bytes.
     pub size: u64,

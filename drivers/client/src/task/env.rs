@@ -39,7 +39,7 @@ pub(crate) const DENIED_ENVIRONMENT: [&str; 19] = [
     "GOOGLE_OAUTH_ACCESS_TOKEN",
 ];
 
-/// What the environment of a task follows from.
+/// The inputs from which a task's environment is derived.
 pub(super) struct Inputs<'a> {
     pub(super) alloc: &'a AllocContext,
     pub(super) group: &'a TaskGroup,
@@ -52,7 +52,7 @@ pub(super) struct Inputs<'a> {
     pub(super) isolation: FsIsolation,
     /// The agent's own environment.
     pub(super) host: &'a Env,
-    /// Where it is to listen, if it is a storage plugin.
+    /// The endpoint that it must listen on, if it is a storage plugin.
     pub(super) csi_endpoint: Option<String>,
     /// Its network, if it has one of its own.
     pub(super) network: Option<&'a NetworkStatus>,
@@ -124,7 +124,7 @@ fn names(inputs: &Inputs<'_>, env: &mut Env) {
     who(alloc, inputs.task, inputs.node, inputs.region, env);
 }
 
-/// Who a task is.
+/// Adds the variables that identify a task.
 fn who(alloc: &AllocContext, task: &Task, node: &Node, region: &str, env: &mut Env) {
     let id = alloc.id.to_string();
     let mut put = |key: &str, value: String| {
@@ -186,7 +186,7 @@ fn add_ports(
     }
 }
 
-/// Where a port is: tasks listen on `PORT`, and others reach them at `ADDR`.
+/// Adds the variables of a port: tasks listen on `PORT`, and others reach them at `ADDR`.
 fn add_port(port: &AssignedPort, env: &mut Env) {
     let label = clean(&port.label);
     let inner = if port.to > 0 { port.to } else { port.value };
@@ -206,7 +206,7 @@ fn add_port(port: &AssignedPort, env: &mut Env) {
     }
 }
 
-/// Where a port is within the allocation's own network.
+/// Adds the variables for a port's address within the allocation's own network.
 fn add_inner_address(port: &AssignedPort, network: &NetworkStatus, env: &mut Env) {
     let label = clean(&port.label);
     let inner = if port.to > 0 { port.to } else { port.value };

@@ -21,7 +21,7 @@ pub(crate) fn read(root: &Root, path: &Path, links: Links) -> io::Result<String>
     Ok(render::from_bytes(&bytes))
 }
 
-/// Who may do what with a file.
+/// The mode and owner of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Rights {
     /// Its mode; special bits are left out.

@@ -12,7 +12,7 @@ use serde_json::Value;
 /// Of what has no secrets, such as services: they are shown to everybody.
 pub(crate) static NO_SECRETS: BTreeMap<String, String> = BTreeMap::new();
 
-/// What references mean.
+/// The values that references resolve to.
 pub(crate) struct Scope<'a> {
     /// The node that the task runs on.
     pub(crate) node: &'a Node,

@@ -10,9 +10,9 @@ use super::{AllocContext, Scene};
 use crate::shared::Shared;
 
 const PREFIX: &str = "NOMAD_META_";
-/// What one variable may take with its name, in bytes: `MAX_ARG_STRLEN`.
+/// The maximum size of one variable including its name, in bytes: `MAX_ARG_STRLEN`.
 const MOST_OF_ONE: usize = 128 << 10;
-/// What all of them may take, in bytes: half of what arguments and environment have by default.
+/// The maximum size of all of them, in bytes: half of the default limit for arguments and environment.
 const MOST_OF_ALL: usize = 1 << 20;
 /// Variables that are named to people.
 const NAMED: usize = 5;

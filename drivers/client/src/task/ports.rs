@@ -42,7 +42,7 @@ fn is_container(task: &Task) -> bool {
     matches!(task.driver.as_str(), "docker" | "podman")
 }
 
-/// What the `port_map` of a container says of a label.
+/// Looks up a label in the `port_map` of a container.
 fn mapped<'a>(task: &'a Task, label: &str) -> Option<&'a Value> {
     let config = task.config.as_ref().filter(|_| is_container(task))?.entries()?;
     objects(config.get("port_map")?)?.into_iter().find_map(|map| map.get(label))

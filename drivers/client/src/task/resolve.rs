@@ -25,7 +25,7 @@ use crate::shared::networks::Network;
 /// Files kept per stream, and their size in MB, when the job says nothing.
 const LOG_FILES: (i64, i64) = (10, 10);
 
-/// Why a task cannot be started here at all.
+/// An error that prevents a task from ever starting here.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ResolveError {
     /// The job has no such task.
@@ -58,7 +58,7 @@ pub(crate) struct Scene {
     pub(crate) env: BTreeMap<String, String>,
     /// The same with the host's paths, for what the client does for it.
     pub(crate) host_env: BTreeMap<String, String>,
-    /// Who runs it when its job names nobody.
+    /// The user that it runs as when its job names none.
     pub(crate) default_user: Option<String>,
     /// Its secrets, as `name.key`.
     pub(crate) secrets: Arc<BTreeMap<String, String>>,

@@ -7,7 +7,7 @@ use render::RenderError;
 use super::ResolveError;
 use crate::alloc_dir::Outside;
 
-/// Why a template cannot be rendered.
+/// An error from rendering a template.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum TemplateError {
     /// Its task cannot be resolved.
@@ -19,7 +19,7 @@ pub(crate) enum TemplateError {
     /// Its text cannot be read.
     #[error("cannot read the template {path:?}")]
     Source {
-        /// Where it should be.
+        /// The path of the source.
         path: PathBuf,
         /// The system's answer.
         source: std::io::Error,
@@ -27,9 +27,9 @@ pub(crate) enum TemplateError {
     /// It is no template, or reads what there is not.
     #[error("{destination}, {problem}")]
     Render {
-        /// Where it should be rendered to, as the job has it.
+        /// Its destination, as written in the job.
         destination: String,
-        /// What is wrong with it, and in which line.
+        /// The problem and its line.
         problem: RenderError,
     },
     /// It reads a file that cannot come to be.
@@ -44,7 +44,7 @@ pub(crate) enum TemplateError {
     /// The result is no environment.
     #[error("line {line} of the environment {path:?} is not NAME=value")]
     Environment {
-        /// Where it was rendered to.
+        /// The path that it was rendered to.
         path: PathBuf,
         /// The line.
         line: usize,
@@ -52,7 +52,7 @@ pub(crate) enum TemplateError {
     /// The result cannot be written.
     #[error("cannot write {path:?}")]
     Write {
-        /// Where it should be.
+        /// The destination path.
         path: PathBuf,
         /// The system's answer.
         source: std::io::Error,

@@ -15,10 +15,10 @@ use crate::shared::watchers::{Problem, certificate_file};
 use crate::task::{AllocContext, TemplateError, ask};
 use crate::watchers::{self, is_watched};
 
-/// How often files are looked at.
+/// The interval at which files are checked.
 const FILES_EVERY: Duration = Duration::from_secs(1);
 
-/// What is known.
+/// The data available to templates so far.
 #[derive(Clone)]
 pub(super) struct TemplateData {
     answers: Arc<BTreeMap<Need, NeedValue>>,
@@ -200,8 +200,8 @@ fn address(need: &Need, expand: fn(&str) -> Result<String, String>) -> Option<Ne
     Some(expand(&format!("{{{{ {chain} }}}}")).map_or_else(NeedValue::Refused, NeedValue::Text))
 }
 
-/// What the servers are asked. Another namespace stands behind the name, where the first release takes it for a part of
-/// the name and finds nothing: a question of a new kind would have it refuse all of them.
+/// Converts a need into a question for the servers. Another namespace is appended to the name, where the first release treats it
+/// as part of the name and finds nothing: a new kind of question would make it refuse all of them.
 fn question(need: &Need) -> Option<Question> {
     let named = |place: &NamespacedName, mark: &str| {
         let of_another = !place.namespace.is_empty();

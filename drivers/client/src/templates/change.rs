@@ -18,7 +18,7 @@ use crate::notes::{Notes, hook_failure, template_event};
 use crate::shared::Shared;
 use crate::task::{AllocContext, send_signal};
 
-/// What changed templates ask for, all together.
+/// The combined actions that changed templates request.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Change {
     restart: bool,
@@ -27,7 +27,7 @@ pub(crate) struct Change {
     /// Whether a new Vault token is the cause.
     #[serde(skip)]
     new_token: bool,
-    /// Who comes back has waited long enough.
+    /// The maximum random delay. It is not stored: after a restart of the agent, the change has waited long enough.
     #[serde(skip)]
     splay: Duration,
 }
@@ -49,7 +49,7 @@ impl Change {
         change
     }
 
-    /// What a `vault` block asks for when the token is replaced.
+    /// Returns the change that a `vault` block requests when the token is replaced.
     pub(super) fn of_token(vault: &model::Vault) -> Self {
         let change = Self { new_token: true, ..Self::default() };
         match vault.change_mode.as_str() {
@@ -84,7 +84,7 @@ impl Change {
     }
 }
 
-/// What the last agent still owed a task that was taken over from it; a task that has just started is owed nothing.
+/// Returns the change that the previous agent left pending for a recovered task; a task that has just started has none.
 pub(super) async fn owed(shared: &Arc<Shared>, context: &AllocContext, task: &str, started: bool) -> Change {
     if started {
         shared.db.remove_owed(context.id, task);

@@ -18,5 +18,5 @@ mod watch;
 pub(crate) use first::render_first;
 pub(crate) use watch::watch;
 
-/// How often something new is found out for one rendering.
+/// The maximum number of rounds of fetching new data for one rendering.
 const MAX_ROUNDS: usize = 256;

@@ -20,7 +20,7 @@ use crate::task::{AllocContext, Scene, Scope, TemplateError};
 pub(super) struct Planned {
     /// As the job has it.
     pub(super) spec: Template,
-    /// Where it goes, below the allocation's directory.
+    /// Its destination, below the allocation's directory.
     pub(super) destination: PathBuf,
     source: Option<PathBuf>,
 }
@@ -132,7 +132,7 @@ impl Plan {
     }
 }
 
-/// How long a change is given to settle: the shortest and the longest time.
+/// Returns the minimum and maximum time for a change to settle.
 pub(super) fn waits(shared: &Shared, spec: &Template) -> (Duration, Duration) {
     let settings = &shared.config.templates;
     let own = spec.wait.clone().unwrap_or_default();

@@ -18,7 +18,7 @@ use crate::shared::Shared;
 use crate::task::{AllocContext, TemplateError};
 use crate::watchers;
 
-/// How long a template that cannot be rendered any more is left alone.
+/// The delay before a template that no longer renders is tried again.
 const RETRY: Duration = Duration::from_secs(10);
 
 /// Renders again whenever something changes, until it is dropped. `started` says that the task has just started, and was
@@ -149,11 +149,11 @@ async fn settle(
     }
 }
 
-/// How long changes are given to settle: until nothing was new for `min`, and no longer than `max` in all.
+/// The settling period for changes: until nothing has changed for `min`, and no longer than `max` in all.
 #[derive(Clone, Copy, Debug)]
 struct Quiet {
     start: Instant,
-    /// When something was new last.
+    /// The time of the latest change.
     last: Instant,
     min: Duration,
     max: Duration,

@@ -22,14 +22,14 @@ use crate::VolumeSettings;
 const MKDIR: &str = "mkdir";
 /// Its version, as the job language's clients know it.
 const MKDIR_VERSION: &str = "0.0.1";
-/// How long a program may take.
+/// The timeout of a plugin program.
 const PATIENCE: Duration = Duration::from_secs(60);
 /// Longest answer of a program, in bytes.
 const MAX_ANSWER: usize = 64 << 10;
 /// Programs that are looked at.
 const MAX_PLUGINS: usize = 64;
 
-/// Why a plugin could not do what it was asked.
+/// An error from a volume plugin.
 #[derive(Debug, thiserror::Error)]
 pub enum PluginError {
     /// There is no such plugin.
@@ -54,7 +54,7 @@ pub enum PluginError {
     Program {
         /// Its name.
         plugin: String,
-        /// What went wrong, with what it wrote to stderr.
+        /// The cause of the failure, with its stderr output.
         reason: String,
     },
 }
@@ -66,7 +66,7 @@ pub(super) enum Plugin {
     Program { name: String, path: PathBuf },
 }
 
-/// What a program says of a volume that it made.
+/// A plugin's description of a volume that it created.
 #[derive(Debug, Deserialize)]
 pub(super) struct Made {
     pub(super) path: String,

@@ -14,7 +14,7 @@ use crate::{NameFilter, VolumeSettings};
 /// Dynamic volumes of a node at most.
 const MAX_VOLUMES: usize = 10_000;
 
-/// Why something cannot be done with a volume.
+/// An error from an operation on a volume.
 #[derive(Debug, thiserror::Error)]
 pub enum VolumeError {
     /// The host has another volume of that name.
@@ -23,7 +23,7 @@ pub enum VolumeError {
     /// There are too many.
     #[error("this node has {MAX_VOLUMES} volumes already")]
     TooMany,
-    /// What is to be registered is no directory.
+    /// The path to register is not a directory.
     #[error("{path} is no directory of this node", path = path.display())]
     NoDirectory {
         /// The path.

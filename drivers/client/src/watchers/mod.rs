@@ -86,7 +86,7 @@ pub(crate) async fn resume(shared: &Arc<Shared>, access: &Arc<Access>) {
     observe(shared, access, &vault::recorded(access), &BTreeMap::new()).await;
 }
 
-/// Why a need cannot be watched.
+/// Returns the reason why a need cannot be watched, if any.
 fn refusal(shared: &Shared, access: &Access, table: &Table, need: &Need) -> Option<String> {
     Some(match (need, &shared.vault) {
         _ if table.closed => "the task has ended".to_owned(),

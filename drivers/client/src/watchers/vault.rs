@@ -15,7 +15,7 @@ use crate::remote::{Backoff, Lease, RemoteError, Vault, chance};
 use crate::shared::Shared;
 use crate::shared::access::{Access, Issued};
 
-/// How long Vault may take to renew a lease.
+/// The timeout for Vault to renew a lease.
 const RENEW_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Follows a secret until it is dropped. `rendered` is a file that may have its certificate already.

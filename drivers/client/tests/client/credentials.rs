@@ -25,7 +25,7 @@ fn with(mut job: Job, identities: Vec<Identity>) -> Job {
     job
 }
 
-/// What the API says to whoever connects to the socket of a task.
+/// Connects to a task's API socket and returns the response.
 fn greeting(host: &Host, alloc: model::AllocId) -> std::io::Result<String> {
     let mut said = String::new();
     UnixStream::connect(host.path(alloc, "web/secrets/api.sock"))?.read_to_string(&mut said)?;

@@ -25,7 +25,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
 
 /// Allocations at a time.
 const TOGETHER: usize = 16;
-/// What is in the one file outside that nobody may see.
+/// The content of the one outside file that nobody may see.
 const SECRET: &str = "the text of a file outside";
 
 /// As a job or somebody who looks at files has them.
@@ -54,7 +54,7 @@ const PATHS: [&str; 20] = [
 
 type Leave = fn(at: &Path, outside: &Path) -> io::Result<()>;
 
-/// What a task can leave at a path.
+/// The traps that a task can leave at a path.
 const LEFT: [(&str, Leave); 12] = [
     ("a link to a directory", |at, outside| symlink(outside, at)),
     ("a link to a file", |at, outside| symlink(outside.join("secret"), at)),
@@ -81,7 +81,7 @@ const HARD: &str = "a hard link";
 
 type Use = fn(&mut Job, path: &str, site: &str);
 
-/// Where a job says a path.
+/// The places in a job that take a path.
 const USES: [(&str, Use); 7] = [
     ("destination of a template", |job, path, _| template(job, "evil", "", path)),
     ("text in a template", |job, path, _| template(job, "", path, "local/out")),

@@ -35,7 +35,7 @@ const MACHINE: &str = "qemu-0";
 /// Says how often the agent is killed instead, for a night of it.
 const KILLS_VARIABLE: &str = "NOMADCTL_KILLS";
 const KILLS: usize = 8;
-/// What fifty tasks may take to start where others work, too.
+/// The timeout for fifty tasks to start on a busy machine.
 const STARTED: Duration = Duration::from_secs(180);
 /// A program for Java that runs a command.
 pub(crate) const CLASS: &[u8] = include_bytes!("../../../../testdata/java/Main.class");
@@ -128,7 +128,7 @@ pub(crate) fn is_installed(program: &str) -> bool {
         .is_some_and(|path| std::env::split_paths(&path).any(|dir| dir.join(program).exists()))
 }
 
-/// What each counting task has printed so far.
+/// Returns the output of each counting task so far.
 fn logs(host: &Host, alloc: AllocId) -> BTreeMap<String, String> {
     let read = |name: &str| {
         std::fs::read_to_string(host.path(alloc, &format!("alloc/logs/{name}.stdout.0"))).unwrap_or_default()

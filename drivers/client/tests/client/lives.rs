@@ -31,7 +31,7 @@ const LIVES_VARIABLE: &str = "NOMADCTL_LIVES";
 const LIVES: usize = 200;
 /// Lives at a time.
 const TOGETHER: usize = 8;
-/// What one life may take where others work, too.
+/// The timeout of one life on a busy machine.
 const LONGEST: Duration = Duration::from_secs(120);
 
 fn lives_leave_nothing() {
@@ -39,7 +39,7 @@ fn lives_leave_nothing() {
     assert!(status.expect("a process").success());
 }
 
-/// What an allocation does in its life.
+/// The scenario that an allocation goes through.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Life {
     Fails,

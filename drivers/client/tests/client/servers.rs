@@ -143,7 +143,7 @@ impl Servers {
         self.0.lock().expect("state").mute = true;
     }
 
-    /// How often it was asked.
+    /// Returns the number of requests for data so far.
     pub(crate) fn asked_for_data(&self) -> u32 {
         self.0.lock().expect("state").asked
     }
@@ -205,7 +205,7 @@ impl Servers {
         self.0.lock().expect("state").pings
     }
 
-    /// How many identities were signed so far.
+    /// Returns the number of identities signed so far.
     pub(crate) fn signed(&self) -> u32 {
         self.0.lock().expect("state").signed
     }

@@ -112,7 +112,7 @@ fn payload() {
     });
 }
 
-/// What is said of a job, and what spoils it.
+/// The expected message, and the change that breaks the job.
 type Case<'a> = (&'a str, &'a dyn Fn(&mut model::Job));
 
 fn hostile() {

@@ -22,7 +22,7 @@ pub(crate) const AGENT: &str = "agent-stuck-in-";
 
 const STATES: [&str; 6] = ["artifact", "template", "prestart", "starting", "stopping", "migrating"];
 
-/// Where it is told that the state is reached.
+/// Returns the path of the marker which signals that the state was reached.
 fn reached(dir: &Path) -> PathBuf {
     dir.join("reached")
 }
