@@ -19,9 +19,9 @@ use crate::settings::DockerSettings;
 
 const MAX_BYTES: u64 = 1 << 20;
 const ANSWER: Duration = Duration::from_secs(10);
-/// What the registry of plain names is called in configuration files.
+/// The name of the default registry in configuration files.
 const HUB: &str = "https://index.docker.io/v1/";
-/// What people call it in names of images and in files.
+/// Its aliases in image names and in files.
 const HUB_NAMES: [&str; 3] = ["index.docker.io", "docker.io", "registry-1.docker.io"];
 /// Name by which a helper says that its secret is a token.
 const TOKEN: &str = "<token>";

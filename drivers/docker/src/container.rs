@@ -23,7 +23,7 @@ pub(crate) const TASK_LABEL: &str = "nomadctl.task";
 /// Label of a container whose services are reached by IPv6.
 pub(crate) const IPV6_LABEL: &str = "nomadctl.advertise_ipv6";
 
-/// What a container is made of.
+/// The inputs for creating a container.
 pub(crate) struct Parts<'a> {
     pub(crate) settings: &'a DockerSettings,
     pub(crate) config: &'a Config,
@@ -31,7 +31,7 @@ pub(crate) struct Parts<'a> {
     pub(crate) connection: &'a Connection,
     /// Id of the image.
     pub(crate) image: &'a str,
-    /// Which agent makes it.
+    /// The agent that creates it.
     pub(crate) agent: &'a str,
 }
 

@@ -11,9 +11,9 @@ use executor::chain;
 use crate::dialect::translate;
 use crate::podman::Libpod;
 
-/// How long the daemon may take to begin an answer.
+/// The timeout for the daemon to begin a response.
 const ANSWER: Duration = Duration::from_secs(60);
-/// How long it may take to say who it is.
+/// The timeout for the daemon to identify itself.
 const HELLO: Duration = Duration::from_secs(5);
 /// Podman starts on demand, and asks the package manager for versions before it answers.
 const PODMAN_HELLO: Duration = Duration::from_secs(20);
@@ -49,7 +49,7 @@ enum Engine {
 pub(crate) struct Connection {
     /// Its API.
     pub(crate) api: Docker,
-    /// What it said of itself when it first answered.
+    /// The system information from its first response.
     pub(crate) info: Arc<SystemInfo>,
     /// Podman's own API; `None` for Docker.
     pub(crate) libpod: Option<Libpod>,

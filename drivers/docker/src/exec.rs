@@ -23,19 +23,19 @@ use tokio::task::JoinSet;
 use crate::daemon::{Connection, reason};
 use crate::exit::code_and_signal;
 
-/// How long the daemon may take to start a command, and how often it is asked.
+/// The number of polls, and the pause between them, while the daemon starts a command.
 const STARTS: usize = 2_000;
 const SOON: Duration = Duration::from_millis(5);
-/// How long the end of a task may come after that of its commands.
+/// The maximum number of polls for the end of a command, and for that of its task, which may come later.
 const TOGETHER: usize = 100;
-/// How often the size of a terminal is looked at.
+/// The interval at which the size of a terminal is checked.
 const RESIZED: Duration = Duration::from_millis(200);
 const BUFFER: usize = 16 << 10;
 
 type Output = Pin<Box<dyn Stream<Item = Result<LogOutput, Error>> + Send>>;
 type Input = Pin<Box<dyn AsyncWrite + Send>>;
 
-/// Where a command runs.
+/// The container in which a command runs.
 pub(crate) struct ExecTarget {
     pub(crate) connection: Connection,
     pub(crate) container: String,

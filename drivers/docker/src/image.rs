@@ -26,14 +26,14 @@ const CHUNK: usize = 256 << 10;
 /// The images of one agent's tasks.
 pub(crate) struct Images {
     daemon: Arc<Daemon>,
-    /// How long an unused one is kept; `None` for ever.
+    /// The time for which an unused image is kept; `None` is forever.
     delay: Option<Duration>,
     pulls: Pulls,
     used: Arc<Mutex<Used>>,
     removals: Mutex<JoinSet<()>>,
 }
 
-/// Who uses what.
+/// The tasks that use each image, and the pending removals.
 #[derive(Debug, Default)]
 struct Used {
     tasks: BTreeMap<String, BTreeSet<TaskId>>,

@@ -96,7 +96,7 @@ impl Tasks {
     }
 }
 
-/// What is about the task itself fails again; what is about the host's moment may pass.
+/// Classifies a start error: a fault of the task itself is fatal, a passing condition of the host is recoverable.
 fn start_error(error: &Error) -> StartError {
     let reason = reason(error);
     let own = ["not found", "no such file or directory", "permission denied", "not a directory"];

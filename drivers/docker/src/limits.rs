@@ -73,7 +73,7 @@ pub(crate) fn devices(config: &Config, task: &TaskConfig) -> Vec<DeviceMapping> 
     asked.chain(own).collect()
 }
 
-/// What a task asks for is kept for it; what it may grow to is the limit. It never swaps.
+/// Sets the memory limits: the task's request is reserved for it, and its maximum is the hard limit. It never swaps.
 fn memory(host: &mut HostConfig, config: &Config, resources: &Resources) {
     let own_limit = config.int("memory_hard_limit").and_then(|mb| u64::try_from(mb).ok()).unwrap_or(0);
     let most = resources.memory_max_mb.unwrap_or(0).max(own_limit).max(resources.memory_mb);

@@ -177,7 +177,7 @@ impl Copier {
     }
 }
 
-/// Why a log was not read to its end.
+/// An error that kept a log from being read to its end.
 struct CopyError {
     reason: String,
     is_final: bool,

@@ -17,7 +17,7 @@ use crate::tasks::remove_container;
 const IMAGE: &str = "nomadctl/pause";
 const TAG: &str = "1";
 const PROGRAM: &str = "pause";
-/// Where the program is in memory.
+/// The load address of the program.
 const BASE: u64 = 0x40_0000;
 /// Bytes of the headers before the instructions.
 const HEADERS: u16 = 0x78;

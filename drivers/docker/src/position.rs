@@ -12,14 +12,14 @@
 
 use serde::{Deserialize, Serialize};
 
-/// How far both streams of a container are.
+/// The read positions in both streams of a container.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Positions {
     pub(crate) stdout: Position,
     pub(crate) stderr: Position,
 }
 
-/// How far one stream is.
+/// The read position in one stream.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Position {
     /// Time of the last message taken, in nanoseconds since the epoch.

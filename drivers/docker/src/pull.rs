@@ -10,7 +10,7 @@ use futures::future::{BoxFuture, FutureExt, Shared};
 
 use crate::daemon::{Connection, reason, status};
 
-/// Why an image could not be fetched.
+/// An error from pulling an image.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("failed to pull {image}: {reason}")]
 pub(crate) struct PullError {
@@ -20,7 +20,7 @@ pub(crate) struct PullError {
     pub(crate) is_final: bool,
 }
 
-/// What is to be fetched, as whom, and how long it may take.
+/// An image to pull, with its credentials and timeouts.
 #[derive(Clone, PartialEq)]
 pub(crate) struct Pull {
     pub(crate) image: String,

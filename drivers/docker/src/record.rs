@@ -19,9 +19,8 @@ const EXTENSION: &str = "json";
 /// A container of ours.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Record {
-    /// Which task it is.
     pub(crate) task: TaskId,
-    /// Where its daemon listens.
+    /// The endpoint of its daemon.
     pub(crate) endpoint: String,
     /// Its id; its name while it is being made.
     pub(crate) container: String,
@@ -29,9 +28,9 @@ pub(crate) struct Record {
     pub(crate) image: String,
     /// The signal that the container itself was told to stop by.
     pub(crate) stop_signal: Option<i32>,
-    /// Where its output goes; `None` leaves it with the daemon.
+    /// The files for its output; `None` leaves the output with the daemon.
     pub(crate) logs: Option<LogFiles>,
-    /// How much of its output is in the files.
+    /// The positions up to which its output has been copied to the files.
     pub(crate) positions: Positions,
     /// The process that writes its log files, where they are not copied from the daemon's log.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -39,7 +39,7 @@ const TLS: &[Field] = &[
     Field::optional("key", Kind::Text),
     Field::optional("ca", Kind::Text),
 ];
-/// How a container's output is kept by the daemon: in the agent's block and in a task's.
+/// The schema of the daemon's logging options, both in the agent's block and in a task's.
 pub(crate) const LOGGING: &[Field] = &[
     Field::optional("type", Kind::Text),
     Field::optional("driver", Kind::Text),
@@ -75,16 +75,16 @@ const REFUSED: [(&str, &str); 2] = [
 /// Shortest time without news in which a pull counts as stuck, and shortest grace of a new container.
 const MINUTE: Duration = Duration::from_secs(60);
 
-/// What operators say about the driver.
+/// The operator's settings for the driver.
 #[derive(Clone, Debug, PartialEq)]
 pub struct DockerSettings {
-    /// Where the daemon listens; `None` is `DOCKER_HOST` or the usual socket.
+    /// The daemon's endpoint; `None` is `DOCKER_HOST` or the default socket.
     pub endpoint: Option<String>,
     /// Whether tasks may mount any path of the host and use volume drivers.
     pub volumes: bool,
     /// Whether images go when no task has used them for `image_delay`.
     pub remove_images: bool,
-    /// How long an unused image is kept.
+    /// The time for which an unused image is kept.
     pub image_delay: Duration,
     pub(crate) auth_config: Option<PathBuf>,
     pub(crate) auth_helper: Option<String>,
@@ -106,14 +106,14 @@ pub struct DockerSettings {
     pub(crate) allowed_modes: BTreeMap<&'static str, Vec<String>>,
 }
 
-/// How the daemon keeps the output of containers.
+/// The daemon's logging driver for containers, with its options.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Logging {
     pub(crate) kind: String,
     pub(crate) config: BTreeMap<String, String>,
 }
 
-/// How containers are found that no task belongs to any more.
+/// The settings for finding containers that no longer belong to a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Dangling {
     pub(crate) dry_run: bool,

@@ -34,9 +34,9 @@ use crate::record::{LogFiles, Record, Records};
 use crate::settings::DockerSettings;
 use crate::{monitor, network, stats};
 
-/// How long a request to stop is waited for; the daemon has it then, and keeps its timeout by itself.
+/// The time to wait for a stop request; by then the daemon has received it and enforces the timeout itself.
 const ASKED: Duration = Duration::from_millis(250);
-/// How much longer than its timeout a stop may take.
+/// The extra time that a stop may take beyond its timeout.
 const MARGIN: Duration = Duration::from_secs(60);
 /// Pause before a name is tried again that another container has.
 pub(crate) const AGAIN: Duration = Duration::from_millis(500);

@@ -14,7 +14,7 @@ use tempfile::TempDir;
 pub(crate) struct Host {
     pub(crate) dir: TempDir,
     pub(crate) endpoint: String,
-    /// Where the daemon keeps its containers.
+    /// The daemon's directory of containers.
     containers: PathBuf,
     pub(crate) group: String,
 }
