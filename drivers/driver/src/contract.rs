@@ -20,7 +20,7 @@ use crate::{
 /// A boxed future: the trait is used as `dyn Driver`.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
-/// What a task sees of the host's files.
+/// The isolation of a task from the host's file system.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FsIsolation {
     /// Everything.
@@ -31,23 +31,23 @@ pub enum FsIsolation {
     Image,
 }
 
-/// What a driver can do.
+/// The features that a driver supports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Capabilities {
     /// Whether signals can be sent to a task.
     pub send_signals: bool,
     /// Whether commands can be run inside a task.
     pub exec: bool,
-    /// What a task sees of the host's files.
+    /// The isolation of a task from the host's file system.
     pub fs_isolation: FsIsolation,
 }
 
-/// How a task is to be stopped.
+/// The parameters for stopping a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StopRequest {
-    /// What the task is asked with; `None` leaves it to the driver.
+    /// The stop signal; `None` leaves the choice to the driver.
     pub signal: Option<Signal>,
-    /// How long it may take before all its processes are killed.
+    /// The grace period before all its processes are killed.
     pub timeout: Duration,
 }
 

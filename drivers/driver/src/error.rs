@@ -34,9 +34,9 @@ pub enum RecoverError {
     /// The task is gone and nobody knows how it ended; nothing of it runs any more.
     #[error("task {id} is lost: {reason}")]
     Lost {
-        /// Which task.
+        /// The id of the task.
         id: TaskId,
-        /// What was found.
+        /// A description of the problem.
         reason: String,
     },
 }
@@ -53,9 +53,9 @@ pub enum TaskError {
     /// The driver cannot do it.
     #[error("task {id}: {reason}")]
     Failed {
-        /// Which task.
+        /// The id of the task.
         id: TaskId,
-        /// Why.
+        /// The cause of the failure.
         reason: String,
     },
 }

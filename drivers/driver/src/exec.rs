@@ -4,7 +4,7 @@ use std::os::fd::OwnedFd;
 
 use crate::{BoxFuture, TaskError};
 
-/// What to run.
+/// A command to run in a task.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExecRequest {
     /// Program and arguments; the program is found as the task's own command is.
@@ -24,9 +24,9 @@ pub struct TerminalSize {
 
 /// A running command. Dropping `exit` kills it.
 pub struct ExecSession {
-    /// What the command reads from: a pipe, or the other side of its terminal.
+    /// The command's input: a pipe, or the master side of its terminal.
     pub input: OwnedFd,
-    /// What it writes to: a pipe, or the other side of its terminal (a copy of `input`).
+    /// Its output: a pipe, or the master side of its terminal (a copy of `input`).
     pub output: OwnedFd,
     /// Its errors; with a terminal they are in `output`.
     pub errors: Option<OwnedFd>,
@@ -34,7 +34,7 @@ pub struct ExecSession {
     pub exit: BoxFuture<'static, Result<ExecExit, TaskError>>,
 }
 
-/// How a command ended.
+/// The exit status of a command.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ExecExit {
     /// Its exit code; 128 and the signal when one killed it.

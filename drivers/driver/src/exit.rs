@@ -11,9 +11,9 @@ pub struct ExitResult {
     pub signal: i32,
     /// Whether the kernel killed it for lack of memory.
     pub oom_killed: bool,
-    /// Why the driver does not know better; the other fields then mean nothing.
+    /// The reason why the driver has no exit status; the other fields are then meaningless.
     pub err: Option<String>,
-    /// When it ended, in nanoseconds since the epoch.
+    /// The time at which it ended, in nanoseconds since the epoch.
     pub finished_ns: u64,
 }
 

@@ -18,7 +18,7 @@ pub enum Health {
 pub struct Fingerprint {
     /// Whether it can be used.
     pub health: Health,
-    /// Why; `Healthy` when it is.
+    /// The reason for its health status; `Healthy` when it is healthy.
     pub description: String,
     /// Attributes for the node, with full names.
     pub attributes: BTreeMap<String, String>,

@@ -14,14 +14,14 @@ pub struct TaskHandle {
     version: u32,
     /// Name of the driver that made it.
     pub driver: String,
-    /// Which task it is.
+    /// The id of the task.
     pub id: TaskId,
-    /// When the task was started, in nanoseconds since the epoch.
+    /// The task's start time, in nanoseconds since the epoch.
     pub started_ns: u64,
     state: serde_json::Value,
 }
 
-/// Why a handle cannot be used.
+/// An error that makes a handle unusable.
 #[derive(Debug, thiserror::Error)]
 pub enum HandleError {
     /// Another build wrote it.
@@ -41,9 +41,9 @@ pub enum HandleError {
     /// The driver's state cannot be encoded or decoded.
     #[error("unreadable state in task handle of {id}")]
     State {
-        /// Which task.
+        /// The id of the task.
         id: TaskId,
-        /// Why.
+        /// The JSON error.
         source: serde_json::Error,
     },
 }

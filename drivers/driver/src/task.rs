@@ -29,7 +29,7 @@ impl fmt::Display for TaskId {
 /// A task to start.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TaskConfig {
-    /// Which task it is.
+    /// The id of the task.
     pub id: TaskId,
     /// The driver's own block.
     pub config: ConfigMap,
@@ -37,17 +37,17 @@ pub struct TaskConfig {
     pub env: BTreeMap<String, String>,
     /// User to run as; `None` leaves it to the driver.
     pub user: Option<String>,
-    /// What it may use.
+    /// Its resource limits.
     pub resources: Resources,
-    /// Where its files are.
+    /// Its directories.
     pub dirs: TaskDirs,
-    /// Where its output goes.
+    /// The destination of its output.
     pub logs: LogConfig,
-    /// What it is to be asked to stop with; `None` leaves it to the driver.
+    /// Its stop signal; `None` leaves the choice to the driver.
     pub kill_signal: Option<Signal>,
     /// The ports of its allocation.
     pub ports: Vec<TaskPort>,
-    /// Who it is, for drivers that label what they run: `job_name`, `task_group_name`, `node_id` …
+    /// Identifying labels, for drivers that label what they run: `job_name`, `task_group_name`, `node_id` …
     pub labels: BTreeMap<String, String>,
     /// Cgroup below which the driver makes one for the task, relative to the hierarchies; `None` makes none.
     pub cgroup_parent: Option<String>,
@@ -80,7 +80,7 @@ pub struct Device {
     pub host_path: String,
     /// Its path in the task.
     pub task_path: String,
-    /// What the task may do with it: letters of `rwm`.
+    /// The task's access to it: letters of `rwm`.
     pub permissions: String,
 }
 
@@ -107,7 +107,7 @@ pub struct Mount {
     pub selinux_label: String,
 }
 
-/// Where later mounts below a volume are seen.
+/// The propagation of later mounts below a volume.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Propagation {
     /// Only where they are made.
@@ -132,7 +132,7 @@ pub struct TaskPort {
     pub to: u16,
 }
 
-/// What a task may use.
+/// The resource limits of a task.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Resources {
     /// CPU in MHz.
@@ -162,7 +162,7 @@ pub struct TaskDirs {
     pub secrets: PathBuf,
 }
 
-/// Where output goes: `<dir>/<task>.stdout.<n>` and `<dir>/<task>.stderr.<n>`.
+/// The log files of a task: `<dir>/<task>.stdout.<n>` and `<dir>/<task>.stderr.<n>`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogConfig {
     /// Whether output is thrown away.

@@ -6,9 +6,9 @@ use std::fmt;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{path}: {message}")]
 pub struct ConfigError {
-    /// Where, for example `config.args[2]`.
+    /// The path of the value, for example `config.args[2]`.
     pub path: String,
-    /// What is wrong, and what was likely meant.
+    /// The problem, with a suggestion of what was likely meant.
     pub message: String,
 }
 

@@ -5,7 +5,7 @@
 pub struct Field {
     /// The key.
     pub name: &'static str,
-    /// What it takes.
+    /// The type of its value.
     pub kind: Kind,
     /// Whether it must be given.
     pub required: bool,
@@ -22,7 +22,7 @@ pub struct DriverKeys {
     pub plugin: &'static [Field],
 }
 
-/// What a key takes.
+/// The type of a key's value.
 #[derive(Clone, Copy, Debug)]
 pub enum Kind {
     /// Text.

@@ -12,7 +12,7 @@ use crate::{
     TaskError, TaskHandle, TerminalSize,
 };
 
-/// How a case ended; a broken promise panics.
+/// The outcome of a case; a violation of the contract panics instead.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
     Passed,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::{Driver, TaskConfig};
 
-/// What a task of the suite is to do.
+/// The behaviour of a task in the suite.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Script {
     /// End at once with this code.

@@ -22,7 +22,7 @@ pub fn program() -> PathBuf {
     released.unwrap_or_else(|| std::env::current_exe().expect("own program"))
 }
 
-/// What a run of the suite did.
+/// The results of a run of the suite.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     /// Cases that passed.
