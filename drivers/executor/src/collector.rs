@@ -23,7 +23,7 @@ use crate::link::Program;
 
 /// The argument that makes an executor a collector.
 pub(crate) const MODE: &str = "collect";
-/// How long a collector may take to finish, and how often an idle one checks that its control pipe still exists.
+/// The timeout for a collector to finish, and the interval at which an idle one checks that its control pipe still exists.
 const PATIENCE: Timespec = Timespec { tv_sec: 10, tv_nsec: 0 };
 const BUFFER: usize = 16 << 10;
 /// Reads of one pipe per wake-up: enough to empty the largest pipe.
@@ -43,7 +43,7 @@ pub enum Pipes {
 pub struct Collector {
     /// The control pipe, in a directory that only the agent can write to.
     pub control: PathBuf,
-    /// Where the output comes from.
+    /// The pipes that carry the output.
     pub pipes: Pipes,
     /// The user who writes to the pipes, if not the agent's.
     pub writer: Option<u32>,

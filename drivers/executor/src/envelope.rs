@@ -12,7 +12,7 @@ pub(crate) const MAX_BYTES: usize = 4 << 20;
 
 const MAGIC: [u8; 3] = *b"NXE";
 
-/// Why an envelope cannot be read.
+/// An error from reading an envelope.
 #[derive(Debug, thiserror::Error)]
 pub enum EnvelopeError {
     /// It does not start as an envelope does.

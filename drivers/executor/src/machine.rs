@@ -11,7 +11,7 @@
 
 use std::time::Duration;
 
-/// How long output of an ended task is waited for: a descendant that cannot be killed may hold the pipe open.
+/// The time to wait for the output of an ended task: a descendant that cannot be killed may hold the pipe open.
 const DRAIN: Duration = Duration::from_secs(2);
 /// Pause between attempts to kill a process that does not go (it may hang in the kernel).
 const KILL_AGAIN: Duration = Duration::from_secs(1);

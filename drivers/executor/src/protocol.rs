@@ -16,7 +16,7 @@ use crate::usage::Usage;
 /// The largest frame, in bytes.
 pub(crate) const MAX_FRAME: usize = 64 << 10;
 
-/// What an agent may ask.
+/// A request from the agent to an executor.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Request {
     /// The state, as in the state file.
@@ -30,7 +30,7 @@ pub enum Request {
     },
     /// Sends a signal to the task's first process.
     Signal(i32),
-    /// What the task uses now.
+    /// Asks for the task's current resource usage.
     Stats,
     /// Runs a command in the task. Three descriptors come along: its standard streams. The connection then belongs to
     /// the command: it carries its end, and hanging up kills it.
@@ -50,7 +50,7 @@ pub struct Command {
     pub terminal: bool,
 }
 
-/// How a command in a task ended.
+/// The exit status of a command in a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CommandExit {
     /// Its exit code; 0 when a signal killed it.
@@ -62,7 +62,7 @@ pub struct CommandExit {
 /// The reason of [`Response::Refused`] when a task has ended whose executor is still there. Older executors say it, too.
 pub(crate) const HAS_ENDED: &str = "the task has ended";
 
-/// What an executor answers.
+/// An executor's response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Response {
     /// To [`Request::Status`].

@@ -32,7 +32,7 @@ pub(crate) struct Socket {
 
 /// One request, with what came along.
 pub(crate) struct IncomingRequest {
-    /// Which connection asks; never reused.
+    /// The id of the requesting connection; never reused.
     pub(crate) connection: u64,
     pub(crate) request: Request,
     pub(crate) descriptors: Vec<OwnedFd>,

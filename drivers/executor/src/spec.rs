@@ -17,13 +17,13 @@ pub struct LaunchSpec {
     pub env: Vec<(String, String)>,
     /// Working directory; for an isolated task within its root.
     pub cwd: String,
-    /// Who the task runs as; `None` is the user of the agent.
+    /// The user that the task runs as; `None` is the agent's user.
     pub identity: Option<Identity>,
     /// Value for the task's `oom_score_adj`; that of the agent is never inherited.
     pub oom_score_adj: i32,
-    /// Which cgroups hold the task.
+    /// The cgroups that hold the task.
     pub cgroup: CgroupPlan,
-    /// Where output goes; `None` discards it.
+    /// The destination of the output; `None` discards it.
     pub logs: Option<LogSpec>,
     /// The network that the executor joins with everything that it starts; `None` is the host's.
     pub network: Option<Entry>,
@@ -31,7 +31,7 @@ pub struct LaunchSpec {
     pub isolation: Option<Isolation>,
 }
 
-/// How a task is kept apart from the host.
+/// The isolation of a task from the host.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Isolation {
     /// Its root, namespaces and rights.
@@ -40,7 +40,7 @@ pub struct Isolation {
     pub candidates: Vec<String>,
 }
 
-/// How a task is held.
+/// The choice of cgroups for a task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum CgroupPlan {
     /// By ancestry only.

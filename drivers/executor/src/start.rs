@@ -21,7 +21,7 @@ use crate::spec::{CgroupPlan, LaunchSpec};
 use crate::state_file::{self, Phase, ProcessId, State};
 use crate::supervise::{self, Task};
 
-/// Why a task could not be started. Serialised: the executor tells it to the agent.
+/// An error from starting a task. Serialised: the executor sends it to the agent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum StartFailure {
     /// The program does not exist, or its interpreter does not.
@@ -32,7 +32,7 @@ pub enum StartFailure {
     CommandNotFound {
         /// As the job has it.
         command: String,
-        /// Where was looked.
+        /// The paths that were searched.
         searched: Vec<String>,
     },
     /// The program may not be executed, or the user may not be changed.
@@ -57,10 +57,10 @@ pub enum StartFailure {
     Other(String),
 }
 
-/// What the executor reads from its standard input, once: the task, and the cgroup hierarchies that the agent found.
+/// The executor's standard input, read once: the task, and the cgroup hierarchies that the agent found.
 type Input = (LaunchSpec, Option<Hierarchies>);
 
-/// What the executor writes to its standard output, once.
+/// The executor's standard output, written once.
 pub(crate) type Reply = Result<State, StartFailure>;
 
 /// Runs an executor in `state_dir`; see [`crate::main`].

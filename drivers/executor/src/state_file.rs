@@ -26,7 +26,7 @@ pub struct ProcessId {
     pub start_ticks: u64,
 }
 
-/// What an executor knows.
+/// The state of an executor.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct State {
     /// The boot of the host that the pids belong to.
@@ -35,11 +35,11 @@ pub struct State {
     pub executor: ProcessId,
     /// The task's own cgroup, if it has one.
     pub cgroup: Option<String>,
-    /// How far the task is.
+    /// The task's current phase.
     pub phase: Phase,
 }
 
-/// How far a task is.
+/// A phase in the life of a task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Phase {
     /// Not started yet, or the executor died on the way.
@@ -57,12 +57,12 @@ pub enum Phase {
         task: ProcessId,
         /// Start, in nanoseconds since the epoch.
         started_ns: u64,
-        /// How it ended.
+        /// Its exit status.
         exit: TaskExit,
     },
 }
 
-/// How a task ended.
+/// The exit status of a task.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TaskExit {
     /// Its exit code; 0 when a signal killed it.
@@ -96,7 +96,7 @@ pub enum StateError {
     Envelope {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The underlying error.
         source: EnvelopeError,
     },
 }

@@ -24,13 +24,13 @@ use crate::usage;
 
 /// The signal by which the kernel takes memory back; a shell passes it on in its own code.
 const KILLED: i32 = 9;
-/// How long one attempt to kill everything may take; output is not read meanwhile.
+/// The timeout of one attempt to kill all processes; output is not read meanwhile.
 const KILL: Duration = Duration::from_secs(2);
 
 /// A started task and all that belongs to it.
 #[derive(Debug)]
 pub(crate) struct Task {
-    /// What was started: commands in the task run with the same rights.
+    /// The task's launch specification: commands in the task run with the same rights.
     pub(crate) spec: LaunchSpec,
     pub(crate) task: ProcessId,
     pub(crate) state: State,

@@ -15,7 +15,7 @@ pub struct Usage {
     pub at_ns: u64,
 }
 
-/// What one process of a task uses.
+/// The resource usage of one process of a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ProcessUsage {
     /// Its pid.

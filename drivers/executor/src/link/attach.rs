@@ -11,7 +11,7 @@ use crate::protocol::{Command, Request, Response};
 use crate::state_file::{self, Phase, ProcessId, State, TaskExit};
 use crate::usage::{self, ProcessUsage, Usage};
 
-/// What was found in a state directory.
+/// The result of attaching to a state directory.
 #[derive(Debug)]
 pub enum Attached {
     /// The executor lives.
@@ -20,14 +20,14 @@ pub enum Attached {
     Ended {
         /// The executor that recorded it.
         executor: Executor,
-        /// How it ended.
+        /// Its exit status.
         exit: TaskExit,
     },
     /// The executor was killed, or the host was rebooted: what was left of the task has been killed.
     Lost,
 }
 
-/// How a task ended, as far as it is known.
+/// The outcome of a task, as far as it is known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
     /// The recorded end.

@@ -18,7 +18,7 @@ pub enum LaunchError {
         /// The system's answer.
         source: io::Error,
     },
-    /// What an earlier executor left could not be ended.
+    /// The leftovers of an earlier executor could not be killed.
     #[error("cannot end the earlier executor of this task")]
     Earlier(#[source] LinkError),
     /// The executor's own program could not be started.
@@ -61,7 +61,7 @@ pub enum LinkError {
 }
 
 impl LinkError {
-    /// What an executor's refusal means.
+    /// Converts an executor's refusal into an error.
     pub(super) fn refused(reason: String) -> Self {
         if reason == HAS_ENDED { Self::Ended } else { Self::Refused(reason) }
     }

@@ -20,7 +20,7 @@ use crate::protocol::{self, ProtocolError};
 use crate::spec::LaunchSpec;
 use crate::start::Reply;
 
-/// How long an executor may take to report: it makes a cgroup and starts one program.
+/// The timeout for an executor's first report: it creates a cgroup and starts one program.
 const REPORT: Duration = Duration::from_secs(20);
 
 /// The program that is an executor: in production this very binary with [`crate::SUBCOMMAND`].

@@ -12,7 +12,7 @@ use sandbox::pidfd::{self, PidFd};
 use super::{Executor, LinkError};
 use crate::state_file::{self, Phase, State, StateError};
 
-/// How long processes may take to die.
+/// The time to wait for killed processes to exit.
 const KILL: Duration = Duration::from_secs(5);
 
 /// Kills the executor, its task and its group if any of them still lives, and removes the state directory.
@@ -34,7 +34,7 @@ pub fn destroy(state_dir: &Path) -> Result<(), LinkError> {
     }
 }
 
-/// What a sweep of state directories did.
+/// The result of a sweep of state directories.
 #[derive(Debug, Default)]
 pub struct SweepReport {
     /// Names of the directories that are gone now.

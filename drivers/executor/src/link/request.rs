@@ -9,7 +9,7 @@ use std::time::Duration;
 use crate::protocol::{self, MAX_FRAME, ProtocolError, Request, Response};
 use crate::socket;
 
-/// How long an executor may take to answer; it may be killing a stubborn group.
+/// The timeout for an executor's response; it may be busy killing a stubborn group.
 pub(super) const ANSWER: Duration = Duration::from_secs(10);
 
 /// Asks the executor in `state_dir`.
