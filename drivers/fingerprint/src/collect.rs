@@ -10,10 +10,10 @@ use crate::network::{self, Interface, InterfaceSettings};
 use crate::storage::Storage;
 use crate::{Sources, arch, cgroup, cpu_list, host, kernel, memory, nomad, numa};
 
-/// What the agent's configuration says about the host.
+/// The agent's settings that affect the fingerprint of the host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Options {
-    /// Where the host's files are.
+    /// The locations of the host's system files.
     pub sources: Sources,
     /// Directory of the allocations; its file system is the node's disk.
     pub alloc_dir: PathBuf,
@@ -33,7 +33,7 @@ pub struct Options {
     pub disk_total_mb: Option<u64>,
 }
 
-/// What a host is and has.
+/// The attributes and resources of a host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fingerprint {
     /// Attributes for constraints, by name.

@@ -61,7 +61,7 @@ impl Address {
     }
 }
 
-/// What the configuration says about the interface that tasks are reached by.
+/// The settings that select the interface through which tasks are reached.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct InterfaceSettings<'a> {
     /// Its device.

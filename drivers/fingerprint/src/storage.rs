@@ -11,7 +11,7 @@ pub struct Storage {
     pub volume: String,
     /// Its size in bytes.
     pub total_bytes: u64,
-    /// What is free for us, in bytes.
+    /// The space available to the agent, in bytes.
     pub free_bytes: u64,
 }
 

@@ -7,7 +7,7 @@ use model::{DeviceInstance, Name, NodeDevice, TypedValue};
 /// Attribute with the number of the memory node that a GPU is near.
 const NUMA_NODE: &str = "numa_node";
 
-/// Who made a GPU.
+/// The manufacturer of a GPU.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Vendor {
     /// AMD.
@@ -19,19 +19,19 @@ pub enum Vendor {
 /// A GPU, or a part of one that is given away by itself.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Gpu {
-    /// Who made it.
+    /// Its manufacturer.
     pub vendor: Vendor,
-    /// What it is.
+    /// Its model name.
     pub model: String,
     /// Its id, which no other GPU has.
     pub id: String,
-    /// Where it is plugged in.
+    /// Its address on the PCI bus.
     pub pci_bus: String,
-    /// What is known of it.
+    /// Its device attributes.
     pub attributes: BTreeMap<Name, TypedValue>,
     /// Device files that a program needs to use it; none when only a container runtime can open it to a program.
     pub files: Vec<String>,
-    /// Why it does not work; empty when it does.
+    /// The reason why it is unhealthy; empty when it works.
     pub trouble: String,
 }
 

@@ -2,23 +2,23 @@
 
 use super::Vendor;
 
-/// What a GPU does now.
+/// The current usage of a GPU.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GpuUsage {
-    /// Who made it.
+    /// Its manufacturer.
     pub vendor: Vendor,
-    /// What it is.
+    /// Its model name.
     pub model: String,
     /// Its id.
     pub id: String,
-    /// What it says of itself, the memory in use first.
+    /// The figures that it reports, starting with the memory in use.
     pub readings: Vec<Reading>,
 }
 
 /// One figure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Reading {
-    /// What it is about.
+    /// The name of the measured quantity.
     pub name: &'static str,
     /// The figure.
     pub value: u64,

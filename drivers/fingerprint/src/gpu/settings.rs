@@ -11,14 +11,14 @@ const FIELDS: &[Field] = &[
     Field::optional("fingerprint_period", Kind::Duration),
 ];
 
-/// What operators say about the GPUs of one vendor.
+/// The operator's settings for the GPUs of one vendor.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GpuSettings {
     /// Whether they are looked for.
     pub enabled: bool,
     /// Beginnings of the ids of those that tasks do not get.
     pub ignored: Vec<String>,
-    /// How often they are looked for.
+    /// The interval between scans for GPUs.
     pub every: Duration,
 }
 
