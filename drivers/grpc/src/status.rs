@@ -18,7 +18,7 @@ pub enum Code {
     DeadlineExceeded = 4,
     /// Something that the request names does not exist.
     NotFound = 5,
-    /// What was to be created exists.
+    /// The entity to be created already exists.
     AlreadyExists = 6,
     /// The caller may not do this.
     PermissionDenied = 7,
