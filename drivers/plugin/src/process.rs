@@ -21,7 +21,7 @@ use crate::handshake::{Address, ENVIRONMENT, PORTS};
 use crate::{Host, PluginConfig, output};
 
 const HANDSHAKE: Duration = Duration::from_secs(60);
-/// How long an exit, and the last output after it, are waited for.
+/// The time to wait for an exit, and for the last output after it.
 pub(crate) const EXIT: Duration = Duration::from_secs(2);
 /// Longest directory that leaves room for the socket's name in an address.
 const MAX_SOCKET_DIR: usize = 88;

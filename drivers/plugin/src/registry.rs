@@ -16,7 +16,7 @@ use crate::supervisor::{Context, Plugin};
 use crate::tasks::{ExternalDriver, Record};
 use crate::{DeviceStats, Host, PluginConfig, Reservation, devices, lock};
 
-/// How long plugins may delay the agent's start. Slower ones join later.
+/// The longest that plugins may delay the agent's start. Slower ones join later.
 const STARTUP: Duration = Duration::from_secs(3);
 /// Task events that wait for the client.
 const MAX_EVENTS: usize = 256;

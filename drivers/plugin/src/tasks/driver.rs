@@ -28,9 +28,9 @@ use crate::session::Session;
 use crate::supervisor::Plugin;
 use crate::{lock, schema};
 
-/// How long after the agent's start the recovery of tasks is still waited for. It then continues in the background.
+/// The time after the agent's start during which it waits for the recovery of tasks. Recovery then continues in the background.
 const RECOVERY: Duration = Duration::from_secs(6);
-/// How long the first statistics of a task are waited for.
+/// The time to wait for the first statistics of a task.
 const FIRST_STATS: Duration = Duration::from_secs(3);
 
 pub(crate) struct ExternalDriver {

@@ -25,7 +25,7 @@ use crate::session::{CALL, Service};
 
 /// The protocol does not confirm a start, so a refusal is awaited this long. A later one is reported at the exit.
 const REFUSAL: Duration = Duration::from_secs(1);
-/// How long the end of a task may come after that of its commands.
+/// The longest delay between the end of a task's commands and the end of the task.
 const TOGETHER: Duration = Duration::from_secs(3);
 const RESIZE_EVERY: Duration = Duration::from_millis(200);
 const BUFFER: usize = 16 << 10;

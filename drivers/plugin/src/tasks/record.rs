@@ -12,7 +12,7 @@ use sandbox::cgroup::{Group, GroupName, Hierarchies};
 use serde::{Deserialize, Serialize};
 
 const EXTENSION: &str = "task";
-/// How long the processes of a cgroup may take to die.
+/// The time to wait for the killed processes of a cgroup to exit.
 const KILL: Duration = Duration::from_secs(10);
 
 /// One run of a task.

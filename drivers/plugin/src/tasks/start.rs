@@ -22,7 +22,7 @@ use crate::session::{Session, is_unanswered};
 use crate::supervisor::Plugin;
 use crate::{lock, schema};
 
-/// How long an operation waits for a plugin that is restarting.
+/// The time that an operation waits for a plugin that is restarting.
 pub(super) const RESTART: Duration = Duration::from_secs(10);
 /// A start may include pulling an image.
 const START: Duration = Duration::from_mins(30);
