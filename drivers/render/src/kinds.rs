@@ -11,7 +11,7 @@ use gotmpl::Value;
 
 use crate::need::{NamespacedName, VariableName};
 
-/// What is known of the values of one rendering.
+/// The type information for the values of one rendering.
 #[derive(Default)]
 pub(crate) struct Kinds {
     kinds: Mutex<BTreeMap<usize, Kind>>,
@@ -23,7 +23,7 @@ pub(crate) struct Kinds {
 struct Kind {
     _value: Value,
     fields: Vec<(&'static str, Value)>,
-    /// What it prints as, if that is not itself.
+    /// The value that is printed in its place, if any.
     shown: Option<Value>,
 }
 

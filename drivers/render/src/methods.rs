@@ -21,7 +21,7 @@ const FIELDS: &str = "the fields";
 const SHOWN: &str = "what is shown";
 const LINE: &str = "the line";
 
-/// What accesses become.
+/// The functions into which member accesses are rewritten.
 pub(crate) const FUNCTIONS: [(&str, Function); 4] = [
     (CALL, |world, values| match values {
         [value, Value::String(name), args @ ..] => member(world, value, name, args),
@@ -149,7 +149,7 @@ fn expression(expr: &mut Expr) {
     *expr = Expr::Pipe(pos, PipeNode { pos, decl: Vec::new(), commands, is_assign: false });
 }
 
-/// What `scratch` is: a map with this one key.
+/// The only key of the map that represents `scratch`.
 pub(crate) const SCRATCH: &str = "\u{0}scratch";
 
 /// Returns a field of a value, or calls a method.

@@ -62,7 +62,7 @@ impl fmt::Display for Need {
     }
 }
 
-/// What is known of a [`Need`].
+/// The answer to a [`Need`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NeedValue {
     /// There is none.
@@ -112,7 +112,7 @@ pub struct Instance {
     pub name: String,
     /// Its namespace.
     pub namespace: String,
-    /// Where it is reached.
+    /// Its network address.
     pub address: String,
     /// Its port.
     pub port: u16,

@@ -33,7 +33,7 @@ pub enum ConsulEndpoint {
 /// A query of Consul.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ConsulQuery {
-    /// What is read.
+    /// The endpoint to read.
     pub endpoint: ConsulEndpoint,
     /// The key, prefix, service or node.
     pub name: String,
@@ -123,11 +123,11 @@ impl VaultOperation {
 /// A query of Vault. Its data may be secret, and are never printed.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct VaultQuery {
-    /// What is done.
+    /// The operation to perform.
     pub operation: VaultOperation,
     /// The path, perhaps with parameters such as `?version=3`.
     pub path: String,
-    /// What is written.
+    /// The data to write.
     pub data: BTreeMap<String, String>,
 }
 

@@ -36,20 +36,20 @@ pub struct Template {
     pub secret_variables: BTreeSet<String>,
 }
 
-/// What came out.
+/// The result of a rendering.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rendered {
     /// The text, for [`crate::to_bytes`]; only worth something when nothing is unknown or missing.
     pub text: String,
     /// Everything that was read.
     pub needs: BTreeSet<Need>,
-    /// What of it is not known yet: find it out, then render again.
+    /// The needs that have no answer yet: resolve them, then render again.
     pub unknown: BTreeSet<Need>,
-    /// What of it must be there and is not.
+    /// The needs that are required but do not exist.
     pub missing: BTreeSet<Need>,
 }
 
-/// Why a template gives no text.
+/// An error from rendering a template.
 #[derive(Debug, thiserror::Error)]
 pub enum RenderError {
     /// It is no template, or what it reads does not fit it.
@@ -57,7 +57,7 @@ pub enum RenderError {
     Template {
         /// The line of the template that cannot be done.
         line: usize,
-        /// Why.
+        /// A description of the problem.
         problem: String,
     },
     /// It makes too much text.
@@ -65,7 +65,7 @@ pub enum RenderError {
     TooLong,
 }
 
-/// What the functions of one rendering share.
+/// The state that the functions of one rendering share.
 pub(crate) struct World {
     pub(crate) env: Arc<BTreeMap<String, String>>,
     answers: Arc<BTreeMap<Need, NeedValue>>,
