@@ -12,7 +12,7 @@ use rustix::process::{
 
 use crate::proc_stat;
 
-/// How a process ended.
+/// The exit status of a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
     /// It returned this code.

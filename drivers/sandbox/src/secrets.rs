@@ -12,7 +12,7 @@ use rustix::mount::{MountFlags, UnmountFlags, mount, unmount};
 
 use crate::beneath::Root;
 
-/// What holds the secrets.
+/// The kind of storage that holds the secrets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Secrets {
     /// A tmpfs of the requested size.

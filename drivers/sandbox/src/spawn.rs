@@ -12,10 +12,10 @@ use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-/// What processes have of whom nobody said anything.
+/// The default OOM score adjustment of a process.
 const USUAL_OOM_SCORE: &[u8] = b"0";
 
-/// Who a task runs as.
+/// The user and groups that a task runs as.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Identity {
     /// User id.
@@ -26,7 +26,7 @@ pub struct Identity {
     pub groups: Vec<u32>,
 }
 
-/// What to start and how.
+/// A program to start, with its arguments and surroundings.
 #[derive(Debug)]
 pub struct Spawn<'a> {
     /// Absolute path of the program.
@@ -43,7 +43,7 @@ pub struct Spawn<'a> {
     pub terminal: bool,
     /// `cgroup.procs` files of the groups to join.
     pub join: Vec<File>,
-    /// Who to become; `None` keeps the user of this process.
+    /// The user to switch to; `None` keeps the user of this process.
     pub identity: Option<Identity>,
     /// Value for `oom_score_adj`, -1000 to 1000. It is written always: that of the agent may keep the kernel from ever
     /// killing what it starts.

@@ -12,9 +12,9 @@ use rustix::termios::{Winsize, tcsetwinsize};
 pub struct Streams {
     /// Input, output and errors, as the command gets them.
     pub of_command: [OwnedFd; 3],
-    /// What the command reads from.
+    /// The command's input.
     pub input: OwnedFd,
-    /// What it writes to; with a terminal a copy of `input`.
+    /// Its output; with a terminal, a copy of `input`.
     pub output: OwnedFd,
     /// Its errors; with a terminal they are in `output`.
     pub errors: Option<OwnedFd>,

@@ -46,7 +46,7 @@ pub fn lookup(name: &str) -> Result<Identity, UserError> {
     found.ok_or_else(|| UserError::NotFound(name.to_owned()))
 }
 
-/// What the host says of a user.
+/// A user's account details on the host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Account {
     /// Name.
@@ -72,7 +72,7 @@ pub fn current() -> Identity {
     }
 }
 
-/// What the host has on a user.
+/// The host's complete record of a user.
 type Record = (Identity, Account);
 
 fn by_name(name: &str) -> Result<Option<Record>, UserError> {

@@ -36,7 +36,7 @@ impl From<Encoded> for DeviceRule {
 }
 
 impl DeviceRule {
-    /// What every task has: `null`, `zero`, `full`, `random`, `urandom`, `tty`, `ptmx`, and terminals.
+    /// Returns the devices that every task has: `null`, `zero`, `full`, `random`, `urandom`, `tty`, `ptmx`, and terminals.
     #[must_use]
     pub fn usual() -> Vec<Self> {
         let one = |(major, minor)| Self { major, minor: Some(minor), block: false };

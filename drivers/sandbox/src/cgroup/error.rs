@@ -9,7 +9,7 @@ pub enum CgroupError {
     /// The host mounts no cgroup hierarchy, or this process may not write it: use a process group instead.
     #[error("cgroups are not usable here: {reason}")]
     Unsupported {
-        /// What is missing, for the log.
+        /// A description of the missing support, for the log.
         reason: String,
     },
     /// The name is not one that this crate creates groups under.
@@ -17,13 +17,13 @@ pub enum CgroupError {
     BadName {
         /// The refused name.
         name: String,
-        /// Which rule it breaks.
+        /// The rule that it breaks.
         reason: &'static str,
     },
     /// A file of the hierarchy could not be read or written.
     #[error("cannot {action} {path}", path = path.display())]
     Io {
-        /// What was tried, as a verb.
+        /// The operation that failed, as a verb.
         action: &'static str,
         /// The file or directory.
         path: PathBuf,
@@ -37,7 +37,7 @@ pub enum CgroupError {
         name: String,
         /// Number of processes seen last.
         left: usize,
-        /// How long was waited, in milliseconds.
+        /// The time spent waiting, in milliseconds.
         waited_ms: u64,
     },
 }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::CgroupError;
 
-/// How long [`Hierarchies::recent`] uses what it has read.
+/// The time for which [`Hierarchies::recent`] caches its result.
 const CACHE_FOR: Duration = Duration::from_secs(1);
 
 /// A v1 controller that limits or counts something for us.
@@ -48,7 +48,7 @@ impl Controller {
     }
 }
 
-/// How a host mounts its hierarchies.
+/// The layout of a host's cgroup hierarchies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mode {
     /// Only v1 controllers.

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use super::{CgroupError, Group, GroupName, Hierarchies, tree};
 
-/// What a sweep did.
+/// The result of a sweep.
 #[derive(Debug, Default)]
 pub struct SweepReport {
     /// Names of the groups that are gone now.

@@ -47,7 +47,7 @@ const NAMES: [&str; 41] = [
     "checkpoint_restore",
 ];
 
-/// What a task may have unless the agent says otherwise.
+/// The capabilities that a task may have unless the agent is configured otherwise.
 const DEFAULT: [&str; 13] = [
     "audit_write",
     "chown",
@@ -79,7 +79,7 @@ impl CapabilitySet {
     /// Every one that this build knows.
     pub const ALL: Self = Self((1 << NAMES.len()) - 1);
 
-    /// What a task may have unless the agent says otherwise: Docker's default without `net_raw`.
+    /// Returns the capabilities that a task may have unless configured otherwise: Docker's default without `net_raw`.
     #[must_use]
     pub fn of_tasks() -> Self {
         let number = |name: &&str| NAMES.iter().position(|known| known == name);

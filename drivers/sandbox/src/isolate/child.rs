@@ -67,7 +67,7 @@ impl Texts {
     }
 }
 
-/// What the child runs, and as whom.
+/// The program that the child runs, with its user and rights.
 #[derive(Debug)]
 pub(super) struct Program {
     /// Tried in order until one is there.
@@ -87,7 +87,7 @@ pub(super) struct Program {
 
 /// Length of a note: the step, then the errno.
 pub(super) const NOTE: usize = 5;
-/// Where the pipe for notes is once everything else is closed.
+/// The file descriptor of the report pipe once all others are closed.
 const REPORT: RawFd = 3;
 
 impl Program {

@@ -24,7 +24,7 @@ const LINKS: [(&str, &str); 5] = [
     ("ptmx", "pts/ptmx"),
 ];
 
-/// What a mount does not allow. Values of the kernel's `MOUNT_ATTR_*`.
+/// The restrictions of a mount. Values of the kernel's `MOUNT_ATTR_*`.
 pub(super) const READ_ONLY: u64 = 0x1;
 pub(super) const NO_SUID: u64 = 0x2;
 pub(super) const NO_DEVICES: u64 = 0x4;

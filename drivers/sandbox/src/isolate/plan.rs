@@ -12,7 +12,7 @@ use super::CapabilitySet;
 pub struct Plan {
     /// Directory of the host that becomes `/`: writable, without devices and set-user-id programs.
     pub root: String,
-    /// What of the host is mounted in it, in order.
+    /// The host paths that are mounted in it, in order.
     pub binds: Vec<Bind>,
     /// Files below `/dev` of the host that it has besides the usual ones.
     pub devices: Vec<String>,
@@ -22,7 +22,7 @@ pub struct Plan {
     pub pid: Share,
     /// System V IPC and message queues that it sees.
     pub ipc: Share,
-    /// What it may do.
+    /// Its capabilities.
     pub rights: Rights,
     /// Whether the root is moved over the old one instead of taking its place: for hosts that run from a ramfs, on
     /// which `pivot_root` does not work.
@@ -38,11 +38,11 @@ pub struct Bind {
     pub target: String,
     /// Whether the task may only read it.
     pub read_only: bool,
-    /// Where later mounts below it are seen.
+    /// The propagation of later mounts below it.
     pub spread: Spread,
 }
 
-/// Where mounts that are made below something later are seen.
+/// The propagation of mounts that are made later below a bind mount.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Spread {
     /// Only where they are made.
@@ -63,16 +63,16 @@ pub enum Share {
     Host,
 }
 
-/// What the processes of a task may do.
+/// The capabilities of a task's processes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rights {
     /// The most that any process of the task can ever have; root has all of them.
     pub most: CapabilitySet,
-    /// What a task that does not run as root has from the start.
+    /// The capabilities that a task starts with when it does not run as root.
     pub ambient: CapabilitySet,
 }
 
-/// Why a task's world cannot be made.
+/// An error from preparing a task's sandbox.
 #[derive(Debug, thiserror::Error)]
 pub enum PrepareError {
     /// A path cannot be used within a root.

@@ -42,7 +42,7 @@ pub(super) struct Mount {
 #[derive(Debug)]
 pub struct Prepared {
     pub(super) root: OwnedFd,
-    /// Where the root is attached before it takes the place of `/`.
+    /// The mount point of the root before it replaces `/`.
     pub(super) root_path: CString,
     pub(super) mounts: Vec<Mount>,
     pub(super) hidden: Vec<CString>,

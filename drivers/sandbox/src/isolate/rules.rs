@@ -5,7 +5,7 @@
 
 use libc::c_long;
 
-/// What a task gets for an answer.
+/// The error that a task gets from a refused system call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SyscallRefusal {
     /// `EPERM`.

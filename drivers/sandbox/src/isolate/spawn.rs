@@ -13,7 +13,7 @@ use super::plan::{Rights, Share};
 use super::prepare::Prepared;
 use crate::spawn::{Identity, oom_score};
 
-/// What to start in a prepared world.
+/// A program to start in a prepared sandbox.
 #[derive(Debug)]
 pub struct Isolated<'a> {
     /// Absolute paths in the task's root; the first that is there is run.
@@ -30,13 +30,13 @@ pub struct Isolated<'a> {
     pub terminal: bool,
     /// `cgroup.procs` files of the groups to join.
     pub join: Vec<File>,
-    /// Who runs it.
+    /// The user that it runs as.
     pub identity: Identity,
     /// Value for `oom_score_adj`; written always, so that the agent's is not inherited.
     pub oom_score_adj: i32,
 }
 
-/// Why a process was not started.
+/// An error from starting a process.
 #[derive(Debug, thiserror::Error)]
 pub enum SpawnError {
     /// None of the programs is there.
@@ -51,7 +51,7 @@ pub enum SpawnError {
     /// A step before.
     #[error("cannot {step}")]
     Step {
-        /// What was tried.
+        /// The step that failed.
         step: &'static str,
         /// The system's answer.
         source: io::Error,

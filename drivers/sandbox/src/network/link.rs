@@ -26,7 +26,7 @@ const PEER: u16 = 1;
 const NAMESPACE: u16 = 28;
 const UP: u32 = 1;
 
-/// How an allocation is wired to a bridge.
+/// The connection of an allocation to a bridge.
 #[derive(Clone, Copy, Debug)]
 pub struct Attachment<'a> {
     /// The bridge, which exists.

@@ -14,7 +14,7 @@ const ANSWER: usize = 8 << 10;
 const ERROR: u16 = 2;
 /// The kind of the message that ends a list.
 const DONE: u16 = 3;
-/// What the kernel sends at a time of a list, at most.
+/// The maximum size of one part of a list that the kernel sends.
 const PART: usize = 64 << 10;
 
 /// Flags of requests.
