@@ -16,7 +16,7 @@ use crate::rank::DeviceAffinity;
 use crate::reason::Reason;
 use crate::usage::NodeUse;
 
-/// What was picked.
+/// The resources picked for an allocation.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub(crate) struct Picked {
     pub(crate) assigned: Assigned,
@@ -144,8 +144,7 @@ fn free_port(node: &Node, used: &NodeUse, ip: &Name, ports: &[AssignedPort], id:
     free.next()
 }
 
-/// How many dynamic ports are free on the address that a group's first dynamic port is taken from, beside its static
-/// ones.
+/// Counts the free dynamic ports on the address that a group's first dynamic port is taken from, excluding its static ones.
 pub(crate) fn free_ports(node: &Node, used: &NodeUse, network: &NetworkAsk) -> u64 {
     let Some(Ok((ips, _))) = network.dynamic_ports.first().map(|ask| addresses(node, ask)) else { return 0 };
     let fixed = |port: u16| network.reserved_ports.iter().any(|ask| ask.value == i64::from(port));

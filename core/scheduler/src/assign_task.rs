@@ -19,7 +19,7 @@ use crate::rank::DeviceAffinity;
 use crate::reason::Reason;
 use crate::usage::NodeUse;
 
-/// What tasks before this one got, and what the devices are worth so far.
+/// The context for picking one task's resources, including those assigned to the tasks before it.
 struct Picking<'p> {
     node: &'p Node,
     used: &'p NodeUse,
@@ -167,7 +167,7 @@ impl<'p> Picking<'p> {
 #[derive(Debug)]
 pub(crate) struct Unmet<'g> {
     pub(crate) ask: &'g DeviceAsk,
-    /// What the requests before it got.
+    /// The resources assigned to the requests before it.
     pub(crate) before: Vec<AssignedTask>,
     /// The most instances that are free in one group that it may be met from.
     pub(crate) free: u64,

@@ -27,7 +27,7 @@ const LOOKS_PER_STAMP: usize = 64;
 pub(crate) struct Cluster<'a> {
     snapshot: &'a State,
     frame: Arc<Frame>,
-    /// Where `changed` has a row: its place and 1; 0 where the columns of the snapshot say what is in use.
+    /// Each row's index in `changed` plus 1; 0 where the snapshot's columns hold its usage.
     places: Sparse<u32>,
     changed: Vec<Changed<'a>>,
     /// The stamp of each chunk: that of the snapshot, or a new one that stands for the plan's changes as well.
@@ -36,7 +36,7 @@ pub(crate) struct Cluster<'a> {
     restamped: Vec<bool>,
     /// Places in `changed` of the rows that changed since their chunk got its stamp.
     unstamped: Vec<usize>,
-    /// How many looks those have taken.
+    /// The number of times those rows have been examined.
     looks: usize,
     /// Nodes that are over-committed already, whatever the plan does.
     broken: BTreeMap<usize, Misfit>,
@@ -48,11 +48,11 @@ pub(crate) struct Cluster<'a> {
     most_held: OnceLock<usize>,
     /// The most ports that are known of one changed row.
     most_known: usize,
-    /// Who has which volume of a storage plugin by now.
+    /// The current claims on the volumes of storage plugins.
     csi: CsiTable,
 }
 
-/// What is in use on a row that was looked at closely, or changed.
+/// The usage of a row that was examined in detail, or changed.
 #[derive(Debug, Clone)]
 struct Changed<'a> {
     row: u32,
@@ -64,7 +64,7 @@ struct Changed<'a> {
     detail: Option<Box<LazyUse<'a>>>,
 }
 
-/// What is in use as the columns would hold it; none where it is too much for them.
+/// Converts usage to the form that the columns hold; none if it overflows them.
 fn narrow(used: Amounts) -> Option<Room> {
     let narrow = |quantity: u64| i32::try_from(quantity).ok();
     Some(Room {
@@ -139,12 +139,12 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    /// How many candidates there are.
+    /// Returns the number of candidates.
     pub(crate) fn len(&self) -> usize {
         self.frame.len()
     }
 
-    /// What does not change, shared with other evaluations.
+    /// Returns the immutable data that is shared with other evaluations.
     pub(crate) const fn frame(&self) -> &Arc<Frame> {
         &self.frame
     }
@@ -159,7 +159,7 @@ impl<'a> Cluster<'a> {
         self.frame.rows[row].id
     }
 
-    /// What a row has for allocations.
+    /// Returns a row's capacity for allocations.
     pub(crate) fn has(&self, row: usize) -> Amounts {
         amounts(&self.frame.rows[row].has)
     }
@@ -168,17 +168,17 @@ impl<'a> Cluster<'a> {
         self.places.get(row).checked_sub(1).map(|place| &self.changed[place as usize])
     }
 
-    /// What is in use on a row.
+    /// Returns the resources in use on a row.
     pub(crate) fn used(&self, row: usize) -> Amounts {
         self.change_of(row).map_or_else(|| self.as_in_columns(row).0, |changed| changed.used)
     }
 
-    /// How many allocations a row has.
+    /// Returns the number of allocations on a row.
     pub(crate) fn allocs(&self, row: usize) -> u32 {
         self.change_of(row).map_or_else(|| self.as_in_columns(row).1, |changed| changed.allocs)
     }
 
-    /// What the columns say is in use on a row, and by how many allocations.
+    /// Returns a row's usage and number of allocations according to the columns.
     fn as_in_columns(&self, row: usize) -> (Amounts, u32) {
         let (used, allocs) = self.in_slot(self.frame.rows[row].slot as usize);
         (amounts(&used), allocs)
@@ -197,7 +197,7 @@ impl<'a> Cluster<'a> {
         &self.stamps
     }
 
-    /// What is in use on a row, which is in that slot, as the stamp of its chunk stands for it.
+    /// Returns the usage of a row in the given slot, as of the stamp of its chunk.
     #[inline]
     pub(crate) fn as_stamped(&self, slot: usize, row: usize) -> (Room, u32) {
         let changed = if self.restamped[slot / CHUNK] { self.change_of(row) } else { None };
@@ -242,7 +242,7 @@ impl<'a> Cluster<'a> {
         near.or_else(|| self.frame.ids.binary_search(&id).ok())
     }
 
-    /// Why nothing fits on a row whatever it is; none for most.
+    /// Returns the reason why nothing at all fits on a row; none for most rows.
     pub(crate) fn broken(&self, row: usize) -> Option<&Misfit> {
         self.broken.get(&row)
     }
@@ -263,7 +263,7 @@ impl<'a> Cluster<'a> {
         self.change_of(row).is_some() || held.is_some_and(|held| !held.volumes.is_empty())
     }
 
-    /// What is in use on a row, with ports, cores, devices and volumes.
+    /// Returns the usage of a row, including ports, cores, devices and volumes.
     pub(crate) fn node_use(&mut self, row: usize) -> &NodeUse {
         let snapshot = self.snapshot;
         self.lazy_use(row).1.all(snapshot)
@@ -287,12 +287,12 @@ impl<'a> Cluster<'a> {
         used.pick(snapshot, node, group, id)
     }
 
-    /// How many ports are in use on a row at most.
+    /// Returns an upper bound on the ports in use on a row.
     pub(crate) fn most_ports_on(&mut self, row: usize) -> usize {
         self.lazy_use(row).1.most_ports()
     }
 
-    /// How many ports are in use on any row at most; none where the ports of the plan are not followed.
+    /// Returns an upper bound on the ports in use on any row; none where the plan's ports are not tracked.
     pub(crate) fn most_ports(&self) -> Option<usize> {
         let count =
             || self.snapshot.columns().all_held().map(|(_, held)| held.ports.len()).max().unwrap_or(0);
@@ -316,7 +316,7 @@ impl<'a> Cluster<'a> {
         self.csi.take(id, self.frame.rows[row].id, job, group, index);
     }
 
-    /// Who has which volume of a storage plugin by now.
+    /// Returns the current claims on the volumes of storage plugins.
     pub(crate) const fn csi(&self) -> &CsiTable {
         &self.csi
     }

@@ -47,13 +47,13 @@ impl DispatchLimit {
         self.taken >= self.limit
     }
 
-    /// What blocked evaluations wait for in place of a quota. No quota can have such a name.
+    /// Returns the name that blocked evaluations wait on in place of a quota. No quota can have such a name.
     #[must_use]
     pub fn name(&self) -> Name {
         Name::from(format!("max_concurrent of {}", self.parent))
     }
 
-    /// What placement metrics say when it is reached.
+    /// Returns the text that placement metrics show when the limit is reached.
     pub(crate) fn reason(&self) -> Name {
         Name::from(format!("max_concurrent = {}", self.limit))
     }

@@ -6,7 +6,7 @@ use model::{AllocId, Node};
 
 use crate::usage::{Amounts, NodeUse};
 
-/// What a node has too little of.
+/// The resource that a node has too little of.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Misfit {
     /// The node takes no more allocations.

@@ -13,13 +13,13 @@ use crate::frame::amounts;
 use crate::reason::Reason;
 use crate::usage::{Amounts, Claim, NodeUse};
 
-/// What is in use on one node.
+/// The usage of one node, read on demand.
 #[derive(Debug, Clone)]
 pub(crate) struct LazyUse<'a> {
     /// All plain numbers, and the ports, cores, devices and volumes of what was added or read. Only what was added may be
     /// removed here.
     pub(crate) known: NodeUse,
-    /// What the allocations of the snapshot hold, until they are read.
+    /// The resources held by the snapshot's allocations, until they are read.
     unread: Option<&'a ExclusiveResources>,
     node: NodeId,
 }
@@ -68,7 +68,7 @@ impl<'a> LazyUse<'a> {
         self.unread = None;
     }
 
-    /// How many ports are in use at most.
+    /// Returns an upper bound on the ports in use.
     pub(crate) fn most_ports(&self) -> usize {
         self.known.ports.len() + self.unread.map_or(0, |held| held.ports.len())
     }

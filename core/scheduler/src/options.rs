@@ -4,7 +4,7 @@ use model::Timestamp;
 
 use crate::claims::Claims;
 
-/// What a run depends on beside snapshot and evaluation.
+/// The inputs of a run besides the snapshot and the evaluation.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Options<'a> {
     /// The clock.

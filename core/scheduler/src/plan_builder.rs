@@ -22,7 +22,7 @@ pub(crate) struct PlanBuilder<'a> {
     eval: &'a Eval,
     /// The first failure of each group.
     pub(crate) failed: BTreeMap<Name, AllocMetric>,
-    /// What could not be placed.
+    /// The number of allocations that could not be placed, by group.
     pub(crate) queued: BTreeMap<Name, u32>,
     pub(crate) desired: BTreeMap<Name, DesiredUpdates>,
     /// Quota of the job's namespace; empty without one.
@@ -34,7 +34,7 @@ pub(crate) struct PlanBuilder<'a> {
     indexed: usize,
 }
 
-/// What a new allocation has beside its node.
+/// The properties of a new allocation besides its node.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Extras {
     pub(crate) index: u32,
@@ -166,7 +166,7 @@ impl<'a> PlanBuilder<'a> {
         &mut self.plan.placements[at]
     }
 
-    /// Where the last run of a group is. Mostly it is the last of all, but system jobs take their groups in turn.
+    /// Finds the last run of a group. It is usually the last of all, but system jobs take their groups in turn.
     fn last_run(&mut self, version: u64, group: &str, deployment: DeploymentId) -> Option<usize> {
         let runs = &self.plan.placements;
         let last = runs.last()?;
@@ -222,7 +222,7 @@ impl<'a> PlanBuilder<'a> {
         self.asks_csi && !self.failed.is_empty()
     }
 
-    /// What the evaluation says of its status.
+    /// Returns the evaluation's status description.
     pub(crate) fn description(&self) -> Name {
         self.eval.status_description.clone()
     }
@@ -277,7 +277,7 @@ impl<'a> PlanBuilder<'a> {
     }
 }
 
-/// What is known of classes over all groups: one may help when any group could use it.
+/// Merges the eligibility of classes over all groups: a class may help when any group could use it.
 pub(crate) fn eligibility<'f>(all: impl Iterator<Item = &'f Feasibility>) -> (BTreeMap<u64, bool>, bool) {
     let mut classes: BTreeMap<u64, bool> = BTreeMap::new();
     let mut escaped = false;

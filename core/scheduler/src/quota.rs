@@ -10,7 +10,7 @@ use state::State;
 
 use crate::DispatchLimit;
 
-/// What a quota has left; nothing is limited without one.
+/// The remaining allowance of a quota; without a quota nothing is limited.
 #[derive(Debug, Clone)]
 pub(crate) struct QuotaLedger<'a> {
     state: &'a State,
@@ -45,7 +45,7 @@ impl<'a> QuotaLedger<'a> {
         Name::from(self.held.as_ref().map_or("", |held| held.quota.spec.name.as_str()))
     }
 
-    /// What would be exceeded by one more allocation of a group; nothing if it may be placed.
+    /// Returns the limits that one more allocation of a group would exceed; empty if it may be placed.
     pub(crate) fn exceeded(&self, group: &TaskGroup) -> Vec<Name> {
         if let Some(limit) = self.reached_limit() {
             return vec![limit.reason()];

@@ -22,9 +22,9 @@ pub enum ScheduleError {
         job: model::JobKey,
         /// Its group.
         group: Name,
-        /// What it asks for.
+        /// The count that it requests.
         count: i64,
-        /// What is possible.
+        /// The maximum count.
         limit: i64,
     },
 }

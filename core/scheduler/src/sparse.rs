@@ -10,7 +10,7 @@ const PAGE: usize = 16;
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Sparse<T> {
     places: usize,
-    /// Where each page is in `pages`; empty until a value is set.
+    /// The position of each page in `pages`; empty until a value is set.
     table: Vec<u32>,
     /// The first one stands for all pages on which nothing was set.
     pages: Vec<[T; PAGE]>,

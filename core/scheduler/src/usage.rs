@@ -5,12 +5,12 @@
 use model::{Alloc, AllocId, Assigned, GroupAsk, Name, Node, TaskGroup};
 use smallvec::SmallVec;
 
-/// What one allocation holds, or would hold.
+/// The resources that one allocation holds, or would hold.
 #[derive(Debug, Clone, Copy)]
 pub struct Claim<'a> {
     /// The allocation.
     pub id: AllocId,
-    /// What its group asks.
+    /// The resources that its group requests.
     pub ask: GroupAsk,
     /// Its group; none when its job no longer has it.
     pub group: Option<&'a TaskGroup>,
@@ -21,7 +21,7 @@ pub struct Claim<'a> {
 }
 
 impl<'a> Claim<'a> {
-    /// What an allocation holds.
+    /// Returns the claim of an existing allocation.
     #[must_use]
     pub fn of(alloc: &'a Alloc) -> Self {
         let group = alloc.task_group();
@@ -60,7 +60,7 @@ pub struct Amounts {
 }
 
 impl Amounts {
-    /// What a node has, less what is kept for its host.
+    /// Returns a node's resources minus those reserved for its host.
     #[must_use]
     pub fn of_node(node: &Node) -> Self {
         let (has, kept) = (&node.resources, &node.reserved);
@@ -72,7 +72,7 @@ impl Amounts {
         }
     }
 
-    /// What is asked for, with so much CPU for what was picked.
+    /// Returns the requested amounts, with `cpu_mhz` as the CPU of the resources that were picked.
     pub(crate) const fn asked(ask: &GroupAsk, cpu_mhz: u64) -> Self {
         Self { cpu_mhz, memory_mb: ask.memory_mb, disk_mb: ask.disk_mb, mbits: ask.mbits }
     }
@@ -117,7 +117,7 @@ pub(crate) struct UsedVolume {
     pub(crate) alloc: AllocId,
 }
 
-/// What is in use on one node.
+/// The resources in use on one node.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct NodeUse {
     /// Sum of the plain numbers.

@@ -15,7 +15,7 @@ use crate::lazy_use::LazyUse;
 use crate::quota::QuotaLedger;
 use crate::usage::Claim;
 
-/// What may be committed of a plan.
+/// The part of a plan that may be committed.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Verified {
     /// The plan without what was rejected, with what was repaired.
@@ -52,7 +52,7 @@ pub fn verify(state: &State, plan: Plan, in_flight: &[Plan]) -> Verified {
     }
 }
 
-/// What becomes of one placement.
+/// The decision on one placement.
 enum Ruling {
     Accepted,
     /// It goes to a runner-up, and gets this there.
@@ -97,7 +97,7 @@ impl Round {
         plan.all_at_once && !self.dropped.is_empty()
     }
 
-    /// What is left of the plan.
+    /// Applies the rulings and returns the rest of the plan.
     fn trim(self, mut plan: Plan) -> Verified {
         let empties = self.empties(&plan);
         let (mut rejected, mut repaired) = (BTreeMap::new(), 0);
@@ -149,7 +149,7 @@ struct Verifier<'a> {
     /// Whether the plan has allocations that want a host volume for themselves.
     own_volumes: bool,
     quota: QuotaLedger<'a>,
-    /// Who has which volume of a storage plugin, earlier plans included.
+    /// The claims on the volumes of storage plugins, including those of earlier plans.
     csi: CsiTable,
 }
 
@@ -270,7 +270,7 @@ impl<'a> Verifier<'a> {
         false
     }
 
-    /// What will be in use on a node: what stays there, and what earlier plans bring.
+    /// Returns the future usage of a node: the allocations that stay, and those that earlier plans add.
     fn node_use(&mut self, id: NodeId) -> &mut LazyUse<'a> {
         let (state, leaving, incoming) = (self.state, &self.leaving, &self.incoming);
         let own_volumes = self.own_volumes;
@@ -298,7 +298,7 @@ struct Incoming<'a> {
     placement: &'a Placement,
 }
 
-/// What earlier plans place that the state does not hold yet, by node.
+/// Collects the placements of earlier plans that the state does not hold yet, by node.
 fn incoming<'a>(state: &'a State, plans: &'a [Plan]) -> BTreeMap<NodeId, Vec<Incoming<'a>>> {
     let mut incoming: BTreeMap<NodeId, Vec<Incoming<'a>>> = BTreeMap::new();
     for (plan, run) in plans.iter().flat_map(|plan| plan.placements.iter().map(move |run| (plan, run))) {

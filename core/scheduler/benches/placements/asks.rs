@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-/// What is asked of nodes, by name.
+/// Returns the placement requirements to measure, by name.
 pub(crate) fn asks() -> Vec<(&'static str, Value)> {
     let constraint = |left: &str, operand: &str, right: &str| json!({"LTarget": left, "Operand": operand, "RTarget": right});
     let group = |change: Value| {

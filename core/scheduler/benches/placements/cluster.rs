@@ -133,7 +133,7 @@ pub(crate) fn register(snapshot: &Snapshot, job: &Job) -> Outcome {
     schedule(snapshot, &eval_of(job), &options).unwrap()
 }
 
-/// How many allocations a plan places.
+/// Counts the allocations that a plan places.
 pub(crate) fn placed(outcome: &Outcome) -> usize {
     outcome.plan.placements.iter().map(|run| run.placements.len()).sum()
 }

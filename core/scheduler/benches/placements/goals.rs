@@ -10,7 +10,7 @@ pub(crate) const AT: u32 = 10_000;
 const LARGE: u32 = 100_000;
 /// Groups of two jobs; a placement of the second may cost [`GROWTH`] times as much.
 pub(crate) const GROUPS: [u32; 2] = [1_000, 10_000];
-/// What ten times the size may do to the cost of a placement.
+/// The factor by which the cost of a placement may grow at ten times the size.
 const GROWTH: f64 = 1.5;
 
 /// µs for each placement, by what is asked: at most.

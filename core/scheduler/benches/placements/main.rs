@@ -28,7 +28,7 @@ const RUNS: usize = 7;
 /// Nodes of the cluster on which packing is shown.
 const PACKED: u32 = 5_000;
 
-/// What is measured.
+/// The cases to measure, and their goals.
 struct Table {
     /// Parts of the names of rows; all rows without any.
     names: Vec<String>,
@@ -127,7 +127,7 @@ impl Table {
         }
     }
 
-    /// How well the algorithms pack.
+    /// Measures how tightly the algorithms pack.
     fn packing(&mut self, nodes: u32) {
         if !self.is_wanted("packing") {
             return;

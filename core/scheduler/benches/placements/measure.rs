@@ -7,7 +7,7 @@ use state::Snapshot;
 
 use crate::cluster::{placed, register};
 
-/// What a case cost and what came of it.
+/// The cost and result of a case.
 pub(crate) struct Figures {
     pub(crate) placed: usize,
     /// CPU time in µs for each placement, sample by sample.
@@ -16,7 +16,7 @@ pub(crate) struct Figures {
     pub(crate) scored: u32,
     /// Nodes that took something.
     pub(crate) used: usize,
-    /// How full they are in their tightest dimension, all together: 0 to 1.
+    /// Their combined utilisation in their tightest dimension: 0 to 1.
     pub(crate) full: f64,
 }
 

@@ -63,22 +63,22 @@ impl Resource {
 pub enum Change {
     /// Ask for less, so that a node takes it.
     Lower {
-        /// What is asked for.
+        /// The requested resource.
         resource: Resource,
         /// The task that asks for most of it; empty for the disk and the network of the group.
         task: Name,
-        /// What it asks for.
+        /// The amount that it requests.
         from: u64,
-        /// What it may ask for.
+        /// The amount that would fit.
         to: u64,
         /// A node that would take it then.
         node: NodeId,
     },
     /// Make room on a node.
     Free {
-        /// What is taken.
+        /// The resource that is in use.
         resource: Resource,
-        /// How much of it is missing; 1 for a port.
+        /// The amount that is missing; 1 for a port.
         by: u64,
         /// The node.
         node: NodeId,
@@ -105,7 +105,7 @@ pub enum Change {
     Admit {
         /// The first such node.
         node: NodeId,
-        /// How many would fit.
+        /// The number of such nodes that would fit.
         nodes: u32,
     },
     /// Allow another datacenter.

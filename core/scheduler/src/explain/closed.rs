@@ -18,7 +18,7 @@ pub(super) struct Closed {
     pub(super) taken: BTreeMap<Resource, Short>,
     /// Filters and how many nodes they exclude, in the order of their texts.
     pub(super) filters: BTreeMap<String, (Reason, u32)>,
-    /// What nodes could be given, with one of them.
+    /// The missing things that could be added to nodes, each with one such node.
     pub(super) missing: BTreeMap<Missing, NodeId>,
     /// Nodes that are short of nothing but devices.
     pub(super) without_devices: u32,
@@ -33,7 +33,7 @@ pub(super) enum Missing {
     Volume(Name),
 }
 
-/// How much a node is short of.
+/// A node's shortfall of a resource.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Short {
     pub(super) by: u64,

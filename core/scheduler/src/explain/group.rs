@@ -13,7 +13,7 @@ use crate::place::{GroupPass, NodeVerdict, Request};
 use crate::reason::Reason;
 use crate::usage::Amounts;
 
-/// What is to be explained.
+/// The placement to explain.
 #[derive(Debug, Clone, Copy)]
 pub struct Question<'a> {
     /// The job.
@@ -30,12 +30,12 @@ pub struct Question<'a> {
     pub penalty: &'a [NodeId],
 }
 
-/// How full a node is, the new allocation apart.
+/// The utilisation of a node, without the new allocation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Fill {
-    /// What it has of CPU, memory and disk for allocations.
+    /// Its CPU, memory and disk capacity for allocations.
     pub has: Amounts,
-    /// What is in use.
+    /// The amounts in use.
     pub used: Amounts,
     /// Bandwidth that it has and that is in use, in Mbit/s.
     pub mbits: (u64, u64),
@@ -50,7 +50,7 @@ pub struct Fill {
 }
 
 impl Fill {
-    /// How much of a resource is in use.
+    /// Returns the amount of a resource that is in use.
     #[must_use]
     pub fn used_of(&self, resource: Resource) -> u64 {
         match resource {
@@ -66,7 +66,7 @@ impl Fill {
     }
 }
 
-/// What is said of one node.
+/// The explanation for one node.
 #[derive(Debug, Clone, PartialEq)]
 pub struct NodeExplained {
     /// The node.
@@ -79,16 +79,16 @@ pub struct NodeExplained {
     pub lacks: Vec<(Reason, Lack)>,
     /// Allocations of the group that it has.
     pub of_group: u32,
-    /// How full it is.
+    /// Its utilisation.
     pub fill: Fill,
 }
 
-/// What is said of one group.
+/// The explanation for one group.
 #[derive(Debug, Clone, PartialEq)]
 pub struct GroupExplained {
     /// Its name.
     pub group: Name,
-    /// What one allocation asks for.
+    /// The resources that one allocation requests.
     pub ask: model::GroupAsk,
     /// Every candidate, in the order of node ids.
     pub nodes: Vec<NodeExplained>,
@@ -98,7 +98,7 @@ pub struct GroupExplained {
     pub best: Option<NodeId>,
     /// Allocations that would be preempted there.
     pub evicted: Vec<AllocId>,
-    /// What would let it be placed, the smallest change first. Empty where a node would be used.
+    /// The changes that would let it be placed, smallest first. Empty where a node would be used.
     pub changes: Vec<Change>,
 }
 

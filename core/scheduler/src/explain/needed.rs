@@ -198,7 +198,7 @@ fn free_port(trial: &Trial<'_>, port: u16, job: &Name, node: NodeId) -> Option<C
     Some(whole(Change::Free { resource, by: 1, node, stopping: vec![holder.id] }, 1))
 }
 
-/// What other jobs run on a node.
+/// Returns the running allocations of other jobs on a node.
 fn others<'a>(trial: &'a Trial<'_>, node: NodeId) -> impl Iterator<Item = &'a Arc<Alloc>> {
     let key = trial.job.key();
     let gone = |alloc: &Alloc| trial.gone.iter().any(|gone| gone.id == alloc.id);
@@ -206,7 +206,7 @@ fn others<'a>(trial: &'a Trial<'_>, node: NodeId) -> impl Iterator<Item = &'a Ar
     running.filter(move |alloc| alloc.job_key() != key && !gone(alloc))
 }
 
-/// How much of a resource an allocation holds; of devices only those that `group` could ask for.
+/// Returns the amount of a resource that an allocation holds; of devices, only those that `group` could request.
 fn held_by(alloc: &Alloc, resource: Resource, group: &TaskGroup) -> u64 {
     let ask = alloc.task_group().map(GroupAsk::of).unwrap_or_default();
     match resource {

@@ -8,7 +8,7 @@ use state::Snapshot;
 use crate::cluster::Cluster;
 use crate::place::{NodeVerdict, Placer, Request};
 
-/// What the scheduler says of every candidate node for one group, in the order of node ids.
+/// The scheduler's verdict on every candidate node for one group, in the order of node ids.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Explanation {
     /// The nodes.

@@ -12,7 +12,7 @@ use crate::place::{Placer, Verdict};
 /// Nodes that are let in at once to see which of them would help.
 const ADMITTED: usize = 1_024;
 
-/// What one more allocation of a group is asked about.
+/// The inputs for a trial placement of one more allocation of a group.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Trial<'a> {
     pub(super) snapshot: &'a Snapshot,

@@ -34,7 +34,7 @@ pub(crate) struct GroupFilter {
     ruled_out: BTreeSet<u64>,
 }
 
-/// What the filters say of every node.
+/// The filter results for every node.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Feasibility {
     /// By node: none when it may be used, else the reason that metrics count.
@@ -45,7 +45,7 @@ pub(crate) struct Feasibility {
     pub(crate) escaped: bool,
 }
 
-/// What the filters that classes decide say of one class.
+/// The result of the class-level filters for one class.
 #[derive(Debug, Clone)]
 enum ClassVerdict {
     Eligible,
@@ -110,12 +110,12 @@ impl GroupFilter {
         self.settle(rows, reasons)
     }
 
-    /// Why one node may not be used; none when it may.
+    /// Returns the reason why one node may not be used; none when it may.
     pub(crate) fn reason_alone(&self, node: &Node, index: u32) -> Option<Name> {
         self.reason(node, Some(&self.class_verdict(node)), index).map(|reason| reason.name)
     }
 
-    /// What all nodes of the class have in common.
+    /// Computes the verdict that all nodes of the class share.
     fn class_verdict(&self, node: &Node) -> ClassVerdict {
         let failed = |checks: &[Check]| {
             checks.iter().find(|check| !check.matches(node)).map(|check| Name::from(check.text.as_str()))
@@ -181,7 +181,7 @@ impl GroupFilter {
     }
 }
 
-/// Why a node is filtered.
+/// The reason why a node is filtered.
 #[derive(Debug, Clone)]
 struct Filtered {
     name: Name,

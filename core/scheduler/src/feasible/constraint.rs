@@ -15,7 +15,7 @@ use super::version::{Flavour, Version, VersionRange};
 
 const MAX_PATTERN: usize = 1 << 20;
 
-/// How the two sides are compared.
+/// The operator that compares the two sides.
 #[derive(Debug, Clone)]
 pub(crate) enum Operand {
     Equal,
@@ -151,7 +151,7 @@ impl Check {
         Self::new(&affinity.ltarget, &affinity.operand, &affinity.rtarget)
     }
 
-    /// What the node says of the side that is looked up: the left one, unless that is a literal.
+    /// Returns the node's value for the side that is looked up: the left one, unless that is a literal.
     pub(crate) fn says<'a>(&'a self, node: &'a Node) -> Option<Cow<'a, str>> {
         let looked_up = if matches!(self.left, Target::Literal(_)) { &self.right } else { &self.left };
         looked_up.resolve(node)

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use model::{CsiVolume, Job, Node, NodeId, Sharing, TaskGroup, VolumeRequest, Writers};
 use state::tables::CsiTable;
 
-/// What others write already.
+/// The reason given when others already write to a volume.
 const WRITTEN: &str = "has exhausted its available writer claims";
 
 /// The volumes of storage plugins that one allocation is to have.
@@ -21,7 +21,7 @@ struct Mount {
     source: String,
     /// None while it is not registered.
     volume: Option<Arc<CsiVolume>>,
-    /// Why no node may mount it.
+    /// The reason why no node may mount it.
     refused: Option<String>,
     /// The only node that may mount it, since another job has it there.
     only_on: Option<NodeId>,
@@ -39,12 +39,12 @@ impl Mounts {
         self.0.is_empty()
     }
 
-    /// Why a node cannot give them to the allocation; none when it can. `table` knows what is in use by now.
+    /// Returns the reason why a node cannot give them to the allocation; none when it can. `table` holds the current claims.
     pub(crate) fn reason(&self, table: &CsiTable, node: &Node) -> Option<String> {
         self.0.iter().find_map(|mount| mount.reason(self, table, node))
     }
 
-    /// How many volumes of a plugin a node would mount beside those that it has.
+    /// Counts the volumes of a plugin that a node would mount in addition to those that it has.
     fn new_on(&self, table: &CsiTable, node: &Node, plugin: &str) -> usize {
         let wanted = self.0.iter().filter_map(|mount| mount.volume.as_ref());
         let is_there =
@@ -114,7 +114,7 @@ impl Mount {
         self.refused.clone().or_else(|| elsewhere.then(|| self.refusal(WRITTEN)))
     }
 
-    /// What is said to those that want to write; all others hear the same.
+    /// Builds the refusal message: `to_writers` for a writer, and one fixed text for all readers.
     fn refusal(&self, to_writers: &str) -> String {
         let to_readers = "is unschedulable or has exhausted its available reader claims";
         format!("CSI volume {} {}", self.source, if self.read_only { to_readers } else { to_writers })

@@ -44,7 +44,7 @@ pub(crate) struct DistinctProperty {
     /// As the job writes it, for messages.
     pub(crate) text: String,
     pub(crate) limit: u64,
-    /// Why the limit is no number; then nothing can be placed.
+    /// The error if the limit is not a number; nothing can be placed then.
     pub(crate) problem: Option<String>,
     /// Counts only the allocations of the group.
     pub(crate) group_only: bool,
@@ -72,7 +72,7 @@ impl DistinctProperty {
             .collect()
     }
 
-    /// What is said of every node when a limit is no number.
+    /// Builds the reason given for every node when a limit is not a number.
     fn problem_of(count: &str) -> String {
         format!(
             "failed to convert RTarget {count:?} to uint64: strconv.ParseUint: parsing {count:?}: invalid syntax"

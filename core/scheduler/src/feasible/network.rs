@@ -22,7 +22,7 @@ impl NetworkCheck {
         networks.any(|network| !network.is_of_class())
     }
 
-    /// Why the node cannot take it; none when it can.
+    /// Returns the reason why the node cannot take it; none when it can.
     pub(crate) fn reason(&self, node: &Node) -> Option<String> {
         let ask = self.0.as_ref()?;
         let mode = if ask.mode.is_empty() { "host" } else { ask.mode.as_str() };

@@ -52,7 +52,7 @@ impl Target {
         }
     }
 
-    /// What the node says; none where it says nothing.
+    /// Returns the node's value; none where it has no value.
     pub(crate) fn resolve<'a>(&'a self, node: &'a Node) -> Option<Cow<'a, str>> {
         match self {
             Self::Literal(text) => Some(Cow::Borrowed(text)),

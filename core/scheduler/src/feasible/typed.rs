@@ -8,7 +8,7 @@ use std::cmp::Ordering;
 
 use model::TypedValue;
 
-/// What a unit measures.
+/// The quantity that a unit measures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Quantity {
     Bytes,
@@ -154,7 +154,7 @@ impl Exact {
     }
 }
 
-/// What both sides are multiplied with to be in one unit.
+/// Returns the factors that convert both sides to one unit.
 fn scales(left: &str, right: &str) -> Option<(i64, i64)> {
     if left == right {
         return Some((1, 1));

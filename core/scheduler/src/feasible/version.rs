@@ -12,7 +12,7 @@ const MAX_BYTES: usize = 256;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Version {
     segments: Vec<u64>,
-    /// How many segments were written.
+    /// The number of segments that were written.
     written: usize,
     pre: String,
 }
@@ -106,7 +106,7 @@ enum Operator {
     Pessimistic,
 }
 
-/// Which order a list is read in.
+/// The version ordering under which a list is interpreted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Flavour {
     /// Pre-releases match only where the list names one of the same base.

@@ -18,7 +18,7 @@ use crate::usage::Amounts;
 /// The row of a slot whose node is no candidate.
 const NO_ROW: u32 = u32::MAX;
 
-/// What cohorts need of the node of a slot, side by side, so that memory is read in one stream.
+/// The data that cohorts need about the node of a slot, packed together so that memory is read sequentially.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Slot {
     /// A hash of the node's id, for ties.
@@ -29,12 +29,12 @@ pub(crate) struct Slot {
     pub(crate) class: u32,
 }
 
-/// What a placement asks about its node, in one cache line.
+/// The data that a placement needs about its node, in one cache line.
 #[derive(Debug, Clone, Copy)]
 #[repr(align(64))]
 pub(crate) struct Row {
     pub(crate) id: NodeId,
-    /// What it has for allocations.
+    /// Its capacity for allocations.
     pub(crate) has: Room,
     /// A hash of its id, for ties.
     pub(crate) mixed: u64,
@@ -54,7 +54,7 @@ pub(crate) struct Frame {
     /// Ids of the nodes, in order.
     pub(crate) ids: Vec<NodeId>,
     pub(crate) rows: Vec<Row>,
-    /// Which kind each node is of: nodes of one class with the same offer.
+    /// The kind of each node: nodes of one class with the same offer share a kind.
     kinds: Vec<u32>,
     /// The first row of each kind.
     first: Vec<u32>,
@@ -97,7 +97,7 @@ impl Frame {
         frames.get_or_make(is_same, || Self::new(snapshot, job))
     }
 
-    /// What nodes of one kind have in common is looked at once.
+    /// Builds the frame, examining the properties that nodes of one kind share only once.
     fn new(snapshot: &State, job: &Job) -> Self {
         let columns = snapshot.columns();
         let slots = columns.chunks().len() * state::columns::CHUNK;
@@ -149,7 +149,7 @@ impl Frame {
         self.kinds.push(kind);
     }
 
-    /// How many candidates there are.
+    /// Returns the number of candidates.
     pub(crate) fn len(&self) -> usize {
         self.nodes.len()
     }

@@ -228,7 +228,7 @@ impl Writer<'_, '_> {
     }
 }
 
-/// Where an allocation should go and where it should not.
+/// Builds the request for a placement, with the nodes to prefer and to avoid.
 fn request(job: &Job, group: usize, place: &Place) -> Request {
     let mut request = Request { index: place.index, ..Request::default() };
     let Some(previous) = &place.previous else { return request };

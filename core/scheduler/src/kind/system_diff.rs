@@ -9,7 +9,7 @@ use state::State;
 use crate::feasible::{GroupFilter, in_scope};
 use crate::reconcile::{Taint, lost_after, taint, was_unknown};
 
-/// What is done with an allocation of a system job.
+/// The action to take on an allocation of a system job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum SystemClass {
     Stop,
@@ -35,7 +35,7 @@ pub(super) struct SystemDiff {
 /// The filters of groups that changed, made when first needed.
 type Filters = BTreeMap<Name, GroupFilter>;
 
-/// What the classes of a job's allocations depend on.
+/// The inputs for classifying a job's allocations.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct SystemScope<'a> {
     pub(super) snapshot: &'a State,

@@ -171,7 +171,7 @@ impl SystemWriter<'_, '_> {
         }
     }
 
-    /// How many live allocations of the current deployment are not healthy yet, by group.
+    /// Counts the live allocations of the current deployment that are not healthy yet, by group.
     fn unproven(&self) -> BTreeMap<Name, usize> {
         let mut counts = BTreeMap::new();
         let current = self.deployments.current.as_deref().or(self.builder.plan.deployment.as_ref());
@@ -215,7 +215,7 @@ impl SystemWriter<'_, '_> {
         self.job.group(group).and_then(|group| group.update.as_ref()).filter(|update| update.max_parallel > 0)
     }
 
-    /// How many of `replaced` may be replaced now, and whether they are canaries.
+    /// Returns the number of `replaced` that may be replaced now, and whether they are canaries.
     fn limit(&self, group: &Name, replaced: usize, unproven: usize) -> (usize, bool) {
         let Some(update) = self.update_of(group).filter(|_| !self.has_rolled_out()) else {
             return (replaced, false);
@@ -362,8 +362,8 @@ impl SystemWriter<'_, '_> {
         }
     }
 
-    /// How many live allocations of a deployment are healthy, by group; none where an older one runs on a node that may
-    /// only be silent for a moment.
+    /// Counts the healthy live allocations of a deployment, by group; none where an older one runs on a node that may only be
+    /// silent for a moment.
     fn healthy(&self, deployment: DeploymentId) -> BTreeMap<Name, Option<u32>> {
         let mut counts: BTreeMap<Name, Option<u32>> = BTreeMap::new();
         for alloc in self.snapshot.allocs_of_job(&self.builder.plan.job).filter(|alloc| !alloc.is_terminal())
@@ -475,7 +475,7 @@ fn finish(
     outcome
 }
 
-/// What each blocked evaluation waits for: one node, or any of many.
+/// Returns the nodes that each blocked evaluation waits for: one node, or any of many.
 fn awaited(blocked: &[NodeId]) -> Vec<(NodeId, NodeSet)> {
     let nodes: NodeSet = blocked.iter().copied().collect();
     if nodes.len() > MOST_ALONE {

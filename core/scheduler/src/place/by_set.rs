@@ -27,7 +27,7 @@ pub(super) struct BySet {
     heads: Tournament,
     /// Sets that changed.
     stale: Vec<u32>,
-    /// What the spreads' epoch was when heads were compared; none before the first time.
+    /// The spreads' epoch when the heads were last compared; none before the first comparison.
     epoch: Option<u64>,
 }
 
@@ -178,7 +178,7 @@ impl Lane {
     }
 }
 
-/// How the spread's term moves the scores of one lane.
+/// The effect of the spread's term on the scores of one lane.
 #[derive(Debug, Clone, Copy)]
 struct Shift {
     boost: f64,

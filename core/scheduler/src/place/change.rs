@@ -79,7 +79,7 @@ pub(crate) struct Change {
     pub(crate) live: bool,
 }
 
-/// Which way.
+/// The direction of a change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ChangeKind {
     Added,

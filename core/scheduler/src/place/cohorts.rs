@@ -27,7 +27,7 @@ pub(super) struct Member {
     pub(super) class: u32,
 }
 
-/// What the members of a cohort have in common.
+/// The properties that the members of a cohort share.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Common {
     pub(super) has: Room,
@@ -36,7 +36,7 @@ pub(super) struct Common {
     pub(super) capped: bool,
 }
 
-/// What tells cohorts apart.
+/// The properties that distinguish cohorts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Traits {
     common: Common,
@@ -51,7 +51,7 @@ struct Traits {
 pub(super) struct Cohorts {
     /// The last one is filled up with places that take nothing.
     columns: Vec<Columns>,
-    /// Where the members of each cohort begin, and where those of the last one end.
+    /// The start offset of each cohort's members, followed by the end of the last cohort.
     starts: Vec<u16>,
     members: Vec<Member>,
     /// The cohort of every feasible node of the chunk.
@@ -95,7 +95,7 @@ impl Traits {
         }
     }
 
-    /// Where the search in the hash table begins.
+    /// Returns the position at which the search in the hash table starts.
     fn place(&self) -> usize {
         let Common { has, used, .. } = self.common;
         let numbers = [has.cpu_mhz, has.memory_mb, has.disk_mb, used.cpu_mhz, used.memory_mb, used.disk_mb];
@@ -132,7 +132,7 @@ impl Cohorts {
         Self { columns: columns(&found), starts, members, of_place }
     }
 
-    /// How many cohorts there are.
+    /// Returns the number of cohorts.
     pub(super) const fn len(&self) -> usize {
         self.starts.len() - 1
     }
@@ -148,7 +148,7 @@ impl Cohorts {
         &self.members[usize::from(self.starts[cohort])..usize::from(self.starts[cohort + 1])]
     }
 
-    /// What the nodes of a cohort have in common.
+    /// Returns the properties that the nodes of a cohort share.
     pub(super) fn common(&self, cohort: usize) -> Common {
         let (columns, at) = (&self.columns[cohort / LANES], cohort % LANES);
         let room = |of: &[[i32; LANES]; 4]| Room {

@@ -138,7 +138,7 @@ impl Counted {
         row
     }
 
-    /// Why a distinct rule keeps the group off a row; none when none does.
+    /// Returns the reason why a distinct rule keeps the group off a row, if one does.
     pub(crate) fn reason(&self, row: usize) -> Option<Reason> {
         let hosts = match self.hosts {
             DistinctHosts::Off => 0,

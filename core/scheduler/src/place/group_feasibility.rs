@@ -20,7 +20,7 @@ use crate::frame::{Frame, Recent, index};
 use crate::rank::{NodeAffinity, Property, Telling, spread_blocks};
 use crate::usage::NodeUse;
 
-/// What filters and affinities say of every candidate.
+/// The results of filters and affinities for every candidate.
 #[derive(Debug)]
 pub(crate) struct GroupFeasibility {
     job: Arc<Job>,
@@ -40,8 +40,8 @@ pub(crate) struct GroupFeasibility {
     pub(crate) fewest_ports: u32,
     /// The open rows where it takes a closer look.
     pub(crate) unsure_of_ports: Vec<usize>,
-    /// What would be picked on each row if nothing were in use there. Empty where scores do not depend on it, and
-    /// where cores are asked for: how many is not compared.
+    /// The picks on each row, assuming that nothing is in use there. Empty where scores do not depend on them, and where cores
+    /// are requested: their number is not compared.
     pub(super) picks: PicksByRow,
     properties: Vec<Property>,
     pub(crate) sets: Option<Arc<Sets>>,
@@ -102,8 +102,8 @@ fn numa(task: &Task) -> Option<&Numa> {
 }
 
 impl GroupFeasibility {
-    /// What is said of a group, new or from an evaluation before. `ruled_out` are classes that an earlier look of
-    /// the evaluation ruled out, and `index` is the number of the allocation to place.
+    /// Computes the feasibility of a group, or reuses that of an earlier evaluation. `ruled_out` are the classes that an earlier
+    /// attempt of the evaluation ruled out, and `index` is the number of the allocation to place.
     pub(crate) fn of(
         cluster: &Cluster<'_>,
         job: &Arc<Job>,
@@ -186,7 +186,7 @@ impl GroupFeasibility {
         self.verdicts = verdicts;
     }
 
-    /// How many ports are free on a row on which nothing runs, if the group can have its ports there then.
+    /// Counts the free ports of a row on which nothing runs, provided that the group could have its ports there.
     fn free_ports(&self, frame: &Frame, row: usize, group: &TaskGroup) -> u32 {
         let node: &Node = &frame.nodes[row];
         let host = &node.resources.host_networks;

@@ -30,7 +30,7 @@ pub(crate) struct GroupPass {
     pub(super) group: usize,
     pub(super) ask: GroupAsk,
     pub(super) exclusive: Exclusive,
-    /// How many ports it asks for, if all of them are dynamic.
+    /// The number of ports that it requests, if all of them are dynamic.
     pub(super) dynamic_ports: Option<usize>,
     pub(super) volumes: HostVolumes,
     /// Whether tasks ask for networks of their own.
@@ -48,13 +48,13 @@ pub(crate) struct GroupPass {
     pub(super) roster: Roster,
     pub(super) tally: Tally,
     pub(super) ranking: Option<Ranking>,
-    /// How much of the log has been followed.
+    /// The number of log entries processed so far.
     followed: usize,
     /// About how many allocations are to be placed.
     pub(super) expected: usize,
 }
 
-/// What has to be picked beside plain numbers.
+/// The resources that have to be picked besides plain quantities.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Exclusive {
     Nothing,
@@ -100,7 +100,7 @@ impl HostVolumes {
     }
 }
 
-/// What a pass needs to know beside its nodes.
+/// The inputs of a pass besides its nodes.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct PassRules<'r> {
     pub(crate) algorithm: Algorithm,
@@ -224,12 +224,12 @@ impl GroupPass {
         }
     }
 
-    /// Why filters keep the group off a node, whatever was said of its class.
+    /// Returns the reason why filters keep the group off a node, regardless of the verdict on its class.
     pub(crate) fn reason_alone(&self, node: &model::Node, index: u32) -> Option<model::Name> {
         self.feasible.filter.reason_alone(node, index)
     }
 
-    /// Why volumes that others have, or distinct rules, keep the group off a row; none when they do not.
+    /// Returns the reason why volumes held by others, or distinct rules, keep the group off a row, if they do.
     pub(super) fn kept_off(&self, cluster: &mut Cluster<'_>, row: usize) -> Option<Reason> {
         let volume = self.lacks_volume(cluster, row).then_some(Reason::HostVolumeMissing);
         let mounted = || {

@@ -22,7 +22,7 @@ use crate::usage::NodeUse;
 /// Nodes that are looked at closely.
 const LOOKED: usize = 1_024;
 
-/// How far a node is from taking an allocation: first by how many reasons, then by how much of one.
+/// A node's distance from taking an allocation: first the number of reasons, then the shortfall of one.
 type Distance = (usize, u64);
 
 /// One reason while nodes are gone through.
@@ -67,7 +67,7 @@ impl GroupPass {
         PassMetrics { resources_exhausted, near_misses: self.near_misses(cluster, index, rows), ..counts }
     }
 
-    /// What tasks ask of CPU and memory, where nodes were short of them.
+    /// Returns the CPU and memory that tasks request, where nodes were short of them.
     fn exhausted_asks(&self, dimensions: &BTreeMap<Name, u32>) -> BTreeMap<Name, ExhaustedAsk> {
         if dimensions.is_empty() {
             return BTreeMap::new();
@@ -232,7 +232,7 @@ impl GroupPass {
         short
     }
 
-    /// Why ports, cores or devices cannot be picked on a row, if so.
+    /// Returns the reasons why ports, cores or devices cannot be picked on a row, if any.
     fn not_picked(&self, cluster: &mut Cluster<'_>, row: usize) -> Vec<(Reason, Lack)> {
         let group = self.task_group();
         if !crate::cluster::asks_exclusive(group) {
@@ -259,14 +259,14 @@ impl GroupPass {
     }
 }
 
-/// What a node says about a driver that it lacks.
+/// Returns a node's explanation for a driver that it lacks.
 fn why_undetected(node: &Node, reason: &str, lack: &Lack) -> Option<Name> {
     let Lack::Without(driver) = lack else { return None };
     let info = node.drivers.get(driver).filter(|_| Reason::DriverMissing.to_string() == reason)?;
     (!info.description.is_empty()).then(|| info.description.clone())
 }
 
-/// How many devices are missing for the first request that a node cannot meet, if it has any of them free.
+/// Returns the shortfall of devices for the first request that a node cannot meet, if it has any of them free.
 fn missing_devices(node: &Node, used: &NodeUse, group: &TaskGroup) -> Lack {
     match unmet_devices(node, used, group).filter(|unmet| unmet.free > 0) {
         Some(unmet) => {
@@ -277,7 +277,7 @@ fn missing_devices(node: &Node, used: &NodeUse, group: &TaskGroup) -> Lack {
     }
 }
 
-/// How many of the cores that a group asks for are missing on a node.
+/// Returns a node's shortfall of the cores that a group requests.
 fn missing_cores(node: &Node, used: &NodeUse, asked: u64) -> Lack {
     let usable = |core: &&model::Core| !core.disabled && !node.reserved.cores.contains(&core.id);
     let free = node.resources.cores.iter().filter(usable).filter(|core| !used.cores.contains(&core.id));
@@ -287,7 +287,7 @@ fn missing_cores(node: &Node, used: &NodeUse, asked: u64) -> Lack {
     }
 }
 
-/// How many of the dynamic ports that a group asks for are missing on a node.
+/// Returns a node's shortfall of the dynamic ports that a group requests.
 fn missing_ports(node: &Node, used: &NodeUse, group: &TaskGroup) -> Lack {
     let networks = || group.all_networks().map(|(_, network)| network);
     let Some(network) = networks().find(|network| !network.dynamic_ports.is_empty()) else {

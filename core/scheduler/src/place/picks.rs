@@ -4,7 +4,7 @@
 
 use crate::assign::Picked;
 
-/// What scores say of the devices that were picked: how well they are liked, and how full their groups are.
+/// The score terms of the picked devices: their affinity, and the fill of their groups.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
 pub(crate) struct DeviceTerms {
     pub(super) affinity: Option<f64>,
@@ -17,10 +17,10 @@ impl DeviceTerms {
     }
 }
 
-/// How many of the newest picks are looked through for one that is the same.
+/// The number of recent picks that are searched for an identical one.
 const NEAR: usize = 8;
 
-/// What would be picked, by row.
+/// The terms of the devices that would be picked, by row.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct PicksByRow {
     /// Place in `known`; 0 where nothing can be picked.
@@ -45,7 +45,7 @@ impl PicksByRow {
         self.of_row.get(row).copied().unwrap_or(0)
     }
 
-    /// What was picked on a row; no terms where nothing was.
+    /// Returns the terms of the picks on a row; no terms where nothing was picked.
     pub(super) fn get(&self, row: usize) -> DeviceTerms {
         self.of_row.get(row).map(|number| self.known[*number as usize]).unwrap_or_default()
     }

@@ -42,7 +42,7 @@ pub(crate) struct Placed {
     pub(crate) pass: Option<PassMetrics>,
 }
 
-/// Why an allocation found no room on the one node that it is for.
+/// The reason why an allocation found no room on the one node that it is meant for.
 #[derive(Debug, Clone)]
 pub(crate) enum Rejection {
     /// Filters keep it off.
@@ -55,11 +55,11 @@ pub(crate) enum Rejection {
 #[derive(Debug)]
 pub(crate) struct Placer<'a> {
     cluster: Cluster<'a>,
-    /// What the job had before the plan; read when the first pass is made.
+    /// The job's allocations before the plan; read when the first pass is created.
     existing: Option<Log>,
     log: Log,
     passes: BTreeMap<(u64, usize), GroupPass>,
-    /// What passes that were closed knew of classes.
+    /// The class eligibility found by passes that have been closed.
     closed: Vec<Feasibility>,
     /// Closed passes that other groups may take over, oldest first.
     spare: Vec<GroupPass>,
@@ -256,7 +256,7 @@ impl<'a> Placer<'a> {
         Ok(self.commit(job, group, request, chosen, pass))
     }
 
-    /// Why one more allocation of a group would exceed the namespace's quota, if so.
+    /// Returns the metrics of the failure if one more allocation of a group would exceed the namespace's quota.
     fn over_quota(&self, group: &TaskGroup) -> Option<Box<AllocMetric>> {
         let quota_exhausted = self.quota.exceeded(group);
         if quota_exhausted.is_empty() {
@@ -397,7 +397,7 @@ impl<'a> Placer<'a> {
         }
     }
 
-    /// What filters say, over all groups that placed.
+    /// Returns the filter results of all groups that placed.
     pub(crate) fn feasibility(&self) -> impl Iterator<Item = &Feasibility> {
         self.passes.values().map(GroupPass::feasibility).chain(&self.closed)
     }

@@ -25,7 +25,7 @@ const PRIORITY_GAP: i64 = 10;
 /// Added to the distance for each allocation of a group evicted from the node beyond its `migrate.max_parallel`.
 const PARALLEL_PENALTY: f64 = 50.0;
 
-/// What the plan evicts so far.
+/// The allocations that the plan evicts so far.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Evicted {
     pub(crate) ids: BTreeSet<AllocId>,
@@ -105,7 +105,8 @@ impl GroupPass {
         terms
     }
 
-    /// Who has to go from a row, and the row with the new allocation and, as the score counts it, with them.
+    /// Selects the allocations to evict from a row. Also returns the row's state with the new allocation and, as the score counts
+    /// it, with the victims.
     fn victims(
         &self,
         cluster: &mut Cluster<'_>,
@@ -213,7 +214,7 @@ fn priority(alloc: &Alloc) -> i32 {
     i32::try_from(alloc.job.priority).unwrap_or(0)
 }
 
-/// What a node has and what is asked of it.
+/// A node's capacity and the resources requested from it.
 #[derive(Debug, Clone, Copy)]
 struct Room {
     has: Amounts,
@@ -287,7 +288,7 @@ fn amounts_of(alloc: &Alloc) -> Amounts {
     Claim::of(alloc).amounts()
 }
 
-/// How far the size of an allocation is from what is needed.
+/// Returns the distance between an allocation's size and the needed amounts.
 fn distance(needed: &Amounts, alloc: &Alloc, evicted: &Evicted) -> f64 {
     let size = amounts_of(alloc);
     let part = |needed: u64, size: u64| {

@@ -25,7 +25,7 @@ enum Order {
     Spread(BySet),
 }
 
-/// What a row is ranked by: the sum of its terms without spreads, and how many they are.
+/// The ranking key of a row: the sum of its terms without spreads, and their number.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct RowScore {
     pub(crate) sum: f64,

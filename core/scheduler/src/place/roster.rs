@@ -22,11 +22,11 @@ pub(super) struct Roster {
     first: Vec<u32>,
     /// Scores by cohort, or the sums of terms with spreads.
     pub(super) bounds: Bounds,
-    /// Why the nodes of a cohort have no room.
+    /// The reason why the nodes of each cohort have no room.
     exhausted: Sparse<Option<u16>>,
-    /// How many members have left each cohort.
+    /// The number of members that have left each cohort.
     gone: Sparse<u16>,
-    /// Where `singles` has a row: its place and 1; 0 where it goes with its cohort.
+    /// Each row's index in `singles` plus 1; 0 where it still belongs to its cohort.
     places: Sparse<u32>,
     singles: Vec<Single>,
 }
@@ -97,13 +97,13 @@ impl Roster {
         })
     }
 
-    /// How many rows still go with a cohort.
+    /// Returns the number of rows that still belong to a cohort.
     pub(super) fn left_in(&self, number: usize) -> usize {
         let (cohorts, cohort) = self.cohort(number);
         cohorts.members(cohort).len() - self.gone(number)
     }
 
-    /// How many members have left a cohort.
+    /// Returns the number of members that have left a cohort.
     pub(super) fn gone(&self, number: usize) -> usize {
         usize::from(self.gone.get(number))
     }

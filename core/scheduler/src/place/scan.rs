@@ -65,7 +65,7 @@ impl GroupPass {
         }
     }
 
-    /// What to scan the cohorts for; none when they do not say all that matters.
+    /// Builds the scan to run over the cohorts; none when they do not capture everything that matters.
     fn plain_scan(&self, terms: u8) -> Option<Scan> {
         let closely = (self.exclusive == Exclusive::Scored && !self.knows_picks())
             || self.counted.limits_properties()

@@ -26,7 +26,7 @@ pub(crate) struct After {
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Last(Option<(Alike, Scored)>);
 
-/// What the score of a row depends on.
+/// The inputs of a row's score.
 #[derive(Debug, Clone, Copy, PartialEq)]
 struct Alike {
     has: Amounts,
@@ -79,7 +79,7 @@ impl GroupPass {
         })
     }
 
-    /// What [`Self::look`] says of a row of which only plain numbers are in use, and of which is known what would be picked.
+    /// Returns the result of [`Self::look`] for a row where only plain quantities are in use and the picks are already known.
     pub(super) fn look_at_unused(
         &mut self,
         cluster: &mut Cluster<'_>,
@@ -148,7 +148,7 @@ impl GroupPass {
         self.ties.of(index(row), cluster.frame().rows[row].mixed, self.stranded(cluster.has(row), used))
     }
 
-    /// What the group asks for where no cores are picked.
+    /// Returns the amounts that the group requests where no cores are picked.
     pub(super) fn plain_amounts(&self) -> Amounts {
         self.amounts(self.ask.cpu_mhz)
     }

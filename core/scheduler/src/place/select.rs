@@ -23,7 +23,7 @@ pub(crate) struct Selection {
     pub(crate) runners_up: Vec<NodeId>,
 }
 
-/// What the scheduler says of one node.
+/// The scheduler's verdict on one node.
 #[derive(Debug, Clone, PartialEq)]
 pub enum NodeVerdict {
     /// Removed by a filter, for this reason.
@@ -34,7 +34,7 @@ pub enum NodeVerdict {
     Scored(NodeScore),
 }
 
-/// How much is said about a selection.
+/// The level of detail reported for a selection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Detail {
     /// The five best nodes and eight runners-up.
@@ -146,7 +146,7 @@ impl GroupPass {
         spreads.boost(&values)
     }
 
-    /// What is said of one row.
+    /// Returns the verdict on one row.
     pub(crate) fn explain_row(
         &self,
         cluster: &mut Cluster<'_>,

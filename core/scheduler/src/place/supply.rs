@@ -31,7 +31,7 @@ struct Near<'p> {
 /// Exact scores of cohorts, as far as they were needed: with spreads, many sets ask for the same.
 #[derive(Debug, Clone)]
 pub(super) struct CohortScores {
-    /// Where `scores` has a cohort: its place and 1; 0 where it was not scored.
+    /// Each cohort's index in `scores` plus 1; 0 where it was not scored.
     places: Sparse<u32>,
     scores: Vec<Scored>,
     last: Last,

@@ -32,7 +32,7 @@ pub(super) struct Turns {
     first: u32,
     /// Odd, so that every run has a turn.
     step: u32,
-    /// What undoes a multiplication by `step`.
+    /// The modular inverse of `step`.
     inverse: u32,
     mask: u32,
 }

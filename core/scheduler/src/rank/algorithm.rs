@@ -5,7 +5,7 @@ use model::{GroupAsk, NodePool, SchedulerConfig, ScorePart};
 use super::{binpack, pack};
 use crate::usage::Amounts;
 
-/// Which fit score is used.
+/// The choice of fit score.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Algorithm {
     Pack,

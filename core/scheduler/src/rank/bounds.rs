@@ -49,7 +49,7 @@ fn largest_of_blocks(of_place: &[f32]) -> Vec<f32> {
 }
 
 impl Bounds {
-    /// How far a bound may be from the exact score: half of the 2⁻¹⁶ within which scores are computed exactly.
+    /// The maximum error of a bound: half of the 2⁻¹⁶ within which scores are computed exactly.
     pub(crate) const MARGIN: f32 = 1.0 / 131_072.0;
 
     pub(crate) fn new(of_place: Vec<f32>) -> Self {
@@ -63,7 +63,7 @@ impl Bounds {
         score as f32
     }
 
-    /// How many places there are.
+    /// Returns the number of places.
     pub(crate) const fn places(&self) -> usize {
         self.of_place.len()
     }

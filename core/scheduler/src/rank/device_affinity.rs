@@ -13,7 +13,7 @@ pub(crate) struct DeviceAffinity {
 }
 
 impl DeviceAffinity {
-    /// How full the groups are that were picked from; none where nothing was.
+    /// Returns the fill of the device groups that were picked from; none where nothing was picked.
     #[expect(clippy::cast_precision_loss, reason = "devices of one node")]
     pub(crate) fn fill(self) -> Option<f64> {
         (self.instances > 0).then(|| self.taken as f64 / self.instances as f64)

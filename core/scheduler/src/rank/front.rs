@@ -96,7 +96,7 @@ pub(crate) struct Sieve {
 }
 
 impl Sieve {
-    /// How many rows it keeps.
+    /// Returns the number of rows that it keeps.
     pub(crate) const fn wanted(&self) -> usize {
         self.wanted
     }

@@ -7,7 +7,7 @@ use model::GroupAsk;
 
 use crate::usage::Amounts;
 
-/// What the fill of the disk weighs.
+/// The weight of the disk's fill.
 pub(super) const DISK_WEIGHT: f64 = 0.25;
 
 /// The fill of one dimension; 1 when the node has none of it.
@@ -47,7 +47,7 @@ pub(crate) fn pack(has: Amounts, used: Amounts, ask: &GroupAsk, devices: Option<
     if weights > 0.0 { sum / weights } else { 0.0 }
 }
 
-/// How much would be stranded: the largest free fraction of a dimension beside one that is full. 0 to 255.
+/// Measures stranded capacity: the largest free fraction of a dimension when another is full. 0 to 255.
 pub(crate) fn stranded(has: Amounts, used: Amounts) -> u8 {
     let fills = [
         fill(has.cpu_mhz, used.cpu_mhz),

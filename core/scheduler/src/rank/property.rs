@@ -20,7 +20,7 @@ pub(crate) struct Property {
     counts: Vec<u32>,
     /// The sum of all counts.
     total: u32,
-    /// How many values have each count above 0.
+    /// The number of values that have each count above 0.
     values: BTreeMap<u32, u32>,
     /// Value of each candidate node, or [`NO_VALUE`].
     pub(crate) by_row: Arc<Vec<u32>>,
@@ -57,7 +57,7 @@ impl Property {
         self.intern(&value)
     }
 
-    /// What it is a property of.
+    /// Returns the node attribute whose values are counted.
     pub(crate) const fn target(&self) -> &Target {
         &self.target
     }
@@ -89,7 +89,7 @@ impl Property {
         self.counts.get(value as usize).copied().unwrap_or(0)
     }
 
-    /// How many allocations are counted, whatever their value.
+    /// Returns the number of allocations counted, whatever their value.
     pub(crate) const fn total(&self) -> u32 {
         self.total
     }

@@ -14,8 +14,8 @@ use super::pack::DISK_WEIGHT;
 /// Places that are scored at once.
 pub(crate) const LANES: usize = 8;
 
-/// What is scanned, for [`LANES`] places: a fixed length leaves no rest that would be scored one by one. Dimensions are CPU,
-/// memory, disk and bandwidth.
+/// The data to scan, for [`LANES`] places: a fixed length leaves no remainder to score one by one. Dimensions are CPU, memory,
+/// disk and bandwidth.
 #[derive(Debug, Clone)]
 #[repr(align(32))]
 pub(crate) struct Columns {
@@ -23,7 +23,7 @@ pub(crate) struct Columns {
     pub(crate) used: [[i32; LANES]; 4],
     /// 1 where no further allocation is taken, else 0.
     pub(crate) capped: [i32; LANES],
-    /// What is added to the score.
+    /// The term that is added to the score.
     pub(crate) affinity: [f32; LANES],
 }
 
@@ -33,14 +33,14 @@ impl Columns {
         Self { has: [[0; LANES]; 4], used: [[0; LANES]; 4], capped: [1; LANES], affinity: [0.0; LANES] };
 }
 
-/// What a scan asks of every node.
+/// The request that a scan evaluates on every node.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Scan {
     algorithm: Algorithm,
     ask: [i32; 4],
     /// Weights of the dimensions for `pack`; together 1, or all 0.
     weights: [f32; 4],
-    /// What scores are multiplied by: 1 divided by the number of terms of a mean.
+    /// The factor applied to scores: 1 divided by the number of terms of a mean.
     scale: f32,
 }
 

@@ -122,7 +122,7 @@ impl SpreadTerm {
         }
     }
 
-    /// How much a value lacks of its share, were one more placed there.
+    /// Returns the shortfall of a value from its target share if one more allocation were placed there.
     fn target_boost(&self, targets: &Targets, value: u32, total_weight: f64) -> f64 {
         if value == NO_VALUE {
             return -1.0;

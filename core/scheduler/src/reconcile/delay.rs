@@ -7,14 +7,14 @@ use super::taint::was_unknown;
 /// Earlier moves kept where attempts are not limited.
 const KEPT_EVENTS: usize = 5;
 
-/// When an allocation may move.
+/// The time at which an allocation may move, and whether it is eligible.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct NextMove {
     pub(crate) at: Timestamp,
     pub(crate) eligible: bool,
 }
 
-/// When its client fell silent, if it still is; when its tasks ended; else when it last changed.
+/// Returns the time at which its client fell silent, if it still is; else when its tasks ended; else when it last changed.
 pub(crate) fn ended_at(alloc: &Alloc) -> Timestamp {
     if let Some(silent) = was_unknown(alloc).filter(|_| alloc.client == ClientStatus::Unknown) {
         return silent.time;
@@ -31,7 +31,7 @@ fn events(alloc: &Alloc) -> &[RescheduleEvent] {
     alloc.reschedule().map(|tracker| tracker.events.as_slice()).unwrap_or_default()
 }
 
-/// When an allocation that failed at `failed` may move.
+/// Computes the next move of an allocation that failed at `failed`.
 pub(crate) fn next_move(alloc: &Alloc, failed: Timestamp) -> NextMove {
     let Some(policy) = policy(alloc) else { return NextMove { at: failed, eligible: false } };
     let attempts = usize::try_from(policy.attempts).unwrap_or(0);

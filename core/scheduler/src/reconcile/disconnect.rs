@@ -155,7 +155,7 @@ fn best_score(alloc: &Alloc) -> f64 {
     alloc.metrics.scores.iter().map(|score| score.score).fold(0.0, f64::max)
 }
 
-/// When its leader, or else its first task, started; the far future when nothing runs.
+/// Returns the start time of its leader, or else of its first task; the far future when nothing runs.
 fn started(alloc: &Alloc) -> Timestamp {
     let leader = alloc.task_group().and_then(|group| group.tasks.iter().find(|task| task.leader));
     let leader = leader

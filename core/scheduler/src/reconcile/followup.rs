@@ -2,7 +2,7 @@
 
 use model::{Eval, EvalId, EvalTrigger, Name, Nanos, Timestamp};
 
-/// What is due within this time of a batch's first shares its evaluation.
+/// The batching window: everything due within this time of a batch's first item shares its evaluation.
 const BATCH: Nanos = Nanos::from_secs(5);
 
 /// Evaluations to create.

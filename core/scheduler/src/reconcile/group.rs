@@ -30,7 +30,7 @@ struct Kinds {
     later: Vec<(Timestamp, Arc<Alloc>)>,
 }
 
-/// What updates do with the allocations that stay.
+/// The updates to the allocations that stay.
 #[derive(Debug, Clone, Default)]
 struct Updates {
     destructive: Vec<Arc<Alloc>>,
@@ -200,7 +200,7 @@ fn sort_kinds(
     kinds
 }
 
-/// How long after its loss an allocation is stopped by its client.
+/// Returns the delay after its loss at which an allocation is stopped by its client.
 fn stop_on_client_after(group: Option<&TaskGroup>) -> Option<Nanos> {
     let disconnect = group.and_then(|group| group.disconnect.as_ref())?;
     disconnect.stop_on_client_after.filter(|span| span.0 > 0)
@@ -290,8 +290,8 @@ fn sort_updates(
     updates
 }
 
-/// How many canaries are still to be placed. A deployment that began with some needs them also when nothing of an older
-/// version is left.
+/// Counts the canaries that are still to be placed. A deployment that began with canaries needs them even when nothing of an
+/// older version is left.
 fn missing_canaries(
     group: &TaskGroup,
     state: &DeploymentGroup,
@@ -332,7 +332,7 @@ fn place_canaries(
     }));
 }
 
-/// How many allocations may be replaced at once.
+/// Returns the number of allocations that may be replaced at once.
 fn limit(
     scope: &Scope<'_>,
     group: &TaskGroup,

@@ -52,7 +52,7 @@ pub(crate) struct Note {
     pub(crate) reason: StopReason,
 }
 
-/// What is to be done with one group.
+/// The actions to take for one group.
 #[derive(Debug, Clone)]
 pub(crate) struct GroupOutcome {
     pub(crate) group: Name,

@@ -11,7 +11,7 @@ use super::outcome::Place;
 use super::scope::Scope;
 use super::taint::{Taint, taint};
 
-/// Where the allocations to place come from.
+/// The sources of the allocations to place.
 pub(super) struct PlacementSources<'a> {
     pub(super) count: usize,
     /// Numbers of the allocations that stay or move, canaries that are not counted left out.

@@ -20,7 +20,7 @@ pub(super) struct Sorted {
     pub(super) later: Vec<(Timestamp, Arc<Alloc>)>,
 }
 
-/// What is done with an allocation before its delay is looked at.
+/// The classification of an allocation before its delay is considered.
 enum First {
     Stay,
     Ignore,

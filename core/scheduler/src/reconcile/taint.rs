@@ -27,7 +27,7 @@ pub(crate) fn taint(snapshot: &State, alloc: &Alloc) -> Taint {
     }
 }
 
-/// What is done with an allocation because of its own state and its node's.
+/// The classification of an allocation by its own state and its node's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Class {
     Untainted,
@@ -38,7 +38,7 @@ pub(super) enum Class {
     Ignore,
 }
 
-/// How long its group waits for a disconnected client; none means not at all.
+/// Returns the time that its group waits for a disconnected client; none means no wait.
 pub(crate) fn lost_after(group: Option<&TaskGroup>) -> Option<Nanos> {
     group
         .and_then(|group| group.disconnect.as_ref())

@@ -11,7 +11,7 @@ use crate::compare::Differences;
 use crate::load::{Case, Loaded, id, list, load, node_ids, text};
 use crate::view::{View, pass_json};
 
-/// What differs from the recording.
+/// Runs a case and returns its differences from the recording.
 pub(crate) fn case(case: &Case) -> Vec<String> {
     let mut differences = Differences::default();
     match text(&case.json["mode"]) {

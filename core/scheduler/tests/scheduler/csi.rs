@@ -36,7 +36,7 @@ fn asking(id: &str, mode: &str) -> Job {
     job
 }
 
-/// Why no node takes a job, with how many nodes say so.
+/// Returns the reasons why no node takes a job, each with its number of nodes.
 fn refused(world: &mut World, job: Job) -> Vec<String> {
     let key = job.key();
     assert_eq!(world.place(job), None);

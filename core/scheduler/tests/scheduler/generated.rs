@@ -18,7 +18,7 @@ pub(crate) struct Generated {
     pub(crate) algorithm: &'static str,
 }
 
-/// How often each property is tried: 2,000 times, or as often as `PROPTEST_CASES` says (100,000 at night).
+/// Returns the configuration that tries each property 2,000 times, or `PROPTEST_CASES` times (100,000 at night).
 pub(crate) fn config() -> ProptestConfig {
     let config = ProptestConfig { failure_persistence: None, ..ProptestConfig::default() };
     let is_set = std::env::var_os("PROPTEST_CASES").is_some();

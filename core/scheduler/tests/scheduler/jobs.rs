@@ -101,7 +101,7 @@ fn device(json: &Value) -> AssignedDevice {
     }
 }
 
-/// What a client reports of tasks.
+/// Parses the task states that a client reports.
 pub(crate) fn task_states(json: &Value) -> TaskStates {
     let states = entries(json).map(|(task, state)| {
         let state = TaskState {

@@ -166,7 +166,7 @@ fn too_small_a_difference_of_priority_evicts_nothing() {
     );
 }
 
-/// What all nodes have, what one of them has in use, what the unimportant job and the important one ask for.
+/// The capacity of all nodes, the usage of one of them, and the requests of the unimportant job and the important one.
 const FULL: [(&str, &str, &str, &str); 9] = [
     ("cpu=1000", "", "cpu=900", "cpu=900"),
     ("mem=1000", "", "mem=1000", "mem=900"),

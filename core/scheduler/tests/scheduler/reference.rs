@@ -33,7 +33,7 @@ pub(crate) struct Reference<'a> {
     counts: BTreeMap<(&'static str, String), u32>,
 }
 
-/// What spreads and distinct properties may look at.
+/// The attributes that spreads and distinct properties may use.
 const COUNTED: [&str; 2] = ["${meta.rack}", "${node.datacenter}"];
 
 fn has_fixed_port(job: &Job) -> bool {

@@ -55,7 +55,7 @@ fn metric_json(metric: &AllocMetric) -> Value {
     json
 }
 
-/// What was decided, in the form of the recording.
+/// The scheduler's decisions, in the form of the recording.
 pub(crate) struct View<'a> {
     pub(crate) state: &'a State,
     pub(crate) job: Option<&'a Job>,
@@ -351,7 +351,7 @@ impl View<'_> {
     }
 }
 
-/// What an allocation gets, in the form of the API; dynamic ports without their number.
+/// Returns an allocation's resources in the form of the API; dynamic ports without their number.
 fn resources(job: &Job, group: &str, assigned: &model::Assigned) -> Value {
     let group = job.group(group).unwrap();
     let mut tasks = Map::new();
