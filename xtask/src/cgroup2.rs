@@ -16,7 +16,7 @@ use anyhow::{Context, Result, bail, ensure};
 use crate::run::{cargo, root, stage};
 
 const KERNEL: &str = "linux-image-cloud-amd64";
-/// What the tests' tasks run.
+/// The programs that the tests' tasks run.
 const PROGRAMS: [&str; 16] = [
     "sh", "sleep", "head", "tail", "cat", "ls", "id", "pwd", "env", "true", "tr", "stty", "grep", "setsid",
     "chmod", "rm",

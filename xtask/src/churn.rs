@@ -8,7 +8,7 @@ use anyhow::{Context, Result, bail};
 use crate::run::{release, stage, tests};
 
 const USAGE: &str = "usage: churn [BINARY] [--seed N] [--for 1h]";
-/// How long clients vanish unless it is said.
+/// The default duration of the test in which clients vanish.
 const HOUR: Duration = Duration::from_secs(3_600);
 
 /// Runs the test of the real binary for as long as is asked.

@@ -69,7 +69,7 @@ fn names(file: &str) -> Result<Vec<String>> {
     Ok(read(file)?.lines().filter(|line| !line.is_empty()).map(str::to_owned).collect())
 }
 
-/// What is refused, with the reason: lines such as `commands setup consul: …`.
+/// Reads the refused items with their reasons, from lines such as `commands setup consul: …`.
 fn refused() -> Result<BTreeMap<String, String>> {
     let line = |line: &str| {
         let (name, reason) = line.split_once(": ").with_context(|| format!("no reason: {line}"))?;

@@ -19,7 +19,7 @@ pub(crate) enum Install {
     Allow,
 }
 
-/// What the tests of the drivers and of the real binary use, as (program, Debian package).
+/// The programs that the tests of the drivers and of the real binary use, as (program, Debian package).
 const NEEDED: [(&str, &str); 16] = [
     ("python3", "python3"),
     ("curl", "curl"),

@@ -19,7 +19,7 @@ use super::{http, process};
 const SMALL: &[&str] = &["-servers", "1", "-clients", "1"];
 /// Bytes of the log that is read.
 const LOG: u64 = 1 << 30;
-/// How long writing it may take.
+/// The timeout for writing it.
 const WRITTEN: Duration = Duration::from_secs(180);
 /// Commands whose median is the figure.
 const COMMANDS: usize = 20;
@@ -27,7 +27,7 @@ const COMMANDS: usize = 20;
 const STARTS: usize = 10;
 /// The image of containers, made of this host's busybox.
 const IMAGE: &str = "nomadctl/bench:1";
-/// How long an agent is left alone before its memory is read.
+/// The time that an agent idles before its memory is read.
 const IDLE: Duration = Duration::from_secs(5);
 
 /// Measures and prints the table.

@@ -21,18 +21,18 @@ const COUNT: u32 = 5_000;
 /// Clients that have to be in after [`CROWD_IN`] seconds when they start at once.
 const CROWD: u32 = 50_000;
 const CROWD_IN: f64 = 90.0;
-/// How long each step may take.
+/// The timeout of each step.
 const LIMIT: Duration = Duration::from_secs(120);
-/// How long the server is left alone before its memory is read.
+/// The time that the server idles before its memory is read.
 const SETTLE: Duration = Duration::from_secs(6);
-/// How long its CPU time at rest is watched.
+/// The period over which its idle CPU time is measured.
 const REST: Duration = Duration::from_secs(20);
 /// Time between two looks at a node.
 const LOOK: Duration = Duration::from_millis(10);
 /// The job that is pushed to every node.
 const JOB: &str = "everywhere";
 
-/// What to measure.
+/// The parameters of the measurement.
 struct Plan {
     count: u32,
     profile: String,

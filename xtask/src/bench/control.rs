@@ -27,7 +27,7 @@ const NODES: u32 = 200;
 const JOB_NODES: u32 = 5_000;
 /// Jobs that are filled with allocations before the restart, and how many each has.
 const FILL: (u32, u32) = (8, 9_500);
-/// How often the filled server is killed.
+/// The number of times that the filled server is killed.
 const KILLS: u32 = 5;
 /// Blocked queries, and how often they are woken.
 const WATCHERS: (u32, u32) = (5_000, 3);
@@ -35,14 +35,14 @@ const WATCHERS: (u32, u32) = (5_000, 3);
 const DISPATCHES: (u32, u32) = (100_000, 64);
 /// Nodes of which one dies, and how often.
 const CROWD: (u32, u32) = (5_000, 3);
-/// What can be measured alone.
+/// The parts that can be measured on their own.
 const PARTS: [&str; 6] = ["writes", "watches", "jobs", "restart", "dispatches", "deaths"];
-/// How long filling and restarting may take.
+/// The timeout for filling and restarting.
 const LIMIT: Duration = Duration::from_secs(180);
 /// Time between two looks.
 const LOOK: Duration = Duration::from_millis(10);
 
-/// Where the programs are.
+/// The paths of the programs.
 struct Programs {
     server: PathBuf,
     fleet: PathBuf,

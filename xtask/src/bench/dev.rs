@@ -17,13 +17,13 @@ use crate::run::{cargo, stage, target_dir};
 
 /// Clusters started for each time; the figure is their median.
 const RUNS: usize = 5;
-/// How long a cluster is left alone before its memory is read.
+/// The time that a cluster idles before its memory is read.
 const IDLE: Duration = Duration::from_secs(10);
 /// Tasks of the job.
 const TASKS: usize = 100;
 /// Name of the job and of its group and task.
 pub(super) const JOB: &str = "bench";
-/// How long all tasks may take to run before the benchmark gives up.
+/// The time for all tasks to be running before the benchmark gives up.
 const ALL_RUNNING: Duration = Duration::from_secs(120);
 /// Time between two looks at the job's summary.
 const LOOK: Duration = Duration::from_millis(5);

@@ -16,9 +16,9 @@ use anyhow::{Context, Result, bail};
 
 use super::process::{self, Process};
 
-/// How long a cluster may take to be ready.
+/// The timeout for a cluster to become ready.
 const READY: Duration = Duration::from_secs(40);
-/// How long it may take to end, with its tasks.
+/// The timeout for it to shut down, with its tasks.
 const END: Duration = Duration::from_secs(60);
 /// Time between two looks whether it has ended.
 const LOOK: Duration = Duration::from_millis(10);
@@ -89,7 +89,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// How it ended; none when it still runs at the end of the wait.
+    /// Waits for its exit status; none if it is still running at the end of the wait.
     fn await_exit(&mut self) -> Result<Option<ExitStatus>> {
         let deadline = Instant::now() + END;
         while Instant::now() < deadline {
@@ -114,7 +114,7 @@ impl Drop for Cluster {
     }
 }
 
-/// Where a line came from.
+/// The stream that a line came from.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Source {
     Stdout,

@@ -58,7 +58,7 @@ impl Fleet {
         self.ask("cut")
     }
 
-    /// What the nodes have seen.
+    /// Returns the counts of what the nodes have seen.
     pub(crate) fn counts(&mut self) -> Result<Value> {
         self.ask("counts")
     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use serde_json::Value;
 
-/// How long connecting, and each read or write, may take.
+/// The timeout for connecting, and for each read or write.
 const LIMIT: Duration = Duration::from_secs(10);
 /// Longest answer in bytes.
 const MAX_ANSWER: u64 = 16 << 20;

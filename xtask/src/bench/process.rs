@@ -42,7 +42,7 @@ impl Memory {
     }
 }
 
-/// What of the machine's memory a process accounts for.
+/// A process's share of the machine's memory.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Share {
     /// Its own pages and its part of those that it shares (PSS).
@@ -74,7 +74,7 @@ pub(crate) fn cpu_seconds(pid: u32) -> Result<f64> {
     Ok((user + system) as f64 / TICKS)
 }
 
-/// What a process accounts for.
+/// Reads a process's share of memory.
 pub(crate) fn share(pid: u32) -> Result<Share> {
     let text = read(pid, "smaps_rollup")?;
     let clean = field(&text, "Private_Clean:")?;

@@ -13,7 +13,7 @@ use anyhow::{Context, Result, bail};
 
 use super::http;
 
-/// How long a server may take until it leads.
+/// The timeout for a server to become leader.
 const READY: Duration = Duration::from_secs(20);
 /// Time between two looks.
 const LOOK: Duration = Duration::from_millis(5);

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-/// What a figure counts.
+/// The unit of a figure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Unit {
     /// Seconds.
@@ -63,7 +63,7 @@ impl Row {
         Self { goal, at_least: true, ..Self::named(what, Unit::PerSecond) }
     }
 
-    /// What is measured.
+    /// Returns the name of the measurement.
     pub(crate) fn what(&self) -> &str {
         &self.what
     }

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use super::help::Page;
 
-/// What can follow a command: commands below it and its flags.
+/// Returns the words that can follow a command: its subcommands and flags.
 fn words(page: &Page) -> String {
     let commands = page.commands.iter().map(|(name, _)| name.clone());
     commands.chain(page.flags.iter().cloned()).collect::<Vec<_>>().join(" ")

@@ -50,7 +50,7 @@ pub(super) fn nomad_package(files: &[Packed], version: &str, speaks: &str, time:
     archive(&[member("control", &control)], files, time)
 }
 
-/// What both packages say of themselves.
+/// Builds the control fields that both packages share.
 fn common(files: &[Packed], version: &str) -> String {
     let kilobytes = files.iter().map(|file| file.bytes.len().div_ceil(1_024)).sum::<usize>();
     format!(

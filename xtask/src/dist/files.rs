@@ -10,7 +10,7 @@ use crate::run::root;
 
 /// A file of a package.
 pub(super) struct Packed {
-    /// Where it goes, without the leading slash.
+    /// Its installation path, without the leading slash.
     pub(super) path: String,
     /// Its mode, or [`LINK`].
     pub(super) mode: u32,

@@ -10,7 +10,7 @@ const VERSIONS: u32 = 0x6fff_fffe;
 /// Marks a version that the program can do without.
 const WEAK: usize = 2;
 
-/// What a Debian package with this program depends on; nothing for a script or a program that is linked to no library.
+/// Returns the dependencies of a Debian package with this program; none for a script or a program linked to no library.
 pub(super) fn packages(program: &[u8]) -> Result<Vec<String>> {
     let names = versions(program)?;
     let glibc = names.iter().filter_map(|name| glibc(name)).max();

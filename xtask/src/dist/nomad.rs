@@ -15,7 +15,7 @@ pub(super) const PACKAGE: &str = "nomadctl-nomad";
 
 const BASH: &str = "usr/share/bash-completion/completions";
 
-/// What the package holds, ordered by place.
+/// Returns the files of the package, ordered by path.
 pub(super) fn files(pages: &[Page]) -> Vec<Packed> {
     let text = |path: &str, text: String| Packed { path: path.to_owned(), mode: 0o644, bytes: text.into() };
     let link = |path: String, to: String| Packed { path, mode: LINK, bytes: to.into() };

@@ -13,7 +13,7 @@ use super::super::http;
 use super::super::process;
 use super::super::server::Server;
 
-/// How long one job may take.
+/// The timeout of one job.
 const LIMIT: Duration = Duration::from_secs(120);
 /// Time between two looks at what runs.
 const LOOK: Duration = Duration::from_millis(10);
@@ -21,7 +21,7 @@ const LOOK: Duration = Duration::from_millis(10);
 /// Services of each allocation of [`Shape::Offering`].
 pub(super) const SERVICES: u32 = 10;
 
-/// What a job asks for beside CPU and memory.
+/// The requirements of a job besides CPU and memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Shape {
     /// Nothing, as a batch job.
@@ -56,7 +56,7 @@ pub(super) struct Job {
     pub(super) variant: usize,
 }
 
-/// What placing cost.
+/// The wall-clock and CPU time that placing took.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Cost {
     /// Seconds from the request to the end.

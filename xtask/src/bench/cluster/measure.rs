@@ -22,9 +22,9 @@ use super::job::{Cost, Job, Shape};
 const NODES: u32 = 5_000;
 /// Nodes of the larger cluster.
 const MORE_NODES: u32 = 10_000;
-/// How long registering them may take.
+/// The timeout for registering them.
 const LIMIT: Duration = Duration::from_secs(120);
-/// How long the server is left alone before its memory is read.
+/// The time that the server idles before its memory is read.
 const SETTLE: Duration = Duration::from_secs(4);
 /// Further services of each shape in a run, so that their medians rest on more than a few.
 const MORE_SERVICES: usize = 2;
@@ -81,7 +81,7 @@ impl Services {
     }
 }
 
-/// What the idle nodes' runs measure.
+/// The measurements from the runs with idle nodes.
 struct Placed {
     batch: Pair,
     system: Pair,

@@ -19,7 +19,7 @@ use super::job::{Job, Shape};
 const NODES: u32 = 6_100;
 /// Jobs, and containers of each.
 const JOBS: (u32, u32) = (40, 50_000);
-/// How long registering the nodes may take.
+/// The timeout for registering the nodes.
 const LIMIT: Duration = Duration::from_secs(180);
 /// Most memory that the server may take: what is missing then is missing for others on this machine.
 const MAX_MEGABYTES: f64 = 8_000.0;

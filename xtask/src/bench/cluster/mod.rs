@@ -21,7 +21,7 @@ use anyhow::{Result, bail};
 use super::table::table;
 use crate::run::{cargo, stage, target_dir};
 
-/// Where the programs are.
+/// The paths of the programs.
 struct Programs {
     server: PathBuf,
     fleet: PathBuf,

@@ -18,7 +18,7 @@ use super::measure::{connected, registered};
 
 /// Nodes.
 const NODES: u32 = 1_000;
-/// What ten times the size may do to the cost of each.
+/// The factor by which the cost of each may grow at ten times the size.
 const GROWTH: f64 = 1.5;
 
 /// So many things, and the seconds of the server's processor time that they took.
