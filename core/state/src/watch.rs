@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{AllocId, DeploymentId, EvalId, JobKey, Name, NodeId, VariableKey};
+use model::{AllocId, DeploymentId, EvalId, JobKey, NodeId, VariableKey};
 
 use crate::{Change, Indexes, News, State, Table};
 
@@ -22,13 +22,6 @@ pub enum WatchKey {
     Table(Table),
     /// A job, its versions or its status.
     Job(JobKey),
-    /// Any job of a namespace whose id begins so.
-    JobPrefix {
-        /// The namespace.
-        namespace: Name,
-        /// First characters of the id.
-        prefix: Name,
-    },
     /// The summary of a job.
     Summary(JobKey),
     /// The allocations of a job.
@@ -190,11 +183,6 @@ fn each_key(change: &Change, mut found: impl FnMut(WatchKey)) {
         Change::Job(key) | Change::JobRemoved(key) => {
             found(WatchKey::Table(Table::Jobs));
             found(WatchKey::Job(key.clone()));
-            let ends = key.id.char_indices().map(|(at, _)| at).chain([key.id.len()]);
-            for end in ends {
-                let prefix = Name::from(&key.id[..end]);
-                found(WatchKey::JobPrefix { namespace: Name::clone(&key.namespace), prefix });
-            }
         }
         Change::Summary(key) => {
             found(WatchKey::Table(Table::JobSummaries));

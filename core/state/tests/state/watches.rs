@@ -1,6 +1,5 @@
 //! Waiting for changes.
 
-use model::Name;
 use state::Table;
 use state::watch::{MAX_KEYS, RegisterError, WatchKey, Watches};
 use testkit::{job, node_id};
@@ -21,10 +20,6 @@ fn fires(key: WatchKey) -> bool {
     fired
 }
 
-fn prefix(namespace: &str, prefix: &str) -> WatchKey {
-    WatchKey::JobPrefix { namespace: Name::from(namespace), prefix: Name::from(prefix) }
-}
-
 #[test]
 fn a_ticket_fires_for_what_it_waits_for_only() {
     assert!(fires(WatchKey::Table(Table::Allocs)));
@@ -35,10 +30,7 @@ fn a_ticket_fires_for_what_it_waits_for_only() {
     assert!(!fires(WatchKey::NodeAllocs(node_id(1))));
     assert!(fires(WatchKey::Summary(job("web").key())));
     assert!(fires(WatchKey::Job(job("web").key())));
-    assert!(fires(prefix("default", "we")));
-    assert!(fires(prefix("default", "")));
-    assert!(!fires(prefix("other", "we")));
-    assert!(!fires(prefix("default", "webs")));
+    assert!(!fires(WatchKey::Job(job("db").key())));
 }
 
 #[test]
