@@ -31,7 +31,7 @@ pub fn allocation(
     let task = tasks.iter().find(|task| task.name == name);
     let (tab, body) = match (task, part) {
         (Some(task), "logs") => (part, logs::logs(state, reader, question, alloc, &task.name)),
-        (Some(task), "exec") => (part, exec::terminal(reader, alloc, task)),
+        (Some(task), "exec") => (part, exec::terminal(state, reader, alloc, task)),
         (Some(_), "fs") => (part, files::files(reader, alloc, &format!("{name}/{path}"))),
         _ if name == "fs" => (name, files::files(reader, alloc, rest)),
         (Some(task), "") => ("", html! { (usage(alloc, Some(task))) (task_card(reader, alloc, task)) }),
@@ -44,13 +44,14 @@ pub fn allocation(
         ),
         _ => return Err(Missing("task")),
     };
-    let main =
-        html! { div #head { (head(reader, alloc)) (navigation(reader, alloc, tasks, task, tab)) } (body) };
+    let parts = navigation(state, reader, alloc, tasks, task, tab);
+    let main = html! { div #head { (head(reader, alloc)) (parts) } (body) };
     Ok(page(state, reader, Section::Jobs, &alloc.name(), &main))
 }
 
 /// The tabs, and below them the tasks if there is a choice.
 fn navigation(
+    state: &State,
     reader: &Reader<'_>,
     alloc: &Alloc,
     tasks: &[Task],
@@ -66,7 +67,7 @@ fn navigation(
         Some((home.clone(), "Summary", tab.is_empty())),
         reader.may_read_logs(namespace).then(|| (of(task, "logs"), "Logs", tab == "logs")),
         reader.can("read-fs", namespace).then(|| (format!("{home}/fs"), "Files", tab == "fs")),
-        exec::is_possible(reader, alloc, task).then(|| (of(task, "exec"), "Terminal", tab == "exec")),
+        exec::is_possible(state, reader, alloc, task).then(|| (of(task, "exec"), "Terminal", tab == "exec")),
     ];
     html! {
         (tabs("Parts of the allocation", all.into_iter().flatten()))

@@ -3,7 +3,7 @@
 //! Limits: an action runs on at most [`MAX_SESSIONS`] allocations at once. Nothing starts before a button is pressed.
 
 use maud::{Markup, Render, html};
-use model::{Alloc, Job, RunState, Task};
+use model::{Alloc, DriverInfo, Job, RunState, Task};
 use serde_json::json;
 use state::State;
 
@@ -13,18 +13,19 @@ use crate::{Question, Reader};
 const MAX_SESSIONS: usize = 20;
 
 /// Tells whether a task runs and the reader may run commands in it.
-pub(super) fn is_possible(reader: &Reader<'_>, alloc: &Alloc, task: &Task) -> bool {
-    is_allowed(reader, alloc, task)
+pub(super) fn is_possible(state: &State, reader: &Reader<'_>, alloc: &Alloc, task: &Task) -> bool {
+    is_allowed(state, reader, alloc, task)
         && alloc.tasks.get(&task.name).is_some_and(|task| task.state == RunState::Running)
 }
 
-fn is_allowed(reader: &Reader<'_>, alloc: &Alloc, task: &Task) -> bool {
+fn is_allowed(state: &State, reader: &Reader<'_>, alloc: &Alloc, task: &Task) -> bool {
     let can = |capability| reader.can(capability, &alloc.job.namespace);
-    can("alloc-exec") && (task.driver != "raw_exec" || can("alloc-node-exec"))
+    let reported = state.node(alloc.node).and_then(|node| node.drivers.get(task.driver.as_str()));
+    can("alloc-exec") && (!DriverInfo::is_unconfined(&task.driver, reported) || can("alloc-node-exec"))
 }
 
-pub(super) fn terminal(reader: &Reader<'_>, alloc: &Alloc, task: &Task) -> Markup {
-    if !is_allowed(reader, alloc, task) {
+pub(super) fn terminal(state: &State, reader: &Reader<'_>, alloc: &Alloc, task: &Task) -> Markup {
+    if !is_allowed(state, reader, alloc, task) {
         return html! { p .none { "Your token does not allow running commands in this task." } };
     }
     let source =
@@ -49,7 +50,9 @@ fn targets<'a>(state: &'a State, reader: &Reader<'_>, job: &Job) -> Vec<(&'a All
     let mut targets = Vec::new();
     for alloc in ids.into_iter().filter_map(|id| state.alloc(id)) {
         let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
-        targets.extend(tasks.filter(|task| is_possible(reader, alloc, task)).map(|task| (&**alloc, task)));
+        targets.extend(
+            tasks.filter(|task| is_possible(state, reader, alloc, task)).map(|task| (&**alloc, task)),
+        );
     }
     targets.sort_by_key(|(alloc, _)| (alloc.group.clone(), alloc.index));
     targets

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use model::{Check, DeploymentHealth, Job, Name, Service, TaskEvent, TaskEventKind};
 use serde_json::json;
 use state::Builder;
+use web::Right;
 
 use super::{NOW, ask, node, read, summary, text};
 
@@ -85,4 +86,20 @@ fn restarts_are_set_apart_from_the_exit_code() {
     let state = Builder::new().now(NOW).index(9).node(node()).job(job).alloc(alloc).build();
     let page = text(&read(&|_| true, |reader| web::allocation(&state, reader, &ask(&[]), id).unwrap()));
     assert!(page.contains("exited with code 2 (1 restart)"), "{page}");
+}
+
+#[test]
+fn a_terminal_in_a_task_of_any_unconfined_driver_needs_the_right_to_the_host() {
+    let is_offered = |unconfined: bool, on_host: bool| {
+        let (job, mut node) = (Arc::new(testkit::job("web")), node());
+        node.drivers.get_mut("mock_driver").expect("it has the driver").unconfined = unconfined;
+        let alloc = testkit::running(testkit::alloc(&job, 0, &node), NOW);
+        let (id, question) = (alloc.id, ask(&[("view", "web/exec")]));
+        let state = Builder::new().now(NOW).index(9).node(node).job(job).alloc(alloc).build();
+        let may = |right: Right<'_>| on_host || !matches!(right, Right::Capability("alloc-node-exec", _));
+        let page = read(&may, |reader| web::allocation(&state, reader, &question, id).unwrap());
+        page.html.contains("data-widget=\"terminal\"")
+    };
+    assert!(is_offered(false, false) && is_offered(true, true));
+    assert!(!is_offered(true, false));
 }
