@@ -59,7 +59,9 @@ pub(super) async fn follow<C: Cluster>(
     let slot = cache.slot(address(&call, source), call.authorized.access().map(|access| &access.permit));
     let follower = Box::new(Follower { call, slot, tables, source });
     let (asked, call) = (Instant::now(), &follower.call);
-    let (have, deadline) = (call.query.raw.text("have"), asked + call.query.wait.min(MAX_WAIT));
+    // Only a read with an index is checked again when its rights change, so no other may wait.
+    let wait = if call.query.index > 0 { call.query.wait.min(MAX_WAIT) } else { Duration::ZERO };
+    let (have, deadline) = (call.query.raw.text("have"), asked + wait);
     let first = Box::pin(follower.current(have.is_empty().then_some(asked))).await?.0;
     let page = if first.hash == have { follower.next_page(have, deadline).await? } else { Some(first) };
 

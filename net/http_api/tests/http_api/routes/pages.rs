@@ -1,11 +1,13 @@
 //! Pages of the web interface: readers who wait for the next one.
 
 use std::io::Read as _;
+use std::time::Duration;
 
 use axum::body::Body;
 use futures::FutureExt as _;
 use http_body_util::BodyExt as _;
 use serde_json::Value;
+use tokio::time::Instant;
 
 use super::populate::World;
 
@@ -60,4 +62,13 @@ async fn a_page_that_keeps_changing_is_streamed_until_it_is_quiet() {
     world.run_file("batch-fail").await;
     world.get(JOBS).await;
     assert!(shows(&world.get(&next).await.json(), "batch-fail"));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_reader_without_an_index_does_not_wait() {
+    let world = World::empty();
+    let next = next_of(&world).await.replace("&index=1", "");
+    let start = Instant::now();
+    assert_eq!(world.get(&next).await.json()["html"], Value::Null);
+    assert!(start.elapsed() < Duration::from_secs(1));
 }
