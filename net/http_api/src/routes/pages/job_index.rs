@@ -42,6 +42,8 @@ impl SharedJobIndex {
     }
 
     fn clear(&self) {
+        // A page may have panicked while it held the lock.
+        self.index.clear_poison();
         if let Ok(mut index) = self.index.try_lock() {
             *index = JobIndex::default();
         }
@@ -65,5 +67,25 @@ pub async fn keep_job_index<C: Cluster>(cluster: Arc<C>) {
             cluster.job_index().clear();
         }
         sleep(PAUSE.max(start.elapsed() * FACTOR)).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_snapshot_is_let_go_even_after_a_page_has_panicked() {
+        let (shared, job) = (SharedJobIndex::default(), Arc::new(testkit::job("web")));
+        let state = state::Builder::new().job(Arc::clone(&job)).build();
+        let page = || {
+            let _index = shared.for_page(&state, Timestamp(0));
+            panic!("a page fails");
+        };
+        assert!(std::thread::scope(|scope| scope.spawn(page).join().is_err()));
+        drop(state);
+        assert!(Arc::strong_count(&job) > 1);
+        shared.clear();
+        assert_eq!(Arc::strong_count(&job), 1);
     }
 }
