@@ -72,7 +72,9 @@ pub(super) fn client_data() {
     browser.see("hung up");
     // After a pause the log goes on without repeating itself.
     browser.click("Pause");
-    browser.until("performance.getEntries().filter((one) => one.name.includes('follow=true')).length === 2");
+    browser.until(
+        "performance.getEntries().filter((one) => /fs.logs.*follow=true/.test(one.name)).length === 2",
+    );
     let length = browser.eval("$('.log').textContent.length");
     browser.click("Pause");
     browser.until(&format!("$('.log').textContent.length > {length} + 20"));
