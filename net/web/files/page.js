@@ -53,12 +53,12 @@ let [shown, pointedAt, announcedAt] = ["", 0, 0];
 async function show() {
   following.abort();
   const { signal } = (following = new AbortController());
-  let [have, failures, refused, leaderless, heard] = ["", 0, "", false, serverTime()];
+  let [have, follow, failures, refused, leaderless, heard] = ["", "", 0, "", false, serverTime()];
   while (!signal.aborted && !document.hidden) {
     try {
       const wait = isCrowded() || failures ? "1ms" : leaderless ? "500ms" : "50s";
       const page = refused ? `/v1/ui/sign-in?why=${refused}` : route();
-      const response = await request(`${page}&stale&index=1&wait=${wait}&follow=${!!have}&have=${have}`, { signal });
+      const response = await request(`${page}&stale&index=1&wait=${wait}${follow}&have=${have}`, { signal });
       synchronise(response.headers.get("Date"));
       for await (const { title, html, hash, build } of pagesOf(response)) {
         // Rows do not move while the pointer is on its way to one.
@@ -67,6 +67,8 @@ async function show() {
         if (html) draw(title, html, location.pathname + query().get("region") + refused);
         $("#holder")?.replaceChildren(decodeURIComponent(response.headers.get("X-Token-Name") || "Your token"));
         [have, failures, leaderless] = [hash, 0, response.headers.get("X-Nomad-KnownLeader") === "false"];
+        // A server of another build may not know the parameter, and would put it into its links.
+        follow = import.meta.url.includes(build) ? "&follow=true" : "";
         heard = serverTime() - Number(response.headers.get("X-Nomad-LastContact"));
         if (leaderless) setStatus("wait", "no leader", heard);
         else setStatus("ok", isCrowded() ? "every 5 s" : "live");

@@ -82,7 +82,9 @@ pub(super) fn below_a_prefix() {
         browser.click(section);
         browser.see(shown);
     }
-    assert_eq!(browser.assert_clean(&[]).iter().filter(|url| url.ends_with("/nomad/ui/servers")).count(), 1);
+    let urls = browser.assert_clean(&[]);
+    assert_eq!(urls.iter().filter(|url| url.ends_with("/nomad/ui/servers")).count(), 1);
+    assert!(!urls.iter().any(|url| url.contains("/v1/ui/servers") && url.contains("follow=")), "{urls:#?}");
 }
 
 pub(super) fn settings() {
