@@ -55,7 +55,7 @@ pub(super) fn rights() {
     timed("deleted token noticed", 2_000.0, || browser.see("no longer valid"));
     // A request is listed once it has ended.
     browser.until(
-        "performance.getEntries().some((one) => one.name.includes('follow=true')) && !sessionStorage.length",
+        "performance.getEntries().some((one) => /fs.logs.*follow=true/.test(one.name)) && !sessionStorage.length",
     );
     browser.assert_clean(&["403 (Forbidden)"]);
 }
