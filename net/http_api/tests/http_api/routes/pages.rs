@@ -6,9 +6,10 @@ use std::time::Duration;
 use axum::body::Body;
 use futures::FutureExt as _;
 use http_body_util::BodyExt as _;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::time::Instant;
 
+use super::acl::secured;
 use super::populate::World;
 
 const JOBS: &str = "/v1/ui/jobs?namespace=*&stale&index=1&wait=50s";
@@ -71,4 +72,34 @@ async fn a_reader_without_an_index_does_not_wait() {
     let start = Instant::now();
     assert_eq!(world.get(&next).await.json()["html"], Value::Null);
     assert!(start.elapsed() < Duration::from_secs(1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_stream_ends_with_its_token_while_others_go_on() {
+    const PAGE: &str = "/v1/ui/variables?stale";
+    // A blocking task keeps the paused clock from advancing, so that no stream ends by its time limit.
+    let (_running, ended) = std::sync::mpsc::channel::<()>();
+    tokio::task::spawn_blocking(move || ended.recv());
+    let world = secured();
+    let first = world.ask_as("", "POST", "/v1/acl/bootstrap", None).await.json();
+    let root = first["SecretID"].as_str().unwrap();
+    let request = json!({ "Type": "management" }).to_string();
+    let other = world.ask_as(root, "PUT", "/v1/acl/token", Some(request)).await.json();
+    let change = async |path: &str| {
+        let variable = json!({ "Path": path, "Items": { "a": "1" } }).to_string();
+        assert_eq!(world.ask_as(root, "PUT", &format!("/v1/var/{path}"), Some(variable)).await.status, 200);
+        world.ask_as(root, "GET", PAGE, None).await.json()
+    };
+    let next = format!("{PAGE}&index=1&follow=true&have={}", change("one").await["hash"].as_str().unwrap());
+    let page = Some(change("two").await);
+    let mut stays = world.open_as(root, "GET", &next, None).await.into_body();
+    let mut ends = world.open_as(other["SecretID"].as_str().unwrap(), "GET", &next, None).await.into_body();
+    assert_eq!(next_frame(&mut stays).await, page);
+    assert_eq!(next_frame(&mut ends).await, page);
+
+    let token = format!("/v1/acl/token/{}", other["AccessorID"].as_str().unwrap());
+    assert_eq!(world.ask_as(root, "DELETE", &token, None).await.status, 200);
+    let page = Some(change("three").await);
+    assert_eq!(next_frame(&mut ends).await, None);
+    assert_eq!(next_frame(&mut stays).await, page);
 }
