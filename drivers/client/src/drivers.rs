@@ -7,8 +7,8 @@ use std::sync::Arc;
 use builtin::{Mock, MockOptions};
 use driver::signal::Signal;
 use driver::{
-    Driver, ExecRequest, ExecSession, Fingerprint, FsIsolation, Health, KeepAlloc, TaskError, TaskHandle,
-    TaskId, TaskStats,
+    Driver, ExecRequest, ExecSession, Fingerprint, Health, KeepAlloc, TaskError, TaskHandle, TaskId,
+    TaskStats,
 };
 use model::{AllocId, DriverInfo, Name};
 use plugin::Plugins;
@@ -106,8 +106,7 @@ impl Drivers {
                 fingerprint = Fingerprint::healthy(name);
             }
             if fingerprint.health != Health::Undetected || self.optional != Some(name) {
-                let unconfined = is_unconfined(driver.as_ref());
-                found.insert(Name::from(*name), DriverInfo { unconfined, ..info(&fingerprint, now) });
+                found.insert(Name::from(*name), info_of(driver.as_ref(), &fingerprint, now));
             }
         }
         let left_out = self.left_out.iter();
@@ -127,7 +126,8 @@ impl Drivers {
             .map(|(name, why)| (Name::from(name), info(&Fingerprint::undetected(&why), now)))
             .collect();
         for driver in self.external() {
-            found.insert(Name::from(driver.name()), info(&driver.fingerprint().await, now));
+            let fingerprint = driver.fingerprint().await;
+            found.insert(Name::from(driver.name()), info_of(driver.as_ref(), &fingerprint, now));
         }
         found
     }
@@ -221,12 +221,9 @@ pub(crate) fn is_built_in(name: &str) -> bool {
     DRIVERS.iter().any(|row| row.keys.driver == name)
 }
 
-/// Whether a command in a task of a built-in driver sees the whole host. The mock driver only pretends to run commands.
-fn is_unconfined(driver: &dyn Driver) -> bool {
-    let capabilities = driver.capabilities();
-    capabilities.exec
-        && capabilities.fs_isolation == FsIsolation::None
-        && driver.name() != builtin::mock::KEYS.driver
+/// Returns what the node reports of a driver that it has.
+fn info_of(driver: &dyn Driver, fingerprint: &Fingerprint, now: model::Timestamp) -> DriverInfo {
+    DriverInfo { unconfined: driver.is_unconfined(), ..info(fingerprint, now) }
 }
 
 fn info(fingerprint: &Fingerprint, now: model::Timestamp) -> DriverInfo {
@@ -267,7 +264,8 @@ mod tests {
         config.drivers.switch_off("podman");
         config.drivers.set("mock_driver", MockOptions::default());
         let mut drivers = Drivers::new(&config).by_name;
-        drivers.retain(|_, driver| is_unconfined(driver.as_ref()));
+        let healthy = Fingerprint::healthy("any");
+        drivers.retain(|_, driver| info_of(driver.as_ref(), &healthy, clock::now()).unconfined);
         assert_eq!(Vec::from_iter(drivers.into_keys()), ["raw_exec"]);
     }
 }

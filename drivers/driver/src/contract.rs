@@ -93,6 +93,12 @@ pub trait Driver: Send + Sync {
     /// Returns what the driver can do.
     fn capabilities(&self) -> Capabilities;
 
+    /// Returns whether a command in one of its tasks sees the whole host.
+    fn is_unconfined(&self) -> bool {
+        let capabilities = self.capabilities();
+        capabilities.exec && capabilities.fs_isolation == FsIsolation::None
+    }
+
     /// Returns who runs a task whose job names nobody; `None` is the agent's own user.
     fn default_user(&self) -> Option<&'static str> {
         None

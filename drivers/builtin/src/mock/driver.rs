@@ -102,6 +102,11 @@ impl Driver for Mock {
         Capabilities { send_signals: true, exec: true, fs_isolation: self.options.fs_isolation }
     }
 
+    /// It only pretends to run commands.
+    fn is_unconfined(&self) -> bool {
+        false
+    }
+
     fn fingerprint(&self) -> BoxFuture<'_, Fingerprint> {
         Box::pin(async { fingerprint(NAME, &self.options, self.created.elapsed()) })
     }

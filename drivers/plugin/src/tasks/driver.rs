@@ -61,6 +61,11 @@ pub(super) fn fs_isolation(capabilities: &proto::Capabilities) -> FsIsolation {
     }
 }
 
+/// A newer kind of isolation confines a task although its paths are the host's.
+const fn is_unconfined(capabilities: &proto::Capabilities) -> bool {
+    capabilities.exec && capabilities.fs_isolation == 0
+}
+
 impl ExternalDriver {
     pub(crate) fn new(plugin: &Arc<Plugin>, name: &str, capabilities: proto::Capabilities) -> Self {
         Self { name: name.to_owned(), plugin: Arc::clone(plugin), capabilities, held: Mutex::default() }
@@ -152,6 +157,10 @@ impl Driver for ExternalDriver {
             exec: offered.exec,
             fs_isolation: fs_isolation(&offered),
         }
+    }
+
+    fn is_unconfined(&self) -> bool {
+        is_unconfined(&self.offered())
     }
 
     fn fingerprint(&self) -> BoxFuture<'_, Fingerprint> {
@@ -309,5 +318,16 @@ impl Driver for ExternalDriver {
             let Some(record) = Record::get(&self.plugin.dir, id) else { return Ok(()) };
             destroy::destroy(&self.plugin, record).await.map_err(|reason| failed(id, reason))
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{is_unconfined, proto};
+
+    #[test]
+    fn only_a_plugin_without_any_file_isolation_is_unconfined() {
+        let offer = |fs_isolation| proto::Capabilities { exec: true, fs_isolation, ..Default::default() };
+        assert_eq!([0, 1, 2, 3].map(|kind| is_unconfined(&offer(kind))), [true, false, false, false]);
     }
 }

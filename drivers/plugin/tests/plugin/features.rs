@@ -17,6 +17,7 @@ async fn received(driver: &dyn Driver, task: TaskConfig) -> Value {
 
 pub(crate) async fn newer_fields_and_calls_are_found_by_reflection(node: &Node) {
     let driver = node.driver_with(&["users"]).await;
+    assert!(!driver.is_unconfined(), "a newer kind of isolation confines");
     let attributes = driver.fingerprint().await.attributes;
     assert_eq!([&attributes["driver.shell.cores"], &attributes["driver.shell.initialized"]], ["1", "true"]);
     driver.start(node.shell("exec sleep 600")).await.expect("start");
