@@ -1,6 +1,6 @@
 //! The drivers of this node, by name.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -197,10 +197,17 @@ impl Drivers {
         None
     }
 
+    /// Returns the drivers that a sweep asks: of those that share a directory, only the first.
+    fn sweepers(&self) -> Vec<Arc<dyn Driver>> {
+        let (mut drivers, mut dirs) = (self.all(), BTreeSet::new());
+        drivers.retain(|driver| driver.shared_state_dir().is_none_or(|dir| dirs.insert(dir.to_owned())));
+        drivers
+    }
+
     /// Kills every task of allocations that `keep` does not want.
     pub(crate) async fn sweep(&self, keep: impl Fn(AllocId) -> bool + Send + Sync + 'static) {
         let keep: KeepAlloc = Arc::new(move |alloc: &str| alloc.parse().is_ok_and(&keep));
-        for driver in self.all() {
+        for driver in self.sweepers() {
             match driver.remove_leftovers(Arc::clone(&keep)).await {
                 Ok(report) => {
                     for name in report.removed {
@@ -254,6 +261,17 @@ mod tests {
         let listed: Vec<String> =
             found.iter().map(|(name, info)| format!("{name} {}", info.description)).collect();
         assert_eq!(listed, ["exec disabled", "java disabled", "qemu disabled"]);
+    }
+
+    #[test]
+    fn the_executors_are_swept_once() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let mut config = Config::new(dir.path().join("state"), dir.path().join("alloc"));
+        config.drivers.switch_off("docker");
+        config.drivers.switch_off("podman");
+        config.drivers.set("mock_driver", MockOptions::default());
+        let sweepers = Drivers::new(&config).sweepers();
+        assert_eq!(Vec::from_iter(sweepers.iter().map(|driver| driver.name())), ["exec", "mock_driver"]);
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -124,6 +124,12 @@ pub trait Driver: Send + Sync {
     /// killed before they could record one.
     fn find(&self, id: &TaskId) -> Option<TaskHandle> {
         let _ = id;
+        None
+    }
+
+    /// Returns the directory of its tasks' state if other drivers may use it too. [`Driver::remove_leftovers`] of any of them
+    /// then covers the tasks of all.
+    fn shared_state_dir(&self) -> Option<&Path> {
         None
     }
 

@@ -1,7 +1,7 @@
 //! The driver for tasks that are a process under an executor. A [`ProcessKind`] supplies what differs between such drivers.
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use driver::config::ConfigErrors;
 use driver::signal::Signal;
@@ -103,6 +103,10 @@ impl<K: ProcessKind> Driver for ProcessDriver<K> {
 
     fn find(&self, id: &TaskId) -> Option<TaskHandle> {
         self.tasks.find(id)
+    }
+
+    fn shared_state_dir(&self) -> Option<&Path> {
+        Some(&self.tasks.state_root)
     }
 
     fn remove_leftovers(&self, keep: KeepAlloc) -> BoxFuture<'_, io::Result<Leftovers>> {

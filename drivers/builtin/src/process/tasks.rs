@@ -27,7 +27,7 @@ const STARTS: usize = 16;
 pub(crate) struct Tasks {
     driver: &'static str,
     executor: Program,
-    state_root: PathBuf,
+    pub(super) state_root: PathBuf,
     held: Mutex<BTreeMap<TaskId, Arc<Task>>>,
     starts: Semaphore,
 }
