@@ -107,6 +107,7 @@ async fn open(
         Some(snapshots) => snapshots,
         None => Arc::new(Snapshots::open(disk.clone())?),
     };
+    snapshots.forget_log();
     let limits = Limits { segment_bytes: config.segment_bytes, cache_bytes: config.cache_bytes };
     // The first is handed to a thread of its own before the second blocks this one.
     let restoring = restore(disk.clone(), machine, snapshots.newest());
@@ -153,4 +154,41 @@ fn check_name(what: &str, name: &str) -> Result<(), StartError> {
         return Err(StartError::Config(format!("the {what} \"{}\" is not a name", name.escape_debug())));
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Encoded, Frozen, NodeInfo, RealDisk, Reply};
+
+    /// The machine of a directory that has neither entries nor a snapshot.
+    struct Unused;
+
+    impl Machine for Unused {
+        fn apply(&self, _: u64, _: &Encoded) -> io::Result<Reply> {
+            unreachable!("there is no entry")
+        }
+
+        fn applied(&self, _: u64) {}
+
+        fn freeze(&self) -> Box<dyn Frozen> {
+            unreachable!("no snapshot is made")
+        }
+
+        fn restore(&self, _: &mut dyn io::Read) -> io::Result<()> {
+            unreachable!("there is no snapshot")
+        }
+    }
+
+    #[tokio::test]
+    async fn a_log_that_is_opened_again_is_not_covered_by_the_bytes_of_an_earlier_life() {
+        let dir = tempfile::tempdir().unwrap();
+        let disk: Arc<dyn Disk> = Arc::new(RealDisk::open(dir.path()).unwrap());
+        let snapshots = Arc::new(Snapshots::open(disk.clone()).unwrap());
+        snapshots.covers_log(1 << 30);
+        let info = NodeInfo { name: "a".into(), address: "a:4648".into(), http_address: "a:4646".into() };
+        let config = Config::dev("global", "test", info);
+        let opened = open(config, disk, Arc::new(Unused), 1, Some(snapshots)).await.unwrap();
+        assert_eq!(opened.snapshots.log_covered(), opened.wal.written_bytes());
+    }
 }

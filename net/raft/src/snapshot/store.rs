@@ -98,6 +98,11 @@ impl Snapshots {
         self.log_covered.fetch_max(written, Ordering::Relaxed);
     }
 
+    /// Forgets where the log stood: one that is opened again counts its bytes from the newest snapshot on.
+    pub(crate) fn forget_log(&self) {
+        self.log_covered.store(0, Ordering::Relaxed);
+    }
+
     /// Makes an empty file for a snapshot and returns it with its name.
     pub(crate) fn create(&self) -> io::Result<(String, Arc<dyn DiskFile>)> {
         let name = format!("snapshot-{}.tmp", self.next.fetch_add(1, Ordering::Relaxed));
