@@ -3,14 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{
-    Alloc, AllocId, AllocStop, Assigned, GroupAsk, Job, JobKey, NodeId, Placement, Plan, StopReason,
-    TaskGroup,
+    Alloc, AllocId, AllocStop, Assigned, GroupAsk, Job, Node, NodeId, Placement, Plan, StopReason, TaskGroup,
 };
 use state::State;
 use state::tables::CsiTable;
 
 use crate::cluster::{asks_exclusive, asks_own_volume};
-use crate::feasible::{GroupFilter, Mounts, in_scope};
+use crate::feasible::{DistinctHosts, DistinctProperty, GroupFilter, Mounts, in_scope};
 use crate::lazy_use::LazyUse;
 use crate::quota::QuotaLedger;
 use crate::usage::Claim;
@@ -140,7 +139,9 @@ const fn is_for_replacement(stop: &AllocStop) -> bool {
 /// The nodes of a plan as they will be.
 struct Verifier<'a> {
     state: &'a State,
-    key: JobKey,
+    plan: &'a Plan,
+    /// The nodes that the plan uses; collected for the first repair.
+    planned: Option<BTreeSet<NodeId>>,
     /// Allocations that hold room and give it up, by node.
     leaving: BTreeMap<NodeId, Vec<&'a Alloc>>,
     /// Placements of earlier plans, by node.
@@ -154,7 +155,7 @@ struct Verifier<'a> {
 }
 
 impl<'a> Verifier<'a> {
-    fn new(state: &'a State, plan: &Plan, in_flight: &'a [Plan], kept: &BTreeSet<AllocId>) -> Self {
+    fn new(state: &'a State, plan: &'a Plan, in_flight: &'a [Plan], kept: &BTreeSet<AllocId>) -> Self {
         let stops = plan.stops.iter().filter(|stop| !stop.reschedule_failed).map(|stop| stop.id);
         let mine = stops.chain(plan.preemptions.iter().map(|preemption| preemption.id));
         // Allocations that other plans stop keep their resources until the client reports them as ended, or its node is lost.
@@ -182,8 +183,7 @@ impl<'a> Verifier<'a> {
                 csi.take(placement.id, *node, job, group, placement.index);
             }
         }
-        let (key, used) = (plan.job.clone(), BTreeMap::new());
-        Self { state, key, leaving, incoming, used, own_volumes, quota, csi }
+        Self { state, plan, planned: None, leaving, incoming, used: BTreeMap::new(), own_volumes, quota, csi }
     }
 
     /// Takes a placement if the quota of its namespace allows it and a node has room.
@@ -225,7 +225,7 @@ impl<'a> Verifier<'a> {
             {
                 continue;
             }
-            if !self.may_share(job, task_group, runner_up) {
+            if !self.may_move(job, task_group, placement.node, node) {
                 continue;
             }
             let picked = if asks_exclusive(task_group) {
@@ -238,20 +238,35 @@ impl<'a> Verifier<'a> {
             };
             let assigned = Assigned { memory_max: placement.assigned.memory_max, ..picked };
             if self.has_room(runner_up, &Claim { assigned: &assigned, ..claim }, &mounts) {
+                self.planned().insert(runner_up);
                 return Ruling::Repaired(runner_up, assigned);
             }
         }
         Ruling::Rejected
     }
 
-    /// A repair never brings two allocations of a job together that may have to keep apart.
-    fn may_share(&mut self, job: &Job, group: &TaskGroup, node: NodeId) -> bool {
-        let distinct = |constraints: &[model::Constraint]| {
-            constraints.iter().any(|constraint| constraint.operand.starts_with("distinct_"))
+    /// Whether distinct rules still hold if a placement moves. Runners-up were chosen before the later placements of
+    /// the plan, and before any repair.
+    fn may_move(&mut self, job: &Job, group: &TaskGroup, from: NodeId, to: &Node) -> bool {
+        let state = self.state;
+        let keeps_value = |rule: &DistinctProperty| {
+            state.node(from).is_some_and(|from| rule.target.resolve(from) == rule.target.resolve(to))
         };
-        let rules = distinct(&job.constraints) || distinct(&group.constraints);
-        let mut here = self.state.allocs_on_node(node).filter(|alloc| !alloc.client_terminal());
-        !rules || !here.any(|alloc: &std::sync::Arc<Alloc>| alloc.job_key() == self.key)
+        if !DistinctProperty::of(job, group).iter().all(keeps_value) {
+            return false;
+        }
+        if DistinctHosts::of(job, group) == DistinctHosts::Off {
+            return true;
+        }
+        let mut there = state.allocs_on_node(to.id).filter(|alloc| !alloc.client_terminal());
+        !there.any(|alloc| alloc.job_key() == self.plan.job) && !self.planned().contains(&to.id)
+    }
+
+    /// Returns the nodes that the plan places on, and those that repairs have added.
+    fn planned(&mut self) -> &mut BTreeSet<NodeId> {
+        let plan = self.plan;
+        let placements = plan.placements.iter().flat_map(|run| &run.placements);
+        self.planned.get_or_insert_with(|| placements.map(|placement| placement.node).collect())
     }
 
     /// Takes what an allocation holds, if the node has it and can mount its volumes.

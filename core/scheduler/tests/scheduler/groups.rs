@@ -2,7 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use model::{Node, NodeStatus};
+use scheduler::verify;
 use serde_json::json;
+use state::Builder;
 
 use crate::bench::{cluster, job, placed, register, with_groups};
 
@@ -38,5 +41,29 @@ fn rules_of_the_job_hold_across_its_groups() {
         let nodes: BTreeSet<_> = placements.map(|placement| placement.node).collect();
         assert_eq!((placed(&outcome), nodes.len()), (room, room));
         assert!(outcome.eval.failed.values().all(|metric| metric.pass.nodes_filtered == 100));
+    }
+}
+
+#[test]
+fn repairs_keep_the_distinct_rules() {
+    let hosts = json!({"Operand": "distinct_hosts", "RTarget": "true"});
+    let racks = json!({"Operand": "distinct_property", "LTarget": "${meta.rack}", "RTarget": "1"});
+    for (rule, by_rack, groups) in [(hosts, false, 4), (racks, true, 75)] {
+        let apart = with_groups(job("service", 1, &json!({"Constraints": [rule]})), groups);
+        let before = cluster(150, &apart, "pack");
+        let plan = register(&before, &apart).plan;
+        let down = plan.placements[..2].iter().map(|run| Node {
+            status: NodeStatus::Down,
+            ..Node::clone(before.node(run.placements[0].node).unwrap())
+        });
+        let after = Builder::from_state((*before).clone()).nodes(down).build();
+        let verified = verify(&after, plan, &[]);
+        let placements = verified.plan.placements.iter().flat_map(|run| &run.placements);
+        let nodes = placements.map(|placement| after.node(placement.node).unwrap());
+        let values: Vec<&str> =
+            nodes.map(|node| if by_rack { &*node.meta["rack"] } else { &*node.name }).collect();
+        assert_eq!(values.iter().collect::<BTreeSet<_>>().len(), values.len(), "{values:?}");
+        assert_eq!(values.len() + verified.rejected.len(), groups as usize);
+        assert!(by_rack || verified.repaired == 2, "{}", verified.repaired);
     }
 }
