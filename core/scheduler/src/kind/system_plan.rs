@@ -418,8 +418,7 @@ impl SystemWriter<'_, '_> {
             let (pass, cluster) = self.placer.pass(&job, at, 0);
             let nowhere = cluster.len() > 0 && pass.tally().filtered() as usize == cluster.len();
             if nowhere && pass.feasibility().reasons.iter().all(Option::is_some) {
-                let metric =
-                    model::AllocMetric { pass: Arc::new(pass.failure(cluster, 0)), ..Default::default() };
+                let metric = self.placer.failure(&job, at, 0);
                 self.builder.failed.insert(group.name.as_str().into(), metric);
             }
         }

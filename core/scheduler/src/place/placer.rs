@@ -242,18 +242,19 @@ impl<'a> Placer<'a> {
         let selected = selected.map(|selection| PreemptingSelection { selection, evicted: Vec::new() });
         let selected = selected.or_else(|| self.preempt(job, group, request, None));
         let Some(chosen) = selected else {
-            self.failed += 1;
-            let explains = self.failed <= EXPLAINED;
-            let (pass, cluster) = self.pass(job, group, request.index);
-            let pass = Arc::new(if explains {
-                pass.failure(cluster, request.index)
-            } else {
-                pass.bare_failure(cluster)
-            });
-            return Err(Box::new(AllocMetric { pass, scores: Vec::new(), coalesced_failures: 0 }));
+            return Err(Box::new(self.failure(job, group, request.index)));
         };
         let pass = self.report(job, group, request.index);
         Ok(self.commit(job, group, request, chosen, pass))
+    }
+
+    /// Returns the metrics of a group that found no node, with near misses for the first [`EXPLAINED`] groups.
+    pub(crate) fn failure(&mut self, job: &Arc<Job>, group: usize, index: u32) -> AllocMetric {
+        self.failed += 1;
+        let explains = self.failed <= EXPLAINED;
+        let (pass, cluster) = self.pass(job, group, index);
+        let pass = if explains { pass.failure(cluster, index) } else { pass.bare_failure(cluster) };
+        AllocMetric { pass: Arc::new(pass), scores: Vec::new(), coalesced_failures: 0 }
     }
 
     /// Returns the metrics of the failure if one more allocation of a group would exceed the namespace's quota.

@@ -20,6 +20,15 @@ fn only_the_first_thousand_groups_that_fail_name_their_near_misses() {
 }
 
 #[test]
+fn a_system_job_names_near_misses_for_a_thousand_groups_as_well() {
+    let rule = json!({"LTarget": "${attr.kernel.name}", "Operand": "=", "RTarget": "windows"});
+    let nowhere = with_groups(job("system", 1, &json!({"Constraints": [rule]})), 1_002);
+    let failed = register(&cluster(1, &nowhere, "pack"), &nowhere).eval.failed;
+    assert_eq!(failed.values().filter(|metric| metric.pass.nodes_filtered == 1).count(), 1_002);
+    assert_eq!(failed.values().filter(|metric| !metric.pass.near_misses.is_empty()).count(), 1_000);
+}
+
+#[test]
 fn the_groups_of_a_system_job_see_what_the_others_took() {
     let system = with_groups(job("system", 1, &json!({})), 100);
     let outcome = register(&cluster(4, &system, "pack"), &system);
