@@ -4,7 +4,7 @@
 //! is stored with the last piece, so that it is complete only when all of the plan is committed.
 //! Limits: sizes are estimates that err upwards; an entry must stay below 1 MiB, pieces aim at half of that.
 
-use model::{PlacementRun, Plan};
+use model::{PassMetrics, PlacementRun, Plan};
 use state::apply::PlanCommit;
 
 use crate::plan_verify::empty;
@@ -38,8 +38,14 @@ pub fn size(commit: &PlanCommit) -> usize {
 }
 
 fn run_size(run: &PlacementRun) -> usize {
-    let pass = 500 + 60 * (run.pass.constraint_filtered.len() + run.pass.class_filtered.len());
-    pass + run.placements.iter().map(placement_size).sum::<usize>()
+    run_head_size(&run.pass) + run.placements.iter().map(placement_size).sum::<usize>()
+}
+
+/// Estimated bytes of a run without its placements.
+fn run_head_size(pass: &PassMetrics) -> usize {
+    let filtered = pass.constraint_filtered.len() + pass.class_filtered.len();
+    let exhausted = pass.dimension_exhausted.len() + pass.class_exhausted.len();
+    500 + 60 * (pass.nodes_available.len() + filtered + exhausted)
 }
 
 fn placement_size(placement: &model::Placement) -> usize {
@@ -132,6 +138,9 @@ impl Pieces {
             }
             if let Some(last) = piece.placements.last_mut() {
                 last.placements.push(placement);
+            }
+            if !open {
+                self.bytes += run_head_size(&pass);
             }
         }
     }

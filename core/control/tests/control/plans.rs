@@ -264,6 +264,23 @@ fn a_large_plan_is_split_and_completes_its_evaluation_last() {
     }
 }
 
+#[test]
+fn the_pieces_of_a_plan_of_many_groups_each_fit_into_one_entry() {
+    let job = testkit::job("web");
+    let Outcome { mut plan, eval, .. } = outcome(&job, 1, &[1]);
+    let mut run = plan.placements.remove(0);
+    run.pass.nodes_available = (0..30).map(|number| (format!("datacenter-{number}").into(), 1)).collect();
+    let copy = |number: u32| model::PlacementRun { group: format!("g{number}").into(), ..run.clone() };
+    plan.placements = (0..3_000).map(copy).collect();
+    let pieces = split(PlanCommit { plan, evals: vec![eval] });
+    assert_eq!(pieces.iter().map(|piece| piece.plan.placements.len()).sum::<usize>(), 3_000);
+    for piece in pieces {
+        let command = Command::ApplyPlans(PlanGroup { id: 2, after: 1, commits: vec![piece] });
+        let encoded = state::codec::encode(&state::Entry { now: NOW, command }).expect("valid in a test");
+        assert_eq!(state::codec::level_of(&encoded), 0, "{} bytes", encoded.len());
+    }
+}
+
 /// Returns the applier's next proposals on a state and expects no answers; proposals are numbered on from `last`.
 fn advance(applier: &mut PlanApplier, state: &State, last: &mut u64) -> Vec<(u64, PlanGroup)> {
     let next = || {
