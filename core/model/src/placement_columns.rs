@@ -3,6 +3,8 @@
 //! Ids and nodes are two runs of bytes. Scores of the placement's own node, which most placements have, share
 //! their terms and keep only the numbers. What few placements have is listed beside their position.
 
+use std::borrow::Cow;
+
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -11,7 +13,7 @@ use crate::{AllocId, Assigned, NodeId, NodeScore, Placement, PlacementRare, Scor
 const ID: usize = 16;
 
 #[derive(Serialize, Deserialize)]
-struct Columns {
+struct Columns<'a> {
     ids: Bytes,
     nodes: Bytes,
     indexes: Vec<u32>,
@@ -21,24 +23,24 @@ struct Columns {
     own: Vec<bool>,
     /// For each of them, its terms and the score.
     numbers: Vec<f64>,
-    rest: Vec<Rest>,
+    rest: Vec<Rest<'a>>,
 }
 
-/// The fields that few placements have.
+/// The fields that few placements have; borrowed for writing.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-struct Rest {
+struct Rest<'a> {
     at: u32,
     #[serde(skip_serializing_if = "is_default")]
-    assigned: Assigned,
+    assigned: Cow<'a, Assigned>,
     #[serde(skip_serializing_if = "is_default")]
     canary: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     rare: Option<Box<PlacementRare>>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    scores: Vec<NodeScore>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    runners_up: Vec<NodeId>,
+    #[serde(skip_serializing_if = "is_default")]
+    scores: Cow<'a, [NodeScore]>,
+    #[serde(skip_serializing_if = "is_default")]
+    runners_up: Cow<'a, [NodeId]>,
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -81,11 +83,11 @@ pub(crate) fn serialize<S: Serializer>(
         }
         let rest = Rest {
             at,
-            assigned: placement.assigned.clone(),
+            assigned: Cow::Borrowed(&placement.assigned),
             canary: placement.canary,
             rare: placement.rare.clone(),
-            scores: if own.is_some() { Vec::new() } else { placement.scores.clone() },
-            runners_up: placement.runners_up.clone(),
+            scores: if own.is_some() { Cow::default() } else { Cow::Borrowed(placement.scores.as_slice()) },
+            runners_up: Cow::Borrowed(placement.runners_up.as_slice()),
         };
         let plain = is_default(&rest.assigned) && !rest.canary && rest.rare.is_none();
         if !plain || !rest.scores.is_empty() || !rest.runners_up.is_empty() {
@@ -133,12 +135,12 @@ pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<
     for rest in columns.rest {
         let placement = usize::try_from(rest.at).ok().and_then(|at| placements.get_mut(at));
         let placement = placement.ok_or_else(|| D::Error::custom("a position beyond the placements"))?;
-        placement.assigned = rest.assigned;
+        placement.assigned = rest.assigned.into_owned();
         placement.canary = rest.canary;
         placement.rare = rest.rare;
-        placement.runners_up = rest.runners_up;
+        placement.runners_up = rest.runners_up.into_owned();
         if !rest.scores.is_empty() {
-            placement.scores = rest.scores;
+            placement.scores = rest.scores.into_owned();
         }
     }
     Ok(placements)
