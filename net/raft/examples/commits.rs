@@ -94,7 +94,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let rate = times.len() as f64 / took.as_secs_f64();
     #[expect(clippy::print_stdout, reason = "the answer of a tool for developers")]
     {
-        println!("{{\"rate\": {rate}, \"p99_s\": {}}}", p99.as_secs_f64());
+        println!("{{\"count\": {}, \"rate\": {rate}, \"p99_s\": {}}}", times.len(), p99.as_secs_f64());
     }
     Ok(())
 }

@@ -12,6 +12,8 @@ use serde_json::Value;
 /// The result of a run.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Load {
+    /// Requests, or jobs, in all.
+    pub(crate) count: f64,
     /// Requests, or jobs, a second.
     pub(crate) rate: f64,
     /// Seconds that 99 of 100 needed at most.
@@ -47,5 +49,5 @@ fn answer(command: &mut Command) -> Result<Load> {
     }
     let answer: Value = serde_json::from_slice(&output.stdout).context("the generator answered no JSON")?;
     let number = |name: &str| answer[name].as_f64().with_context(|| format!("no {name} in {answer}"));
-    Ok(Load { rate: number("rate")?, p99: number("p99_s")? })
+    Ok(Load { count: number("count")?, rate: number("rate")?, p99: number("p99_s")? })
 }

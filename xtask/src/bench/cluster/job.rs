@@ -177,6 +177,21 @@ impl Job {
         }
     }
 
+    /// Waits until the server lists the services of every allocation, which a client reports all at once.
+    pub(super) fn await_services(&self, server: &Server) -> Result<()> {
+        let (path, started) = (format!("/v1/service/{}-0", self.id), Instant::now());
+        loop {
+            let listed = http::request(server.http, "GET", &path, "")?.as_array().map_or(0, Vec::len);
+            if listed >= self.count as usize {
+                return Ok(());
+            }
+            if started.elapsed() > LIMIT {
+                bail!("{listed} of {} allocations of {} have registered their services", self.count, self.id);
+            }
+            sleep(LOOK);
+        }
+    }
+
     /// Asks what registering it would do; nothing is stored.
     pub(super) fn plan(&self, server: &Server) -> Result<Cost> {
         let mut body = self.body();

@@ -1,6 +1,6 @@
 //! Ten times the usual size: what one allocation, job, service or group costs at a tenth and at the full size.
 //!
-//! Limits: each kind has a server of its own with [`NODES`] nodes and a share of three minutes; the table says how far
+//! Limits: each kind has a server of its own with [`NODES`] nodes and a share of four minutes; the table says how far
 //! it came in that time. The tenth is the first part of the whole, except for groups, which are two jobs.
 
 use std::time::{Duration, Instant};
@@ -44,8 +44,8 @@ fn groups(programs: &Programs, rows: &mut Vec<Row>) -> Result<()> {
             placed[size] = (placed[size].0 + f64::from(count), placed[size].1 + job.place(&server)?.cpu);
         }
     }
-    rows.extend(compared("group in a job plan without diff", ["1,000", "10,000"], planned));
-    rows.extend(compared("group placed", ["1,000", "10,000"], placed));
+    rows.extend(compared("group in a job plan without diff", ["1,000", "10,000"], planned, true));
+    rows.extend(compared("group placed", ["1,000", "10,000"], placed, true));
     Ok(())
 }
 
@@ -63,9 +63,10 @@ fn services(programs: &Programs, rows: &mut Vec<Row>) -> Result<()> {
     const EACH: u32 = 1_000;
     let server = Server::start(&programs.server)?;
     let _fleet = running(programs, &server)?;
-    let run = |number: u32| {
+    let run = |number: u32| -> Result<f64> {
         let job = Job::new(&format!("offering-{number}"), Shape::Offering, EACH);
-        job.run(&server).map(|_| f64::from(EACH * SERVICES))
+        job.run(&server)?;
+        job.await_services(&server).map(|()| f64::from(EACH * SERVICES))
     };
     grow(&server, ("service registered", 1e5, Duration::from_secs(25)), run, rows)
 }
@@ -74,10 +75,8 @@ fn jobs(programs: &Programs, rows: &mut Vec<Row>) -> Result<()> {
     const SECONDS: u32 = 2;
     let server = Server::start(&programs.server)?;
     let _fleet = connected(programs, &server, NODES)?;
-    let register = |_: u32| {
-        load(&programs.load, "jobs", server.http, 64, SECONDS).map(|placed| placed.rate * f64::from(SECONDS))
-    };
-    grow(&server, ("job placed", 1e5, Duration::from_secs(80)), register, rows)
+    let register = |_: u32| load(&programs.load, "jobs", server.http, 64, SECONDS).map(|placed| placed.count);
+    grow(&server, ("job placed", 1e5, Duration::from_secs(150)), register, rows)
 }
 
 fn running(programs: &Programs, server: &Server) -> Result<Fleet> {
@@ -94,25 +93,31 @@ fn grow(
     rows: &mut Vec<Row>,
 ) -> Result<()> {
     let (started, cpu) = (Instant::now(), process::cpu_seconds(server.pid())?);
-    let (mut tenth, mut all, mut steps): (Done, Done, u32) = ((0.0, 0.0), (0.0, 0.0), 0);
-    while all.0 < wanted && started.elapsed() < time {
-        all = (all.0 + step(steps)?, process::cpu_seconds(server.pid())? - cpu);
-        steps += 1;
-        if tenth.0 < wanted / 10.0 {
-            tenth = all;
-        }
+    let (mut count, mut number, mut steps) = (0.0, 0, Vec::new());
+    while count < wanted && started.elapsed() < time {
+        count += step(number)?;
+        number += 1;
+        steps.push((count, process::cpu_seconds(server.pid())? - cpu));
     }
-    let short = if all.0 < wanted { format!(" (time was up before {wanted:.0})") } else { String::new() };
-    let sizes = [format!("{:.0}", tenth.0), format!("{:.0}{short}", all.0)];
-    rows.extend(compared(what, [&sizes[0], &sizes[1]], [tenth, all]));
+    rows.extend(grown(what, wanted, &steps));
     let mut memory = Row::named(&format!("{what}: server, resident with all"), Unit::Megabytes);
     memory.add(process::resident(server.pid())?.megabytes());
     rows.push(memory);
     Ok(())
 }
 
+/// Compares the totals after the last step with those at a tenth of it. The goal applies only at the full size.
+fn grown(what: &str, wanted: f64, steps: &[Done]) -> Vec<Row> {
+    let Some(&all) = steps.last() else { return Vec::new() };
+    let tenth = steps.iter().copied().find(|step| step.0 >= all.0 / 10.0).unwrap_or(all);
+    let is_full = all.0 >= wanted;
+    let short = if is_full { String::new() } else { format!(" (time was up before {wanted:.0})") };
+    let sizes = [format!("{:.0}", tenth.0), format!("{:.0}{short}", all.0)];
+    compared(what, [&sizes[0], &sizes[1]], [tenth, all], is_full)
+}
+
 /// The cost of each at both sizes, and their ratio.
-fn compared(what: &str, sizes: [&str; 2], done: [Done; 2]) -> Vec<Row> {
+fn compared(what: &str, sizes: [&str; 2], done: [Done; 2], has_goal: bool) -> Vec<Row> {
     let each = done.map(|(count, seconds)| seconds * 1e6 / count);
     let mut rows = Vec::new();
     for (size, micros) in sizes.into_iter().zip(each) {
@@ -120,9 +125,9 @@ fn compared(what: &str, sizes: [&str; 2], done: [Done; 2]) -> Vec<Row> {
         row.add(micros);
         rows.push(row);
     }
-    let mut ratio = Row::named(&format!("{what}: the larger against the smaller"), Unit::Times).goal(GROWTH);
+    let mut ratio = Row::named(&format!("{what}: the larger against the smaller"), Unit::Times);
     ratio.add(each[1] / each[0]);
-    rows.push(ratio);
+    rows.push(if has_goal { ratio.goal(GROWTH) } else { ratio });
     rows
 }
 
@@ -133,8 +138,17 @@ mod tests {
 
     #[test]
     fn growth_is_judged_by_the_cost_of_each() {
-        let shown = |seconds: f64| table(&compared("job", ["10", "100"], [(10.0, 1.0), (100.0, seconds)]));
+        let shown =
+            |seconds: f64| table(&compared("job", ["10", "100"], [(10.0, 1.0), (100.0, seconds)], true));
         assert!(shown(12.0).contains("1.200 times") && shown(12.0).contains("reached"));
         assert!(shown(100.0).contains("10.000 times") && shown(100.0).contains("MISSED"));
+    }
+
+    #[test]
+    fn a_size_that_was_not_reached_gets_no_verdict() {
+        let steps = [(10.0, 1.0), (50.0, 5.0), (100.0, 12.0)];
+        assert!(table(&grown("job", 100.0, &steps)).contains("reached"));
+        let short = table(&grown("job", 5_000.0, &steps));
+        assert!(short.contains("1.200 times") && !short.contains("reached"), "{short}");
     }
 }
