@@ -20,11 +20,11 @@ pub(crate) struct GlobalArgs {
     #[arg(long, value_name = "addr")]
     pub address: Option<String>,
 
-    /// Region to ask. Overrides NOMAD_REGION. Default: the agent's
+    /// Region to send the request to. Overrides NOMAD_REGION. Default: the agent's region
     #[arg(long, value_name = "region")]
     pub region: Option<String>,
 
-    /// Namespace to ask; '*' lists all. Overrides NOMAD_NAMESPACE. Default: default
+    /// Namespace of the request; '*' lists all namespaces. Overrides NOMAD_NAMESPACE. Default: default
     #[arg(long, value_name = "namespace")]
     pub namespace: Option<String>,
 
@@ -32,8 +32,8 @@ pub(crate) struct GlobalArgs {
     #[arg(long, value_name = "token")]
     pub token: Option<String>,
 
-    /// CA certificate that agents are verified with. Overrides NOMAD_CACERT. Default: ca.pem in the configuration
-    /// directory, $XDG_CONFIG_HOME/nomadctl or ~/.config/nomadctl
+    /// CA certificate for verifying the agent. Overrides NOMAD_CACERT. Default: ca.pem in the configuration directory,
+    /// $XDG_CONFIG_HOME/nomadctl or ~/.config/nomadctl
     #[arg(long, value_name = "path")]
     pub ca_cert: Option<PathBuf>,
 
@@ -41,11 +41,12 @@ pub(crate) struct GlobalArgs {
     #[arg(long, value_name = "path")]
     pub ca_path: Option<PathBuf>,
 
-    /// Own certificate. Overrides NOMAD_CLIENT_CERT. Default: cli.pem in the configuration directory
+    /// Client certificate for TLS. Overrides NOMAD_CLIENT_CERT. Default: cli.pem in the configuration directory
     #[arg(long, value_name = "path")]
     pub client_cert: Option<PathBuf>,
 
-    /// Key of the own certificate. Overrides NOMAD_CLIENT_KEY. Default: cli-key.pem in the configuration directory
+    /// Private key of the client certificate. Overrides NOMAD_CLIENT_KEY. Default: cli-key.pem in the configuration
+    /// directory
     #[arg(long, value_name = "path")]
     pub client_key: Option<PathBuf>,
 
@@ -53,7 +54,7 @@ pub(crate) struct GlobalArgs {
     #[arg(long, value_name = "name")]
     pub tls_server_name: Option<String>,
 
-    /// Accept any certificate of the agent. Overrides NOMAD_SKIP_VERIFY
+    /// Do not verify the agent's certificate. Overrides NOMAD_SKIP_VERIFY
     #[arg(long, alias = "insecure")]
     pub tls_skip_verify: bool,
 

@@ -169,3 +169,31 @@ fn wrap(text: &str, indent: usize) -> String {
     let indented = lines.iter().map(|line| format!("{:indent$}{line}", "").trim_end().to_owned());
     indented.collect::<Vec<_>>().join("\n")
 }
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory;
+
+    use super::*;
+    use crate::commands::Cli;
+
+    /// Words that begin an indirect question.
+    const QUESTIONS: [&str; 10] =
+        ["How", "What", "When", "Where", "Whether", "Which", "Who", "Whom", "Whose", "Why"];
+
+    /// Returns the help texts of a command, of its arguments, and of all commands below it.
+    fn texts(command: &Command) -> Vec<String> {
+        let mut all: Vec<String> = command.get_arguments().map(help_of).collect();
+        all.push(about(command));
+        all.extend(command.get_subcommands().flat_map(texts));
+        all
+    }
+
+    #[test]
+    fn no_help_text_begins_with_a_question() {
+        let mut found = texts(&Cli::command());
+        assert!(found.len() > 500, "only {} texts", found.len());
+        found.retain(|text| text.split_whitespace().next().is_some_and(|word| QUESTIONS.contains(&word)));
+        assert!(found.is_empty(), "{found:#?}");
+    }
+}

@@ -14,35 +14,37 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Run an agent: a server, a client, or both
 ///
-/// Configuration files are HCL or JSON; folders are read file by file, by name. Flags win over files. Without a tls
-/// block, agents of private networks may join: see 'nomadctl help production'. The exit code is 0 after a graceful leave and 1 otherwise.
+/// Configuration files are HCL or JSON; the files of a directory are read in order of their names. Flags override
+/// files. Without a tls block, agents on private networks may join: see 'nomadctl help production'. The exit code is 0
+/// after a graceful leave and 1 otherwise.
 #[derive(clap::Args, Clone, Debug)]
 pub(crate) struct AgentArgs {
     /// Configuration file or folder; may be repeated
     #[arg(long, value_name = "path")]
     config: Vec<PathBuf>,
 
-    /// Run a server and a client for trying things out: on loopback, with raw_exec, and nothing stays after Ctrl-C
+    /// Run a server and a client for development: on loopback, with raw_exec enabled, and with no state kept after
+    /// Ctrl-C
     #[arg(long)]
     dev: bool,
 
-    /// Enable the server part
+    /// Run as a server
     #[arg(long)]
     server: bool,
 
-    /// Enable the client part
+    /// Run as a client
     #[arg(long)]
     client: bool,
 
-    /// Address to bind
+    /// Address to listen on
     #[arg(long, value_name = "address")]
     bind: Option<String>,
 
-    /// Region
+    /// Region of the agent
     #[arg(long, value_name = "name")]
     region: Option<String>,
 
-    /// Datacenter
+    /// Datacenter of the agent
     #[arg(long, value_name = "name")]
     dc: Option<String>,
 
@@ -50,7 +52,7 @@ pub(crate) struct AgentArgs {
     #[arg(long, value_name = "name")]
     node: Option<String>,
 
-    /// Directory that the agent keeps everything in
+    /// Directory for the agent's state and data
     #[arg(long, value_name = "dir")]
     data_dir: Option<PathBuf>,
 
@@ -58,7 +60,7 @@ pub(crate) struct AgentArgs {
     #[arg(long, value_name = "dir")]
     plugin_dir: Option<PathBuf>,
 
-    /// Servers that found the cluster together
+    /// Number of servers to wait for before starting a new cluster
     #[arg(long, value_name = "count")]
     bootstrap_expect: Option<usize>,
 
@@ -70,19 +72,19 @@ pub(crate) struct AgentArgs {
     #[arg(long, value_name = "address")]
     join: Vec<String>,
 
-    /// Join the cluster again after having left it, which is always so
+    /// Rejoin the cluster after having left it; accepted for compatibility, as agents always do
     #[arg(long)]
     rejoin: bool,
 
-    /// Tries to join after which the agent gives up; 0 means never
+    /// Maximum number of attempts to join; 0 means no limit
     #[arg(long, value_name = "count")]
     retry_max: Option<u32>,
 
-    /// Key that servers seal their gossip with, in base64
+    /// Gossip encryption key of the servers, in base64
     #[arg(long, value_name = "key")]
     encrypt: Option<String>,
 
-    /// Time between two tries to join
+    /// Time between attempts to join
     #[arg(long, value_name = "duration")]
     retry_interval: Option<String>,
 
@@ -98,23 +100,23 @@ pub(crate) struct AgentArgs {
     #[arg(long, value_name = "dir")]
     host_volumes_dir: Option<PathBuf>,
 
-    /// Directory of programs that make dynamic volumes
+    /// Directory of plugins that create dynamic host volumes
     #[arg(long, value_name = "dir")]
     host_volume_plugin_dir: Option<PathBuf>,
 
-    /// Interface whose address tasks get
+    /// Network interface whose addresses are given to tasks
     #[arg(long, value_name = "interface")]
     network_interface: Option<String>,
 
-    /// Which of its addresses tasks get first
+    /// Address family to prefer when the interface has several addresses
     #[arg(long, value_name = "ipv4|ipv6", value_parser = ["ipv4", "ipv6"])]
     preferred_address_family: Option<String>,
 
-    /// Speed of the interface in Mbit/s, instead of what was found
+    /// Speed of the interface in Mbit/s; overrides the detected speed
     #[arg(long, value_name = "speed")]
     network_speed: Option<u32>,
 
-    /// Addresses of servers for the client part, separated by commas
+    /// Addresses of the servers that the client connects to, separated by commas
     #[arg(long, value_name = "addresses", value_delimiter = ',')]
     servers: Vec<String>,
 
@@ -126,7 +128,7 @@ pub(crate) struct AgentArgs {
     #[arg(long, value_name = "pool")]
     node_pool: Option<String>,
 
-    /// Token by which an operator introduces a new client: see node intro create. NOMAD_CLIENT_INTRO_TOKEN overrides it
+    /// Introduction token of a new client: see node intro create. NOMAD_CLIENT_INTRO_TOKEN overrides it
     #[arg(long, value_name = "token")]
     client_intro_token: Option<String>,
 
@@ -150,7 +152,7 @@ pub(crate) struct AgentArgs {
     #[arg(long)]
     log_json: bool,
 
-    /// Say in the log which code wrote a line
+    /// Include the source location in each log line
     #[arg(long)]
     log_include_location: bool,
 

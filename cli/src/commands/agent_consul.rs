@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use ::agent::config::{ConsulSection, DiscoverySection};
 use model::Secret;
 
-/// How the agent reaches the Consul agent that hears of services.
+/// Flags for connecting to the Consul agent that services are registered with.
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(super) struct ConsulFlags {
-    /// Address of the Consul agent that hears of services
+    /// Address of the Consul agent that services are registered with
     #[arg(long, value_name = "addr")]
     consul_address: Option<String>,
 
@@ -16,27 +16,27 @@ pub(super) struct ConsulFlags {
     #[arg(long, value_name = "token")]
     consul_token: Option<String>,
 
-    /// user:password for a proxy before Consul
+    /// HTTP basic authentication for Consul, as user:password
     #[arg(long, value_name = "auth")]
     consul_auth: Option<String>,
 
-    /// Speak TLS with Consul
+    /// Use TLS to connect to Consul
     #[arg(long)]
     consul_ssl: bool,
 
-    /// Check Consul's certificate
+    /// Verify Consul's certificate
     #[arg(long, value_name = "bool")]
     consul_verify_ssl: Option<bool>,
 
-    /// CA certificate that Consul is verified with
+    /// CA certificate for verifying Consul
     #[arg(long, value_name = "path")]
     consul_ca_file: Option<PathBuf>,
 
-    /// Own certificate for Consul
+    /// Client certificate for Consul
     #[arg(long, value_name = "path")]
     consul_cert_file: Option<PathBuf>,
 
-    /// Key of that certificate
+    /// Private key of the client certificate
     #[arg(long, value_name = "path")]
     consul_key_file: Option<PathBuf>,
 
@@ -44,19 +44,19 @@ pub(super) struct ConsulFlags {
     #[arg(long, value_name = "bool")]
     consul_auto_advertise: Option<bool>,
 
-    /// As a server, look for the others in Consul
+    /// As a server, discover other servers through Consul
     #[arg(long, value_name = "bool")]
     consul_server_auto_join: Option<bool>,
 
-    /// As a client, look for servers in Consul
+    /// As a client, discover servers through Consul
     #[arg(long, value_name = "bool")]
     consul_client_auto_join: Option<bool>,
 
-    /// Consul service of servers
+    /// Name of the servers' service in Consul
     #[arg(long, value_name = "name")]
     consul_server_service_name: Option<String>,
 
-    /// Consul service of clients
+    /// Name of the clients' service in Consul
     #[arg(long, value_name = "name")]
     consul_client_service_name: Option<String>,
 

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use ::agent::config::VaultSection;
 
-/// How the agent reaches Vault.
+/// Flags for connecting to Vault.
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(super) struct VaultFlags {
     /// Let tasks log in to Vault
@@ -15,35 +15,35 @@ pub(super) struct VaultFlags {
     #[arg(long, value_name = "addr")]
     vault_address: Option<String>,
 
-    /// Vault namespace of tasks that name none
+    /// Default Vault namespace of tasks
     #[arg(long, value_name = "name")]
     vault_namespace: Option<String>,
 
-    /// Vault role of tasks that name none
+    /// Default Vault role of tasks
     #[arg(long, value_name = "role")]
     vault_create_from_role: Option<String>,
 
-    /// Name in Vault's certificate
+    /// Name to expect in Vault's certificate
     #[arg(long, value_name = "name")]
     vault_tls_server_name: Option<String>,
 
-    /// CA certificate that Vault is verified with
+    /// CA certificate for verifying Vault
     #[arg(long, value_name = "path")]
     vault_ca_file: Option<PathBuf>,
 
-    /// Directory of such certificates
+    /// Directory of CA certificates for verifying Vault
     #[arg(long, value_name = "path")]
     vault_ca_path: Option<PathBuf>,
 
-    /// Own certificate for Vault
+    /// Client certificate for Vault
     #[arg(long, value_name = "path")]
     vault_cert_file: Option<PathBuf>,
 
-    /// Key of that certificate
+    /// Private key of the client certificate
     #[arg(long, value_name = "path")]
     vault_key_file: Option<PathBuf>,
 
-    /// Do not check Vault's certificate
+    /// Do not verify Vault's certificate
     #[arg(long, value_name = "bool")]
     vault_tls_skip_verify: Option<bool>,
 }

@@ -7,7 +7,7 @@ use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Whom to ask, and in which form to print.
+/// The general options and the output format.
 #[derive(clap::Args, Debug)]
 pub(crate) struct AnswerArgs {
     #[command(flatten)]

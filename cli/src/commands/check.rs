@@ -11,17 +11,17 @@ const CRITICAL: Exit = Exit(2);
 
 /// Check the health of an agent
 ///
-/// The exit code is 0 when it is and 2 when it is not; only a failure prints something.
+/// The exit code is 0 if the agent is healthy and 2 if it is not. Nothing is printed unless the check fails.
 #[derive(clap::Args, Debug)]
 pub(crate) struct CheckArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Fewest other servers that a server must know
+    /// Minimum number of other servers that a server must know
     #[arg(long, value_name = "count", default_value_t = 0)]
     min_peers: usize,
 
-    /// Fewest servers that a client must know
+    /// Minimum number of servers that a client must know
     #[arg(long, value_name = "count", default_value_t = 1)]
     min_servers: usize,
 }

@@ -15,19 +15,20 @@ const DEFAULT_PORT: u16 = 4646;
 
 /// Run a cluster on this machine
 ///
-/// Servers and clients run in this process, with the code of production. Job files given as arguments are run as
-/// soon as the cluster is ready. Ctrl-C stops every task and removes everything, unless -persist names a directory.
-/// Tasks of the raw_exec driver run as the user who started it: only run job files that you trust.
+/// Servers and clients run in this process, with the same code as in production. Job files given as arguments are run
+/// as soon as the cluster is ready. Ctrl-C stops every task and removes everything, unless -persist names a directory.
+/// Tasks of the raw_exec driver run as your user: only run job files that you trust.
 ///
-/// From another terminal a running cluster is made to suffer: 'dev partition east west' cuts two regions or agents off from
-/// each other, 'dev kill server-2' kills an agent, 'dev slow client-1 200ms' delays what it sends, 'dev heal' ends it all.
+/// To inject faults into a running cluster, use another terminal: 'dev partition east west' cuts two regions or agents
+/// off from each other, 'dev kill server-2' kills an agent, 'dev slow client-1 200ms' delays its traffic, and 'dev
+/// heal' ends all faults.
 #[derive(clap::Args, Debug)]
 pub(crate) struct DevArgs {
-    /// Number of servers of each region
+    /// Number of servers in each region
     #[arg(long, value_name = "count", default_value_t = 3)]
     servers: usize,
 
-    /// Number of clients of each region; they share this machine evenly
+    /// Number of clients in each region; they share this machine evenly
     #[arg(long, value_name = "count", default_value_t = 3)]
     clients: usize,
 
@@ -43,7 +44,7 @@ pub(crate) struct DevArgs {
     #[arg(long, value_name = "port")]
     http_port: Option<u16>,
 
-    /// Directory that is kept, for the next start to go on from
+    /// Directory to keep the cluster's state in, so that the next start resumes from it
     #[arg(long, value_name = "dir")]
     persist: Option<PathBuf>,
 

@@ -18,11 +18,11 @@ pub(super) fn write_new(what: &str, file: &str, text: &str) -> Result<(), Comman
 /// Arguments of commands that write an example in either form.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ExampleArgs {
-    /// Form of the file
+    /// Format of the file: hcl or json
     #[arg(long, value_name = "hcl|json", value_parser = ["hcl", "json"], default_value = "hcl")]
     out: String,
 
-    /// Say nothing
+    /// Print no messages
     #[arg(long)]
     quiet: bool,
 

@@ -20,24 +20,24 @@ const MAX_DEPTH: usize = 32;
 
 /// Rewrite HCL files in the canonical layout
 ///
-/// Job files and configuration files are laid out: indents, the spaces between words, and the alignment of equals
-/// signs and comments. Of directories the files ending in .nomad and .hcl are taken; without a path the current
-/// directory. The names of files that changed are printed. A single dash reads stdin and prints the result.
+/// Formats job files and configuration files: indentation, spacing, and the alignment of equals signs and comments. In
+/// a directory, the files ending in .nomad and .hcl are formatted; the default is the current directory. The names of
+/// changed files are printed. A single dash reads stdin and prints the result.
 #[derive(clap::Args, Debug)]
 pub(super) struct FmtArgs {
-    /// Exit with 1 if a file is not laid out; write nothing
+    /// Exit with 1 if a file is not formatted; write nothing
     #[arg(long)]
     check: bool,
 
-    /// Print the names of files that are not laid out
+    /// Print the names of files that are not formatted
     #[arg(long, default_value = "true", value_name = "bool", action = clap::ArgAction::Set)]
     list: bool,
 
-    /// Write the files
+    /// Overwrite the files with the formatted text
     #[arg(long, default_value = "true", value_name = "bool", action = clap::ArgAction::Set)]
     write: bool,
 
-    /// Go into subdirectories
+    /// Also format the files in subdirectories
     #[arg(long)]
     recursive: bool,
 

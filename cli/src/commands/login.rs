@@ -29,15 +29,15 @@ pub(crate) struct LoginArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Way to log in. Default: the one that is marked as default
+    /// Name of the auth method. Default: the default auth method
     #[arg(long, value_name = "name")]
     method: Option<String>,
 
-    /// Token of the issuer, for methods of type JWT
+    /// Token from the identity provider, for methods of type JWT
     #[arg(long, value_name = "token")]
     login_token: Option<String>,
 
-    /// Where the browser comes back to, for methods of type OIDC
+    /// Local address that the browser is redirected to, for methods of type OIDC
     #[arg(long, value_name = "addr", default_value = "127.0.0.1:4649")]
     oidc_callback_addr: String,
 }

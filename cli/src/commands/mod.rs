@@ -88,7 +88,7 @@ pub(crate) struct Cli {
 }
 
 subcommands! {
-    /// Everything that can be asked for.
+    /// The top-level commands.
     #[derive(Subcommand, Debug)]
     enum Command {
         Dev(dev::DevArgs),
@@ -120,12 +120,12 @@ subcommands! {
         /// Work with evaluations
         #[command(subcommand)]
         Eval(EvalCommand),
-        /// Say why something is placed where it is, or is not, and what would help
+        /// Explain placement decisions and suggest fixes for failed placements
         #[command(subcommand)]
         Explain(ExplainCommand),
         Fmt(fmt::FmtArgs),
         Import(Box<ImportArgs>),
-        /// Read the licence; there is none
+        /// Show the licence (nomadctl has none)
         #[command(subcommand, hide = true)]
         License(LicenseCommand),
         Monitor(monitor::MonitorArgs),
@@ -142,13 +142,13 @@ subcommands! {
         /// Work with storage plugins
         #[command(subcommand)]
         Plugin(PluginCommand),
-        /// Work with recommendations of sizes; there are none
+        /// Work with sizing recommendations (not supported)
         #[command(subcommand, hide = true)]
         Recommendation(RecommendationCommand),
         /// Work with scaling policies
         #[command(subcommand)]
         Scaling(scaling::ScalingCommand),
-        /// Work with Sentinel policies; there are none
+        /// Work with Sentinel policies (not supported)
         #[command(subcommand, hide = true)]
         Sentinel(SentinelCommand),
         /// Work with servers
@@ -157,13 +157,13 @@ subcommands! {
         /// Work with services
         #[command(subcommand)]
         Service(ServiceCommand),
-        /// Have Consul and Vault trust the identities of tasks
+        /// Configure Consul and Vault to trust workload identities
         #[command(subcommand)]
         Setup(SetupCommand),
         /// Run garbage collection and other maintenance
         #[command(subcommand)]
         System(SystemCommand),
-        /// Make and read TLS certificates
+        /// Create and inspect TLS certificates
         #[command(subcommand)]
         Tls(TlsCommand),
         /// Work with variables
@@ -174,7 +174,7 @@ subcommands! {
         /// Work with volumes
         #[command(subcommand)]
         Volume(VolumeCommand),
-        /// Say what would happen, without doing it
+        /// Simulate a change to the cluster without making it
         #[command(subcommand)]
         Whatif(WhatIfCommand),
         #[command(hide = true)]

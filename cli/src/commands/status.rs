@@ -17,14 +17,14 @@ const CONTEXTS: [(&str, &str); 5] = [
     ("nodes", "Nodes"),
 ];
 
-/// How much is shown; what a noun does not have changes nothing about it.
+/// Flags for the level of detail; a flag that does not apply to an object is ignored.
 #[derive(clap::Args, Clone, Copy, Debug, Default)]
 pub(super) struct DetailArgs {
-    /// Show whole ids and more details
+    /// Show full ids and more details
     #[arg(long)]
     pub(super) verbose: bool,
 
-    /// Show a job without what it runs, a node without its attributes, of an allocation only the tasks
+    /// Show a summary: a job without its allocations, a node without its attributes, only the tasks of an allocation
     #[arg(long)]
     pub(super) short: bool,
 
@@ -32,19 +32,18 @@ pub(super) struct DetailArgs {
     #[arg(long)]
     pub(super) evals: bool,
 
-    /// Show also allocations of earlier jobs of the same id
+    /// Also show allocations of earlier jobs with the same id
     #[arg(long)]
     pub(super) all_allocs: bool,
 
-    /// Show in detail what a node or an allocation uses
+    /// Show detailed resource usage of a node or an allocation
     #[arg(long)]
     pub(super) stats: bool,
 }
 
 /// Show the status of anything by its id
 ///
-/// Finds out whether the id is that of a job, an allocation, a node, an evaluation or a deployment, and shows it.
-/// Without an id, jobs are listed.
+/// The id may be that of a job, an allocation, a node, an evaluation or a deployment. Without an id, jobs are listed.
 #[derive(clap::Args, Debug)]
 pub(super) struct StatusArgs {
     #[command(flatten)]
@@ -55,7 +54,7 @@ pub(super) struct StatusArgs {
     #[command(flatten)]
     detail: DetailArgs,
 
-    /// Beginning of an id
+    /// Id or id prefix
     #[arg(value_name = "id")]
     id: Option<String>,
 }

@@ -4,16 +4,16 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// What can be asked of the servers' housekeeping.
+/// The subcommands of `system`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum SystemCommand {
     Gc(GcArgs),
-    /// Recompute what the servers derive from their state
+    /// Recompute data that the servers derive from their state
     #[command(subcommand)]
     Reconcile(ReconcileCommand),
 }
 
-/// What can be counted anew.
+/// The subcommands of `system reconcile`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum ReconcileCommand {
     Summaries(SummariesArgs),
@@ -21,7 +21,8 @@ pub(super) enum ReconcileCommand {
 
 /// Run garbage collection now
 ///
-/// Dead jobs, ended evaluations, allocations and deployments, and nodes that are down go at once, whatever their age.
+/// Dead jobs, finished evaluations, allocations and deployments, and nodes that are down are removed at once,
+/// regardless of their age.
 #[derive(clap::Args, Debug)]
 pub(super) struct GcArgs {
     #[command(flatten)]

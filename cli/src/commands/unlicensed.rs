@@ -6,51 +6,51 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// What can be asked about licences.
+/// The subcommands of `license`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum LicenseCommand {
     Get(GetArgs),
 }
 
-/// Read the licence; there is none
+/// Show the licence (nomadctl has none)
 #[derive(clap::Args, Debug)]
 pub(crate) struct GetArgs {
     #[command(flatten)]
     global: GlobalArgs,
 }
 
-/// What can be asked about Sentinel.
+/// The subcommands of `sentinel`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum SentinelCommand {
-    /// Write a Sentinel policy; there are none
+    /// Write a Sentinel policy (not supported)
     Apply(RefusedArgs),
-    /// Delete a Sentinel policy; there are none
+    /// Delete a Sentinel policy (not supported)
     Delete(RefusedArgs),
     List(ListArgs),
-    /// Read a Sentinel policy; there are none
+    /// Read a Sentinel policy (not supported)
     Read(RefusedArgs),
 }
 
-/// What can be asked about recommendations.
+/// The subcommands of `recommendation`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum RecommendationCommand {
-    /// Apply recommendations; there are none
+    /// Apply recommendations (not supported)
     Apply(RefusedArgs),
-    /// Dismiss recommendations; there are none
+    /// Dismiss recommendations (not supported)
     Dismiss(RefusedArgs),
-    /// Show a recommendation; there are none
+    /// Show a recommendation (not supported)
     Info(RefusedArgs),
-    /// List recommendations; there are none
+    /// List recommendations (not supported)
     List(RefusedArgs),
 }
 
-/// Only there to be refused
+/// This command is not supported
 #[derive(clap::Args, Debug)]
 pub(crate) struct RefusedArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Whatever is given
+    /// Any arguments; they have no effect
     #[arg(value_name = "argument")]
     words: Vec<String>,
 }
@@ -73,7 +73,7 @@ impl RecommendationCommand {
     }
 }
 
-/// List Sentinel policies; there are none
+/// List Sentinel policies (not supported)
 #[derive(clap::Args, Debug)]
 pub(crate) struct ListArgs {
     #[command(flatten)]

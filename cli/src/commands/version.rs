@@ -6,11 +6,11 @@ use crate::{CommandResult, Exit};
 
 /// Print the version
 ///
-/// Called by the name nomad, the program first says which Nomad it stands in for, as programs expect that ask for a least
-/// version.
+/// When run under the name nomad, the program first prints the Nomad version that it is compatible with, for tools that
+/// check for a minimum version.
 #[derive(clap::Args, Debug)]
 pub(super) struct VersionArgs {
-    /// Print only which Nomad this program stands in for
+    /// Print only the Nomad version that this program is compatible with
     #[arg(long)]
     nomad: bool,
 }

@@ -9,22 +9,22 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Open the web interface
 ///
-/// Prints its address, and opens it where there is a desktop. With the beginning of an id it is the page of that job,
-/// allocation, client, evaluation or deployment.
+/// Prints the URL, and opens it in a browser if there is a desktop. With an id or id prefix, it opens the page of that
+/// job, allocation, client, evaluation or deployment.
 #[derive(clap::Args, Debug)]
 pub(crate) struct UiArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Only print the address
+    /// Print the URL without opening it
     #[arg(long)]
     show_url: bool,
 
-    /// Sign in with the present token: the address holds a secret that is good for one use
+    /// Sign in with the current token, through a one-time secret in the URL
     #[arg(long, alias = "login")]
     authenticate: bool,
 
-    /// Beginning of an id
+    /// Id or id prefix
     #[arg(value_name = "id")]
     id: Option<String>,
 }

@@ -10,11 +10,11 @@ use crate::error::CommandError;
 /// Output for machines.
 #[derive(clap::Args, Clone, Debug, Default)]
 pub struct OutputArgs {
-    /// Print the answer as JSON
+    /// Print the response as JSON
     #[arg(long)]
     pub json: bool,
 
-    /// Format the answer with a Go template
+    /// Format the response with a Go template
     #[arg(long = "t", value_name = "template")]
     pub template: Option<String>,
 }

@@ -4,18 +4,18 @@
 
 use api::Query;
 
-/// Which part of a list is wanted.
+/// Flags for filtering and paging a list.
 #[derive(clap::Args, Clone, Debug, Default)]
 pub struct PageArgs {
-    /// List only what fulfils an expression
+    /// List only entries that match this filter expression
     #[arg(long, value_name = "expression")]
     pub filter: Option<String>,
 
-    /// How many entries a page lists
+    /// Number of entries per page
     #[arg(long, value_name = "count")]
     pub per_page: Option<u32>,
 
-    /// Where the page starts
+    /// Token of the page to show, as printed with the previous page
     #[arg(long, value_name = "token")]
     pub page_token: Option<String>,
 }

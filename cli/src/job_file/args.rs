@@ -4,14 +4,14 @@
 
 use std::path::PathBuf;
 
-/// How a job file is read.
+/// Flags for reading a job file.
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(crate) struct JobFileArgs {
     /// Read the file as JSON of the HTTP API instead of HCL
     #[arg(long)]
     pub json: bool,
 
-    /// Refuse variable files with values that the job does not declare
+    /// Reject variable files that set variables which the job does not declare
     #[arg(long, default_value = "true", value_name = "bool", action = clap::ArgAction::Set)]
     pub hcl2_strict: bool,
 

@@ -5,18 +5,18 @@ use std::io::IsTerminal as _;
 use super::escape::Escape;
 use crate::{CommandError, Ui};
 
-/// How a command is connected.
+/// Flags for the input and terminal of a remote command.
 #[derive(clap::Args, Debug)]
 pub(crate) struct SessionArgs {
-    /// Pass standard input on
+    /// Pass standard input to the command
     #[arg(long = "i", value_name = "bool", default_value = "true", action = clap::ArgAction::Set)]
     interactive: bool,
 
-    /// Give the command a terminal. Default: true if input and output of this one are a terminal
+    /// Allocate a pseudo-terminal. Default: true if standard input and output are terminals
     #[arg(long = "t", value_name = "bool", action = clap::ArgAction::Set)]
     terminal: Option<bool>,
 
-    /// Letter that, first in a line and followed by a dot, ends the session at a terminal; none switches it off
+    /// Escape character: at the start of a line and followed by a dot, it ends a terminal session; none disables it
     #[arg(long = "e", value_name = "letter", default_value = "~")]
     escape: String,
 }

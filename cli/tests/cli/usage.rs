@@ -195,37 +195,38 @@ fn help_names_the_files_of_the_configuration_directory() {
 
           Stop a running job
 
-          Several jobs are stopped at once and then followed one after the other; the exit code is the first
-          that is not 0.
+          Several jobs are stopped together and then followed one by one. The exit code is that of the first
+          failure, or 0.
 
         Arguments:
           <job>...
-            Beginnings of the ids of jobs, or patterns such as 'work/*'
+            Job ids, id prefixes, or patterns such as 'work/*'
 
         General Options:
           -address=<addr>
             Address of the agent: http://, https://, unix:// or quic://. Overrides NOMAD_ADDR. Default:
             http://127.0.0.1:4646
           -region=<region>
-            Region to ask. Overrides NOMAD_REGION. Default: the agent's
+            Region to send the request to. Overrides NOMAD_REGION. Default: the agent's region
           -namespace=<namespace>
-            Namespace to ask; '*' lists all. Overrides NOMAD_NAMESPACE. Default: default
+            Namespace of the request; '*' lists all namespaces. Overrides NOMAD_NAMESPACE. Default: default
           -token=<token>
             Secret id of the ACL token. Overrides NOMAD_TOKEN
           -ca-cert=<path>
-            CA certificate that agents are verified with. Overrides NOMAD_CACERT. Default: ca.pem in the
+            CA certificate for verifying the agent. Overrides NOMAD_CACERT. Default: ca.pem in the
             configuration directory, $XDG_CONFIG_HOME/nomadctl or ~/.config/nomadctl
           -ca-path=<path>
             Directory of CA certificates. Overrides NOMAD_CAPATH
           -client-cert=<path>
-            Own certificate. Overrides NOMAD_CLIENT_CERT. Default: cli.pem in the configuration directory
+            Client certificate for TLS. Overrides NOMAD_CLIENT_CERT. Default: cli.pem in the configuration
+            directory
           -client-key=<path>
-            Key of the own certificate. Overrides NOMAD_CLIENT_KEY. Default: cli-key.pem in the
+            Private key of the client certificate. Overrides NOMAD_CLIENT_KEY. Default: cli-key.pem in the
             configuration directory
           -tls-server-name=<name>
             Name to expect in the agent's certificate. Overrides NOMAD_TLS_SERVER_NAME
           -tls-skip-verify
-            Accept any certificate of the agent. Overrides NOMAD_SKIP_VERIFY
+            Do not verify the agent's certificate. Overrides NOMAD_SKIP_VERIFY
           -no-color
             Print without colours. NOMAD_CLI_NO_COLOR does the same
           -force-color
@@ -233,19 +234,19 @@ fn help_names_the_files_of_the_configuration_directory() {
 
         Stop Options:
           -detach
-            Return after the job was told to stop
+            Return without waiting for the job to stop
           -eval-priority=<priority>
-            Priority of the evaluation instead of the job's
+            Priority of the evaluation. Default: the job's priority
           -global
             Stop the job in all regions
           -no-shutdown-delay
             Skip the shutdown delays
           -purge
-            Forget the job at once instead of waiting for the garbage collection
+            Remove the job at once instead of leaving it to garbage collection
           -yes
-            Do not ask
+            Do not ask for confirmation
           -verbose
-            Show whole ids
+            Show full ids
           -filter=<expression>
             Stop only the jobs that match this expression, such as 'Status == "pending"'
           -json

@@ -6,11 +6,11 @@ use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Create the first ACL token, which may do everything
+/// Create the initial management token
 ///
-/// It works once. If the token is lost, run this again: the error names a reset index, the server that leads and the file
-/// there, <data_dir>/server/acl-bootstrap-reset, into which you write that index. Then run this once more; the file is
-/// removed after use.
+/// This works only once. If the token is lost, run the command again: the error names a reset index, the leader, and a
+/// file on the leader, <data_dir>/server/acl-bootstrap-reset. Write the index into that file and run the command once
+/// more. The file is removed after use.
 #[derive(clap::Args, Debug)]
 pub(crate) struct BootstrapArgs {
     #[command(flatten)]
@@ -18,7 +18,7 @@ pub(crate) struct BootstrapArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// File with the secret that the token is to have, a UUID, or - for stdin. Default: a random one
+    /// File with the token's secret, a UUID, or - for stdin. Default: a random secret
     #[arg(value_name = "path")]
     path: Option<String>,
 }

@@ -10,14 +10,14 @@ mod token;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with ACLs.
+/// The subcommands of `acl`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum AclCommand {
     Bootstrap(bootstrap::BootstrapArgs),
-    /// Work with policies: rules under a name
+    /// Work with ACL policies
     #[command(subcommand)]
     Policy(policy::PolicyCommand),
-    /// Work with roles: policies under one name
+    /// Work with ACL roles, which group policies
     #[command(subcommand)]
     Role(role::RoleCommand),
     /// Work with tokens

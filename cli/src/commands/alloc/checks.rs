@@ -15,11 +15,11 @@ pub(crate) struct ChecksArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of an allocation
+    /// Allocation id or id prefix
     #[arg(value_name = "allocation")]
     id: String,
 }

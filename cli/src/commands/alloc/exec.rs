@@ -10,7 +10,7 @@ use crate::{CommandError, CommandResult};
 
 /// Run a command in a running task
 ///
-/// The exit code is the command's; 1 when it could not be run.
+/// The exit code is that of the command, or 1 if it could not be run.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ExecArgs {
     #[command(flatten)]
@@ -18,19 +18,19 @@ pub(crate) struct ExecArgs {
     #[command(flatten)]
     session: SessionArgs,
 
-    /// Task to run it in, when the allocation has several
+    /// Task to run the command in; required if the allocation has several
     #[arg(long, value_name = "task")]
     task: Option<String>,
 
-    /// Take the newest running allocation of a job instead
+    /// Treat the argument as a job id and use the job's newest running allocation
     #[arg(long)]
     job: bool,
 
-    /// Only an allocation of this group
+    /// Choose an allocation of this task group
     #[arg(long, value_name = "group")]
     group: Option<String>,
 
-    /// Beginning of the id of an allocation; with -job the id of a job
+    /// Allocation id or id prefix; with -job, a job id
     #[arg(value_name = "allocation")]
     id: String,
 

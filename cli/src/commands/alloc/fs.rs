@@ -21,43 +21,43 @@ pub(crate) struct FsArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Give sizes in bytes
+    /// Show sizes in bytes
     #[arg(long = "H")]
     exact: bool,
 
-    /// Describe the file instead of printing it
+    /// Show information about the file instead of its contents
     #[arg(long)]
     stat: bool,
 
-    /// Go on with what is written later
+    /// Keep printing new output as it is written
     #[arg(long = "f")]
     follow: bool,
 
-    /// Print only the end
+    /// Print only the end of the file
     #[arg(long)]
     tail: bool,
 
-    /// With -tail: how many lines
+    /// With -tail: number of lines to print
     #[arg(long = "n", value_name = "lines")]
     lines: Option<u64>,
 
-    /// With -tail: how many bytes, instead of lines
+    /// With -tail: number of bytes to print, instead of lines
     #[arg(long = "c", value_name = "bytes")]
     bytes: Option<u64>,
 
-    /// Take the newest running allocation of a job instead
+    /// Treat the argument as a job id and use the job's newest running allocation
     #[arg(long)]
     job: bool,
 
-    /// Group that the allocation has to be of
+    /// Choose an allocation of this task group
     #[arg(long, value_name = "group")]
     group: Option<String>,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of an allocation; with -job the id of a job
+    /// Allocation id or id prefix; with -job, a job id
     #[arg(value_name = "allocation")]
     id: String,
 

@@ -36,19 +36,19 @@ pub(crate) struct LogsArgs {
     #[arg(long)]
     stderr: bool,
 
-    /// Go on with what is written later
+    /// Keep printing new output as it is written
     #[arg(long = "f")]
     follow: bool,
 
-    /// Print only the end
+    /// Print only the end of the file
     #[arg(long)]
     tail: bool,
 
-    /// With -tail: how many lines
+    /// With -tail: number of lines to print
     #[arg(long = "n", value_name = "lines")]
     lines: Option<u64>,
 
-    /// With -tail: how many bytes, instead of lines
+    /// With -tail: number of bytes to print, instead of lines
     #[arg(long = "c", value_name = "bytes")]
     bytes: Option<u64>,
 
@@ -56,27 +56,28 @@ pub(crate) struct LogsArgs {
     #[arg(long = "task", value_name = "task", id = "task_flag")]
     task_flag: Option<String>,
 
-    /// Take the newest running allocation of a job instead
+    /// Treat the argument as a job id and use the job's newest running allocation
     #[arg(long)]
     job: bool,
 
-    /// With -job: every allocation that runs now, or all if none does; each line names its allocation and task
+    /// With -job: print the logs of all running allocations, or of all allocations if none runs; each line names its
+    /// allocation and task
     #[arg(long, requires = "job")]
     all: bool,
 
-    /// Only allocations of this group
+    /// Use only allocations of this task group
     #[arg(long, value_name = "group")]
     group: Option<String>,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of an allocation; with -job the id of a job
+    /// Allocation id or id prefix; with -job, a job id
     #[arg(value_name = "allocation")]
     id: String,
 
-    /// Task, when the allocation has several
+    /// Name of the task, if the allocation has several
     #[arg(value_name = "task")]
     task: Option<String>,
 }

@@ -25,7 +25,7 @@ pub(super) use tail::{Target, copy};
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with allocations.
+/// The subcommands of `alloc`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum AllocCommand {
     Checks(checks::ChecksArgs),

@@ -5,15 +5,15 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Overrule the schedule of a task
+/// Override the schedule of a task
 ///
-/// Only tasks with a schedule block have one.
+/// The task must have a schedule block.
 #[derive(clap::Args, Debug)]
 pub(crate) struct PauseArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// What the task does from now on; scheduled follows its schedule again
+    /// New state of the task: pause, run, or scheduled to follow its schedule again
     #[arg(long, value_name = "state", value_parser = ["pause", "run", "scheduled"], default_value = "pause")]
     state: String,
 
@@ -25,11 +25,11 @@ pub(crate) struct PauseArgs {
     #[arg(long = "task", value_name = "task")]
     task_flag: Option<String>,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of an allocation
+    /// Allocation id or id prefix
     #[arg(value_name = "allocation")]
     id: String,
 

@@ -7,13 +7,13 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Restart the tasks of an allocation in place
 ///
-/// Without a task all tasks that run are restarted.
+/// Without a task name, all running tasks are restarted.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RestartArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Restart also the tasks that are over
+    /// Also restart tasks that have finished
     #[arg(long)]
     all_tasks: bool,
 
@@ -21,11 +21,11 @@ pub(crate) struct RestartArgs {
     #[arg(long = "task", value_name = "task")]
     task_flag: Option<String>,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of an allocation
+    /// Allocation id or id prefix
     #[arg(value_name = "allocation")]
     id: String,
 

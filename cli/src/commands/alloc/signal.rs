@@ -9,7 +9,7 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Send a signal to the tasks of an allocation
 ///
-/// Without a task all tasks that run get it.
+/// Without a task name, all running tasks get the signal.
 #[derive(clap::Args, Debug)]
 pub(crate) struct SignalArgs {
     #[command(flatten)]
@@ -23,11 +23,11 @@ pub(crate) struct SignalArgs {
     #[arg(long = "task", value_name = "task")]
     task_flag: Option<String>,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of an allocation
+    /// Allocation id or id prefix
     #[arg(value_name = "allocation")]
     id: String,
 

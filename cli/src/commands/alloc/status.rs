@@ -13,7 +13,7 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Show an allocation
 ///
-/// Shows its tasks, what they use, and what happened to them. With -json and without an id, lists all allocations.
+/// Shows its tasks with their resource usage and events. With -json and without an id, lists all allocations.
 #[derive(clap::Args, Debug, Default)]
 pub(crate) struct StatusArgs {
     #[command(flatten)]
@@ -25,15 +25,15 @@ pub(crate) struct StatusArgs {
     #[arg(long)]
     short: bool,
 
-    /// Show in detail what the tasks use
+    /// Show detailed resource usage of the tasks
     #[arg(long)]
     stats: bool,
 
-    /// Show whole ids and how the node was chosen
+    /// Show full ids and placement metrics
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of an allocation
+    /// Allocation id or id prefix
     #[arg(value_name = "allocation")]
     id: Option<String>,
 }

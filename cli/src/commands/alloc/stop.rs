@@ -9,7 +9,7 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Stop an allocation
 ///
-/// Its job gets another one in its place.
+/// The scheduler replaces it with a new allocation.
 #[derive(clap::Args, Debug)]
 pub(crate) struct StopArgs {
     #[command(flatten)]
@@ -23,11 +23,11 @@ pub(crate) struct StopArgs {
     #[arg(long)]
     no_shutdown_delay: bool,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of an allocation
+    /// Allocation id or id prefix
     #[arg(value_name = "allocation")]
     id: String,
 }

@@ -5,7 +5,7 @@ mod validate;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with configuration files.
+/// The subcommands of `config`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum ConfigCommand {
     Validate(validate::ValidateArgs),

@@ -9,8 +9,8 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Check configuration files of agents
 ///
-/// Files are merged in order; of a folder its HCL and JSON files by name. What has no effect, and
-/// certificates that end within a month, are said on stderr.
+/// Files are merged in the order given; the HCL and JSON files of a directory in order of their names. Warnings about
+/// settings without effect and about certificates that expire within a month go to stderr.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ValidateArgs {
     /// Configuration files or folders

@@ -10,7 +10,7 @@ use crate::format::Length;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Which deployment, and whether to follow what comes of it.
+/// Arguments of the commands that change a deployment.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ChangeArgs {
     #[command(flatten)]
@@ -20,11 +20,11 @@ pub(crate) struct ChangeArgs {
     #[arg(long)]
     detach: bool,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of a deployment
+    /// Deployment id or id prefix
     #[arg(value_name = "deployment id")]
     id: String,
 }

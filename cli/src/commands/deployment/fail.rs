@@ -6,7 +6,7 @@ use crate::context::Context;
 
 /// Fail a deployment
 ///
-/// No allocation is replaced any more; with `auto_revert` the job goes back to its last stable version.
+/// No more allocations are replaced. With `auto_revert`, the job reverts to its last stable version.
 #[derive(clap::Args, Debug)]
 pub(crate) struct FailArgs {
     #[command(flatten)]

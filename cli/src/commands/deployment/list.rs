@@ -16,11 +16,11 @@ pub(crate) struct ListArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// List only deployments that fulfil an expression
+    /// List only deployments that match this filter expression
     #[arg(long, value_name = "expression")]
     filter: Option<String>,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 }

@@ -15,7 +15,7 @@ pub(super) use status::StatusArgs;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with deployments.
+/// The subcommands of `deployment`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum DeploymentCommand {
     Fail(fail::FailArgs),

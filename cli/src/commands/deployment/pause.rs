@@ -12,11 +12,11 @@ pub(crate) struct PauseArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of a deployment
+    /// Deployment id or id prefix
     #[arg(value_name = "deployment id")]
     id: String,
 }

@@ -9,7 +9,7 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Promote the canaries of a deployment
 ///
-/// The other allocations are replaced by the new version then.
+/// The remaining allocations are then updated to the new version.
 #[derive(clap::Args, Debug)]
 pub(crate) struct PromoteArgs {
     #[command(flatten)]
@@ -23,11 +23,11 @@ pub(crate) struct PromoteArgs {
     #[arg(long = "group", value_name = "group", action = clap::ArgAction::Append)]
     groups: Vec<String>,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of a deployment
+    /// Deployment id or id prefix
     #[arg(value_name = "deployment id")]
     id: String,
 }

@@ -24,15 +24,15 @@ pub(crate) struct StatusArgs {
     #[arg(long)]
     monitor: bool,
 
-    /// With -monitor: how long to wait for news before asking again
+    /// With -monitor: maximum time to wait for an update before polling again
     #[arg(long, value_name = "duration", default_value = "2s")]
     wait: String,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of a deployment
+    /// Deployment id or id prefix
     #[arg(value_name = "deployment")]
     id: Option<String>,
 }

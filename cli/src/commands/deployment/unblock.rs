@@ -6,7 +6,7 @@ use crate::context::Context;
 
 /// Unblock a deployment
 ///
-/// Lets a deployment go on that waits for other regions; others go on by themselves.
+/// Resumes a multi-region deployment that is waiting for other regions. Other deployments never need this.
 #[derive(clap::Args, Debug)]
 pub(crate) struct UnblockArgs {
     #[command(flatten)]

@@ -6,18 +6,18 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Delete evaluations
 ///
-/// For emergencies, when more evaluations wait than the servers can work on: whoever waits for one of them is never told.
-/// The evaluation broker has to be paused meanwhile.
+/// Meant for emergencies, when more evaluations are queued than the servers can process. Commands that wait for a
+/// deleted evaluation are not notified. The evaluation broker must be paused first.
 #[derive(clap::Args, Debug)]
 pub(crate) struct DeleteArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Delete the evaluations of all namespaces that fulfil an expression
+    /// Delete the evaluations of all namespaces that match this filter expression
     #[arg(long, value_name = "expression", conflicts_with = "ids", required_unless_present = "ids")]
     filter: Option<String>,
 
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 

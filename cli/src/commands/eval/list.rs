@@ -16,15 +16,15 @@ pub(crate) struct ListArgs {
     #[command(flatten)]
     page: PageArgs,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// List only evaluations of a job
+    /// List only evaluations of this job
     #[arg(long, value_name = "job")]
     job: Option<String>,
 
-    /// List only evaluations with a status
+    /// List only evaluations with this status
     #[arg(long, value_name = "status")]
     status: Option<String>,
 }

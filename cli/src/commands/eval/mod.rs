@@ -9,7 +9,7 @@ pub(super) use status::StatusArgs;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with evaluations.
+/// The subcommands of `eval`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum EvalCommand {
     Delete(delete::DeleteArgs),

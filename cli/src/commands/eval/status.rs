@@ -12,7 +12,7 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Show an evaluation
 ///
-/// Shows what it placed and what it could not place, with the reasons.
+/// Shows its placements, and the reasons for those that failed.
 #[derive(clap::Args, Debug, Default)]
 pub(crate) struct StatusArgs {
     #[command(flatten)]
@@ -24,11 +24,11 @@ pub(crate) struct StatusArgs {
     #[arg(long)]
     monitor: bool,
 
-    /// Show whole ids and more details
+    /// Show full ids and more details
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of an evaluation
+    /// Evaluation id or id prefix
     #[arg(value_name = "evaluation")]
     id: String,
 }

@@ -7,10 +7,10 @@ use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult};
 
-/// Say where an allocation would go if it was placed now, and why
+/// Explain where an allocation would be placed now
 ///
-/// The allocation is taken to be gone, so that its own node is asked as well. What was found when it was placed is
-/// shown by 'alloc status -verbose'.
+/// The allocation is treated as removed, so that its own node is a candidate too. For the metrics of its original
+/// placement, use 'alloc status -verbose'.
 #[derive(clap::Args, Debug)]
 pub(crate) struct AllocArgs {
     #[command(flatten)]
@@ -20,7 +20,7 @@ pub(crate) struct AllocArgs {
     #[command(flatten)]
     nodes: NodesArgs,
 
-    /// Beginning of the id of an allocation
+    /// Allocation id or id prefix
     #[arg(value_name = "allocation")]
     id: String,
 }

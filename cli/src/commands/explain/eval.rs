@@ -10,10 +10,10 @@ use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult};
 
-/// Say why an evaluation could not place what it should, as of now
+/// Explain the failed placements of an evaluation, using the current state
 ///
-/// Shows the groups that it could not place, or all groups of its job. What it found when it ran is shown by
-/// 'eval status'.
+/// Shows the groups that it could not place, or all groups of its job. For the result at the time it ran, use 'eval
+/// status'.
 #[derive(clap::Args, Debug)]
 pub(crate) struct EvalArgs {
     #[command(flatten)]
@@ -23,7 +23,7 @@ pub(crate) struct EvalArgs {
     #[command(flatten)]
     nodes: NodesArgs,
 
-    /// Beginning of the id of an evaluation
+    /// Evaluation id or id prefix
     #[arg(value_name = "evaluation")]
     id: String,
 }

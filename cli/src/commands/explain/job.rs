@@ -7,10 +7,10 @@ use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult};
 
-/// Say where one more allocation of a job would go, and why
+/// Explain where the next allocation of a job would be placed
 ///
-/// Every node is shown with the terms of its score or with what keeps the allocation off it, as the scheduler sees
-/// it now. For a group that finds no node, the smallest changes are named that would let it be placed.
+/// Shows each node with the terms of its score or the reason why it is ruled out, as the scheduler sees it now. For a
+/// group that fits on no node, suggests the smallest changes that would make it fit.
 #[derive(clap::Args, Debug)]
 pub(crate) struct JobArgs {
     #[command(flatten)]
@@ -20,7 +20,7 @@ pub(crate) struct JobArgs {
     #[command(flatten)]
     nodes: NodesArgs,
 
-    /// Beginning of the id of a job
+    /// Job id or id prefix
     #[arg(value_name = "job")]
     job: String,
 }

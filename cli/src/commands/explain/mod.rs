@@ -8,7 +8,7 @@ mod page;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be explained.
+/// The subcommands of `explain`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum ExplainCommand {
     Job(job::JobArgs),

@@ -8,14 +8,14 @@ use crate::context::Context;
 use crate::format::{Length, OutputArgs};
 use crate::{CommandResult, Exit};
 
-/// Which nodes are shown.
+/// Flags that select the nodes to show.
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(super) struct NodesArgs {
-    /// Show only one group of the job
+    /// Show only this task group
     #[arg(long, value_name = "group")]
     group: Option<String>,
 
-    /// Show only the node with this name, or nodes whose id begins so
+    /// Show only the node with this name, or the nodes with this id prefix
     #[arg(long, value_name = "node")]
     node: Option<String>,
 
@@ -23,15 +23,15 @@ pub(super) struct NodesArgs {
     #[arg(long)]
     all: bool,
 
-    /// Show this many nodes of each group
+    /// Number of nodes to show for each group
     #[arg(long, value_name = "count")]
     per_page: Option<u32>,
 
-    /// Leave out this many nodes at the beginning
+    /// Number of nodes to skip
     #[arg(long, value_name = "count")]
     page_token: Option<String>,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 }

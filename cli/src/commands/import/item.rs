@@ -6,30 +6,30 @@ use api::Request;
 use clap::ValueEnum;
 use serde_json::{Value, json};
 
-/// What can be taken over, in the order in which one needs the other.
+/// The kinds of objects that can be imported, each after those that it depends on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub(crate) enum Kind {
-    /// Divisions of nodes.
+    /// Node pools.
     NodePools,
-    /// What namespaces may use together.
+    /// Resource quotas.
     Quotas,
-    /// Divisions of jobs.
+    /// Namespaces.
     Namespaces,
-    /// Algorithm, preemption, oversubscription.
+    /// The scheduler configuration.
     Scheduler,
-    /// Rules of ACLs.
+    /// ACL policies.
     Policies,
-    /// Policies under one name.
+    /// ACL roles.
     Roles,
-    /// Ways to log in.
+    /// ACL auth methods.
     AuthMethods,
-    /// What a login gives.
+    /// ACL binding rules.
     BindingRules,
-    /// Secrets of people and programs.
+    /// ACL tokens.
     Tokens,
-    /// Settings and secrets of jobs.
+    /// Variables.
     Variables,
-    /// Volumes of storage plugins and of nodes.
+    /// CSI volumes and host volumes.
     Volumes,
     /// Jobs.
     Jobs,

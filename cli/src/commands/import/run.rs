@@ -26,13 +26,13 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Import jobs, variables and settings from another cluster
 ///
-/// Reads a cluster of Nomad or nomadctl over its HTTP API and gives this one the node pools, quotas, namespaces, scheduler
-/// settings, ACLs, variables, volumes and jobs that it lacks or has otherwise. The other cluster is not changed. First it is
-/// shown what would be done; then the command asks. It can be repeated: what is equal is left alone, so are jobs that were
-/// changed here since, and no job that is here is started or stopped.
+/// Reads a Nomad or nomadctl cluster over its HTTP API and copies the node pools, quotas, namespaces, scheduler
+/// settings, ACLs, variables, volumes and jobs that are missing or different here. The other cluster is not changed.
+/// The command shows its plan and asks for confirmation. It is safe to repeat: identical objects and jobs that were
+/// changed here since are left alone, and no existing job is started or stopped.
 ///
-/// The exit code is 2 when something cannot be taken over, which is named, 1 for all other failures, and 0 else. 'nomadctl help
-/// moving' describes a whole move.
+/// The exit code is 0 on success, 2 if some objects cannot be imported (they are listed), and 1 for all other failures.
+/// 'nomadctl help moving' describes a whole migration.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ImportArgs {
     #[command(flatten)]
@@ -40,32 +40,32 @@ pub(crate) struct ImportArgs {
     #[command(flatten)]
     source: SourceArgs,
 
-    /// Take only jobs, variables and volumes of this namespace; may be repeated. Default: all
+    /// Import only the jobs, variables and volumes of this namespace; may be repeated. Default: all
     #[arg(long, value_name = "namespace")]
     from_namespace: Vec<String>,
 
-    /// Take only these, separated by commas: node-pools, quotas, namespaces, scheduler, policies, roles, auth-methods,
-    /// binding-rules, tokens, variables, volumes, jobs
+    /// Import only these kinds, separated by commas: node-pools, quotas, namespaces, scheduler, policies, roles,
+    /// auth-methods, binding-rules, tokens, variables, volumes, jobs
     #[arg(long, value_name = "kinds", value_delimiter = ',')]
     only: Vec<Kind>,
 
-    /// Register jobs without running them, so that no work is done in both clusters. 'job start' starts one
+    /// Register jobs as stopped, so that they do not run in both clusters. Start them with 'job start'
     #[arg(long)]
     jobs_stopped: bool,
 
-    /// Change nothing that is here already
+    /// Do not change objects that already exist here
     #[arg(long)]
     only_new: bool,
 
-    /// Print the plan, or with -yes what became of it, as JSON. Without -yes nothing is changed
+    /// Print the plan as JSON and change nothing; with -yes, import and print the result as JSON
     #[arg(long)]
     json: bool,
 
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 
-    /// List also what is equal
+    /// Also list objects that are identical
     #[arg(long)]
     verbose: bool,
 }

@@ -12,7 +12,7 @@ use crate::{CommandError, Environment};
 /// Beginning of the variables that say something of the other cluster: `NOMAD_FROM_TOKEN` is its `NOMAD_TOKEN`.
 const PREFIX: &str = "NOMAD_FROM_";
 
-/// How to reach the other cluster.
+/// Flags for connecting to the other cluster.
 #[derive(clap::Args, Clone, Debug)]
 pub(super) struct SourceArgs {
     /// Address of an agent of the other cluster: http://, https://, unix:// or quic://
@@ -23,23 +23,23 @@ pub(super) struct SourceArgs {
     #[arg(long, value_name = "region")]
     from_region: Option<String>,
 
-    /// Secret id of a token of the other cluster. Better in NOMAD_FROM_TOKEN, where other users of this host do not see it
+    /// Secret id of a token of the other cluster. Prefer NOMAD_FROM_TOKEN, which other users of this host cannot see
     #[arg(long, value_name = "token")]
     from_token: Option<String>,
 
-    /// CA certificate that the other agent is verified with. NOMAD_FROM_CACERT does the same
+    /// CA certificate for verifying the other agent. NOMAD_FROM_CACERT does the same
     #[arg(long, value_name = "path")]
     from_ca_cert: Option<PathBuf>,
 
-    /// Directory of such CA certificates. NOMAD_FROM_CAPATH does the same
+    /// Directory of CA certificates for verifying the other agent. NOMAD_FROM_CAPATH does the same
     #[arg(long, value_name = "path")]
     from_ca_path: Option<PathBuf>,
 
-    /// Own certificate for the other cluster. NOMAD_FROM_CLIENT_CERT does the same
+    /// Client certificate for the other cluster. NOMAD_FROM_CLIENT_CERT does the same
     #[arg(long, value_name = "path")]
     from_client_cert: Option<PathBuf>,
 
-    /// Key of that certificate. NOMAD_FROM_CLIENT_KEY does the same
+    /// Private key of the client certificate. NOMAD_FROM_CLIENT_KEY does the same
     #[arg(long, value_name = "path")]
     from_client_key: Option<PathBuf>,
 
@@ -47,7 +47,7 @@ pub(super) struct SourceArgs {
     #[arg(long, value_name = "name")]
     from_tls_server_name: Option<String>,
 
-    /// Accept any certificate of the other agent. NOMAD_FROM_SKIP_VERIFY does the same
+    /// Do not verify the other agent's certificate. NOMAD_FROM_SKIP_VERIFY does the same
     #[arg(long)]
     from_tls_skip_verify: bool,
 }

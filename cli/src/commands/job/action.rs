@@ -10,7 +10,7 @@ use crate::{CommandError, CommandResult};
 
 /// Run an action of a job in one of its running tasks
 ///
-/// Actions are commands that the job's file names. The exit code is the command's; 1 when it could not be run.
+/// Actions are commands defined in the job file. The exit code is that of the command, or 1 if it could not be run.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ActionArgs {
     #[command(flatten)]
@@ -22,15 +22,15 @@ pub(crate) struct ActionArgs {
     #[arg(long, value_name = "job")]
     job: String,
 
-    /// Allocation to run it in. Default: any running one
+    /// Allocation to run the action in. Default: any running one
     #[arg(long, value_name = "id")]
     alloc: Option<String>,
 
-    /// Group to run it in
+    /// Task group to run the action in
     #[arg(long, value_name = "group")]
     group: Option<String>,
 
-    /// Task to run it in. Default: the only one that has the action
+    /// Task to run the action in. Default: the only one that defines it
     #[arg(long, value_name = "task")]
     task: Option<String>,
 

@@ -17,15 +17,15 @@ pub(crate) struct AllocsArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// List also allocations of earlier jobs of the same id
+    /// Also list allocations of earlier jobs with the same id
     #[arg(long)]
     all: bool,
 
-    /// Show whole ids and more details
+    /// Show full ids and more details
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of a job
+    /// Job id or id prefix
     #[arg(value_name = "job")]
     job: String,
 }

@@ -17,7 +17,7 @@ pub(crate) struct DeploymentsArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// List also deployments of earlier jobs of the same id
+    /// Also list deployments of earlier jobs with the same id
     #[arg(long)]
     all: bool,
 
@@ -25,11 +25,11 @@ pub(crate) struct DeploymentsArgs {
     #[arg(long)]
     latest: bool,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of a job
+    /// Job id or id prefix
     #[arg(value_name = "job")]
     job: String,
 }

@@ -16,7 +16,7 @@ use crate::{CommandError, CommandResult, Exit};
 /// Largest payload that is read, in bytes; the agent allows 16 KiB.
 const MAX_PAYLOAD: u64 = 1 << 20;
 
-/// Run a copy of a parameterized job
+/// Dispatch an instance of a parameterized job
 ///
 /// The payload is read from a file, or from stdin when it is given as -.
 #[derive(clap::Args, Debug)]
@@ -24,38 +24,38 @@ pub(crate) struct DispatchArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Meta of the copy: -meta key=value. May be repeated
+    /// Metadata of the dispatched job, as key=value. May be repeated
     #[arg(long, value_name = "key=value", action = clap::ArgAction::Append)]
     meta: Vec<String>,
 
-    /// Return after the copy was made
+    /// Return as soon as the job is dispatched
     #[arg(long)]
     detach: bool,
 
     #[command(flatten)]
     wait: WaitArgs,
 
-    /// Print the answer as JSON and do not follow the evaluation
+    /// Print the response as JSON and do not follow the evaluation
     #[arg(long)]
     json: bool,
 
-    /// Make no second copy for the same token
+    /// Token that prevents duplicates: the job is dispatched only once for each token
     #[arg(long, value_name = "token")]
     idempotency_token: Option<String>,
 
-    /// What stands in the id of the copy
+    /// Text to include in the id of the dispatched job
     #[arg(long, value_name = "prefix")]
     id_prefix_template: Option<String>,
 
-    /// Priority of the copy instead of the job's
+    /// Priority of the dispatched job. Default: that of the parameterized job
     #[arg(long, value_name = "priority")]
     priority: Option<u32>,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of a parameterized job
+    /// Id or id prefix of a parameterized job
     #[arg(value_name = "parameterized job")]
     job: String,
 

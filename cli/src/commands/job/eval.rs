@@ -13,19 +13,19 @@ pub(crate) struct EvalArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Replace failed allocations, whatever their reschedule block says
+    /// Reschedule failed allocations, regardless of their reschedule block
     #[arg(long)]
     force_reschedule: bool,
 
-    /// Return after the evaluation was made
+    /// Return as soon as the evaluation is created
     #[arg(long)]
     detach: bool,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of a job
+    /// Job id or id prefix
     #[arg(value_name = "job")]
     job: String,
 }

@@ -19,11 +19,11 @@ pub(crate) struct HistoryArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Show what each version changed
+    /// Show the diff between each version and the one before it
     #[arg(long)]
     p: bool,
 
-    /// Show the whole job of each version
+    /// Show the full job definition of each version
     #[arg(long)]
     full: bool,
 
@@ -31,7 +31,7 @@ pub(crate) struct HistoryArgs {
     #[arg(long, value_name = "version")]
     version: Option<u64>,
 
-    /// With -p: compare all versions with the one that has this name
+    /// With -p: compare all versions with the one that has this tag
     #[arg(long, value_name = "name")]
     diff_tag: Option<String>,
 
@@ -39,7 +39,7 @@ pub(crate) struct HistoryArgs {
     #[arg(long, value_name = "version")]
     diff_version: Option<u64>,
 
-    /// Beginning of the id of a job
+    /// Job id or id prefix
     #[arg(value_name = "job")]
     job: String,
 }

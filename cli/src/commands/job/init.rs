@@ -19,8 +19,8 @@ const TEMPLATES: &str = "nomad/job-templates";
 
 /// Write an example job file
 ///
-/// The file describes a small web service, ready to be changed and run, or is a template that somebody keeps in the
-/// variables below nomad/job-templates. An existing file is not overwritten.
+/// The example is a small web service, ready to edit and run. With -template, a template from the variables below
+/// nomad/job-templates is written instead. An existing file is not overwritten.
 #[derive(clap::Args, Debug)]
 pub(crate) struct InitArgs {
     #[command(flatten)]

@@ -24,11 +24,11 @@ pub(crate) struct InspectArgs {
     #[arg(long)]
     json: bool,
 
-    /// Print the job as HCL: the text that it was made from, or one that means the same
+    /// Print the job as HCL: the submitted source, or an equivalent
     #[arg(long)]
     hcl: bool,
 
-    /// With -hcl: print also the variables
+    /// With -hcl: also print the variables
     #[arg(long)]
     with_vars: bool,
 
@@ -36,7 +36,7 @@ pub(crate) struct InspectArgs {
     #[arg(long = "t", value_name = "template")]
     template: Option<String>,
 
-    /// Beginning of the id of a job
+    /// Job id or id prefix
     #[arg(value_name = "job")]
     job: String,
 }

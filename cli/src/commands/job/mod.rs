@@ -43,7 +43,7 @@ pub(super) use validate::ValidateArgs;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with jobs.
+/// The subcommands of `job`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum JobCommand {
     Action(ActionArgs),

@@ -12,8 +12,8 @@ use crate::{CommandError, CommandResult, ErrorKind, Exit};
 
 /// Show what would change if a job was run
 ///
-/// Nothing is changed. The exit code is 0 when the job is as it is registered or no allocation would be created or
-/// destroyed, 1 when some would be, and 255 when the job could not be planned.
+/// Nothing is changed. The exit code is 0 if the job is unchanged or no allocation would be created or destroyed, 1 if
+/// some would be, and 255 if the job could not be planned.
 #[derive(clap::Args, Debug)]
 pub(crate) struct PlanArgs {
     #[command(flatten)]
@@ -21,23 +21,23 @@ pub(crate) struct PlanArgs {
     #[command(flatten)]
     file: JobFileArgs,
 
-    /// Show the differences to the registered job
+    /// Show the diff against the registered job
     #[arg(long, default_value = "true", value_name = "bool", action = clap::ArgAction::Set)]
     diff: bool,
 
-    /// Print the answer as JSON
+    /// Print the response as JSON
     #[arg(long)]
     json_output: bool,
 
-    /// Format the answer with a Go template
+    /// Format the response with a Go template
     #[arg(long = "t", value_name = "template")]
     template: Option<String>,
 
-    /// Go on where a policy only warns
+    /// Override policies that only warn
     #[arg(long)]
     policy_override: bool,
 
-    /// Show everything in new parts, whole ids, and what is said of every node
+    /// Show all fields of added blocks, full ids, and the result for every node
     #[arg(long)]
     verbose: bool,
 

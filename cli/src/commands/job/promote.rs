@@ -9,7 +9,7 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Promote the canaries of a job
 ///
-/// The other allocations of the newest deployment are replaced by the new version then.
+/// The remaining allocations of the latest deployment are then updated to the new version.
 #[derive(clap::Args, Debug)]
 pub(crate) struct PromoteArgs {
     #[command(flatten)]
@@ -23,11 +23,11 @@ pub(crate) struct PromoteArgs {
     #[arg(long = "group", value_name = "group", action = clap::ArgAction::Append)]
     groups: Vec<String>,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of a job
+    /// Job id or id prefix
     #[arg(value_name = "job")]
     job: String,
 }

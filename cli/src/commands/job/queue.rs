@@ -8,7 +8,7 @@ use crate::format::{Clock, OutputArgs, Table, go_duration};
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// List the jobs that wait, in order
+/// List queued jobs in order
 ///
 /// Each node pool, quota and concurrency limit has its own queue: highest priority first, then oldest first. A job
 /// further back starts earlier if those ahead of it do not fit.
@@ -19,7 +19,7 @@ pub(crate) struct QueueArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Only jobs whose id begins with this
+    /// List only jobs with this id prefix
     #[arg(value_name = "prefix")]
     prefix: Option<String>,
 }

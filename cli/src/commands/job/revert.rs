@@ -10,27 +10,27 @@ use crate::format::Length;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Go back to an earlier version of a job
+/// Revert a job to an earlier version
 ///
-/// The earlier version becomes the newest one. It is given by its number or by the name that `job tag apply` gave it.
+/// The earlier version becomes the newest one. Give its number, or the tag that `job tag apply` gave it.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RevertArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Return after the job was reverted
+    /// Return as soon as the job is reverted
     #[arg(long)]
     detach: bool,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of a job
+    /// Job id or id prefix
     #[arg(value_name = "job")]
     job: String,
 
-    /// Number or name of a version
+    /// Version number or tag
     #[arg(value_name = "version|tag")]
     version: String,
 }

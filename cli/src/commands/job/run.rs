@@ -16,10 +16,10 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Run a new job or update an existing one
 ///
-/// The job file is read and checked here; nothing is sent when it has mistakes. Then the evaluation and the
-/// deployment are followed until everything runs, also when there is room only later. The exit code is 0 when
-/// everything was placed and is healthy, 2 when a job without deployments could not be placed as a whole, and 1 for all
-/// other failures. Only the parts of the job that changed are touched.
+/// The job file is checked locally, and nothing is sent if it has errors. The command then follows the evaluation and
+/// the deployment until everything runs, even if it has to wait for capacity. The exit code is 0 when everything is
+/// placed and healthy, 2 when a job without deployments could not be placed completely, and 1 for all other failures.
+/// An update touches only the parts of the job that changed.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RunArgs {
     #[command(flatten)]
@@ -31,18 +31,18 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "index")]
     check_index: Option<u64>,
 
-    /// Return after the job was registered
+    /// Return as soon as the job is registered
     #[arg(long)]
     detach: bool,
 
     #[command(flatten)]
     wait: WaitArgs,
 
-    /// Print the answer as JSON and do not follow the evaluation
+    /// Print the response as JSON and do not follow the evaluation
     #[arg(long)]
     json_output: bool,
 
-    /// Priority of the evaluation instead of the job's
+    /// Priority of the evaluation. Default: the job's priority
     #[arg(long, value_name = "priority")]
     eval_priority: Option<u32>,
 
@@ -50,7 +50,7 @@ pub(crate) struct RunArgs {
     #[arg(long)]
     output: bool,
 
-    /// Go on where a policy only warns
+    /// Override policies that only warn
     #[arg(long)]
     policy_override: bool,
 
@@ -66,7 +66,7 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "namespace")]
     consul_namespace: Option<String>,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 

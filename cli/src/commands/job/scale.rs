@@ -11,7 +11,7 @@ use crate::format::Length;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Change how many allocations a group has
+/// Change the count of a task group
 ///
 /// The group may be left out when the job has only one.
 #[derive(clap::Args, Debug)]
@@ -23,23 +23,23 @@ pub(crate) struct ScaleArgs {
     #[arg(long, value_name = "index")]
     check_index: Option<u64>,
 
-    /// Return after the job was scaled
+    /// Return as soon as the job is scaled
     #[arg(long)]
     detach: bool,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of a job
+    /// Job id or id prefix
     #[arg(value_name = "job")]
     job: String,
 
-    /// Group, or the count when the job has only one group
+    /// Task group, or the count if the job has only one group
     #[arg(value_name = "group")]
     group_or_count: String,
 
-    /// How many allocations
+    /// New number of allocations
     #[arg(value_name = "count")]
     count: Option<String>,
 }

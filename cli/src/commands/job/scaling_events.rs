@@ -12,11 +12,11 @@ pub(crate) struct ScalingEventsArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Show also messages, errors and evaluations
+    /// Also show messages, errors and evaluations
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of a job
+    /// Job id or id prefix
     #[arg(value_name = "job")]
     job: String,
 }

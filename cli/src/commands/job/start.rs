@@ -12,21 +12,21 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Start a stopped job again
 ///
-/// The job is registered once more as it was when it was stopped.
+/// The job is registered again as it was when it was stopped.
 #[derive(clap::Args, Debug)]
 pub(crate) struct StartArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Return after the job was started
+    /// Return as soon as the job is started
     #[arg(long)]
     detach: bool,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of a stopped job
+    /// Id or id prefix of a stopped job
     #[arg(value_name = "job")]
     job: String,
 }

@@ -28,7 +28,7 @@ pub(crate) struct StatusArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Show the job only, without what it runs
+    /// Show only a summary of the job, without its allocations
     #[arg(long)]
     short: bool,
 
@@ -36,15 +36,15 @@ pub(crate) struct StatusArgs {
     #[arg(long)]
     evals: bool,
 
-    /// Show also allocations of earlier jobs of the same id
+    /// Also show allocations of earlier jobs with the same id
     #[arg(long)]
     all_allocs: bool,
 
-    /// Show whole ids and more details
+    /// Show full ids and more details
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of a job
+    /// Job id or id prefix
     #[arg(value_name = "job")]
     job: Option<String>,
 }

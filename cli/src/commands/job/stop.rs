@@ -13,17 +13,17 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Stop a running job
 ///
-/// Several jobs are stopped at once and then followed one after the other; the exit code is the first that is not 0.
+/// Several jobs are stopped together and then followed one by one. The exit code is that of the first failure, or 0.
 #[derive(clap::Args, Debug)]
 pub(crate) struct StopArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Return after the job was told to stop
+    /// Return without waiting for the job to stop
     #[arg(long)]
     detach: bool,
 
-    /// Priority of the evaluation instead of the job's
+    /// Priority of the evaluation. Default: the job's priority
     #[arg(long, value_name = "priority")]
     eval_priority: Option<u32>,
 
@@ -35,15 +35,15 @@ pub(crate) struct StopArgs {
     #[arg(long)]
     no_shutdown_delay: bool,
 
-    /// Forget the job at once instead of waiting for the garbage collection
+    /// Remove the job at once instead of leaving it to garbage collection
     #[arg(long)]
     purge: bool,
 
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
@@ -55,7 +55,7 @@ pub(crate) struct StopArgs {
     #[arg(long)]
     json: bool,
 
-    /// Beginnings of the ids of jobs, or patterns such as 'work/*'
+    /// Job ids, id prefixes, or patterns such as 'work/*'
     #[arg(value_name = "job", required = true)]
     jobs: Vec<String>,
 }

@@ -12,8 +12,8 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Check a job file
 ///
-/// The file is read here and the job is checked by an agent. Without an agent it is checked here, and a warning says
-/// so: what drivers and other jobs have to say is not known then.
+/// The file is parsed locally and the job is validated by an agent. If no agent is reachable, the job is validated
+/// locally with a warning: checks that depend on drivers or on other jobs are skipped.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ValidateArgs {
     #[command(flatten)]

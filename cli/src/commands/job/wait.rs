@@ -16,10 +16,10 @@ use crate::{CommandError, CommandResult, Exit};
 /// Time between two looks at the job.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// Whether and how a command waits for its job.
+/// Flags for waiting until a job has finished.
 #[derive(clap::Args, Debug, Default)]
 pub(super) struct WaitArgs {
-    /// Wait until the batch job is over: exit code 2 when an allocation failed, 1 when one was stopped or never placed
+    /// Wait until the batch job has finished: exit code 2 if an allocation failed, 1 if one was stopped or never placed
     #[arg(long)]
     wait: bool,
 

@@ -9,18 +9,18 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Print the log that an agent has written
 ///
-/// It is in the journal of the agent's host when a unit of systemd runs the agent, or in files: see log_file in the agent's
-/// configuration.
+/// The log is read from the host's journal if the agent runs as a systemd unit, or from its log files: see log_file in
+/// the agent's configuration.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ExportArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Id of the node whose client is meant
+    /// Id of the client node to read the log of
     #[arg(long, value_name = "node")]
     node_id: Option<String>,
 
-    /// Name or id of the server that is meant, or leader
+    /// Name or id of the server to read the log of, or leader
     #[arg(long, value_name = "server")]
     server_id: Option<String>,
 
@@ -32,11 +32,11 @@ pub(crate) struct ExportArgs {
     #[arg(long, value_name = "unit", default_value = "")]
     service_name: String,
 
-    /// With -service-name: how far back
+    /// With -service-name: maximum age of the log lines
     #[arg(long, value_name = "duration", default_value = "72h")]
     logs_since: String,
 
-    /// With -service-name: go on with what is written from now on
+    /// With -service-name: keep printing new lines
     #[arg(long)]
     follow: bool,
 }

@@ -10,8 +10,8 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Follow the log of an agent
 ///
-/// Shows what the agent does from now on, at a level of its own: the agent's log files stay as they are. `monitor export`
-/// prints those.
+/// Streams new log lines at the chosen level, without affecting the agent's log files. To print those, use `monitor
+/// export`.
 #[derive(clap::Args, Debug)]
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct MonitorArgs {
@@ -25,15 +25,15 @@ pub(crate) struct MonitorArgs {
     #[arg(long, value_name = "level", default_value = "info")]
     log_level: String,
 
-    /// Say which code wrote a line
+    /// Include the source location in each log line
     #[arg(long)]
     log_include_location: bool,
 
-    /// Id of the node whose client is followed
+    /// Id of the client node to follow
     #[arg(long, value_name = "node")]
     node_id: Option<String>,
 
-    /// Name or id of the server that is followed, or leader
+    /// Name or id of the server to follow, or leader
     #[arg(long, value_name = "server")]
     server_id: Option<String>,
 
@@ -42,7 +42,7 @@ pub(crate) struct MonitorArgs {
     json: bool,
 }
 
-/// What else can be done with a log.
+/// The subcommands of `monitor`.
 #[derive(clap::Subcommand, Debug)]
 enum MonitorCommand {
     Export(ExportArgs),

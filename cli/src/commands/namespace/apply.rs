@@ -17,11 +17,11 @@ pub(crate) struct ApplyArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// What the namespace is for
+    /// Description of the namespace
     #[arg(long, value_name = "text")]
     description: Option<String>,
 
-    /// Quota that the namespace is held to
+    /// Quota to attach to the namespace
     #[arg(long, value_name = "quota")]
     quota: Option<String>,
 

@@ -6,7 +6,7 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Delete a namespace
 ///
-/// Only a namespace without jobs that are not over can be deleted.
+/// All jobs in the namespace must have finished or been stopped.
 #[derive(clap::Args, Debug)]
 pub(crate) struct DeleteArgs {
     #[command(flatten)]

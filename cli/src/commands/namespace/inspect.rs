@@ -5,13 +5,13 @@ use crate::format::{OutputArgs, document};
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Show everything about a namespace as JSON
+/// Print a namespace as JSON
 #[derive(clap::Args, Debug)]
 pub(crate) struct InspectArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Format the answer with a Go template
+    /// Format the response with a Go template
     #[arg(long = "t", value_name = "template")]
     template: Option<String>,
 

@@ -9,7 +9,7 @@ mod status;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with namespaces.
+/// The subcommands of `namespace`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum NamespaceCommand {
     Apply(apply::ApplyArgs),

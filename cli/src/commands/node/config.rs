@@ -4,7 +4,7 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Show which servers the client of the asked agent talks to, or change them
+/// Show or change the servers that a client agent connects to
 #[derive(clap::Args, Debug)]
 pub(crate) struct ConfigArgs {
     #[command(flatten)]
@@ -14,7 +14,7 @@ pub(crate) struct ConfigArgs {
     #[arg(long)]
     servers: bool,
 
-    /// Talk to the servers at these addresses from now on
+    /// Replace the client's servers with these addresses
     #[arg(long, value_name = "addresses", value_delimiter = ',')]
     update_servers: Vec<String>,
 }

@@ -24,8 +24,8 @@ const HELP: &str = "For additional help try 'nomadctl node drain -help'";
 
 /// Drain a node: move its allocations to other nodes
 ///
-/// Allocations leave a few at a time, as the `migrate` blocks of their jobs say, and all of them at the deadline.
-/// The node takes no new ones until its drain is disabled. The command follows the drain to its end.
+/// Allocations migrate a few at a time, as the `migrate` blocks of their jobs specify; those left at the deadline are
+/// stopped. The node gets no new allocations until the drain is disabled. The command follows the drain to its end.
 #[derive(clap::Args, Debug)]
 pub(crate) struct DrainArgs {
     #[command(flatten)]
@@ -39,27 +39,27 @@ pub(crate) struct DrainArgs {
     #[arg(long)]
     disable: bool,
 
-    /// When everything that is left is stopped: 1h by default
+    /// Time after which all remaining allocations are stopped. Default: 1h
     #[arg(long, value_name = "duration")]
     deadline: Option<String>,
 
-    /// Stop everything at once
+    /// Stop all allocations at once
     #[arg(long)]
     force: bool,
 
-    /// Wait for as long as it takes
+    /// Drain without a deadline
     #[arg(long)]
     no_deadline: bool,
 
-    /// Leave system jobs alone
+    /// Keep the allocations of system jobs running
     #[arg(long)]
     ignore_system: bool,
 
-    /// Give the node no new allocations when the drain is disabled
+    /// Keep the node ineligible for new allocations when the drain is disabled
     #[arg(long)]
     keep_ineligible: bool,
 
-    /// Follow a drain that goes on
+    /// Follow a drain that is in progress
     #[arg(long)]
     monitor: bool,
 
@@ -67,7 +67,7 @@ pub(crate) struct DrainArgs {
     #[arg(long)]
     detach: bool,
 
-    /// Why the node is drained
+    /// Message that records the reason for the drain
     #[arg(long = "m", value_name = "message")]
     message: Option<String>,
 
@@ -75,15 +75,15 @@ pub(crate) struct DrainArgs {
     #[arg(long, value_name = "key=value", action = clap::ArgAction::Append)]
     meta: Vec<String>,
 
-    /// Mean the node of the asked agent
+    /// Use the node of the agent that the command connects to
     #[arg(long = "self", id = "own")]
     own: bool,
 
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 
-    /// Beginning of the id of a node
+    /// Node id or id prefix
     #[arg(value_name = "node")]
     id: Option<String>,
 }

@@ -8,7 +8,7 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Make a node eligible or ineligible for new allocations
 ///
-/// What runs on the node stays there either way.
+/// Running allocations are not affected.
 #[derive(clap::Args, Debug)]
 pub(crate) struct EligibilityArgs {
     #[command(flatten)]
@@ -22,11 +22,11 @@ pub(crate) struct EligibilityArgs {
     #[arg(long)]
     disable: bool,
 
-    /// Mean the node of the asked agent
+    /// Use the node of the agent that the command connects to
     #[arg(long = "self", id = "own")]
     own: bool,
 
-    /// Beginning of the id of a node
+    /// Node id or id prefix
     #[arg(value_name = "node")]
     id: Option<String>,
 }

@@ -13,7 +13,7 @@ const REGISTERED: [&str; 6] = ["aud", "exp", "iat", "jti", "nbf", "sub"];
 /// Those of them that are times, in seconds since the epoch.
 const TIMES: [&str; 3] = ["exp", "iat", "nbf"];
 
-/// What can be done with the identity of a node.
+/// The subcommands of `node identity`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum IdentityCommand {
     Get(GetArgs),
@@ -37,7 +37,7 @@ pub(crate) struct GetArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Beginning of the id of a node
+    /// Node id or id prefix
     #[arg(value_name = "node")]
     id: String,
 }
@@ -81,7 +81,7 @@ pub(crate) struct RenewArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Beginning of the id of a node
+    /// Node id or id prefix
     #[arg(value_name = "node")]
     id: String,
 }

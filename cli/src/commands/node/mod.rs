@@ -19,7 +19,7 @@ pub(super) use status::StatusArgs;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with nodes.
+/// The subcommands of `node`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum NodeCommand {
     Config(ConfigArgs),
@@ -28,7 +28,7 @@ pub(super) enum NodeCommand {
     /// Work with node identities
     #[command(subcommand)]
     Identity(identity::IdentityCommand),
-    /// Introduce new clients
+    /// Work with introduction tokens for new clients
     #[command(subcommand)]
     Intro(intro::IntroCommand),
     /// Work with node metadata

@@ -26,11 +26,11 @@ pub(crate) struct StatusArgs {
     #[command(flatten)]
     page: PageArgs,
 
-    /// List also the numbers of running allocations
+    /// Also list the number of running allocations of each node
     #[arg(long)]
     allocs: bool,
 
-    /// List also the operating systems
+    /// Also list the operating system of each node
     #[arg(long)]
     os: bool,
 
@@ -42,19 +42,19 @@ pub(crate) struct StatusArgs {
     #[arg(long)]
     short: bool,
 
-    /// Show what every processor and disk of the host does
+    /// Show detailed CPU and disk usage of the host
     #[arg(long)]
     stats: bool,
 
-    /// Show the node of the asked agent
+    /// Show the node of the agent that the command connects to
     #[arg(long = "self", id = "own")]
     own: bool,
 
-    /// Show whole ids and more details
+    /// Show full ids and more details
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of a node
+    /// Node id or id prefix
     #[arg(value_name = "node")]
     id: Option<String>,
 }

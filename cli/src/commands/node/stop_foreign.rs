@@ -6,20 +6,20 @@ use crate::format::Length;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Stop what a node runs for another cluster
+/// Stop the allocations that a node runs for another cluster
 ///
-/// A client that meets servers of a new cluster keeps what it runs for the old one, so that a restored snapshot finds it
-/// again; `node status` lists it. This ends all of it, or one allocation, for good.
+/// A client that joins a new cluster keeps running the allocations of the old one, in case a snapshot of it is
+/// restored; `node status` lists them. This command permanently stops one or all of them.
 #[derive(clap::Args, Debug)]
 pub(crate) struct StopForeignArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Beginning of the id of a node
+    /// Node id or id prefix
     #[arg(value_name = "node")]
     node: Option<String>,
 
-    /// Beginning of the id of one of these allocations; without it all are stopped
+    /// Id or id prefix of the allocation to stop. Default: all of them
     #[arg(value_name = "allocation")]
     alloc: Option<String>,
 }

@@ -11,8 +11,8 @@ const MAX_BODY: u64 = 64 << 20;
 
 /// Send any request to the API
 ///
-/// Prints the body of the answer, whatever its status; the exit code is 0 as soon as there is an answer. A file or
-/// pipe on stdin is the body of a PUT, POST or PATCH. Without -X the method is POST if there is one, and else GET.
+/// Prints the response body. The exit code is 0 for any response, whatever its status. A file or pipe on stdin becomes
+/// the body of a PUT, POST or PATCH. Without -X, the method is POST if there is a body and GET otherwise.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ApiArgs {
     #[command(flatten)]
@@ -34,7 +34,7 @@ pub(crate) struct ApiArgs {
     #[arg(long)]
     dryrun: bool,
 
-    /// Print also the status and headers, to stderr
+    /// Also print the status and headers, to stderr
     #[arg(long)]
     verbose: bool,
 

@@ -6,9 +6,9 @@ use crate::context::Context;
 use crate::format::ordered_json;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Print what a stopped client keeps of its allocations, as JSON
+/// Print the allocation state of a stopped client as JSON
 ///
-/// No agent is needed, and none may run on the directory.
+/// Reads the directory directly; no agent may be running on it.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ClientStateArgs {
     /// Data directory of an agent, or the state directory of its client

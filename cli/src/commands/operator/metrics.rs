@@ -19,7 +19,7 @@ pub(crate) struct MetricsArgs {
     #[arg(long)]
     pretty: bool,
 
-    /// prometheus for its text format
+    /// Output format: prometheus for the Prometheus text format
     #[arg(long, value_name = "format")]
     format: Option<String>,
 }

@@ -18,7 +18,7 @@ use super::unlicensed::RefusedArgs;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What operators can do.
+/// The subcommands of `operator`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum OperatorCommand {
     Api(api::ApiArgs),
@@ -44,7 +44,7 @@ pub(super) enum OperatorCommand {
     /// Save and restore the state of the servers
     #[command(subcommand)]
     Snapshot(snapshot::SnapshotCommand),
-    /// Export how much is used, for a licence; there is none
+    /// Export utilization for licence reporting (not supported)
     #[command(hide = true)]
     Utilization(RefusedArgs),
 }

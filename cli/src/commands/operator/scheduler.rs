@@ -8,7 +8,7 @@ use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// What operators can do with the scheduler.
+/// The subcommands of `operator scheduler`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum SchedulerCommand {
     GetConfig(GetArgs),
@@ -26,53 +26,53 @@ pub(crate) struct GetArgs {
 
 /// Change the scheduler configuration
 ///
-/// What is not given stays as it is.
+/// Settings that you leave out keep their values.
 #[derive(clap::Args, Debug)]
 pub(crate) struct SetArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Change it only if it was last changed at this index
+    /// Apply the change only if the configuration has this modify index
     #[arg(long, value_name = "index")]
     check_index: Option<u64>,
 
-    /// How nodes are chosen: binpack fills one after the other, spread uses all
+    /// Scheduling algorithm: binpack fills one node after another, spread uses all nodes evenly
     #[arg(long, value_name = "algorithm")]
     scheduler_algorithm: Option<String>,
 
-    /// What binpack goes by: pack, which needs fewer nodes, or nomad, which is Nomad's formula
+    /// Scoring formula of binpack: pack, which needs fewer nodes, or nomad, which is Nomad's formula
     #[arg(long, value_name = "pack|nomad", value_parser = ["pack", "nomad"])]
     binpack_score: Option<String>,
 
-    /// Kept for Nomad's clients; every node is looked at, whatever it is
+    /// Accepted for compatibility with Nomad; every node is always checked
     #[arg(long, value_name = "count")]
     node_limit_for_feasibility_checks: Option<u64>,
 
-    /// Let memory_max go beyond what is free
+    /// Allow tasks to use more memory than they reserve, up to memory_max
     #[arg(long, value_name = "true|false")]
     memory_oversubscription: Option<bool>,
 
-    /// Refuse registrations without a management token
+    /// Reject job registrations that have no management token
     #[arg(long, value_name = "true|false")]
     reject_job_registration: Option<bool>,
 
-    /// Stop handing out evaluations
+    /// Pause the evaluation broker, so that no evaluation is scheduled
     #[arg(long, value_name = "true|false")]
     pause_eval_broker: Option<bool>,
 
-    /// Let system jobs evict others
+    /// Allow system jobs to preempt allocations of lower priority
     #[arg(long, value_name = "true|false")]
     preempt_system_scheduler: Option<bool>,
 
-    /// Let service jobs evict others
+    /// Allow service jobs to preempt allocations of lower priority
     #[arg(long, value_name = "true|false")]
     preempt_service_scheduler: Option<bool>,
 
-    /// Let batch jobs evict others
+    /// Allow batch jobs to preempt allocations of lower priority
     #[arg(long, value_name = "true|false")]
     preempt_batch_scheduler: Option<bool>,
 
-    /// Let sysbatch jobs evict others
+    /// Allow sysbatch jobs to preempt allocations of lower priority
     #[arg(long, value_name = "true|false")]
     preempt_sysbatch_scheduler: Option<bool>,
 }

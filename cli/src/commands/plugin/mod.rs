@@ -5,7 +5,7 @@ mod status;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with plugins.
+/// The subcommands of `plugin`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum PluginCommand {
     Status(status::StatusArgs),

@@ -16,7 +16,7 @@ pub(crate) struct StatusArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Type of the plugins; there is only csi
+    /// Type of the plugins; only csi is supported
     #[arg(long = "type", value_name = "type", value_parser = ["csi"], default_value = "csi")]
     kind: String,
 
@@ -24,11 +24,11 @@ pub(crate) struct StatusArgs {
     #[arg(long)]
     short: bool,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Id of a plugin, or how it begins
+    /// Plugin id or id prefix
     #[arg(value_name = "plugin")]
     id: Option<String>,
 }

@@ -6,7 +6,7 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Delete a quota
 ///
-/// Only a quota to which no namespace is held can be deleted.
+/// The quota must not be attached to any namespace.
 #[derive(clap::Args, Debug)]
 pub(crate) struct DeleteArgs {
     #[command(flatten)]

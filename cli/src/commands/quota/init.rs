@@ -62,11 +62,11 @@ const JSON: &str = r#"{
 /// Write an example of a quota
 #[derive(clap::Args, Debug)]
 pub(crate) struct InitArgs {
-    /// Write it as JSON
+    /// Write JSON instead of HCL
     #[arg(long)]
     json: bool,
 
-    /// Say nothing
+    /// Print no messages
     #[arg(long)]
     quiet: bool,
 

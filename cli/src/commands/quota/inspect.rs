@@ -8,7 +8,7 @@ use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Show everything about a quota, and what is used of it in each region, as JSON
+/// Print a quota and its usage in each region as JSON
 #[derive(clap::Args, Debug)]
 pub(crate) struct InspectArgs {
     #[command(flatten)]

@@ -11,7 +11,7 @@ mod usage;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with quotas.
+/// The subcommands of `quota`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum QuotaCommand {
     Apply(apply::ApplyArgs),

@@ -5,7 +5,7 @@ mod policy;
 use crate::commands::subcommands::subcommands;
 
 subcommands! {
-    /// What can be done with scaling.
+    /// The subcommands of `scaling`.
     #[derive(clap::Subcommand, Debug)]
     pub(super) enum ScalingCommand {
         /// Work with scaling policies

@@ -6,15 +6,16 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Force a failed server to leave the cluster
 ///
-/// Servers that failed are taken out by themselves after a while, if the autopilot's CleanupDeadServers is on. One that
-/// still answers is not taken out: the leader lists it as leaving for a minute, and takes it out if it stops in that time.
-/// One that is not known has left already. 'server members' lists those that have left for a day.
+/// Failed servers are removed automatically after a while if autopilot's CleanupDeadServers is on. A server that still
+/// answers is not removed at once: the leader lists it as leaving for a minute, and removes it if it stops in that
+/// time. An unknown server is treated as having left already. Servers that have left stay in 'server members' for a
+/// day.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ForceLeaveArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Take the server out of the list of 'server members', too
+    /// Also remove the server from the list of 'server members'
     #[arg(long)]
     prune: bool,
 

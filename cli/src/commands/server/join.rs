@@ -4,16 +4,16 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Have a server join others
+/// Join a server to other servers
 ///
-/// Servers of one region become one cluster: the asked one must belong to none yet, or to the same. Servers of different
-/// regions federate: any two are enough, the others hear of it.
+/// Servers of the same region form one cluster, so this server must not belong to a different one yet. Servers of
+/// different regions federate: joining any two is enough, and the others learn of it.
 #[derive(clap::Args, Debug)]
 pub(crate) struct JoinArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Addresses of servers, host:port of their rpc port
+    /// Addresses of the servers to join, as host:port with the RPC port
     #[arg(value_name = "address", required = true)]
     addresses: Vec<String>,
 }

@@ -10,7 +10,7 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// List servers
 ///
-/// The exit code is 1 when the leader of a region could not be found out; the list is printed all the same.
+/// If the leader of a region cannot be determined, the list is still printed and the exit code is 1.
 #[derive(clap::Args, Debug)]
 pub(crate) struct MembersArgs {
     #[command(flatten)]
@@ -18,7 +18,7 @@ pub(crate) struct MembersArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Show also what servers say about themselves
+    /// Also show the tags of each server
     #[arg(long, alias = "detailed")]
     verbose: bool,
 }

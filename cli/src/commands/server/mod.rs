@@ -11,7 +11,7 @@ pub(super) use members::MembersArgs;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with servers.
+/// The subcommands of `server`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum ServerCommand {
     Members(MembersArgs),

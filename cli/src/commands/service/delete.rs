@@ -6,8 +6,8 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Delete one registration of a service
 ///
-/// A client that still runs the allocation registers it again with its next report; what is deleted for good is what
-/// a client left behind.
+/// Use this to remove a registration that a client left behind. A client that still runs the allocation registers the
+/// service again with its next report.
 #[derive(clap::Args, Debug)]
 pub(crate) struct DeleteArgs {
     #[command(flatten)]
@@ -17,7 +17,7 @@ pub(crate) struct DeleteArgs {
     #[arg(value_name = "service")]
     name: String,
 
-    /// Whole id of a registration, as 'service info -verbose' shows it
+    /// Full id of the registration, as shown by 'service info -verbose'
     #[arg(value_name = "registration id")]
     id: String,
 }

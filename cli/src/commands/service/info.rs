@@ -7,7 +7,7 @@ use crate::format::{Length, OutputArgs, PageArgs};
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Show where a service runs
+/// Show the registrations of a service
 #[derive(clap::Args, Debug)]
 pub(crate) struct InfoArgs {
     #[command(flatten)]
@@ -17,11 +17,11 @@ pub(crate) struct InfoArgs {
     #[command(flatten)]
     page: PageArgs,
 
-    /// Show everything about each registration
+    /// Show all details of each registration
     #[arg(long)]
     verbose: bool,
 
-    /// Name of a service, or the beginning of one
+    /// Service name or name prefix
     #[arg(value_name = "service")]
     name: String,
 }

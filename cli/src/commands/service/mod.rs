@@ -8,7 +8,7 @@ mod list;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with services.
+/// The subcommands of `service`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum ServiceCommand {
     Delete(delete::DeleteArgs),

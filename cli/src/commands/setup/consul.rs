@@ -19,16 +19,17 @@ const READABLE: [&str; 3] = ["key_prefix", "service_prefix", "node_prefix"];
 /// The fields that decide who logs in, and what they may read.
 const COMPARED: [&str; 4] = ["/Config/JWKSURL", "/Config/JWKSCACert", "/Config/BoundAudiences", "/Rules"];
 
-/// Have Consul trust the identities of tasks and services
+/// Configure Consul to trust the identities of tasks and services
 ///
-/// Makes a way to log in for them, and what they may do then: a service registers itself, a task reads keys and services.
-/// Consul is found by CONSUL_HTTP_ADDR and the other variables of its own program; the token needs acl:write.
+/// Creates an auth method and its permissions: a service may register itself, and a task may read keys and services.
+/// The command connects to Consul through CONSUL_HTTP_ADDR and the other variables of the Consul CLI; the token needs
+/// acl:write.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ConsulArgs {
     #[command(flatten)]
     trust: TrustArgs,
 
-    /// Only say what exists; the exit code is 1 if something is missing
+    /// Only report the current setup; the exit code is 1 if something is missing
     #[arg(long, conflicts_with = "destroy")]
     check: bool,
 }

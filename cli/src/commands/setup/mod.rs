@@ -16,7 +16,7 @@ use crate::{CommandError, CommandResult};
 /// Name of what tasks log in by.
 const METHOD: &str = "nomad-workloads";
 
-/// What can be set up.
+/// The subcommands of `setup`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum SetupCommand {
     Consul(consul::ConsulArgs),
@@ -32,22 +32,22 @@ impl SetupCommand {
     }
 }
 
-/// What both commands are told.
+/// Flags that `setup consul` and `setup vault` share.
 #[derive(clap::Args, Clone, Debug)]
 struct TrustArgs {
-    /// Where the public keys of this cluster are, as the other program reaches them
+    /// URL at which Consul or Vault can fetch the public keys (JWKS) of this cluster
     #[arg(long, value_name = "url", default_value = "http://localhost:4646/.well-known/jwks.json")]
     jwks_url: String,
 
-    /// CA certificate that the address of the keys is verified with
+    /// CA certificate for verifying the JWKS URL
     #[arg(long, value_name = "path")]
     jwks_ca_file: Option<PathBuf>,
 
-    /// Remove what this command has made
+    /// Remove the configuration that this command created
     #[arg(long)]
     destroy: bool,
 
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long = "y", alias = "yes")]
     yes: bool,
 }

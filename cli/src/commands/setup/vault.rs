@@ -17,10 +17,11 @@ const PERIOD: &str = "30m";
 /// The fields that decide who logs in, and what they may read.
 const COMPARED: [&str; 5] = ["/jwks_url", "/jwks_ca_pem", "/policy", "/user_claim", "/bound_audiences"];
 
-/// Have Vault trust the identities of tasks
+/// Configure Vault to trust the identities of tasks
 ///
-/// Makes a way to log in for them, and a policy that lets a task read secrets below its namespace and job. Vault is found by
-/// VAULT_ADDR and the other variables of its own program; the token has to be allowed to write policies and auth methods.
+/// Creates an auth method, and a policy that lets a task read the secrets below its namespace and job. The command
+/// connects to Vault through VAULT_ADDR and the other variables of the Vault CLI; the token must be allowed to write
+/// policies and auth methods.
 #[derive(clap::Args, Debug)]
 pub(crate) struct VaultArgs {
     #[command(flatten)]
@@ -30,15 +31,15 @@ pub(crate) struct VaultArgs {
     #[command(flatten)]
     trust: TrustArgs,
 
-    /// Where Vault has its key-value secrets, of version 2
+    /// Mount path of Vault's key-value secrets engine (version 2)
     #[arg(long, value_name = "path", default_value = "secret")]
     kv_path: String,
 
-    /// Only say whether jobs still get their tokens the old way and, with VAULT_ADDR or BAO_ADDR, what exists in Vault
+    /// Only report jobs that still use legacy Vault tokens and, with VAULT_ADDR or BAO_ADDR, the current setup in Vault
     #[arg(long)]
     check: bool,
 
-    /// With -check: show whole ids
+    /// With -check: show full ids
     #[arg(long)]
     verbose: bool,
 }

@@ -8,21 +8,21 @@ use super::file;
 use crate::context::Context;
 use crate::{CommandResult, Exit};
 
-/// Make a certificate authority
+/// Create a certificate authority
 ///
 /// Writes its certificate and its key into the working directory. Keep the key secret: whoever has it can join the
 /// cluster as a server.
 #[derive(clap::Args, Debug)]
 pub(crate) struct CaCreateArgs {
-    /// Further domain that -name-constraint permits. May be repeated
+    /// Additional domain that -name-constraint permits. May be repeated
     #[arg(long, value_name = "domain", action = clap::ArgAction::Append)]
     additional_domain: Vec<String>,
 
-    /// Common name; made from the serial number unless given
+    /// Common name (CN). Default: derived from the serial number
     #[arg(long, value_name = "name")]
     common_name: Option<String>,
 
-    /// Days until it expires
+    /// Number of days until the certificate expires
     #[arg(long, default_value_t = 1825, value_name = "days")]
     days: u32,
 
@@ -30,7 +30,7 @@ pub(crate) struct CaCreateArgs {
     #[arg(long, default_value = "nomad", value_name = "domain")]
     domain: String,
 
-    /// Let it sign names of its domains only
+    /// Restrict the authority to signing names in its domains
     #[arg(long)]
     name_constraint: bool,
 

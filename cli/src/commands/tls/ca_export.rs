@@ -7,10 +7,11 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Print the certificate of the region's authority
+/// Print the CA certificate of the region
 ///
-/// Regions whose agents have no tls block know each other once the servers of each have the authority of the other: put what this
-/// prints into a file there, and name it in tls { region "NAME" { ca_file = "…" } }. The certificate is no secret.
+/// Regions whose agents have no tls block trust each other once the servers of each have the CA certificate of the
+/// other. Save the output to a file in the other region and name it in tls { region "NAME" { ca_file = "…" } }. The
+/// certificate is not secret.
 #[derive(clap::Args, Debug)]
 pub(crate) struct CaExportArgs {
     #[command(flatten)]

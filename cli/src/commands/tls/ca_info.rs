@@ -7,10 +7,10 @@ use crate::context::Context;
 use crate::format::KeyValue;
 use crate::{CommandResult, Exit};
 
-/// Describe the certificate of an authority
+/// Show the details of a CA certificate
 #[derive(clap::Args, Debug)]
 pub(crate) struct CaInfoArgs {
-    /// File of the certificate
+    /// Path of the certificate file
     #[arg(value_name = "file")]
     file: String,
 }

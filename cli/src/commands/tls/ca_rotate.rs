@@ -17,24 +17,25 @@ pub(super) const LOOK: Duration = Duration::from_millis(500);
 
 /// Move the region to a new certificate authority
 ///
-/// Everything goes on meanwhile: first all agents trust the new authority as well, then
-/// all get new certificates, then nobody trusts the old one any more. The command waits until every server and client has
-/// followed a step before it takes the next one.
+/// The cluster keeps running. There are three steps: all agents trust the new authority as well, then all get new
+/// certificates, then all stop trusting the old authority. The command waits for every server and client to complete a
+/// step before it starts the next.
 ///
-/// If the agents have tls blocks of 'nomadctl tls init', run it with -dir on the first server. It then stops before the last step, so
-/// that command lines can get new certificates; -finish takes that step.
+/// If the agents have tls blocks from 'nomadctl tls init', run it with -dir on the first server. It then stops before
+/// the last step, so that CLI users can get new certificates; -finish takes that step.
 ///
-/// It can be interrupted: run again, it goes on where it was.
+/// If the command is interrupted, run it again to resume.
 #[derive(clap::Args, Debug)]
 pub(crate) struct CaRotateArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Only say how far the region is
+    /// Only show the progress of the rotation
     #[arg(long)]
     status: bool,
 
-    /// Leave those behind that have not followed in time. They need a new certificate when they are back, as a new host does
+    /// Continue without the agents that do not complete a step in time. Like new hosts, they need a new certificate
+    /// when they return
     #[arg(long)]
     force: bool,
 
@@ -42,11 +43,11 @@ pub(crate) struct CaRotateArgs {
     #[arg(long, value_name = "dir")]
     dir: Option<PathBuf>,
 
-    /// With -dir: end the trust in the old authority
+    /// With -dir: stop trusting the old authority
     #[arg(long, requires = "dir")]
     finish: bool,
 
-    /// How long to wait for members at each step
+    /// Maximum time to wait for the agents at each step
     #[arg(long, value_name = "duration", default_value = "2m")]
     wait: String,
 }

@@ -11,22 +11,22 @@ use super::file;
 use crate::context::Context;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Make a certificate
+/// Create a certificate
 ///
-/// Signs a certificate for a server, a client or a command line with the authority that `tls ca create` made, and
-/// writes it with its key into the working directory. A command line finds its certificate as cli.pem, cli-key.pem
-/// and ca.pem in $XDG_CONFIG_HOME/nomadctl or ~/.config/nomadctl.
+/// Signs a certificate for a server, a client or the CLI with the authority from `tls ca create`, and writes it with
+/// its key into the working directory. The CLI looks for cli.pem, cli-key.pem and ca.pem in $XDG_CONFIG_HOME/nomadctl
+/// or ~/.config/nomadctl.
 #[derive(clap::Args, Debug)]
 pub(crate) struct CertCreateArgs {
-    /// For a server
+    /// Create a server certificate
     #[arg(long)]
     server: bool,
 
-    /// For a client
+    /// Create a client certificate
     #[arg(long)]
     client: bool,
 
-    /// For a command line
+    /// Create a CLI certificate
     #[arg(long)]
     cli: bool,
 
@@ -38,7 +38,7 @@ pub(crate) struct CertCreateArgs {
     #[arg(long, value_name = "path")]
     key: Option<String>,
 
-    /// Days until it expires
+    /// Number of days until the certificate expires
     #[arg(long, default_value_t = 365, value_name = "days")]
     days: u32,
 
@@ -46,15 +46,15 @@ pub(crate) struct CertCreateArgs {
     #[arg(long, default_value = "nomad", value_name = "domain")]
     domain: String,
 
-    /// Region of the holder. Overrides NOMAD_REGION. Default: global
+    /// Region that the certificate is for. Overrides NOMAD_REGION. Default: global
     #[arg(long, value_name = "region")]
     region: Option<String>,
 
-    /// Further DNS name. May be repeated
+    /// Additional DNS name. May be repeated
     #[arg(long, value_name = "name", action = clap::ArgAction::Append)]
     additional_dnsname: Vec<String>,
 
-    /// Further IP address. May be repeated
+    /// Additional IP address. May be repeated
     #[arg(long, value_name = "address", action = clap::ArgAction::Append)]
     additional_ipaddress: Vec<IpAddr>,
 }

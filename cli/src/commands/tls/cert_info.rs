@@ -7,10 +7,10 @@ use crate::context::Context;
 use crate::format::KeyValue;
 use crate::{CommandResult, Exit};
 
-/// Describe a certificate
+/// Show the details of a certificate
 #[derive(clap::Args, Debug)]
 pub(crate) struct CertInfoArgs {
-    /// File of the certificate
+    /// Path of the certificate file
     #[arg(value_name = "file")]
     file: String,
 }

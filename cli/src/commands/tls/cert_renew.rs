@@ -8,11 +8,11 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Renew the certificate of a command line
+/// Renew the CLI certificate
 ///
-/// Run it on the first server, where 'nomadctl tls init' has left the authority's key. It signs cli.pem of that folder for another
-/// year, even if it has expired, and likewise the certificate that this command line uses. Keys stay as they are, and no agent
-/// has to run. Agents renew their own certificates by themselves.
+/// Run it on the first server, where 'nomadctl tls init' stored the CA key. It renews cli.pem in that directory for
+/// another year, even if it has expired, and also the certificate that this CLI uses. Keys are not changed, and no
+/// agent has to be running. Agents renew their own certificates automatically.
 #[derive(clap::Args, Debug)]
 pub(crate) struct CertRenewArgs {
     #[command(flatten)]

@@ -16,15 +16,15 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Set up TLS certificates for this host
 ///
-/// On the first server it makes an authority, a certificate for the server and one for the command line. On every other host
-/// it takes a token that 'nomadctl tls token' has printed, makes a key that never leaves the host, and has it certified. Then
-/// it prints the tls block for the agent's configuration.
+/// On the first server, it creates a certificate authority, a server certificate and a CLI certificate. On every other
+/// host, it takes a token from 'nomadctl tls token', creates a key that never leaves the host, and gets a certificate
+/// for it. It then prints the tls block for the agent's configuration.
 ///
-/// Keep a copy of ca.pem and ca-key.pem. Where the folder has these two, their authority is used: so a new host takes the
-/// place of a first server that was lost.
+/// Back up ca.pem and ca-key.pem. If the directory already has these two files, their authority is used, which lets a
+/// new host replace a lost first server.
 #[derive(clap::Args, Debug)]
 pub(crate) struct InitArgs {
-    /// Token of 'nomadctl tls token'; without one this is the first server
+    /// Token from 'nomadctl tls token'; leave it out on the first server
     #[arg(long, value_name = "token")]
     token: Option<String>,
 
@@ -32,7 +32,7 @@ pub(crate) struct InitArgs {
     #[arg(long, value_name = "region")]
     region: Option<String>,
 
-    /// Where the files go
+    /// Directory to write the files to
     #[arg(long, value_name = "dir", default_value = ".")]
     dir: PathBuf,
 }

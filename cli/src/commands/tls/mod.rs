@@ -16,20 +16,20 @@ use crate::CommandResult;
 use crate::commands::runtime;
 use crate::context::Context;
 
-/// What can be done with certificates.
+/// The subcommands of `tls`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum TlsCommand {
     Init(init::InitArgs),
     Token(token::TokenArgs),
-    /// Certificate authorities
+    /// Work with certificate authorities
     #[command(subcommand)]
     Ca(CaCommand),
-    /// Certificates of agents and command lines
+    /// Work with the certificates of agents and the CLI
     #[command(subcommand)]
     Cert(CertCommand),
 }
 
-/// What can be done with certificate authorities.
+/// The subcommands of `tls ca`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum CaCommand {
     Create(Box<ca_create::CaCreateArgs>),
@@ -38,7 +38,7 @@ pub(super) enum CaCommand {
     Rotate(ca_rotate::CaRotateArgs),
 }
 
-/// What can be done with certificates.
+/// The subcommands of `tls cert`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum CertCommand {
     Create(cert_create::CertCreateArgs),

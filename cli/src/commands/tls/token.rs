@@ -10,22 +10,22 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Make a one-time token for a new host
+/// Create a one-time token for a new host
 ///
-/// The asked agent must be a server with tls.ca_key_file, which 'nomadctl tls init' sets up. On the new host the token goes to
-/// 'nomadctl tls init -token'. It is good for one certificate.
+/// The command must connect to a server with tls.ca_key_file, which 'nomadctl tls init' sets up. On the new host, pass
+/// the token to 'nomadctl tls init -token'. It is valid for one certificate.
 ///
-/// It takes a management token of ACLs, or root on the server itself: there the command turns to the agent's own socket.
+/// Requires an ACL management token, or root on the server itself, where the command uses the agent's local socket.
 #[derive(clap::Args, Debug)]
 pub(crate) struct TokenArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// For a host that becomes a server; without it the host becomes a client
+    /// Create a token for a server instead of a client
     #[arg(long)]
     server: bool,
 
-    /// How long the token is good
+    /// Lifetime of the token
     #[arg(long, value_name = "duration", default_value = "15m")]
     ttl: String,
 }

@@ -13,11 +13,11 @@ pub(crate) struct GetArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Print only the value of this item, as it is
+    /// Print only the raw value of this item
     #[arg(long, value_name = "name")]
     item: Option<String>,
 
-    /// How to print the variable. Default: table on a terminal, otherwise json
+    /// Output format: table, json, hcl or go-template. Default: table on a terminal, otherwise json
     #[arg(long, value_name = "form")]
     out: Option<Form>,
 

@@ -27,7 +27,7 @@ const JSON: &str = r#"{
 }
 "#;
 
-/// Write an example of a variable's specification
+/// Write an example variable specification
 ///
 /// Without a name the file is called spec.nv.hcl or spec.nv.json.
 #[derive(clap::Args, Debug)]

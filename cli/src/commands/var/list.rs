@@ -8,16 +8,16 @@ use crate::format::{PageArgs, Table, canonical_json, render_template};
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// How the list is printed.
+/// The output format of the list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Form {
-    /// For people
+    /// A human-readable table
     Table,
-    /// The agent's answer
+    /// The response of the API
     Json,
     /// Only the paths
     Terse,
-    /// As -template says
+    /// The output of -template
     GoTemplate,
 }
 
@@ -29,7 +29,7 @@ pub(crate) struct ListArgs {
     #[command(flatten)]
     page: PageArgs,
 
-    /// How to print the list. Default: table on a terminal, otherwise json
+    /// Output format: table, json, terse or go-template. Default: table on a terminal, otherwise json
     #[arg(long, value_name = "form")]
     out: Option<Form>,
 
@@ -37,7 +37,7 @@ pub(crate) struct ListArgs {
     #[arg(long, value_name = "template")]
     template: Option<String>,
 
-    /// First characters of the paths
+    /// List only variables whose path begins with this prefix
     #[arg(value_name = "prefix")]
     prefix: Option<String>,
 }

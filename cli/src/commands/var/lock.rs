@@ -29,26 +29,26 @@ const GRACE: Duration = Duration::from_secs(10);
 
 /// Run a program while holding the lock of a variable
 ///
-/// Waits until the lock is free. The variable is created if it is not there, and keeps its items. When the lock is lost, the
-/// program is ended.
+/// Waits until the lock is free. The variable is created if it does not exist; an existing one keeps its items. If the
+/// lock is lost, the program is terminated.
 #[derive(clap::Args, Debug)]
 pub(crate) struct LockArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// How long the lock lives when it cannot be renewed: 10s to 24h
+    /// Time after which the lock expires unless it is renewed: 10s to 24h
     #[arg(long, value_name = "duration", default_value = "15s")]
     ttl: String,
 
-    /// How long nobody gets the lock after it was not renewed
+    /// Time during which nobody can acquire the lock after it has expired
     #[arg(long, value_name = "duration", default_value = "15s")]
     delay: String,
 
-    /// How often a failed request is tried again; -1 means always
+    /// Maximum number of retries of a failed request; -1 means no limit
     #[arg(long, value_name = "count", default_value = "5", allow_negative_numbers = true)]
     max_retry: i64,
 
-    /// Wait twice as long after each failed request, at first for this time or a second. Default: always a second
+    /// Double the wait after each failed request, starting at this duration or at 1s. Default: always wait 1s
     #[arg(long, value_name = "duration", num_args = 0..=1, default_missing_value = "")]
     backoff: Option<String>,
 
@@ -60,7 +60,7 @@ pub(crate) struct LockArgs {
     #[arg(long, default_value = "true", value_name = "bool", action = clap::ArgAction::Set)]
     shell: bool,
 
-    /// Say what happens to the lock
+    /// Print messages about the state of the lock
     #[arg(long)]
     verbose: bool,
 

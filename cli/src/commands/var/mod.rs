@@ -13,7 +13,7 @@ mod put;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with variables.
+/// The subcommands of `var`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum VarCommand {
     Get(get::GetArgs),

@@ -10,18 +10,18 @@ use crate::CommandError;
 use crate::context::Context;
 use crate::format::{KeyValue, render_template};
 
-/// How a variable is printed.
+/// The output format of a variable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Form {
-    /// For people
+    /// A human-readable table
     Table,
-    /// As `var put` reads it with -in json
+    /// JSON, as accepted by `var put -in json`
     Json,
-    /// As `var put` reads it
+    /// HCL, as accepted by `var put`
     Hcl,
-    /// As -template says
+    /// The output of -template
     GoTemplate,
-    /// Not at all
+    /// No output
     None,
 }
 

@@ -11,7 +11,7 @@ pub(crate) struct PurgeArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Delete the variable only if it was last changed at this index
+    /// Delete the variable only if it has this modify index
     #[arg(long, value_name = "index")]
     check_index: Option<u64>,
 

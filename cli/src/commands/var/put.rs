@@ -11,26 +11,26 @@ use crate::{CommandResult, Exit};
 
 /// Create or change a variable
 ///
-/// Give a path and items, a specification as @file or - for stdin, or both. The value of an item may be @file or -, too. A
-/// variable that is there already is only replaced with -check-index or -force.
+/// Give a path and items, a specification as @file or - for stdin, or both. The value of an item may also be @file or
+/// -. An existing variable is replaced only with -check-index or -force.
 #[derive(clap::Args, Debug)]
 pub(crate) struct PutArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Replace the variable only if it was last changed at this index; 0 means that it must be new
+    /// Replace the variable only if it has this modify index; 0 means that it must not exist yet
     #[arg(long, value_name = "index")]
     check_index: Option<u64>,
 
-    /// Replace the variable whoever changed it
+    /// Replace the variable regardless of its modify index
     #[arg(long)]
     force: bool,
 
-    /// Form of the specification. Default: json for files that end so, otherwise hcl
+    /// Format of the specification. Default: json for files ending in .json, otherwise hcl
     #[arg(long = "in", value_name = "hcl|json", value_parser = ["hcl", "json"])]
     input: Option<String>,
 
-    /// How to print the variable. Default: none on a terminal, otherwise json
+    /// Output format: table, json, hcl, go-template or none. Default: none on a terminal, otherwise json
     #[arg(long, value_name = "form")]
     out: Option<Form>,
 
@@ -38,7 +38,7 @@ pub(crate) struct PutArgs {
     #[arg(long, value_name = "template")]
     template: Option<String>,
 
-    /// Say what was done even when the variable is printed
+    /// Print status messages even when the variable is printed
     #[arg(long)]
     verbose: bool,
 
@@ -46,7 +46,7 @@ pub(crate) struct PutArgs {
     #[arg(value_name = "path|@file|-")]
     target: String,
 
-    /// After a path a specification may follow; then items
+    /// Items as key=value, optionally preceded by a specification
     #[arg(value_name = "name=value")]
     items: Vec<String>,
 }

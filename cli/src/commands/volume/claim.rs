@@ -8,7 +8,7 @@ use crate::format::{Length, OutputArgs};
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// What can be done with claims.
+/// The subcommands of `volume claim`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum ClaimCommand {
     List(ListArgs),
@@ -32,19 +32,19 @@ pub(crate) struct ListArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Only those of a job
+    /// List only claims of this job
     #[arg(long, value_name = "job")]
     job: Option<String>,
 
-    /// Only those of groups with this name
+    /// List only claims of task groups with this name
     #[arg(long, value_name = "group")]
     group: Option<String>,
 
-    /// Only those of volumes with this name
+    /// List only claims on volumes with this name
     #[arg(long, value_name = "volume")]
     volume_name: Option<String>,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 }

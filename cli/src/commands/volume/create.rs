@@ -21,7 +21,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 
 /// Create a host volume or a CSI volume
 ///
-/// The input is a file with the volume in HCL, - for stdin. A volume of the same id is changed.
+/// The input is a volume specification in HCL, or - for stdin. An existing volume with the same id is updated.
 #[derive(clap::Args, Debug)]
 pub(crate) struct CreateArgs {
     #[command(flatten)]
@@ -31,11 +31,11 @@ pub(crate) struct CreateArgs {
     #[arg(long)]
     detach: bool,
 
-    /// Id of the volume of a host that is to be changed, instead of the one in the file
+    /// Id of the host volume to update; overrides the id in the file
     #[arg(long = "id", value_name = "id")]
     volume_id: Option<String>,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
@@ -46,13 +46,13 @@ pub(crate) struct CreateArgs {
 
 /// Register an existing host volume or CSI volume
 ///
-/// The input is a file with the volume in HCL, - for stdin.
+/// The input is a volume specification in HCL, or - for stdin.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RegisterArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Id of the volume of a host that is to be changed, instead of the one in the file
+    /// Id of the host volume to update; overrides the id in the file
     #[arg(long = "id", value_name = "id")]
     volume_id: Option<String>,
 

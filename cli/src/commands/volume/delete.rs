@@ -13,7 +13,7 @@ const WHOLE_ID: usize = 36;
 /// Characters of a UUID that lists show. Fewer may be a name, or an empty variable, that matches one by chance.
 const SHORT_ID: usize = 8;
 
-/// Delete a volume with everything in it
+/// Delete a volume and its data
 ///
 /// Only a volume that no allocation uses can be deleted.
 #[derive(clap::Args, Debug)]
@@ -27,11 +27,11 @@ pub(crate) struct DeleteArgs {
     #[arg(long = "type", value_name = "type", value_enum)]
     kind: Option<Kind>,
 
-    /// Forget a volume of a host also when its node does not answer
+    /// Remove a host volume from the state even if its node does not answer
     #[arg(long)]
     force: bool,
 
-    /// Id of a volume; of one of the host type how it begins is enough
+    /// Volume id; for a host volume, an id prefix is enough
     #[arg(value_name = "volume")]
     id: String,
 }

@@ -13,11 +13,11 @@ pub(crate) struct DeregisterArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Forget it even if it cannot be detached from its last nodes
+    /// Deregister the volume even if it cannot be detached from its last nodes
     #[arg(long)]
     force: bool,
 
-    /// Id of a volume, or how it begins
+    /// Volume id or id prefix
     #[arg(value_name = "volume")]
     id: String,
 }

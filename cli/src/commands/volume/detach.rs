@@ -13,11 +13,11 @@ pub(crate) struct DetachArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Id of a volume, or how it begins
+    /// Volume id or id prefix
     #[arg(value_name = "volume")]
     id: String,
 
-    /// Beginning of the id of a node
+    /// Node id or id prefix
     #[arg(value_name = "node")]
     node: String,
 }

@@ -18,7 +18,7 @@ pub(super) use file::bytes;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with volumes.
+/// The subcommands of `volume`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum VolumeCommand {
     /// Work with the volume claims of task groups
@@ -30,7 +30,7 @@ pub(super) enum VolumeCommand {
     Detach(detach::DetachArgs),
     Init(init::InitArgs),
     Register(create::RegisterArgs),
-    /// Work with snapshots of volumes of CSI plugins
+    /// Work with snapshots of CSI volumes
     #[command(subcommand)]
     Snapshot(snapshot::SnapshotCommand),
     Status(status::StatusArgs),

@@ -6,7 +6,7 @@ use api::CsiSecrets;
 
 use crate::CommandError;
 
-/// What the plugin must know and nobody else may.
+/// Secrets that are passed to the plugin.
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(super) struct SecretArgs {
     /// Secret for the plugin, as key=value; may be repeated

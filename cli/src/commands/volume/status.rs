@@ -16,13 +16,13 @@ const MAX_PAGES: usize = 100;
 /// The types of volumes.
 #[derive(clap::ValueEnum, Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// Directories and disks of hosts.
+    /// Host volumes.
     Host,
-    /// Those of CSI plugins.
+    /// CSI volumes.
     Csi,
 }
 
-/// Show volumes, or one with the allocations that use it
+/// List volumes, or show one with the allocations that use it
 #[derive(clap::Args, Debug)]
 pub(crate) struct StatusArgs {
     #[command(flatten)]
@@ -34,11 +34,11 @@ pub(crate) struct StatusArgs {
     #[arg(long = "type", value_name = "type", value_enum)]
     kind: Option<Kind>,
 
-    /// List only volumes of a node: its id, or how it begins
+    /// List only volumes on the node with this id or id prefix
     #[arg(long, value_name = "node")]
     node: Option<String>,
 
-    /// List only volumes of nodes of a pool
+    /// List only volumes on nodes of this pool
     #[arg(long, value_name = "pool")]
     node_pool: Option<String>,
 
@@ -46,11 +46,11 @@ pub(crate) struct StatusArgs {
     #[arg(long)]
     short: bool,
 
-    /// Show whole ids, and list what the storage of each CSI plugin has
+    /// Show full ids, and also list the volumes that each CSI plugin reports
     #[arg(long)]
     verbose: bool,
 
-    /// Id of a volume, or how it begins
+    /// Volume id or id prefix
     #[arg(value_name = "volume")]
     id: Option<String>,
 }

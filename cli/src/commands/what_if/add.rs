@@ -6,20 +6,20 @@ use super::ask::AskArgs;
 use crate::context::Context;
 use crate::{CommandError, CommandResult};
 
-/// Say what would happen if nodes were added
+/// Simulate adding nodes
 ///
-/// The new nodes are as another one is. Shows what would be placed on them that waits now, and how full the nodes
-/// would be. Nothing is changed.
+/// The new nodes are copies of an existing one. Shows which waiting allocations would be placed on them, and how full
+/// the nodes would be. Nothing is changed.
 #[derive(clap::Args, Debug)]
 pub(crate) struct AddArgs {
     #[command(flatten)]
     ask: AskArgs,
 
-    /// The node that the new ones are like: its name, or the beginning of its id
+    /// Name or id prefix of the node to copy
     #[arg(long, value_name = "node")]
     like: Option<String>,
 
-    /// How many nodes
+    /// Number of nodes to add
     #[arg(value_name = "count")]
     count: String,
 }

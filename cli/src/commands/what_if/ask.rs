@@ -18,7 +18,7 @@ use crate::{CommandError, CommandResult, Exit};
 /// Ids of supposed evaluations and nodes follow from it when a saved state is asked.
 const SEED: u128 = 0x0077_6861_7469_6600;
 
-/// Where to ask, and how to show the answer.
+/// Flags for the source of the state and the output format.
 #[derive(clap::Args, Clone, Debug)]
 pub(super) struct AskArgs {
     #[command(flatten)]
@@ -26,11 +26,11 @@ pub(super) struct AskArgs {
     #[command(flatten)]
     pub(super) output: OutputArgs,
 
-    /// Ask a state that 'operator snapshot save' saved instead of a live cluster
+    /// Use a file from 'operator snapshot save' instead of a live cluster
     #[arg(long, value_name = "file")]
     snapshot: Option<PathBuf>,
 
-    /// Show every change, and whole ids
+    /// Show every change, and full ids
     #[arg(long)]
     verbose: bool,
 }

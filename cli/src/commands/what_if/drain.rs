@@ -7,10 +7,10 @@ use super::select::SelectArgs;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// Say what would happen if nodes were drained
+/// Simulate draining nodes
 ///
-/// Shows which allocations would move and where to, which would find no room and why, and how full the nodes would
-/// be. Everything that is under way already is taken to be finished first. Nothing is changed.
+/// Shows where allocations would move, which could not be placed and why, and how full the nodes would be. Changes in
+/// progress are assumed to finish first. Nothing is changed.
 #[derive(clap::Args, Debug)]
 pub(crate) struct DrainArgs {
     #[command(flatten)]

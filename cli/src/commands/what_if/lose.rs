@@ -7,10 +7,11 @@ use super::select::SelectArgs;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// Say what would happen if nodes were lost
+/// Simulate losing nodes
 ///
-/// Shows which allocations would be replaced and where, which would find no room and why, and how full the other
-/// nodes would be: 'nomadctl whatif lose -meta rack=r2' tells whether the cluster survives a rack. Nothing is changed.
+/// Shows where allocations would be replaced, which could not be placed and why, and how full the other nodes would be.
+/// For example, 'nomadctl whatif lose -meta rack=r2' shows whether the cluster survives the loss of a rack. Nothing is
+/// changed.
 #[derive(clap::Args, Debug)]
 pub(crate) struct LoseArgs {
     #[command(flatten)]

@@ -11,7 +11,7 @@ mod select;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be supposed.
+/// The subcommands of `whatif`.
 #[derive(clap::Subcommand, Debug)]
 pub(super) enum WhatIfCommand {
     Drain(drain::DrainArgs),

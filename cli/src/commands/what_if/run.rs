@@ -7,16 +7,16 @@ use crate::context::Context;
 use crate::job_file::{JobFile, JobFileArgs};
 use crate::{CommandResult, Exit};
 
-/// Say what would happen if a job was run
+/// Simulate running a job
 ///
-/// An update is carried out to its end, with every new allocation healthy at once; 'job plan' shows its first step.
-/// Shows also what would be preempted. Nothing is changed.
+/// An update is simulated to its end, assuming that every new allocation is healthy at once; 'job plan' shows only its
+/// first step. Preemptions are shown too. Nothing is changed.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RunArgs {
     #[command(flatten)]
     ask: AskArgs,
 
-    /// Refuse variable files with values that the job does not declare
+    /// Reject variable files that set variables which the job does not declare
     #[arg(long, default_value = "true", value_name = "bool", action = clap::ArgAction::Set)]
     hcl2_strict: bool,
 

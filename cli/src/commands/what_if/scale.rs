@@ -6,7 +6,7 @@ use super::ask::AskArgs;
 use crate::context::Context;
 use crate::{CommandError, CommandResult};
 
-/// Say what would happen if a group had another count
+/// Simulate changing the count of a task group
 ///
 /// The group may be left out when the job has only one. Nothing is changed.
 #[derive(clap::Args, Debug)]
@@ -18,11 +18,11 @@ pub(crate) struct ScaleArgs {
     #[arg(value_name = "job")]
     job: String,
 
-    /// Group, or the count when the job has only one group
+    /// Task group, or the count if the job has only one group
     #[arg(value_name = "group")]
     group_or_count: String,
 
-    /// How many allocations
+    /// New number of allocations
     #[arg(value_name = "count")]
     count: Option<String>,
 }

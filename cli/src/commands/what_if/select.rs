@@ -6,26 +6,26 @@ use serde_json::{Value, json};
 
 use crate::CommandError;
 
-/// Nodes by name, and by what is said of them.
+/// Flags that select nodes by name or by their properties.
 #[derive(clap::Args, Clone, Debug)]
 pub(super) struct SelectArgs {
-    /// Nodes whose metadata has this value: -meta rack=r2. May be repeated; all must hold
+    /// Select nodes with this metadata, such as rack=r2. May be repeated; all must match
     #[arg(long, value_name = "key=value", action = clap::ArgAction::Append)]
     meta: Vec<String>,
 
-    /// Nodes of this datacenter
+    /// Select nodes in this datacenter
     #[arg(long, value_name = "datacenter")]
     datacenter: Option<String>,
 
-    /// Nodes of this class
+    /// Select nodes of this class
     #[arg(long, value_name = "class")]
     node_class: Option<String>,
 
-    /// Nodes of this pool
+    /// Select nodes in this pool
     #[arg(long, value_name = "pool")]
     node_pool: Option<String>,
 
-    /// Names of nodes, or beginnings of their ids
+    /// Node names or id prefixes
     #[arg(value_name = "node")]
     nodes: Vec<String>,
 }

@@ -20,27 +20,27 @@ pub(crate) struct CreateArgs {
     #[arg(long, value_name = "name")]
     name: String,
 
-    /// JWT or OIDC
+    /// Type of the auth method: JWT or OIDC
     #[arg(long = "type", value_name = "type")]
     kind: String,
 
-    /// Whether its tokens are valid in this region (local) or in every one (global)
+    /// Scope of its tokens: local for this region, or global for all regions
     #[arg(long, value_name = "locality")]
     token_locality: String,
 
-    /// How its tokens are called. Default: ${auth_method_type}-${auth_method_name}
+    /// Template for the names of its tokens. Default: ${auth_method_type}-${auth_method_name}
     #[arg(long, value_name = "format", default_value = "")]
     token_name_format: String,
 
-    /// How long its tokens are valid at most, such as 1h
+    /// Maximum lifetime of its tokens, such as 1h
     #[arg(long, value_name = "duration")]
     max_token_ttl: String,
 
-    /// Use it for logins that name no method
+    /// Make it the default auth method
     #[arg(long)]
     default: bool,
 
-    /// Whom it trusts: JSON, @file, or - for stdin
+    /// Configuration of the auth method: JSON, @file, or - for stdin
     #[arg(long, value_name = "config")]
     config: String,
 }

@@ -1,4 +1,4 @@
-//! Ways to log in.
+//! ACL auth methods.
 
 mod create;
 mod delete;
@@ -9,7 +9,7 @@ mod update;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with ways to log in.
+/// The subcommands of `acl auth-method`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum AuthMethodCommand {
     Create(create::CreateArgs),

@@ -9,7 +9,7 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Change an auth method
 ///
-/// What is not given stays as it is.
+/// Settings that you leave out keep their values.
 #[derive(clap::Args, Debug)]
 pub(crate) struct UpdateArgs {
     #[command(flatten)]
@@ -17,27 +17,27 @@ pub(crate) struct UpdateArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// JWT or OIDC
+    /// Type of the auth method: JWT or OIDC
     #[arg(long = "type", value_name = "type")]
     kind: Option<String>,
 
-    /// local or global
+    /// Scope of its tokens: local for this region, or global for all regions
     #[arg(long, value_name = "locality")]
     token_locality: Option<String>,
 
-    /// How its tokens are called
+    /// Template for the names of its tokens
     #[arg(long, value_name = "format")]
     token_name_format: Option<String>,
 
-    /// How long its tokens are valid at most, such as 1h
+    /// Maximum lifetime of its tokens, such as 1h
     #[arg(long, value_name = "duration")]
     max_token_ttl: Option<String>,
 
-    /// Whether it is used for logins that name no method
+    /// Make it the default auth method, or with false stop using it as the default
     #[arg(long, value_name = "bool", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     default: Option<bool>,
 
-    /// Whom it trusts: JSON, @file, or - for stdin
+    /// Configuration of the auth method: JSON, @file, or - for stdin
     #[arg(long, value_name = "config")]
     config: Option<String>,
 

@@ -16,23 +16,23 @@ pub(crate) struct CreateArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// What the rule is for
+    /// Description of the rule
     #[arg(long, value_name = "text", default_value = "")]
     description: String,
 
-    /// Way to log in that it belongs to
+    /// Name of the auth method that the rule belongs to
     #[arg(long, value_name = "method")]
     auth_method: String,
 
-    /// Expression about the claims, such as 'value.team == "core"'. Default: fits everybody
+    /// Expression that the claims must match, such as 'value.team == "core"'. Default: match every login
     #[arg(long, value_name = "expression", default_value = "")]
     selector: String,
 
-    /// role, policy or management
+    /// Type of the binding: role, policy or management
     #[arg(long, value_name = "type")]
     bind_type: String,
 
-    /// Name of the role or policy; ${value.…} stands for claims
+    /// Name of the role or policy; ${value.…} is replaced by a claim
     #[arg(long, value_name = "name", default_value = "")]
     bind_name: String,
 }

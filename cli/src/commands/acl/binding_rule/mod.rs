@@ -9,7 +9,7 @@ mod update;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with binding rules.
+/// The subcommands of `acl binding-rule`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum BindingRuleCommand {
     Create(create::CreateArgs),

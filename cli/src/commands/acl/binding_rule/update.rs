@@ -10,7 +10,7 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Change a binding rule
 ///
-/// What is not given stays as it is; with -no-merge the rule becomes what is given.
+/// Settings that you leave out keep their values, unless -no-merge is given.
 #[derive(clap::Args, Debug)]
 pub(crate) struct UpdateArgs {
     #[command(flatten)]
@@ -22,11 +22,11 @@ pub(crate) struct UpdateArgs {
     #[arg(long, value_name = "text")]
     description: Option<String>,
 
-    /// New expression about the claims
+    /// New expression that the claims must match
     #[arg(long, value_name = "expression")]
     selector: Option<String>,
 
-    /// role, policy or management
+    /// Type of the binding: role, policy or management
     #[arg(long, value_name = "type")]
     bind_type: Option<String>,
 

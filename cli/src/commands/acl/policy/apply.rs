@@ -9,25 +9,25 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Create or change an ACL policy
 ///
-/// With -job, tasks of that job have the policy by their identity, without a token.
+/// With -job, the policy applies to the workload identities of that job's tasks, which then need no token.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ApplyArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// What the policy is for
+    /// Description of the policy
     #[arg(long, value_name = "text", default_value = "")]
     description: String,
 
-    /// Job whose tasks have the policy
+    /// Attach the policy to the tasks of this job
     #[arg(long, value_name = "job")]
     job: Option<String>,
 
-    /// Only tasks of this group of the job
+    /// With -job: attach it only to the tasks of this group
     #[arg(long, value_name = "group", default_value = "", requires = "job")]
     group: String,
 
-    /// Only this task of the group
+    /// With -group: attach it only to this task
     #[arg(long, value_name = "task", default_value = "", requires = "job")]
     task: String,
 

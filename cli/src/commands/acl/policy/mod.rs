@@ -9,7 +9,7 @@ mod self_info;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with policies.
+/// The subcommands of `acl policy`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum PolicyCommand {
     Apply(apply::ApplyArgs),

@@ -6,7 +6,7 @@ use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Show the ACL policies of the token in use
+/// Show the ACL policies of the current token
 #[derive(clap::Args, Debug)]
 pub(crate) struct SelfArgs {
     #[command(flatten)]

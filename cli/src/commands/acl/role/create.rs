@@ -20,11 +20,11 @@ pub(crate) struct CreateArgs {
     #[arg(long, value_name = "name")]
     name: String,
 
-    /// What the role is for
+    /// Description of the role
     #[arg(long, value_name = "text", default_value = "")]
     description: String,
 
-    /// Policy of the role; may be given several times
+    /// Policy of the role; may be repeated
     #[arg(long = "policy", value_name = "policy", required = true)]
     policies: Vec<String>,
 }

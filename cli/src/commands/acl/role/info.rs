@@ -11,7 +11,7 @@ pub(crate) struct InfoArgs {
     #[command(flatten)]
     answer: AnswerArgs,
 
-    /// Look for a name instead of an id
+    /// Look up the role by name instead of by id
     #[arg(long)]
     by_name: bool,
 

@@ -9,7 +9,7 @@ mod update;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with roles.
+/// The subcommands of `acl role`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum RoleCommand {
     Create(create::CreateArgs),

@@ -11,8 +11,8 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Change an ACL role
 ///
-/// What is not given stays as it is, and policies are added to those that it has; with -no-merge the role becomes what
-/// is given.
+/// Settings that you leave out keep their values, and policies are added to the existing ones, unless -no-merge is
+/// given.
 #[derive(clap::Args, Debug)]
 pub(crate) struct UpdateArgs {
     #[command(flatten)]
@@ -28,7 +28,7 @@ pub(crate) struct UpdateArgs {
     #[arg(long, value_name = "text")]
     description: Option<String>,
 
-    /// Policy to add; may be given several times
+    /// Policy to add; may be repeated
     #[arg(long = "policy", value_name = "policy")]
     policies: Vec<String>,
 

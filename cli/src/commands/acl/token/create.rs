@@ -20,7 +20,7 @@ pub(crate) struct CreateArgs {
     #[arg(long, value_name = "name", default_value = "")]
     name: String,
 
-    /// client or management
+    /// Type of the token: client or management
     #[arg(long = "type", value_name = "type", default_value = "client")]
     kind: String,
 
@@ -28,23 +28,23 @@ pub(crate) struct CreateArgs {
     #[arg(long)]
     global: bool,
 
-    /// Policy of the token; may be given several times
+    /// Policy of the token; may be repeated
     #[arg(long = "policy", value_name = "policy")]
     policies: Vec<String>,
 
-    /// Role of the token by its name; may be given several times
+    /// Name of a role of the token; may be repeated
     #[arg(long = "role-name", value_name = "role")]
     role_names: Vec<String>,
 
-    /// Role of the token by its id; may be given several times
+    /// Id of a role of the token; may be repeated
     #[arg(long = "role-id", value_name = "id")]
     role_ids: Vec<String>,
 
-    /// How long the token is valid, such as 8h. Default: for ever
+    /// Lifetime of the token, such as 8h. Default: it never expires
     #[arg(long, value_name = "duration", default_value = "")]
     ttl: String,
 
-    /// Accessor id of a token that is there already and gets this content
+    /// Accessor id of an existing token to overwrite
     #[arg(long, value_name = "id", default_value = "")]
     accessor: String,
 }

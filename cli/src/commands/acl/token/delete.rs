@@ -4,7 +4,7 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Delete an ACL token; whatever uses it ends
+/// Delete an ACL token and end the requests that use it
 #[derive(clap::Args, Debug)]
 pub(crate) struct DeleteArgs {
     #[command(flatten)]

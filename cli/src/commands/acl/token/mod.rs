@@ -10,7 +10,7 @@ mod update;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with tokens.
+/// The subcommands of `acl token`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum TokenCommand {
     Create(create::CreateArgs),

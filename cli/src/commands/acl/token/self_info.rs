@@ -10,7 +10,7 @@ use crate::{CommandError, CommandResult};
 /// The name that an agent with ACLs disabled reports for the current token.
 const DISABLED: &str = "acls-disabled";
 
-/// Show the ACL token in use
+/// Show the current ACL token
 #[derive(clap::Args, Debug)]
 pub(crate) struct SelfArgs {
     #[command(flatten)]

@@ -9,7 +9,7 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Change an ACL token
 ///
-/// What is not given stays as it is.
+/// Settings that you leave out keep their values.
 #[derive(clap::Args, Debug)]
 pub(crate) struct UpdateArgs {
     #[command(flatten)]
@@ -21,19 +21,19 @@ pub(crate) struct UpdateArgs {
     #[arg(long, value_name = "name")]
     name: Option<String>,
 
-    /// client or management
+    /// Type of the token: client or management
     #[arg(long = "type", value_name = "type")]
     kind: Option<String>,
 
-    /// New policies, instead of all that it has; may be given several times
+    /// Policy that replaces the current policies; may be repeated
     #[arg(long = "policy", value_name = "policy")]
     policies: Vec<String>,
 
-    /// New roles by name, instead of all that it has; may be given several times
+    /// Name of a role that replaces the current roles; may be repeated
     #[arg(long = "role-name", value_name = "role")]
     role_names: Vec<String>,
 
-    /// New roles by id, instead of all that it has; may be given several times
+    /// Id of a role that replaces the current roles; may be repeated
     #[arg(long = "role-id", value_name = "id")]
     role_ids: Vec<String>,
 

@@ -9,21 +9,21 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Launch a periodic job now
 ///
-/// Its schedule goes on as before.
+/// Its schedule is not affected.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ForceArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Return after the job was launched
+    /// Return as soon as the job is launched
     #[arg(long)]
     detach: bool,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of a periodic job
+    /// Id or id prefix of a periodic job
     #[arg(value_name = "job")]
     job: String,
 }

@@ -5,7 +5,7 @@ mod force;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with periodic jobs.
+/// The subcommands of `job periodic`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum PeriodicCommand {
     Force(force::ForceArgs),

@@ -24,37 +24,37 @@ const LOOK: Duration = Duration::from_millis(500);
 
 /// Restart or replace the allocations of a job
 ///
-/// Only allocations that run are restarted; those of a job's earlier versions too.
+/// Only running allocations are restarted, including those of earlier versions of the job.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RestartArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Restart also the tasks that are over
+    /// Also restart tasks that have finished
     #[arg(long)]
     all_tasks: bool,
 
-    /// How many allocations are restarted at a time: a number, or a percentage such as 20%
+    /// Number of allocations to restart at a time, or a percentage such as 20%
     #[arg(long, value_name = "size", default_value = "1")]
     batch_size: String,
 
-    /// Time between two batches, or 'ask'
+    /// Time to wait between batches, or 'ask' to confirm each batch
     #[arg(long, value_name = "time", default_value = "0s")]
     batch_wait: String,
 
-    /// Only allocations of this group; may be given more than once
+    /// Restart only allocations of this group; may be repeated
     #[arg(long = "group", value_name = "group")]
     groups: Vec<String>,
 
-    /// Only this task; may be given more than once
+    /// Restart only this task; may be repeated
     #[arg(long = "task", value_name = "task")]
     tasks: Vec<String>,
 
-    /// Skip the shutdown delays; with -reschedule
+    /// With -reschedule: skip the shutdown delays
     #[arg(long)]
     no_shutdown_delay: bool,
 
-    /// What to do when an allocation cannot be restarted: ask or fail
+    /// Action when an allocation cannot be restarted: ask or fail
     #[arg(long, value_name = "ask|fail", default_value = "ask", value_parser = ["ask", "fail"])]
     on_error: String,
 
@@ -66,11 +66,11 @@ pub(crate) struct RestartArgs {
     #[arg(long)]
     yes: bool,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Beginning of the id of a job
+    /// Job id or id prefix
     #[arg(value_name = "job")]
     job: String,
 }

@@ -9,25 +9,25 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Tag a version of a job
 ///
-/// A version with a name is never forgotten, and can be compared with and gone back to by that name.
+/// A tagged version is never garbage collected. Use the tag to compare with the version or to revert to it.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ApplyArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// The name
+    /// Name of the tag
     #[arg(long, value_name = "name")]
     name: Option<String>,
 
-    /// What the name is about
+    /// Description of the tag
     #[arg(long, value_name = "text")]
     description: Option<String>,
 
-    /// The version instead of the newest
+    /// Version to tag. Default: the newest
     #[arg(long, value_name = "version")]
     version: Option<u64>,
 
-    /// Beginning of the id of a job
+    /// Job id or id prefix
     #[arg(value_name = "job")]
     job: String,
 }

@@ -6,7 +6,7 @@ mod unset;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with names of versions.
+/// The subcommands of `job tag`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum TagCommand {
     Apply(apply::ApplyArgs),

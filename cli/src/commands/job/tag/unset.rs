@@ -11,11 +11,11 @@ pub(crate) struct UnsetArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// The name
+    /// Name of the tag
     #[arg(long, value_name = "name")]
     name: Option<String>,
 
-    /// Beginning of the id of a job
+    /// Job id or id prefix
     #[arg(value_name = "job")]
     job: String,
 }

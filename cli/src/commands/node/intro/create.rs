@@ -9,8 +9,8 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Create a token that introduces a new client
 ///
-/// Start the client with `agent -client-intro-token`. Servers whose server.client_introduction.enforcement is strict take
-/// no new client without one.
+/// Start the client with `agent -client-intro-token`. Servers with server.client_introduction.enforcement set to strict
+/// reject new clients without a token.
 #[derive(clap::Args, Debug)]
 pub(crate) struct CreateArgs {
     #[command(flatten)]
@@ -18,7 +18,7 @@ pub(crate) struct CreateArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// How long the token is valid, such as 5m. Default: what the servers are configured with
+    /// Lifetime of the token, such as 5m. Default: set by the servers' configuration
     #[arg(long, value_name = "duration", default_value = "")]
     ttl: String,
 

@@ -5,7 +5,7 @@ mod create;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with introductions of clients.
+/// The subcommands of `node intro`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum IntroCommand {
     Create(create::CreateArgs),

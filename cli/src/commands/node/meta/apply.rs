@@ -9,22 +9,22 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Change the metadata of a node while it runs
 ///
-/// The change holds until it is taken back, also after a restart of the agent. Jobs see it in constraints and as
-/// ${meta.<key>}.
+/// The change lasts until it is unset, even across restarts of the agent. Jobs can use the metadata in constraints and
+/// as ${meta.<key>}.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ApplyArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Beginning of the id of a node. Default: the node of the asked agent
+    /// Node id or id prefix. Default: the node of the agent that the command connects to
     #[arg(long, value_name = "id")]
     node_id: Option<String>,
 
-    /// Keys to take away, with commas between them
+    /// Keys to remove, separated by commas
     #[arg(long, value_name = "keys")]
     unset: Option<String>,
 
-    /// What to say, as key=value
+    /// Metadata to set, as key=value
     #[arg(value_name = "key=value")]
     pairs: Vec<String>,
 }

@@ -6,7 +6,7 @@ mod read;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with the metadata of nodes.
+/// The subcommands of `node meta`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum MetaCommand {
     Apply(apply::ApplyArgs),

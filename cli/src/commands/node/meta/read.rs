@@ -9,7 +9,7 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Show the metadata of a node
 ///
-/// What was said while it ran holds over what its configuration says.
+/// Metadata set with 'node meta apply' overrides that of the agent's configuration.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ReadArgs {
     #[command(flatten)]
@@ -17,7 +17,7 @@ pub(crate) struct ReadArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Beginning of the id of a node. Default: the node of the asked agent
+    /// Node id or id prefix. Default: the node of the agent that the command connects to
     #[arg(long, value_name = "id")]
     node_id: Option<String>,
 }

@@ -10,7 +10,7 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Create or change a node pool
 ///
-/// The file holds one block, node_pool "name" { … }, or with -json the pool as the API has it; - reads stdin.
+/// The file holds one block, node_pool "name" { … }, or with -json the pool in the API's JSON; - reads stdin.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ApplyArgs {
     #[command(flatten)]

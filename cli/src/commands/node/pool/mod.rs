@@ -11,7 +11,7 @@ mod nodes;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with node pools.
+/// The subcommands of `node pool`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum PoolCommand {
     Apply(apply::ApplyArgs),

@@ -16,7 +16,7 @@ pub(crate) struct NodesArgs {
     #[command(flatten)]
     page: PageArgs,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 

@@ -12,8 +12,8 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Check a running cluster against 31 rules of good practice
 ///
-/// Each rule that is broken is shown with the reason for it and how to keep it. Settings are those of the agent that is
-/// asked; the rest is about the whole region. The exit code is 2 when a rule is broken.
+/// Each broken rule is shown with its reason and a fix. Rules about settings check the agent that the command connects
+/// to; the others check the whole region. The exit code is 2 if a rule is broken.
 #[derive(clap::Args, Debug)]
 pub(crate) struct AuditArgs {
     #[command(flatten)]

@@ -8,13 +8,13 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Show the health of the servers
 ///
-/// It is what the leader sees. The exit code is 0 as soon as there is an answer.
+/// Health is reported as the leader sees it. The exit code is 0 even if servers are unhealthy.
 #[derive(clap::Args, Debug)]
 pub(crate) struct HealthArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Print the answer as JSON
+    /// Print the response as JSON
     #[arg(long)]
     json: bool,
 }

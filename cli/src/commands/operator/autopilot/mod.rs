@@ -7,7 +7,7 @@ mod set_config;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What operators can do with the autopilot.
+/// The subcommands of `operator autopilot`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum AutopilotCommand {
     GetConfig(get_config::GetConfigArgs),

@@ -8,41 +8,41 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Change the autopilot configuration
 ///
-/// What is not given stays as it is.
+/// Settings that you leave out keep their values.
 #[derive(clap::Args, Debug)]
 pub(crate) struct SetConfigArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Take dead servers out
+    /// Remove dead servers automatically
     #[arg(long, value_name = "true|false")]
     cleanup_dead_servers: Option<bool>,
 
-    /// A server that was not heard of for longer is unhealthy
+    /// Maximum time without contact to the leader before a server is unhealthy
     #[arg(long, value_name = "duration")]
     last_contact_threshold: Option<String>,
 
-    /// A server whose log is more entries behind is unhealthy
+    /// Maximum number of log entries that a healthy server may lag behind
     #[arg(long, value_name = "entries")]
     max_trailing_logs: Option<u64>,
 
-    /// Never leave fewer voters than this
+    /// Minimum number of voters to keep when dead servers are removed
     #[arg(long, value_name = "voters")]
     min_quorum: Option<u64>,
 
-    /// A new server must have been healthy for so long before it votes
+    /// Minimum time that a new server must be healthy before it becomes a voter
     #[arg(long, value_name = "duration")]
     server_stabilization_time: Option<String>,
 
-    /// Kept for compatibility, without effect
+    /// Accepted for compatibility; has no effect
     #[arg(long, value_name = "true|false")]
     enable_redundancy_zones: Option<bool>,
 
-    /// Kept for compatibility, without effect
+    /// Accepted for compatibility; has no effect
     #[arg(long, value_name = "true|false")]
     disable_upgrade_migration: Option<bool>,
 
-    /// Kept for compatibility, without effect
+    /// Accepted for compatibility; has no effect
     #[arg(long, value_name = "true|false")]
     enable_custom_upgrades: Option<bool>,
 }

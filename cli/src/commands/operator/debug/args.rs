@@ -10,9 +10,9 @@ use crate::global::GlobalArgs;
 
 /// Collect debugging data into an archive
 ///
-/// Reads the state of the cluster again and again for a while, and meanwhile the logs and profiles of its servers and of some
-/// clients. Variables, tokens and keys are never read. The exit code is 2 when something could not be read; the file is
-/// written all the same.
+/// Captures the state of the cluster at intervals, along with the logs and profiles of its servers and of selected
+/// clients. Variables, tokens and keys are never read. If something could not be read, the archive is still written and
+/// the exit code is 2.
 #[derive(clap::Args, Debug)]
 pub(crate) struct DebugArgs {
     #[command(flatten)]
@@ -20,71 +20,71 @@ pub(crate) struct DebugArgs {
     #[command(flatten)]
     pub(super) outside: ConsulVaultArgs,
 
-    /// How long to go on
+    /// Duration of the capture
     #[arg(long, value_name = "duration", default_value = "5m")]
     duration: String,
 
-    /// Time between two readings
+    /// Time between captures of the state
     #[arg(long, value_name = "duration", default_value = "30s")]
     interval: String,
 
-    /// Level of the logs
+    /// Level of the captured logs
     #[arg(long, value_name = "level", default_value = "debug")]
     pub(super) log_level: String,
 
-    /// Say in the logs which code wrote a line
+    /// Include the source location in each log line
     #[arg(long)]
     pub(super) log_include_location: bool,
 
-    /// Read also the journal of the hosts, of the unit nomadctl, so far back
+    /// Also capture the hosts' journal for the unit nomadctl, going back this far
     #[arg(long, value_name = "duration")]
     log_lookback: Option<String>,
 
-    /// Read also the log files of the agents
+    /// Also capture the log files of the agents
     #[arg(long)]
     pub(super) log_file_export: bool,
 
-    /// Names or ids of the servers that are looked into, separated by commas; leader, or all
+    /// Names or ids of the servers to capture, separated by commas; or leader, or all
     #[arg(long, value_name = "servers", value_delimiter = ',', default_value = "all")]
     pub(super) server_id: Vec<String>,
 
-    /// Ids of the nodes whose clients are looked into, or how they begin, separated by commas; or all
+    /// Ids or id prefixes of the client nodes to capture, separated by commas; or all
     #[arg(long, value_name = "nodes", value_delimiter = ',', default_value = "all")]
     pub(super) node_id: Vec<String>,
 
-    /// Only nodes of this class
+    /// Capture only nodes of this class
     #[arg(long, value_name = "class")]
     pub(super) node_class: Option<String>,
 
-    /// Most clients that are looked into; 0 for any number
+    /// Maximum number of clients to capture; 0 means no limit
     #[arg(long, value_name = "count", default_value_t = 10)]
     pub(super) max_nodes: usize,
 
-    /// Follow the events of topics such as Job or Job:web, separated by commas; none, or all
+    /// Event topics to capture, such as Job or Job:web, separated by commas; or none, or all
     #[arg(long, value_name = "topics", value_delimiter = ',', default_value = "none")]
     pub(super) event_topic: Vec<String>,
 
-    /// Index from which on events are followed
+    /// Index to start capturing events from
     #[arg(long, value_name = "index", default_value_t = 0)]
     pub(super) event_index: u64,
 
-    /// How long CPU time is measured for a profile
+    /// Duration of each CPU profile
     #[arg(long, value_name = "duration", default_value = "1s")]
     pprof_duration: String,
 
-    /// Time between two profiles. Default: one at the beginning
+    /// Time between profiles. Default: a single profile at the start
     #[arg(long, value_name = "duration")]
     pprof_interval: Option<String>,
 
-    /// Take answers from any server, also while there is no leader
+    /// Allow any server to answer, even without a leader
     #[arg(long)]
     pub(super) stale: bool,
 
-    /// Say what is read
+    /// Print each item as it is captured
     #[arg(long)]
     pub(super) verbose: bool,
 
-    /// Folder or file to write; the present folder without it
+    /// Directory or file to write. Default: the current directory
     #[arg(long, value_name = "path")]
     pub(super) output: Option<PathBuf>,
 }

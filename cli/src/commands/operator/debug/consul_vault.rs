@@ -24,7 +24,7 @@ const VAULT: [(&str, &str); 1] = [("vault/sys-health.json", "/v1/sys/health?stan
 /// Flags for connecting to Consul and Vault.
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(super) struct ConsulVaultArgs {
-    /// Address of Consul's HTTP API. Overrides CONSUL_HTTP_ADDR; without both Consul is left out
+    /// Address of Consul's HTTP API. Overrides CONSUL_HTTP_ADDR; if neither is set, Consul is skipped
     #[arg(long, value_name = "addr")]
     consul_http_addr: Option<String>,
 
@@ -36,35 +36,35 @@ pub(super) struct ConsulVaultArgs {
     #[arg(long, value_name = "path")]
     consul_token_file: Option<PathBuf>,
 
-    /// user:password for a proxy before Consul. Overrides CONSUL_HTTP_AUTH
+    /// HTTP basic authentication for Consul, as user:password. Overrides CONSUL_HTTP_AUTH
     #[arg(long, value_name = "auth")]
     consul_auth: Option<String>,
 
-    /// Speak TLS with Consul. Overrides CONSUL_HTTP_SSL
+    /// Use TLS to connect to Consul. Overrides CONSUL_HTTP_SSL
     #[arg(long)]
     consul_http_ssl: bool,
 
-    /// Whether Consul's certificate is checked. Overrides CONSUL_HTTP_SSL_VERIFY. Default: true
+    /// Verify Consul's certificate. Overrides CONSUL_HTTP_SSL_VERIFY. Default: true
     #[arg(long, value_name = "bool")]
     consul_http_ssl_verify: Option<bool>,
 
-    /// CA certificate that Consul is verified with. Overrides CONSUL_CACERT
+    /// CA certificate for verifying Consul. Overrides CONSUL_CACERT
     #[arg(long, value_name = "path")]
     consul_ca_cert: Option<PathBuf>,
 
-    /// Directory of such CA certificates. Overrides CONSUL_CAPATH
+    /// Directory of CA certificates for verifying Consul. Overrides CONSUL_CAPATH
     #[arg(long, value_name = "path")]
     consul_ca_path: Option<PathBuf>,
 
-    /// Own certificate for Consul. Overrides CONSUL_CLIENT_CERT
+    /// Client certificate for Consul. Overrides CONSUL_CLIENT_CERT
     #[arg(long, value_name = "path")]
     consul_client_cert: Option<PathBuf>,
 
-    /// Key of that certificate. Overrides CONSUL_CLIENT_KEY
+    /// Private key of the client certificate. Overrides CONSUL_CLIENT_KEY
     #[arg(long, value_name = "path")]
     consul_client_key: Option<PathBuf>,
 
-    /// Address of Vault. Overrides VAULT_ADDR; without both Vault is left out
+    /// Address of Vault. Overrides VAULT_ADDR; if neither is set, Vault is skipped
     #[arg(long, value_name = "addr")]
     vault_address: Option<String>,
 
@@ -72,19 +72,19 @@ pub(super) struct ConsulVaultArgs {
     #[arg(long, value_name = "token")]
     vault_token: Option<String>,
 
-    /// CA certificate that Vault is verified with. Overrides VAULT_CACERT
+    /// CA certificate for verifying Vault. Overrides VAULT_CACERT
     #[arg(long, value_name = "path")]
     vault_ca_cert: Option<PathBuf>,
 
-    /// Directory of such CA certificates. Overrides VAULT_CAPATH
+    /// Directory of CA certificates for verifying Vault. Overrides VAULT_CAPATH
     #[arg(long, value_name = "path")]
     vault_ca_path: Option<PathBuf>,
 
-    /// Own certificate for Vault. Overrides VAULT_CLIENT_CERT
+    /// Client certificate for Vault. Overrides VAULT_CLIENT_CERT
     #[arg(long, value_name = "path")]
     vault_client_cert: Option<PathBuf>,
 
-    /// Key of that certificate. Overrides VAULT_CLIENT_KEY
+    /// Private key of the client certificate. Overrides VAULT_CLIENT_KEY
     #[arg(long, value_name = "path")]
     vault_client_key: Option<PathBuf>,
 }

@@ -7,7 +7,7 @@ use crate::format::Table;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// What can be done with the keys.
+/// The subcommands of `operator gossip keyring`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum KeyringCommand {
     Generate(super::generate::GenerateArgs),
@@ -17,13 +17,13 @@ pub(crate) enum KeyringCommand {
     Use(UseArgs),
 }
 
-/// Add a key on every server; the key in use stays in use
+/// Install a key on every server, without changing the active key
 #[derive(clap::Args, Debug)]
 pub(crate) struct InstallArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// The key, as 'operator gossip keyring generate' prints one
+    /// Gossip encryption key, as printed by 'operator gossip keyring generate'
     #[arg(value_name = "key")]
     key: String,
 }
@@ -41,18 +41,18 @@ pub(crate) struct RemoveArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// The key
+    /// Gossip encryption key
     #[arg(value_name = "key")]
     key: String,
 }
 
-/// Have every server use an installed key
+/// Make an installed key the active key on every server
 #[derive(clap::Args, Debug)]
 pub(crate) struct UseArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// The key
+    /// Gossip encryption key
     #[arg(value_name = "key")]
     key: String,
 }

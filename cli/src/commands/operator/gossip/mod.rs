@@ -6,7 +6,7 @@ mod keyring;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with gossip.
+/// The subcommands of `operator gossip`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum GossipCommand {
     /// Work with the gossip encryption keys

@@ -8,7 +8,7 @@ use crate::{CommandResult, Exit};
 
 /// Show the length of a stopped server's Raft log
 ///
-/// No server is needed, and none may run on the directory. Nothing is changed.
+/// Reads the directory directly; no server may be running on it. Nothing is changed.
 #[derive(clap::Args, Debug)]
 pub(crate) struct InfoArgs {
     /// Data directory of an agent

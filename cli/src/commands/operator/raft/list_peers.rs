@@ -11,7 +11,7 @@ pub(crate) struct ListPeersArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Let any server answer
+    /// Allow any server to answer, not only the leader
     #[arg(long)]
     stale: bool,
 }

@@ -9,9 +9,9 @@ use crate::context::Context;
 use crate::format::ordered_json;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Print the log of a stopped server as JSON, an entry a line
+/// Print the Raft log of a stopped server as JSON, one entry per line
 ///
-/// No server is needed, and none may run on the directory. What is printed holds secrets as the log does.
+/// Reads the directory directly; no server may be running on it. The output includes the secrets in the log.
 #[derive(clap::Args, Debug)]
 pub(crate) struct LogsArgs {
     /// Print one JSON document with line breaks

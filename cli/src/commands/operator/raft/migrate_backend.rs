@@ -3,7 +3,7 @@
 use crate::context::Context;
 use crate::{CommandResult, Exit};
 
-/// Bring the log of a stopped server into another form; there is only one
+/// Migrate the Raft log to another backend (nomadctl has only one)
 #[derive(clap::Args, Debug)]
 pub(crate) struct MigrateBackendArgs {
     /// Data directory of the server

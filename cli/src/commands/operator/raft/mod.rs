@@ -12,7 +12,7 @@ mod transfer_leadership;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What operators can do with consensus.
+/// The subcommands of `operator raft`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum RaftCommand {
     Info(info::InfoArgs),

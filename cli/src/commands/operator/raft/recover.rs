@@ -12,33 +12,34 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Recover a server whose peers are permanently lost
 ///
-/// For a cluster that has no leader, because most of its servers are lost and will not come back. As long as they can
-/// come back, start them instead: then nothing is lost.
+/// Use this when the cluster has no leader because most of its servers are lost for good. If they can come back, start
+/// them instead: then no data is lost.
 ///
-/// Stop the agent of the server that is left, run this command on its host, and start the agent again. The command shows
-/// first what will be lost, and asks. It refuses while servers answer that would be given up. Running tasks are not touched.
+/// Stop the agent of the surviving server, run this command on its host, and start the agent again. The command shows
+/// what will be lost and asks for confirmation. It refuses to run while a server that would be removed still answers.
+/// Running tasks are not touched.
 ///
-/// If several servers are left, name the others with -keep: stop their agents, run the command on each of them, and start
-/// them again. The one with the newest log leads.
+/// If several servers survive, name the others with -keep: stop their agents, run the command on each of them, and
+/// start them again. The one with the newest log becomes the leader.
 ///
-/// Then start new servers in place of the lost ones, with empty data directories: they join by themselves. A lost server
-/// that comes back is refused, and says what to do.
+/// Then replace the lost servers with new ones that have empty data directories; they join automatically. A lost server
+/// that comes back is rejected, and tells you what to do.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RecoverArgs {
     /// Configuration file or folder of the server's agent; may be repeated
     #[arg(long, value_name = "path")]
     config: Vec<PathBuf>,
 
-    /// Data directory of the agent, if there is no configuration file. The other servers can then not be asked who they
-    /// are, so nothing may answer at their addresses
+    /// Data directory of the agent, if there is no configuration file. The other servers cannot be identified in that
+    /// case, so nothing may be answering at their addresses
     #[arg(long, value_name = "dir", conflicts_with = "config")]
     data_dir: Option<PathBuf>,
 
-    /// Name, id or address of another server that is left; may be repeated
+    /// Name, id or address of another surviving server; may be repeated
     #[arg(long, value_name = "server")]
     keep: Vec<String>,
 
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }

@@ -6,7 +6,8 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Remove a server from the Raft peers
 ///
-/// For a server that failed and will not come back. One that still runs stays out until it is started again.
+/// Use this for a server that has failed and will not come back. A server that is still running stays removed until it
+/// is restarted.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RemovePeerArgs {
     #[command(flatten)]

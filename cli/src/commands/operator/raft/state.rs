@@ -9,12 +9,12 @@ use crate::context::Context;
 use crate::format::ordered_json;
 use crate::{CommandResult, Exit};
 
-/// Print the state that the log of a stopped server leads to, as JSON
+/// Replay the Raft log of a stopped server and print the state as JSON
 ///
-/// No server is needed, and none may run on the directory. Secrets of tokens and items of variables are left out.
+/// Reads the directory directly; no server may be running on it. Token secrets and variable items are left out.
 #[derive(clap::Args, Debug)]
 pub(crate) struct StateArgs {
-    /// Last entry that counts. Default: the last one that was committed
+    /// Index of the last entry to replay. Default: the last committed entry
     #[arg(long, value_name = "index")]
     last_index: Option<u64>,
 

@@ -4,7 +4,7 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Hand leadership to another server
+/// Transfer leadership to another server
 #[derive(clap::Args, Debug)]
 pub(crate) struct TransferLeadershipArgs {
     #[command(flatten)]

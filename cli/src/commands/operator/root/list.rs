@@ -11,7 +11,7 @@ pub(crate) struct ListArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Show ids whole
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 }

@@ -10,7 +10,7 @@ use crate::CommandResult;
 use crate::context::Context;
 use crate::format::{Length, Table};
 
-/// What can be done with the secrets of servers.
+/// The subcommands of `operator root`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum RootCommand {
     /// Work with the root keyring
@@ -18,7 +18,7 @@ pub(crate) enum RootCommand {
     Keyring(KeyringCommand),
 }
 
-/// What can be done with root keys.
+/// The subcommands of `operator root keyring`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum KeyringCommand {
     List(list::ListArgs),

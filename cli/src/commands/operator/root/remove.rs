@@ -6,17 +6,17 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Remove a root key
 ///
-/// The active key cannot be forgotten, nor one that sealed a variable or signs identities of running allocations.
+/// You cannot remove the active key, or a key that encrypts a variable or signs the identities of running allocations.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RemoveArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Forget the key even if something needs it; what it sealed is lost
+    /// Remove the key even if it is in use; the data that it encrypts is lost
     #[arg(long)]
     force: bool,
 
-    /// Whole id of the key, as 'list -verbose' shows it
+    /// Full id of the key, as shown by 'list -verbose'
     #[arg(value_name = "key")]
     id: String,
 }

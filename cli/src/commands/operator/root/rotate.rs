@@ -9,15 +9,15 @@ use crate::format::Length;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Make a new root key
+/// Create a new root key
 ///
-/// New variables and identities use it; the old keys stay for what they sealed and signed.
+/// New variables and identities use the new key. Old keys are kept for the data that they encrypted and signed.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RotateArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Seal every variable anew with the new key
+    /// Re-encrypt all variables with the new key
     #[arg(long)]
     full: bool,
 
@@ -25,11 +25,11 @@ pub(crate) struct RotateArgs {
     #[arg(long, conflicts_with = "prepublish")]
     now: bool,
 
-    /// Publish the new key now and use it after this time, so that others know it by then
+    /// Publish the new key now and activate it after this time, so that other systems can fetch it first
     #[arg(long, value_name = "duration", conflicts_with = "full")]
     prepublish: Option<String>,
 
-    /// Show ids whole
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 }

@@ -20,26 +20,26 @@ const SUFFIX: &str = ".snap";
 
 /// Save snapshots at regular intervals
 ///
-/// Runs until it is interrupted. A save that fails is reported and tried again at the next time; older files are removed
-/// only after a newer one was written and checked.
+/// Runs until it is interrupted. A failed save is reported and retried at the next interval. Older files are removed
+/// only after a newer one has been written and verified.
 #[derive(clap::Args, Debug)]
 pub(crate) struct AgentArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Time between two saves, such as 30m or 1h
+    /// Time between snapshots, such as 30m or 1h
     #[arg(long, value_name = "duration", default_value = "1h")]
     interval: String,
 
-    /// How many files to keep
+    /// Number of snapshots to keep
     #[arg(long, value_name = "files", default_value_t = 30)]
     retain: usize,
 
-    /// Where to save them
+    /// Directory to save the snapshots in
     #[arg(long, value_name = "directory", default_value = ".")]
     dir: PathBuf,
 
-    /// Let the asked server give its own state, also without a leader
+    /// Allow any server to provide the snapshot, even without a leader
     #[arg(long)]
     stale: bool,
 

@@ -14,11 +14,11 @@ use crate::{CommandError, CommandResult, Exit};
 /// No server is needed. Every byte of the file is checked.
 #[derive(clap::Args, Debug)]
 pub(crate) struct InspectArgs {
-    /// Print it as JSON
+    /// Print the summary as JSON
     #[arg(long)]
     json: bool,
 
-    /// The file
+    /// Path of the snapshot file
     #[arg(value_name = "file")]
     file: PathBuf,
 }

@@ -15,14 +15,14 @@ use crate::{CommandError, CommandResult, Exit};
 /// Size of a key in bytes.
 const KEY_BYTES: usize = 32;
 
-/// Make a key for the root keys in snapshots
+/// Create a key that encrypts the root keys in snapshots
 ///
-/// Snapshots that are saved with it hold all that a restore on new servers needs. Keep it apart from them, and a copy of
-/// it: without the key the root keys in a snapshot cannot be read by anybody. A file that is there already stays as it is,
-/// and the name of its key is shown.
+/// A snapshot saved with this key holds everything needed for a restore on new servers. Store the key apart from the
+/// snapshots and back it up: without it, nobody can read the root keys in a snapshot. If the file already exists, it is
+/// left unchanged and the name of its key is shown.
 #[derive(clap::Args, Debug)]
 pub(crate) struct KeyArgs {
-    /// Where to write it; only its owner may read it
+    /// Key file to write; it is readable only by its owner
     #[arg(value_name = "file")]
     file: PathBuf,
 }

@@ -14,8 +14,8 @@ use crate::context::Context;
 /// The key that root keys are sealed with.
 #[derive(clap::Args, Debug, Default)]
 pub(super) struct KeyArgs {
-    /// File of the key that the root keys in the snapshot are sealed with. Default: the one that server.snapshot_key_file
-    /// names in the servers' configuration
+    /// File with the key that encrypts the root keys in the snapshot. Default: server.snapshot_key_file in the servers'
+    /// configuration
     #[arg(long, value_name = "file")]
     key_file: Option<PathBuf>,
 }

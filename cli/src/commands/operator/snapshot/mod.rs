@@ -13,7 +13,7 @@ mod state;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What operators can do with saved states.
+/// The subcommands of `operator snapshot`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum SnapshotCommand {
     Save(save::SaveArgs),

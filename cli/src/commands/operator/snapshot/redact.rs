@@ -7,10 +7,10 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Remove the root keys from a snapshot
 ///
-/// The file is checked, and written anew if there are any in it.
+/// The file is verified, and rewritten if it contains root keys.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RedactArgs {
-    /// The file
+    /// Path of the snapshot file
     #[arg(value_name = "file")]
     file: PathBuf,
 }

@@ -9,11 +9,11 @@ use crate::{CommandError, CommandResult, Exit};
 
 /// Restore the state of all servers from a snapshot
 ///
-/// Everything that the servers know now is lost. Nodes that the saved state does not have register anew; those that only
-/// it has count as lost once they stay silent. A damaged file is refused and changes nothing.
+/// The current state of the servers is lost. Nodes that are not in the snapshot register again; nodes that exist only
+/// in the snapshot count as lost if they stay silent. A damaged file is rejected and changes nothing.
 ///
-/// Clients need not be stopped: what they run for the cluster that was saved goes on, also while new servers do not know it
-/// yet. The tokens of the saved state count again afterwards.
+/// Clients need not be stopped: the allocations of the saved cluster keep running, even while the new servers do not
+/// know them yet. After the restore, the ACL tokens in the snapshot are valid again.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RestoreArgs {
     #[command(flatten)]
@@ -22,11 +22,11 @@ pub(crate) struct RestoreArgs {
     #[command(flatten)]
     key: KeyArgs,
 
-    /// Restore also if nobody can open the root keys in the file: variables that they seal cannot be read then
+    /// Restore even if the root keys in the file cannot be decrypted; the variables that they encrypt become unreadable
     #[arg(long)]
     without_keys: bool,
 
-    /// The file
+    /// Path of the snapshot file
     #[arg(value_name = "file")]
     file: PathBuf,
 }

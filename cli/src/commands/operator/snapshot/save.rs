@@ -11,17 +11,17 @@ use crate::{CommandResult, Exit};
 
 /// Save a snapshot of the servers' state to a file
 ///
-/// The file holds jobs, nodes, allocations and everything else that the servers know, secrets among it: keep it as you
-/// keep them. Without a name it is called nomad-state-<date>-<seconds>.snap.
+/// The file holds the whole state, including jobs, nodes, allocations and secrets, so store it securely. The default
+/// name is nomad-state-<date>-<seconds>.snap.
 ///
-/// Variables are sealed with the servers' root keys. With a key, which `operator snapshot key` makes, these are in the file
-/// too, sealed with it, and a restore on new servers brings everything back.
+/// Variables are encrypted with the servers' root keys. With a key from `operator snapshot key`, the root keys are
+/// included in encrypted form, so that a restore on new servers brings everything back.
 #[derive(clap::Args, Debug)]
 pub(crate) struct SaveArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Let the asked server give its own state, also without a leader
+    /// Allow any server to provide the snapshot, even without a leader
     #[arg(long)]
     stale: bool,
 
@@ -32,7 +32,7 @@ pub(crate) struct SaveArgs {
     #[command(flatten)]
     key: KeyArgs,
 
-    /// Where to save it
+    /// Snapshot file to write
     #[arg(value_name = "file")]
     file: Option<PathBuf>,
 }

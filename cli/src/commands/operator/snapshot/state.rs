@@ -14,11 +14,11 @@ use crate::{CommandError, CommandResult, Exit};
 /// No server is needed. Secrets of tokens and items of variables are left out.
 #[derive(clap::Args, Debug)]
 pub(crate) struct StateArgs {
-    /// Print only records that fulfil an expression, such as 'JobID == "web"'
+    /// Print only records that match this filter expression, such as 'JobID == "web"'
     #[arg(long, value_name = "expression", default_value = "")]
     filter: String,
 
-    /// The file
+    /// Path of the snapshot file
     #[arg(value_name = "file")]
     file: PathBuf,
 }

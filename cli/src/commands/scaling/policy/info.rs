@@ -17,11 +17,11 @@ pub(crate) struct InfoArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Show the id whole
+    /// Show the full id
     #[arg(long)]
     verbose: bool,
 
-    /// Id of a scaling policy, or the beginning of one
+    /// Id or id prefix of a scaling policy
     #[arg(value_name = "policy")]
     id: String,
 }

@@ -17,15 +17,15 @@ pub(crate) struct ListArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Only policies of this job
+    /// List only policies of this job
     #[arg(long, value_name = "id")]
     job: Option<String>,
 
-    /// Only policies of this type: horizontal, vertical_cpu or vertical_mem
+    /// List only policies of this type: horizontal, vertical_cpu or vertical_mem
     #[arg(long = "type", value_name = "type")]
     kind: Option<String>,
 
-    /// Show ids whole
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 }

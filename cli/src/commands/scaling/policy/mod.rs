@@ -9,7 +9,7 @@ use crate::commands::subcommands::subcommands;
 use crate::format::{Length, Table};
 
 subcommands! {
-    /// What can be done with scaling policies.
+    /// The subcommands of `scaling policy`.
     #[derive(clap::Subcommand, Debug)]
     pub(crate) enum PolicyCommand {
         Info(info::InfoArgs),

@@ -9,7 +9,7 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// Have a CSI plugin make a snapshot of a volume
+/// Create a snapshot of a CSI volume
 #[derive(clap::Args, Debug)]
 pub(crate) struct CreateArgs {
     #[command(flatten)]
@@ -21,11 +21,11 @@ pub(crate) struct CreateArgs {
     #[arg(long, value_name = "key=value")]
     parameter: Vec<String>,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 
-    /// Id of a volume, or how it begins
+    /// Volume id or id prefix
     #[arg(value_name = "volume")]
     id: String,
 

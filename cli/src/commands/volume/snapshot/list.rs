@@ -8,7 +8,7 @@ use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// List the snapshots that a CSI plugin has
+/// List the volume snapshots of a CSI plugin
 #[derive(clap::Args, Debug)]
 pub(crate) struct ListArgs {
     #[command(flatten)]
@@ -20,15 +20,15 @@ pub(crate) struct ListArgs {
     #[arg(long, value_name = "plugin")]
     plugin: Option<String>,
 
-    /// How many snapshots a page lists
+    /// Number of snapshots per page
     #[arg(long, value_name = "count", default_value_t = 30)]
     per_page: u32,
 
-    /// Where the page starts
+    /// Token of the page to show, as printed with the previous page
     #[arg(long, value_name = "token")]
     page_token: Option<String>,
 
-    /// Show whole ids
+    /// Show full ids
     #[arg(long)]
     verbose: bool,
 }

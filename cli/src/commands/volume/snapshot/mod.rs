@@ -7,7 +7,7 @@ mod list;
 use crate::CommandResult;
 use crate::context::Context;
 
-/// What can be done with snapshots.
+/// The subcommands of `volume snapshot`.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum SnapshotCommand {
     Create(create::CreateArgs),
