@@ -46,7 +46,7 @@ pub enum Ahead {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Place {
+enum QueueState {
     Delayed(Timestamp),
     Ready,
     Pending,
@@ -59,7 +59,7 @@ struct Tracked {
     turn: Turn,
     woken_after: Option<u64>,
     postponed: u8,
-    place: Place,
+    place: QueueState,
     deliveries: u32,
     /// Came again while it was outstanding: enqueue that one on ack.
     again: Option<QueuedEval>,
@@ -121,7 +121,7 @@ impl EvalBroker {
     pub fn take_in(&mut self, now: Timestamp, queued: QueuedEval) {
         let (id, until) = (queued.eval.id, queued.eval.wait_until);
         if let Some(known) = self.tracked.get_mut(&id) {
-            if matches!(known.place, Place::Outstanding { .. })
+            if matches!(known.place, QueueState::Outstanding { .. })
                 && known.eval.modify_index < queued.eval.modify_index
             {
                 if let Some(after) = queued.woken_after {
@@ -139,7 +139,7 @@ impl EvalBroker {
         if let Some(after) = woken_after {
             self.claims.add(now, turn, after);
         }
-        let place = Place::Pending;
+        let place = QueueState::Pending;
         let tracked = Tracked { eval, turn, woken_after, postponed, place, deliveries: 0, again: None };
         self.tracked.insert(id, tracked);
         if is_early(now, until) {
@@ -158,7 +158,7 @@ impl EvalBroker {
         let token = self.tokens.next_token();
         let deadline = now + self.options.nack_timeout;
         let tracked = self.tracked.get_mut(&key.id()).expect("what is ready is tracked");
-        tracked.place = Place::Outstanding { token, deadline, paused: false };
+        tracked.place = QueueState::Outstanding { token, deadline, paused: false };
         tracked.deliveries += 1;
         let eval = Arc::clone(&tracked.eval);
         self.forget_ready(eval.kind, &key);
@@ -192,10 +192,10 @@ impl EvalBroker {
             return Ahead::Nobody;
         };
         match self.tracked.get(&owner.id()).map(|tracked| tracked.place) {
-            Some(Place::Outstanding { .. }) => Ahead::Outstanding(until),
-            Some(Place::Ready) => Ahead::Ready,
+            Some(QueueState::Outstanding { .. }) => Ahead::Outstanding(until),
+            Some(QueueState::Ready) => Ahead::Ready,
             // It has to wait itself.
-            Some(Place::Delayed(_) | Place::Pending) | None => Ahead::Nobody,
+            Some(QueueState::Delayed(_) | QueueState::Pending) | None => Ahead::Nobody,
         }
     }
 
@@ -249,9 +249,9 @@ impl EvalBroker {
     /// It does not.
     pub fn check(&self, id: EvalId, token: Token) -> Result<(), TokenError> {
         match self.tracked.get(&id).map(|tracked| tracked.place) {
-            Some(Place::Outstanding { token: held, .. }) if held == token => Ok(()),
-            Some(Place::Outstanding { .. }) => Err(TokenError::OtherToken(id)),
-            Some(Place::Delayed(_) | Place::Ready | Place::Pending) | None => {
+            Some(QueueState::Outstanding { token: held, .. }) if held == token => Ok(()),
+            Some(QueueState::Outstanding { .. }) => Err(TokenError::OtherToken(id)),
+            Some(QueueState::Delayed(_) | QueueState::Ready | QueueState::Pending) | None => {
                 Err(TokenError::NotOutstanding(id))
             }
         }
@@ -261,7 +261,7 @@ impl EvalBroker {
     pub fn hold(&mut self, now: Timestamp, id: EvalId, hold: bool) {
         let timeout = self.options.nack_timeout;
         let Some(tracked) = self.tracked.get_mut(&id) else { return };
-        let Place::Outstanding { deadline, paused, .. } = &mut tracked.place else { return };
+        let QueueState::Outstanding { deadline, paused, .. } = &mut tracked.place else { return };
         self.deadlines.remove(&(*deadline, id));
         *paused = hold;
         if !hold {
@@ -298,22 +298,22 @@ impl EvalBroker {
     /// Forgets an evaluation that needs no worker any more; one that a worker has stays its own until it answers.
     pub fn discard(&mut self, now: Timestamp, id: EvalId) {
         let Some(place) = self.tracked.get(&id).map(|tracked| tracked.place) else { return };
-        if matches!(place, Place::Outstanding { .. }) {
+        if matches!(place, QueueState::Outstanding { .. }) {
             return;
         }
         let Some(tracked) = self.release(id) else { return };
         let key = tracked.eval.job.clone();
         match place {
-            Place::Delayed(until) => {
+            QueueState::Delayed(until) => {
                 self.delayed.remove(&(until, id));
             }
-            Place::Ready => self.forget_ready(tracked.eval.kind, &tracked.turn),
-            Place::Pending => {
+            QueueState::Ready => self.forget_ready(tracked.eval.kind, &tracked.turn),
+            QueueState::Pending => {
                 if let Some(slot) = self.jobs.get_mut(&key) {
                     slot.pending.remove(&pending_key(&tracked.eval));
                 }
             }
-            Place::Outstanding { .. } => {}
+            QueueState::Outstanding { .. } => {}
         }
         self.vacate(&key, id);
         self.promote(now, &key);
@@ -350,7 +350,10 @@ impl EvalBroker {
     /// Evaluations that are with workers.
     #[must_use]
     pub fn outstanding_count(&self) -> usize {
-        self.tracked.values().filter(|tracked| matches!(tracked.place, Place::Outstanding { .. })).count()
+        self.tracked
+            .values()
+            .filter(|tracked| matches!(tracked.place, QueueState::Outstanding { .. }))
+            .count()
     }
 
     /// Evaluations tracked, wherever they are.
@@ -380,18 +383,18 @@ impl EvalBroker {
         let eval = Arc::clone(&tracked.eval);
         let slot = self.jobs.entry(eval.job.clone()).or_default();
         if slot.active.is_some_and(|active| active != id) {
-            tracked.place = Place::Pending;
+            tracked.place = QueueState::Pending;
             slot.pending.insert(pending_key(&eval));
             return;
         }
         slot.active = Some(id);
-        tracked.place = Place::Ready;
+        tracked.place = QueueState::Ready;
         self.ready.entry(eval.kind).or_default().insert(tracked.turn);
     }
 
     fn delay(&mut self, id: EvalId, until: Timestamp) {
         if let Some(tracked) = self.tracked.get_mut(&id) {
-            tracked.place = Place::Delayed(until);
+            tracked.place = QueueState::Delayed(until);
             self.delayed.insert((until, id));
         }
     }
@@ -405,7 +408,7 @@ impl EvalBroker {
     fn release(&mut self, id: EvalId) -> Option<Tracked> {
         let tracked = self.tracked.remove(&id)?;
         self.claims.remove(&tracked.turn);
-        if let Place::Outstanding { deadline, .. } = tracked.place {
+        if let QueueState::Outstanding { deadline, .. } = tracked.place {
             self.deadlines.remove(&(deadline, id));
         }
         Some(tracked)

@@ -46,7 +46,7 @@ pub mod server;
 pub mod term;
 pub mod token;
 pub mod turn;
-pub mod whatif;
+pub mod what_if;
 pub mod worker;
 
 pub use eval_broker::{BrokerOptions, Delivery, GivenUp, TokenError};

@@ -12,8 +12,8 @@ use state::columns::{CHUNK, Room};
 use state::tables::CsiTable;
 
 use crate::assign::Picked;
+use crate::candidate_set::{CandidateSet, amounts, index};
 use crate::fits::{Misfit, fits};
-use crate::frame::{Frame, amounts, index};
 use crate::lazy_use::LazyUse;
 use crate::reason::Reason;
 use crate::sparse::Sparse;
@@ -26,7 +26,7 @@ const LOOKS_PER_STAMP: usize = 64;
 #[derive(Debug, Clone)]
 pub(crate) struct Cluster<'a> {
     snapshot: &'a State,
-    frame: Arc<Frame>,
+    candidate_set: Arc<CandidateSet>,
     /// Each row's index in `changed` plus 1; 0 where the snapshot's columns hold its usage.
     places: Sparse<u32>,
     changed: Vec<Changed<'a>>,
@@ -98,16 +98,16 @@ impl<'a> Cluster<'a> {
     /// The nodes on which a job may be placed now. Nodes are not touched: what does not change is shared with
     /// other evaluations, and the rest stays in the columns.
     pub(crate) fn new(snapshot: &'a State, job: &Job) -> Self {
-        let frame = Frame::of(snapshot, job);
+        let candidate_set = CandidateSet::of(snapshot, job);
         let chunks = snapshot.columns().chunks();
         let mut cluster = Self {
             snapshot,
-            places: Sparse::new(frame.len()),
-            stamps: frame.stamps.of(chunks),
+            places: Sparse::new(candidate_set.len()),
+            stamps: candidate_set.stamps.of(chunks),
             restamped: vec![false; chunks.len()],
             unstamped: Vec::new(),
             looks: 0,
-            frame,
+            candidate_set,
             changed: Vec::new(),
             broken: BTreeMap::new(),
             detailed: job.task_groups.iter().any(|group| asks_exclusive(group) || asks_host_volume(group)),
@@ -141,27 +141,27 @@ impl<'a> Cluster<'a> {
 
     /// Returns the number of candidates.
     pub(crate) fn len(&self) -> usize {
-        self.frame.len()
+        self.candidate_set.len()
     }
 
     /// Returns the immutable data that is shared with other evaluations.
-    pub(crate) const fn frame(&self) -> &Arc<Frame> {
-        &self.frame
+    pub(crate) const fn candidate_set(&self) -> &Arc<CandidateSet> {
+        &self.candidate_set
     }
 
     /// The node of a row.
     pub(crate) fn node(&self, row: usize) -> &Arc<Node> {
-        &self.frame.nodes[row]
+        &self.candidate_set.nodes[row]
     }
 
     /// The id of a row's node.
     pub(crate) fn id(&self, row: usize) -> NodeId {
-        self.frame.rows[row].id
+        self.candidate_set.rows[row].id
     }
 
     /// Returns a row's capacity for allocations.
     pub(crate) fn has(&self, row: usize) -> Amounts {
-        amounts(&self.frame.rows[row].has)
+        amounts(&self.candidate_set.rows[row].has)
     }
 
     fn change_of(&self, row: usize) -> Option<&Changed<'a>> {
@@ -180,7 +180,7 @@ impl<'a> Cluster<'a> {
 
     /// Returns a row's usage and number of allocations according to the columns.
     fn as_in_columns(&self, row: usize) -> (Amounts, u32) {
-        let (used, allocs) = self.in_slot(self.frame.rows[row].slot as usize);
+        let (used, allocs) = self.in_slot(self.candidate_set.rows[row].slot as usize);
         (amounts(&used), allocs)
     }
 
@@ -216,8 +216,8 @@ impl<'a> Cluster<'a> {
         self.looks = 0;
         self.unstamped.retain(|&place| {
             let changed = &mut self.changed[place];
-            let chunk = self.frame.rows[changed.row as usize].slot as usize / CHUNK;
-            (self.stamps[chunk], self.restamped[chunk]) = (self.frame.stamps.fresh(), true);
+            let chunk = self.candidate_set.rows[changed.row as usize].slot as usize / CHUNK;
+            (self.stamps[chunk], self.restamped[chunk]) = (self.candidate_set.stamps.fresh(), true);
             changed.unstamped = narrow(changed.used).is_none();
             changed.unstamped
         });
@@ -238,8 +238,8 @@ impl<'a> Cluster<'a> {
     pub(crate) fn row(&self, id: NodeId) -> Option<usize> {
         // System jobs go through the nodes in order.
         let last = self.changed.last().map_or(0, |changed| changed.row as usize);
-        let near = (last..last + 2).find(|row| self.frame.ids.get(*row) == Some(&id));
-        near.or_else(|| self.frame.ids.binary_search(&id).ok())
+        let near = (last..last + 2).find(|row| self.candidate_set.ids.get(*row) == Some(&id));
+        near.or_else(|| self.candidate_set.ids.binary_search(&id).ok())
     }
 
     /// Returns the reason why nothing at all fits on a row; none for most rows.
@@ -272,9 +272,9 @@ impl<'a> Cluster<'a> {
     fn lazy_use(&mut self, row: usize) -> (&Arc<Node>, &mut LazyUse<'a>) {
         let place = self.place(row);
         let Changed { used, allocs, detail, .. } = &mut self.changed[place];
-        let id = self.frame.rows[row].id;
+        let id = self.candidate_set.rows[row].id;
         let new = || Box::new(LazyUse::new(self.snapshot, id, (*used, *allocs), self.own_volumes));
-        (&self.frame.nodes[row], detail.get_or_insert_with(new))
+        (&self.candidate_set.nodes[row], detail.get_or_insert_with(new))
     }
 
     /// Picks on a row what a group asks for beyond plain numbers.
@@ -313,7 +313,7 @@ impl<'a> Cluster<'a> {
 
     /// Gives a new allocation its volumes of storage plugins. They stay until its client is done with it.
     pub(crate) fn mount(&mut self, row: usize, id: AllocId, job: &Job, group: &TaskGroup, index: u32) {
-        self.csi.take(id, self.frame.rows[row].id, job, group, index);
+        self.csi.take(id, self.candidate_set.rows[row].id, job, group, index);
     }
 
     /// Returns the current claims on the volumes of storage plugins.

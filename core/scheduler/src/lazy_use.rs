@@ -8,8 +8,8 @@ use state::State;
 use state::columns::{CHUNK, ExclusiveResources};
 
 use crate::assign::{Picked, pick};
+use crate::candidate_set::amounts;
 use crate::fits::{fits, host_keeps};
-use crate::frame::amounts;
 use crate::reason::Reason;
 use crate::usage::{Amounts, Claim, NodeUse};
 

@@ -11,7 +11,7 @@
 //!
 //! 1. `parallel`, `usage`, `fits`, `reason`, `claims`, `options`, `dispatch_limit`, `quota`, `triggers`
 //! 2. `reconcile`, `feasible`, `rank`, `assign_task`, `assign`
-//! 3. `frame`, `sparse`, `lazy_use`, `cluster`
+//! 3. `candidate_set`, `sparse`, `lazy_use`, `cluster`
 //! 4. `place`, `plan_builder`, `kind`
 //! 5. `schedule`, `explain`, `verify`
 //!
@@ -23,13 +23,13 @@
 
 mod assign;
 mod assign_task;
+mod candidate_set;
 mod claims;
 mod cluster;
 mod dispatch_limit;
 mod explain;
 mod feasible;
 mod fits;
-mod frame;
 mod kind;
 mod lazy_use;
 mod options;

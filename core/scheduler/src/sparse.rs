@@ -41,7 +41,7 @@ impl<T: Copy + Default> Sparse<T> {
         }
         let page = &mut self.table[place / PAGE];
         if *page == 0 {
-            *page = crate::frame::index(self.pages.len());
+            *page = crate::candidate_set::index(self.pages.len());
             self.pages.push([T::default(); PAGE]);
         }
         &mut self.pages[*page as usize][place % PAGE]

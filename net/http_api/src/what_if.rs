@@ -12,7 +12,7 @@
 
 use std::time::{Duration, Instant};
 
-use control::whatif::{Hypothesis, Selector, WhatIf, WhatIfError, what_if};
+use control::what_if::{Hypothesis, Selector, WhatIf, WhatIfError, what_if};
 use model::{JobKey, JobLimits, NodeId, Timestamp};
 use serde_json::Value;
 use state::State;

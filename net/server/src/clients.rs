@@ -15,7 +15,7 @@ use model::{MAX_JOB_BYTES, Nanos, NodeId};
 use state::{News, State, codec};
 use telemetry::metrics;
 use tokio::sync::Notify;
-use wire::frame::{Answer, FrameError, Handler, Refusal};
+use wire::frame::{FrameError, Handler, Refusal, ResponseSender};
 use wire::{Connection, with_causes};
 
 use crate::authority::ConnectedClient;
@@ -249,7 +249,7 @@ impl Handler<ToServer> for Session {
     async fn handle(
         &self,
         ToServer(message): ToServer,
-        answer: &mut Answer<FromServer>,
+        answer: &mut ResponseSender<FromServer>,
     ) -> Result<(), Refusal> {
         if message == ClientMessage::Watch {
             return self.watch(answer).await;
@@ -394,7 +394,7 @@ impl Session {
     }
 
     /// Pushes the node's allocations until the connection ends.
-    async fn watch(&self, answer: &mut Answer<FromServer>) -> Result<(), Refusal> {
+    async fn watch(&self, answer: &mut ResponseSender<FromServer>) -> Result<(), Refusal> {
         let registered = self.registered().ok_or_else(|| Refusal::new(400, "register first"))?;
         // The client ends what the first push does not name. A server that is behind, as after its start, does not know yet
         // of everything that was placed.
@@ -426,7 +426,11 @@ impl Session {
 }
 
 /// Tells a client what it has to know, in pieces where that is too much for one message.
-async fn send_push(answer: &mut Answer<FromServer>, push: AllocPush, version: u16) -> Result<(), FrameError> {
+async fn send_push(
+    answer: &mut ResponseSender<FromServer>,
+    push: AllocPush,
+    version: u16,
+) -> Result<(), FrameError> {
     let whole = FromServer(ServerMessage::Allocs(push));
     match answer.send(&whole).await {
         Err(FrameError::TooLarge { .. }) if version >= PIECES_SINCE => {}

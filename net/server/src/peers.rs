@@ -17,7 +17,7 @@ use state::{Applied, Command, Entry, Snapshot, codec};
 use telemetry::metrics;
 use tokio::sync::{oneshot, watch};
 use wire::Connection;
-use wire::frame::{Answer, Handler, Refusal};
+use wire::frame::{Handler, Refusal, ResponseSender};
 
 use crate::address_book::AddressBook;
 use crate::authority::{self, AuthorityDesk};
@@ -425,7 +425,11 @@ pub(crate) async fn serve(connection: Connection<wire::Peer>, local: Local) {
 }
 
 impl Handler<PeerRequest> for Local {
-    async fn handle(&self, request: PeerRequest, answer: &mut Answer<PeerResponse>) -> Result<(), Refusal> {
+    async fn handle(
+        &self,
+        request: PeerRequest,
+        answer: &mut ResponseSender<PeerResponse>,
+    ) -> Result<(), Refusal> {
         let response = self.answer(request, false).await;
         answer.send(&response).await.map_err(|error| Refusal::new(500, error.to_string()))
     }

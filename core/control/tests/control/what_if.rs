@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use control::whatif::{Hypothesis, Selector, WhatIf, WhatIfError, what_if};
+use control::what_if::{Hypothesis, Selector, WhatIf, WhatIfError, what_if};
 use expect_test::{Expect, expect};
 use model::{JobKey, NodeId};
 

@@ -15,8 +15,8 @@ use crate::options::Options;
 use crate::place::{Placer, Request, RuledOut};
 use crate::plan_builder::{Extras, PlanBuilder};
 use crate::reconcile::{
-    Deployments, Followups, GroupOutcome, Place, Scope, Stop, Taint, next_tracker, reconcile_group, settle,
-    taint,
+    Deployments, Followups, GroupOutcome, PendingPlacement, Scope, Stop, Taint, next_tracker,
+    reconcile_group, settle, taint,
 };
 
 /// Tells the ids of follow-up evaluations from other derived ids.
@@ -156,7 +156,7 @@ impl Writer<'_, '_> {
         self.placer.expect(outcome.destructive.len() + outcome.place.len());
         for (index, alloc) in &outcome.destructive {
             self.placer.stop(alloc);
-            let place = Place {
+            let place = PendingPlacement {
                 index: *index,
                 previous: Some(Arc::clone(alloc)),
                 reschedule: false,
@@ -189,7 +189,7 @@ impl Writer<'_, '_> {
     }
 
     /// Places one allocation; after a first failure the others of the group are only counted.
-    fn place_one(&mut self, outcome: &GroupOutcome, place: &Place) -> bool {
+    fn place_one(&mut self, outcome: &GroupOutcome, place: &PendingPlacement) -> bool {
         let group = &*outcome.group;
         let at = place.job.group_position(group);
         let Some(at) = at.filter(|_| !self.builder.has_failed(group)) else {
@@ -221,7 +221,7 @@ impl Writer<'_, '_> {
         own.max_by_key(|one| one.create_index).map_or(DeploymentId::NONE, |one| one.id)
     }
 
-    fn rare(&self, place: &Place) -> PlacementRare {
+    fn rare(&self, place: &PendingPlacement) -> PlacementRare {
         let Some(previous) = &place.previous else { return PlacementRare::default() };
         let reschedule = place.reschedule.then(|| next_tracker(previous, self.now));
         PlacementRare { previous: previous.id, reschedule, preempted: Vec::new() }
@@ -229,7 +229,7 @@ impl Writer<'_, '_> {
 }
 
 /// Builds the request for a placement, with the nodes to prefer and to avoid.
-fn request(job: &Job, group: usize, place: &Place) -> Request {
+fn request(job: &Job, group: usize, place: &PendingPlacement) -> Request {
     let mut request = Request { index: place.index, ..Request::default() };
     let Some(previous) = &place.previous else { return request };
     let disk = job.task_groups[group].ephemeral_disk.as_ref();

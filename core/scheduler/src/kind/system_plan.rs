@@ -31,7 +31,7 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
     let mut followups = Followups::new(eval, FOLLOWUP_SALT | u128::from(snapshot.index));
     let scope = SystemScope { snapshot, job: &job, now: options.now, sysbatch };
     let cluster = Cluster::new(snapshot, &job);
-    let diff = scope.diff(snapshot.allocs_of_job(&eval.job).cloned().collect(), &cluster.frame().ids);
+    let diff = scope.diff(snapshot.allocs_of_job(&eval.job).cloned().collect(), &cluster.candidate_set().ids);
     let deployments =
         if sysbatch { Deployments::default() } else { Deployments::of(snapshot, eval, Some(&job)) };
     let mut placer = Placer::new(snapshot, cluster, &job, eval, options.seed);

@@ -10,7 +10,7 @@ use super::group_feasibility::{Seat, Sets};
 use super::ranking::Ranked;
 use super::roster::Single;
 use super::supply::Supply;
-use crate::frame::index;
+use crate::candidate_set::index;
 use crate::rank::{Front, Key, Spreads, Tournament};
 
 /// Rows in sets.

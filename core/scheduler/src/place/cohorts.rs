@@ -107,7 +107,7 @@ impl Traits {
 
 impl Cohorts {
     fn new(cluster: &Cluster<'_>, feasible: &GroupFeasibility, chunk: usize) -> Self {
-        let slots = &cluster.frame().by_slot[chunk * CHUNK..][..CHUNK];
+        let slots = &cluster.candidate_set().by_slot[chunk * CHUNK..][..CHUNK];
         let mut table = [None::<u8>; TABLE];
         let mut found: Vec<Traits> = Vec::with_capacity(CHUNK);
         let mut open: Vec<(u8, Member)> = Vec::with_capacity(CHUNK);

@@ -14,9 +14,9 @@ use super::group_pass::Exclusive;
 use super::picks::{DeviceTerms, PicksByRow};
 use super::tally::{Tally, Verdict};
 use crate::assign::{has_ports_when_idle, pick};
+use crate::candidate_set::{CandidateSet, Recent, index};
 use crate::cluster::Cluster;
 use crate::feasible::{DistinctProperty, Feasibility, GroupFilter, Target};
-use crate::frame::{Frame, Recent, index};
 use crate::rank::{NodeAffinity, Property, Telling, spread_blocks};
 use crate::usage::NodeUse;
 
@@ -48,7 +48,7 @@ pub(crate) struct GroupFeasibility {
     pub(super) cohorts: CohortCache,
 }
 
-/// The results that a frame keeps.
+/// The results that a candidate set keeps.
 type RecentGroups = Recent<GroupFeasibility, 64>;
 
 /// Rows by the values of all spreads.
@@ -111,23 +111,23 @@ impl GroupFeasibility {
         ruled_out: Option<&BTreeSet<u64>>,
         index: u32,
     ) -> Arc<Self> {
-        let (frame, state) = (cluster.frame(), cluster.snapshot());
+        let (candidate_set, state) = (cluster.candidate_set(), cluster.snapshot());
         let task_group = &job.task_groups[group];
         let once = ruled_out.is_some() || task_group.volumes.values().any(|one| one.per_alloc || one.sticky);
         if once {
-            return Arc::new(Self::new(frame, state, job, group, ruled_out, index));
+            return Arc::new(Self::new(candidate_set, state, job, group, ruled_out, index));
         }
         let is_same = |feasible: &Self| {
             let theirs = (&*feasible.job, &feasible.job.task_groups[feasible.group]);
             (Arc::ptr_eq(&feasible.job, job) && feasible.group == group)
                 || asks_alike(theirs, (job, task_group))
         };
-        let recent = frame.feasible.get_or_init(RecentGroups::default);
-        recent.get_or_make(is_same, || Self::new(frame, state, job, group, None, index))
+        let recent = candidate_set.feasible.get_or_init(RecentGroups::default);
+        recent.get_or_make(is_same, || Self::new(candidate_set, state, job, group, None, index))
     }
 
     fn new(
-        frame: &Arc<Frame>,
+        candidate_set: &Arc<CandidateSet>,
         state: &State,
         job: &Arc<Job>,
         group: usize,
@@ -136,8 +136,9 @@ impl GroupFeasibility {
     ) -> Self {
         let task_group = &job.task_groups[group];
         let filter = GroupFilter::new(job, task_group).holding(state, job, task_group).after(ruled_out);
-        let feasibility = filter.evaluate(frame.view(), index);
-        let affinity = NodeAffinity::of(job, task_group).map(|affinity| affinity.scores(frame.view()));
+        let feasibility = filter.evaluate(candidate_set.view(), index);
+        let affinity =
+            NodeAffinity::of(job, task_group).map(|affinity| affinity.scores(candidate_set.view()));
         let mut feasible = Self {
             job: Arc::clone(job),
             group,
@@ -149,46 +150,47 @@ impl GroupFeasibility {
             fewest_ports: 0,
             unsure_of_ports: Vec::new(),
             picks: PicksByRow::default(),
-            properties: properties(frame, job, task_group),
+            properties: properties(candidate_set, job, task_group),
             sets: None,
             cohorts: CohortCache::default(),
             feasibility,
         };
-        feasible.judge(frame);
+        feasible.judge(candidate_set);
         if task_group.all_networks().next().is_some() {
-            feasible.ports =
-                (0..frame.len()).map(|row| feasible.free_ports(frame, row, task_group)).collect();
+            feasible.ports = (0..candidate_set.len())
+                .map(|row| feasible.free_ports(candidate_set, row, task_group))
+                .collect();
             feasible.fewest_ports =
                 feasible.ports.iter().copied().filter(|free| *free > 0).min().unwrap_or(0);
             let is_unsure =
                 |row: &usize| feasible.verdicts[*row] == Verdict::Open && feasible.ports[*row] == 0;
-            feasible.unsure_of_ports = (0..frame.len()).filter(is_unsure).collect();
+            feasible.unsure_of_ports = (0..candidate_set.len()).filter(is_unsure).collect();
         }
         if Exclusive::of(task_group) == Exclusive::Scored && !asks_cores(task_group) {
-            feasible.picks = feasible.picks_unused(frame, task_group);
+            feasible.picks = feasible.picks_unused(candidate_set, task_group);
         }
         if spread_blocks(job, task_group).next().is_some() {
-            feasible.sets = Some(Arc::new(feasible.group_by_values(frame, job, task_group)));
+            feasible.sets = Some(Arc::new(feasible.group_by_values(candidate_set, job, task_group)));
         }
         feasible
     }
 
-    fn judge(&mut self, frame: &Frame) {
-        let mut verdicts = Vec::with_capacity(frame.len());
+    fn judge(&mut self, candidate_set: &CandidateSet) {
+        let mut verdicts = Vec::with_capacity(candidate_set.len());
         for (row, reason) in self.feasibility.reasons.iter().enumerate() {
             let verdict = match reason {
                 None => Verdict::Open,
                 Some(reason) => Verdict::Filtered(self.tally.reason(reason)),
             };
-            self.tally.count(verdict, frame.rows[row].class, 1);
+            self.tally.count(verdict, candidate_set.rows[row].class, 1);
             verdicts.push(verdict);
         }
         self.verdicts = verdicts;
     }
 
     /// Counts the free ports of a row on which nothing runs, provided that the group could have its ports there.
-    fn free_ports(&self, frame: &Frame, row: usize, group: &TaskGroup) -> u32 {
-        let node: &Node = &frame.nodes[row];
+    fn free_ports(&self, candidate_set: &CandidateSet, row: usize, group: &TaskGroup) -> u32 {
+        let node: &Node = &candidate_set.nodes[row];
         let host = &node.resources.host_networks;
         let simple = host.iter().all(|network| network.reserved_ports.is_empty());
         let range = node.resources.dynamic_ports;
@@ -199,9 +201,10 @@ impl GroupFeasibility {
         if is_sure { free } else { 0 }
     }
 
-    fn picks_unused(&self, frame: &Frame, group: &TaskGroup) -> PicksByRow {
-        let mut picks = PicksByRow::new(frame.len());
-        for (row, node) in frame.nodes.iter().enumerate().filter(|row| self.verdicts[row.0] == Verdict::Open)
+    fn picks_unused(&self, candidate_set: &CandidateSet, group: &TaskGroup) -> PicksByRow {
+        let mut picks = PicksByRow::new(candidate_set.len());
+        for (row, node) in
+            candidate_set.nodes.iter().enumerate().filter(|row| self.verdicts[row.0] == Verdict::Open)
         {
             if let Ok(picked) = pick(node, &NodeUse::default(), group, AllocId::NONE) {
                 picks.set(row, DeviceTerms::of(&picked));
@@ -210,13 +213,13 @@ impl GroupFeasibility {
         picks
     }
 
-    fn group_by_values(&self, frame: &Frame, job: &Job, group: &TaskGroup) -> Sets {
+    fn group_by_values(&self, candidate_set: &CandidateSet, job: &Job, group: &TaskGroup) -> Sets {
         let telling =
             |spread: &Spread| Telling::new(spread, self.property(&Target::parse(&spread.attribute)));
         let values: Vec<Telling> = spread_blocks(job, group).map(telling).collect();
         let mut ids: BTreeMap<Vec<u32>, u32> = BTreeMap::new();
-        let mut grouped = Sets { sets: Vec::new(), of_row: Vec::with_capacity(frame.len()) };
-        for row in 0..frame.len() {
+        let mut grouped = Sets { sets: Vec::new(), of_row: Vec::with_capacity(candidate_set.len()) };
+        for row in 0..candidate_set.len() {
             let values: Vec<u32> = values.iter().map(|telling| telling.value(row)).collect();
             let set = *ids.entry(values).or_insert_with_key(|values| {
                 grouped.sets.push((values.clone(), Vec::new()));
@@ -224,7 +227,7 @@ impl GroupFeasibility {
             });
             grouped.of_row.push(set);
         }
-        for (slot, node) in frame.by_slot.iter().enumerate() {
+        for (slot, node) in candidate_set.by_slot.iter().enumerate() {
             if self.verdicts.get(node.row as usize) == Some(&Verdict::Open) {
                 let seats = &mut grouped.sets[grouped.of_row[node.row as usize] as usize].1;
                 seats.push(Seat { mixed: node.mixed, row: node.row, slot: index(slot) });
@@ -240,13 +243,13 @@ impl GroupFeasibility {
     }
 }
 
-fn properties(frame: &Frame, job: &Job, group: &TaskGroup) -> Vec<Property> {
+fn properties(candidate_set: &CandidateSet, job: &Job, group: &TaskGroup) -> Vec<Property> {
     let spreads = spread_blocks(job, group).map(|spread| Target::parse(&spread.attribute));
     let distinct = DistinctProperty::of(job, group).into_iter().map(|rule| rule.target);
     let mut properties: Vec<Property> = Vec::new();
     for target in spreads.chain(distinct) {
         if properties.iter().all(|known| *known.target() != target) {
-            properties.push(Property::new(target, frame.view()));
+            properties.push(Property::new(target, candidate_set.view()));
         }
     }
     properties

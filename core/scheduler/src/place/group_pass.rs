@@ -142,7 +142,7 @@ impl GroupPass {
             index,
             counted: Counted::new(cluster, job, task_group, &feasible, rules.earlier_weight, existing),
             mounts: Mounts::default(),
-            roster: Roster::new(cluster.frame(), AllCohorts::default()),
+            roster: Roster::new(cluster.candidate_set(), AllCohorts::default()),
             tally: Tally::default(),
             ranking: None,
             followed: log.all().len(),
@@ -300,11 +300,11 @@ impl GroupPass {
         let (verdict, score) = looked;
         let old = self.roster.verdict(row);
         if old != verdict {
-            let class = cluster.frame().rows[row].class;
+            let class = cluster.candidate_set().rows[row].class;
             self.tally.count(old, class, -1);
             self.tally.count(verdict, class, 1);
         }
-        let now = Single { row: crate::frame::index(row), verdict, score };
+        let now = Single { row: crate::candidate_set::index(row), verdict, score };
         let before = self.roster.set(now);
         if let Some(ranking) = &mut self.ranking {
             ranking.set(before, now);

@@ -13,18 +13,18 @@ impl GroupPass {
     }
 
     fn counts(&self, cluster: &Cluster<'_>, tally: &Tally) -> PassMetrics {
-        let frame = cluster.frame();
-        let nodes = u32::try_from(frame.len()).unwrap_or(u32::MAX);
+        let candidate_set = cluster.candidate_set();
+        let nodes = u32::try_from(candidate_set.len()).unwrap_or(u32::MAX);
         PassMetrics {
             node_pool: Name::from(self.job().node_pool.as_str()),
             nodes_evaluated: nodes,
             nodes_filtered: tally.filtered(),
             nodes_in_pool: nodes,
-            nodes_available: frame.available.clone(),
-            class_filtered: tally.class_filtered(&frame.classes),
+            nodes_available: candidate_set.available.clone(),
+            class_filtered: tally.class_filtered(&candidate_set.classes),
             constraint_filtered: tally.constraint_filtered(),
             nodes_exhausted: tally.exhausted(),
-            class_exhausted: tally.class_exhausted(&frame.classes),
+            class_exhausted: tally.class_exhausted(&candidate_set.classes),
             dimension_exhausted: tally.dimension_exhausted(),
             ..PassMetrics::default()
         }
@@ -43,7 +43,7 @@ impl GroupPass {
             Verdict::Exhausted(_) => Verdict::Exhausted(reason),
             Verdict::Open => Verdict::Open,
         };
-        alone.count(verdict, cluster.frame().rows[row].class, 1);
+        alone.count(verdict, cluster.candidate_set().rows[row].class, 1);
         PassMetrics { nodes_evaluated: 1, ..self.counts(cluster, &alone) }
     }
 }

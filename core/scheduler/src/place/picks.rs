@@ -58,6 +58,6 @@ impl PicksByRow {
             self.known.push(picks);
             self.known.len() - 1
         });
-        self.of_row[row] = crate::frame::index(place);
+        self.of_row[row] = crate::candidate_set::index(place);
     }
 }

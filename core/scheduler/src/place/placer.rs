@@ -263,12 +263,12 @@ impl<'a> Placer<'a> {
         if quota_exhausted.is_empty() {
             return None;
         }
-        let frame = self.cluster.frame();
-        let nodes = u32::try_from(frame.len()).unwrap_or(u32::MAX);
+        let candidate_set = self.cluster.candidate_set();
+        let nodes = u32::try_from(candidate_set.len()).unwrap_or(u32::MAX);
         let pass = PassMetrics {
             nodes_evaluated: nodes,
             nodes_in_pool: nodes,
-            nodes_available: frame.available.clone(),
+            nodes_available: candidate_set.available.clone(),
             quota_exhausted,
             ..PassMetrics::default()
         };

@@ -8,14 +8,14 @@ use state::columns::CHUNK;
 use super::cohorts::{AllCohorts, Cohorts};
 use super::ranking::RowScore;
 use super::tally::Verdict;
-use crate::frame::{Frame, index};
+use crate::candidate_set::{CandidateSet, index};
 use crate::rank::{Bounds, LANES};
 use crate::sparse::Sparse;
 
 /// Cohorts, numbered through all chunks with the gaps that fill their columns, and singles.
 #[derive(Debug, Clone)]
 pub(super) struct Roster {
-    frame: Arc<Frame>,
+    candidate_set: Arc<CandidateSet>,
     /// Empty where every row is looked at alone.
     chunks: AllCohorts,
     /// The number of the first cohort of each chunk.
@@ -42,7 +42,7 @@ pub(super) struct Single {
 
 impl Roster {
     /// Every row in its cohort, and all of them open.
-    pub(super) fn new(frame: &Arc<Frame>, chunks: AllCohorts) -> Self {
+    pub(super) fn new(candidate_set: &Arc<CandidateSet>, chunks: AllCohorts) -> Self {
         let mut count = 0;
         let mut first = Vec::with_capacity(chunks.len());
         for (_, cohorts) in chunks.iter() {
@@ -50,19 +50,19 @@ impl Roster {
             count += cohorts.columns().len() * LANES;
         }
         Self {
-            frame: Arc::clone(frame),
+            candidate_set: Arc::clone(candidate_set),
             chunks,
             first,
             bounds: Bounds::default(),
             exhausted: Sparse::new(count),
             gone: Sparse::new(count),
-            places: Sparse::new(frame.len()),
+            places: Sparse::new(candidate_set.len()),
             singles: Vec::new(),
         }
     }
 
-    pub(super) fn frame(&self) -> &Frame {
-        &self.frame
+    pub(super) fn candidate_set(&self) -> &CandidateSet {
+        &self.candidate_set
     }
 
     /// Whether any row goes with a cohort.
@@ -118,7 +118,7 @@ impl Roster {
         match self.single(row) {
             Some(single) => single.verdict,
             None if self.has_cohorts() => {
-                let cohort = self.cohort_of(self.frame.rows[row].slot as usize);
+                let cohort = self.cohort_of(self.candidate_set.rows[row].slot as usize);
                 self.exhausted.get(cohort).map_or(Verdict::Open, Verdict::Exhausted)
             }
             None => Verdict::Open,
@@ -144,7 +144,7 @@ impl Roster {
         self.singles.push(single);
         *place = index(self.singles.len());
         if self.has_cohorts() {
-            let cohort = self.cohort_of(self.frame.rows[single.row as usize].slot as usize);
+            let cohort = self.cohort_of(self.candidate_set.rows[single.row as usize].slot as usize);
             *self.gone.get_mut(cohort) += 1;
         }
         None

@@ -12,10 +12,10 @@ use super::ranking::Ranking;
 use super::roster::Roster;
 use super::score::Last;
 use super::tally::Verdict;
+use crate::candidate_set::amounts;
 use crate::cluster::Cluster;
 use crate::feasible::Mounts;
 use crate::fits::{Misfit, amounts_fit};
-use crate::frame::amounts;
 use crate::rank::{Bounds, LANES, Scan};
 
 impl GroupPass {
@@ -27,14 +27,14 @@ impl GroupPass {
         self.mounts = Mounts::of(cluster.csi(), &self.job, self.task_group(), self.index);
         let terms = 1 + u8::from(self.feasible.affinity.is_some());
         let Some(scan) = self.plain_scan(terms) else {
-            self.roster = Roster::new(cluster.frame(), AllCohorts::default());
+            self.roster = Roster::new(cluster.candidate_set(), AllCohorts::default());
             self.ranking = Some(Ranking::new(self.feasible.sets.as_ref(), 0, terms, self.expected));
             return self.look_at_each(cluster);
         };
         cluster.stamp_changes();
         let mut rows = self.special_rows(cluster);
         let chunks = self.feasible.cohorts(cluster);
-        self.roster = Roster::new(cluster.frame(), Arc::clone(&chunks));
+        self.roster = Roster::new(cluster.candidate_set(), Arc::clone(&chunks));
         let mut bounds = self.scan_cohorts(&chunks, &scan);
         if self.exclusive == Exclusive::Scored {
             self.score_picks(&mut bounds, terms, &mut rows);
@@ -186,7 +186,7 @@ impl GroupPass {
         }
         // Both are in the order of ids.
         let mut row = 0;
-        let ids = &cluster.frame().ids;
+        let ids = &cluster.candidate_set().ids;
         for (id, held) in cluster.snapshot().columns().all_held() {
             while ids.get(row).is_some_and(|known| *known < id) {
                 row += 1;

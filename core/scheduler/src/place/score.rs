@@ -8,9 +8,9 @@ use super::picks::DeviceTerms;
 use super::ranking::RowScore;
 use super::tally::Verdict;
 use crate::assign::Picked;
+use crate::candidate_set::{amounts, index};
 use crate::cluster::Cluster;
 use crate::fits::{Misfit, amounts_fit};
-use crate::frame::{amounts, index};
 use crate::rank::{Algorithm, Terms, anti_affinity, stranded};
 use crate::reason::Reason;
 use crate::usage::Amounts;
@@ -113,7 +113,7 @@ impl GroupPass {
     }
 
     fn row_score(&self, cluster: &Cluster<'_>, row: usize, scored: Scored) -> RowScore {
-        scored.with_tie(self.ties.of(index(row), cluster.frame().rows[row].mixed, scored.stranded))
+        scored.with_tie(self.ties.of(index(row), cluster.candidate_set().rows[row].mixed, scored.stranded))
     }
 
     fn alike(&self, cluster: &Cluster<'_>, row: usize, used: Amounts, devices: DeviceTerms) -> Alike {
@@ -145,7 +145,11 @@ impl GroupPass {
 
     /// The tie-break of a row that would be used so.
     pub(crate) fn tie(&self, cluster: &Cluster<'_>, row: usize, used: Amounts) -> u64 {
-        self.ties.of(index(row), cluster.frame().rows[row].mixed, self.stranded(cluster.has(row), used))
+        self.ties.of(
+            index(row),
+            cluster.candidate_set().rows[row].mixed,
+            self.stranded(cluster.has(row), used),
+        )
     }
 
     /// Returns the amounts that the group requests where no cores are picked.
@@ -170,7 +174,7 @@ impl GroupPass {
         }
         self.reach_network(cluster.node(row))?;
         let used = cluster.used(row).plus(self.plain_amounts());
-        let max = cluster.frame().rows[row].max_allocs;
+        let max = cluster.candidate_set().rows[row].max_allocs;
         if max > 0 && cluster.allocs(row) >= max {
             return Err(Misfit::MaxAllocs.into());
         }
@@ -189,7 +193,8 @@ impl GroupPass {
         self.reach_network(cluster.node(row))?;
         let picked = cluster.pick(row, self.task_group(), id)?;
         let node = cluster.node(row);
-        let (max, exclusive) = (cluster.frame().rows[row].max_allocs, picked.assigned.exclusive.as_deref());
+        let (max, exclusive) =
+            (cluster.candidate_set().rows[row].max_allocs, picked.assigned.exclusive.as_deref());
         if max > 0 && cluster.allocs(row) >= max {
             return Err(Misfit::MaxAllocs.into());
         }

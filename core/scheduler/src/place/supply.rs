@@ -11,7 +11,7 @@ use super::roster::Single;
 use super::score::{Last, Scored};
 use super::tally::Verdict;
 use super::ties::{RUN, Turns};
-use crate::frame::index;
+use crate::candidate_set::index;
 use crate::rank::{Key, Reach, Sieve};
 use crate::sparse::Sparse;
 
@@ -92,7 +92,7 @@ impl Supply<'_> {
             left.score.total_cmp(&right.score).is_eq() && left.stranded == right.stranded
         }) {
             let rows: usize = tied.iter().map(|near| near.members.len() - roster.gone(near.number)).sum();
-            if MEMBERS_PER_ROW * (sieve.wanted() * roster.frame().len() / rows + RUN) < rows {
+            if MEMBERS_PER_ROW * (sieve.wanted() * roster.candidate_set().len() / rows + RUN) < rows {
                 self.first_runs(tied, turns, sieve);
             } else {
                 tied.iter().for_each(|near| self.members(near, sieve));
@@ -122,7 +122,7 @@ impl Supply<'_> {
         tied.iter().for_each(|near| is_tied[near.number] = true);
         let mut offered = 0;
         for run in turns.runs() {
-            for (row, node) in run.clone().zip(&roster.frame().rows[run]) {
+            for (row, node) in run.clone().zip(&roster.candidate_set().rows[run]) {
                 if feasible.verdicts[row] == Verdict::Open
                     && is_tied[roster.cohort_of(node.slot as usize)]
                     && roster.single(row).is_none()

@@ -9,7 +9,7 @@ use std::ops::Range;
 
 use model::{EvalId, folded, splitmix};
 
-use crate::frame::index;
+use crate::candidate_set::index;
 use crate::rank::Algorithm;
 
 /// Rows of a run.

@@ -14,7 +14,7 @@ use super::disconnect::{has_heir, mark_unknown, reconnect};
 use super::excess::Excess;
 use super::followup::Followups;
 use super::names::Names;
-use super::outcome::{GroupOutcome, Note, Place, Stop};
+use super::outcome::{GroupOutcome, Note, PendingPlacement, Stop};
 use super::place::{PlacementSources, version};
 use super::reschedule::{Sorted, sort, sort_disconnecting};
 use super::scope::Scope;
@@ -321,14 +321,16 @@ fn place_canaries(
         untainted.iter().filter(|alloc| canaries.contains(&alloc.id)).map(|alloc| alloc.index).collect();
     let replaced = updates.destructive.iter().map(|alloc| alloc.index).collect();
     outcome.desired.canary += missing as u64;
-    outcome.place.extend(names.canaries(missing, &existing, &replaced).into_iter().map(|index| Place {
-        index,
-        previous: None,
-        reschedule: false,
-        stop_previous: false,
-        lost: false,
-        canary: true,
-        job: Arc::clone(scope.job),
+    outcome.place.extend(names.canaries(missing, &existing, &replaced).into_iter().map(|index| {
+        PendingPlacement {
+            index,
+            previous: None,
+            reschedule: false,
+            stop_previous: false,
+            lost: false,
+            canary: true,
+            job: Arc::clone(scope.job),
+        }
     }));
 }
 
@@ -361,7 +363,7 @@ fn limit(
 
 /// Takes placements into the plan: all when the deployment allows it, else only what an older version lacks, what replaces
 /// lost ones and what failed outside of the failed deployment.
-fn admit(scope: &Scope<'_>, outcome: &mut GroupOutcome, place: Vec<Place>, ready: bool) {
+fn admit(scope: &Scope<'_>, outcome: &mut GroupOutcome, place: Vec<PendingPlacement>, ready: bool) {
     let failed = scope.deployment.as_ref().filter(|_| scope.failed());
     for place in place {
         let previous = place.previous.as_ref();
@@ -419,7 +421,7 @@ fn migrate(scope: &Scope<'_>, outcome: &mut GroupOutcome, allocs: &[Arc<Alloc>],
             continue;
         }
         let canary = alloc.is_canary();
-        outcome.place.push(Place {
+        outcome.place.push(PendingPlacement {
             index: alloc.index,
             previous: Some(Arc::clone(alloc)),
             reschedule: false,

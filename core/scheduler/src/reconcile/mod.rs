@@ -22,6 +22,6 @@ pub(crate) use deployments::{Deployments, describe, settle};
 pub(crate) use difference::needs_replacement;
 pub(crate) use followup::Followups;
 pub(crate) use group::reconcile_group;
-pub(crate) use outcome::{GroupOutcome, Place, Stop};
+pub(crate) use outcome::{GroupOutcome, PendingPlacement, Stop};
 pub(crate) use scope::Scope;
 pub(crate) use taint::{Taint, lost_after, taint, was_unknown};

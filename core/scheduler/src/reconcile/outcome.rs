@@ -29,7 +29,7 @@ impl Stop {
 
 /// An allocation to place.
 #[derive(Debug, Clone)]
-pub(crate) struct Place {
+pub(crate) struct PendingPlacement {
     pub(crate) index: u32,
     pub(crate) previous: Option<Arc<Alloc>>,
     /// The previous one failed, or its client is away: it is rescheduled.
@@ -57,7 +57,7 @@ pub(crate) struct Note {
 pub(crate) struct GroupOutcome {
     pub(crate) group: Name,
     pub(crate) stops: Vec<Stop>,
-    pub(crate) place: Vec<Place>,
+    pub(crate) place: Vec<PendingPlacement>,
     /// Replaced one by one: stopped when their replacement, which gets this number, finds a node.
     pub(crate) destructive: Vec<(u32, Arc<Alloc>)>,
     pub(crate) in_place: Vec<Arc<Alloc>>,

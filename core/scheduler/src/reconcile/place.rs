@@ -7,7 +7,7 @@ use model::{Alloc, ClientStatus, Job};
 
 use super::disconnect::has_heir;
 use super::names::Names;
-use super::outcome::Place;
+use super::outcome::PendingPlacement;
 use super::scope::Scope;
 use super::taint::{Taint, taint};
 
@@ -23,8 +23,13 @@ pub(super) struct PlacementSources<'a> {
 
 impl PlacementSources<'_> {
     /// One for each that is rescheduled, then for lost ones, then new names, up to the count.
-    pub(super) fn placements(&self, scope: &Scope<'_>, group: &str, names: &mut Names) -> Vec<Place> {
-        let mut place: Vec<Place> =
+    pub(super) fn placements(
+        &self,
+        scope: &Scope<'_>,
+        group: &str,
+        names: &mut Names,
+    ) -> Vec<PendingPlacement> {
+        let mut place: Vec<PendingPlacement> =
             self.reschedule.iter().map(|alloc| self.replacing(scope, group, alloc, false)).collect();
         let existing = self.existing.len() + self.reschedule.len();
         let lost = self.lost.iter().filter(|alloc| !has_heir(scope, alloc));
@@ -43,7 +48,7 @@ impl PlacementSources<'_> {
         } else {
             names.next(missing)
         };
-        place.extend(indexes.into_iter().map(|index| Place {
+        place.extend(indexes.into_iter().map(|index| PendingPlacement {
             index,
             previous: None,
             reschedule: false,
@@ -57,10 +62,10 @@ impl PlacementSources<'_> {
 
     /// Gives a free number to what would take one that others have: a lost allocation may have been replaced before. Only
     /// canaries share theirs with what they will replace.
-    fn rename_doubles(&self, place: &mut [Place], names: &mut Names) {
+    fn rename_doubles(&self, place: &mut [PendingPlacement], names: &mut Names) {
         let mut taken: BTreeSet<u32> = self.existing.iter().copied().collect();
         let counted = place.iter_mut().filter(|place| !(self.canarying && place.canary));
-        let doubles: Vec<&mut Place> =
+        let doubles: Vec<&mut PendingPlacement> =
             counted.filter_map(|place| (!taken.insert(place.index)).then_some(place)).collect();
         for place in doubles {
             let free = (0..).take(self.count).find(|index| !taken.contains(index));
@@ -70,9 +75,9 @@ impl PlacementSources<'_> {
         }
     }
 
-    fn replacing(&self, scope: &Scope<'_>, group: &str, alloc: &Arc<Alloc>, lost: bool) -> Place {
+    fn replacing(&self, scope: &Scope<'_>, group: &str, alloc: &Arc<Alloc>, lost: bool) -> PendingPlacement {
         let canary = alloc.is_canary();
-        Place {
+        PendingPlacement {
             index: alloc.index,
             previous: Some(Arc::clone(alloc)),
             reschedule: !lost,

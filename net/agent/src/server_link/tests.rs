@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::SystemTime;
 
 use wire::ca::{CaRequest, ClusterCa, LeafRequest};
-use wire::frame::{Answer, Handler, Refusal};
+use wire::frame::{Handler, Refusal, ResponseSender};
 use wire::{Accepted, Credentials, EndpointConfig, Role};
 
 use super::*;
@@ -17,7 +17,7 @@ struct FakeServer {
 }
 
 impl Handler<ToServer> for FakeServer {
-    async fn handle(&self, _: ToServer, answer: &mut Answer<FromServer>) -> Result<(), Refusal> {
+    async fn handle(&self, _: ToServer, answer: &mut ResponseSender<FromServer>) -> Result<(), Refusal> {
         let has_leader = self.has_leader.load(Ordering::SeqCst);
         let message = FromServer(if has_leader { ServerMessage::Pong } else { no_leader() });
         answer.send(&message).await.map_err(|error| Refusal::new(500, error.to_string()))

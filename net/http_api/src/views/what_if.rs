@@ -2,7 +2,7 @@
 //!
 //! Limits: [`MAX_MOVES`] moves are listed, the others are counted.
 
-use control::whatif::{Move, Unplaced, Utilisation, WhatIf};
+use control::what_if::{Move, Unplaced, Utilisation, WhatIf};
 use model::NodeId;
 use serde_json::{Value, json};
 

@@ -8,7 +8,7 @@ use super::entry::{Entry, LogId, Payload, size_of};
 
 /// The location of an entry's record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct RecordLocation {
     pub(super) segment: u64,
     /// The offset of the record in its file, in bytes.
     pub(super) offset: u64,
@@ -19,13 +19,13 @@ pub(super) struct Place {
 /// One entry, in memory or in a file.
 pub(super) enum EntrySource {
     Cached(Entry),
-    Stored(LogId, Place),
+    Stored(LogId, RecordLocation),
 }
 
 #[derive(Debug)]
 struct Slot {
     id: LogId,
-    place: Option<Place>,
+    place: Option<RecordLocation>,
     payload: Option<Payload>,
 }
 
@@ -62,7 +62,7 @@ impl Index {
     }
 
     /// Adds an entry behind the last one.
-    pub(super) fn push(&mut self, entry: Entry, place: Option<Place>) {
+    pub(super) fn push(&mut self, entry: Entry, place: Option<RecordLocation>) {
         let Entry { log_id: id, payload } = entry;
         match self.next() {
             Some(next) => assert_eq!(next, id.index, "entries have no gaps"),
@@ -74,7 +74,7 @@ impl Index {
     }
 
     /// Notes where the entry `id` was written, unless it was truncated meanwhile.
-    pub(super) fn place(&mut self, id: LogId, place: Place) {
+    pub(super) fn place(&mut self, id: LogId, place: RecordLocation) {
         if let Some(slot) = self.slot_mut(id.index)
             && slot.id == id
         {

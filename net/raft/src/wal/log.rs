@@ -11,7 +11,7 @@ use bytes::Bytes;
 use futures::channel::oneshot;
 
 use super::entry::{Entry, LogId, Vote, decode_entry};
-use super::index::{EntrySource, Place};
+use super::index::{EntrySource, RecordLocation};
 use super::queue::{Completion, Queued, Shared};
 use super::record::{self, HEADER, Kind};
 use super::recover::{Recovered, Torn, recover};
@@ -205,7 +205,7 @@ impl Wal {
 }
 
 /// Reads one entry from its file, checking it again.
-fn load(file: &dyn DiskFile, place: Place) -> io::Result<Entry> {
+fn load(file: &dyn DiskFile, place: RecordLocation) -> io::Result<Entry> {
     let mut base = [0; segment::HEADER];
     let mut bytes = vec![0; record::size(place.len as usize)];
     file.read_at(&mut base, 0)?;
@@ -220,7 +220,7 @@ fn load(file: &dyn DiskFile, place: Place) -> io::Result<Entry> {
     }
 }
 
-fn corrupt(place: Place, reason: &str) -> io::Error {
+fn corrupt(place: RecordLocation, reason: &str) -> io::Error {
     let error = OpenError::corrupt(segment::name(place.segment), place.offset, reason);
     io::Error::new(io::ErrorKind::InvalidData, error)
 }

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::entry::{Entry, LogId};
-use super::index::{EntrySource, Place};
+use super::index::{EntrySource, RecordLocation};
 use super::replay::LogState;
 use super::segment::{self, Header};
 use super::{record, segment::HEADER};
@@ -127,7 +127,8 @@ fn tidy(disk: &dyn Disk) -> Result<Vec<u64>, OpenError> {
 fn replay(state: &mut LogState, header: &Header, bytes: &[u8]) -> Result<usize, OpenError> {
     let mut at = HEADER;
     while let Some(found) = record::get(bytes, at, header.base + at as u64) {
-        let place = Place { segment: header.sequence, offset: at as u64, len: found.payload.len() as u32 };
+        let place =
+            RecordLocation { segment: header.sequence, offset: at as u64, len: found.payload.len() as u32 };
         state
             .replay(found.kind, found.payload, place)
             .map_err(|reason| OpenError::corrupt(segment::name(header.sequence), at as u64, reason))?;

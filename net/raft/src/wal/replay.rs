@@ -7,7 +7,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::entry::{LogId, Payload, Vote, decode_entry, generation_of};
-use super::index::{Index, Place};
+use super::index::{Index, RecordLocation};
 use super::record::Kind;
 
 /// Everything that the log says.
@@ -36,7 +36,7 @@ impl LogState {
     }
 
     /// Applies one record that was read; fails with the rule that it breaks.
-    pub(super) fn replay(&mut self, kind: Kind, payload: &[u8], place: Place) -> Result<(), String> {
+    pub(super) fn replay(&mut self, kind: Kind, payload: &[u8], place: RecordLocation) -> Result<(), String> {
         match kind {
             Kind::Vote => self.vote = Some(decode(payload)?),
             Kind::Committed => self.committed = Some(decode(payload)?),

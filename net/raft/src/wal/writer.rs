@@ -10,7 +10,7 @@ use std::io;
 use std::sync::Arc;
 
 use super::entry::{LogId, Vote, encode_entry, size_of};
-use super::index::Place;
+use super::index::RecordLocation;
 use super::queue::{Batch, Queued, Shared};
 use super::record::{self, Kind};
 use super::replay::encode;
@@ -87,7 +87,10 @@ impl Writer {
             if let Queued::Entry(id, _) = queued {
                 let len =
                     u32::from_le_bytes(buffer[at + 4..at + 8].try_into().expect("four bytes")) & 0x00ff_ffff;
-                places.push((*id, Place { segment: active.sequence, offset: position - active.base, len }));
+                places.push((
+                    *id,
+                    RecordLocation { segment: active.sequence, offset: position - active.base, len },
+                ));
             }
             self.marks.note(queued);
             if buffer.len() >= BUFFER_BYTES {
@@ -106,7 +109,7 @@ impl Writer {
     }
 
     /// Writes the buffer and tells the index where its entries are.
-    fn flush(&mut self, buffer: &mut Vec<u8>, places: &mut Vec<(LogId, Place)>) -> io::Result<()> {
+    fn flush(&mut self, buffer: &mut Vec<u8>, places: &mut Vec<(LogId, RecordLocation)>) -> io::Result<()> {
         if let Some(active) = self.active.as_ref().filter(|_| !buffer.is_empty()) {
             active.file.write_at(buffer, self.position - active.base)?;
             self.position += buffer.len() as u64;

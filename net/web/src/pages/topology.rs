@@ -41,7 +41,7 @@ struct Shade {
 }
 
 /// One client on the map.
-struct Place<'a> {
+struct NodeCell<'a> {
     node: &'a Arc<Node>,
     full: u64,
     /// Its entry of the legend.
@@ -72,7 +72,7 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons
     let with_job = running(state, reader, job);
     let common = reasons.map(most_common).unwrap_or_default();
     let shades = if reasons.is_some() { reason_shades(&common) } else { level_shades() };
-    let mut groups: BTreeMap<&str, Vec<Place<'_>>> = BTreeMap::new();
+    let mut groups: BTreeMap<&str, Vec<NodeCell<'_>>> = BTreeMap::new();
     for node in state.nodes() {
         let totals = Totals::of(state, [node]);
         let full = match question.text("colour") {
@@ -82,7 +82,7 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons
             _ => totals.cpu.percent().max(totals.memory.percent()),
         };
         let shade = reasons.map_or(level(full), |reasons| reason_shade(reasons.nodes.get(&node.id), &common));
-        let place = Place { node, full, shade, allocs: totals.allocs, has: with_job.contains(&node.id) };
+        let place = NodeCell { node, full, shade, allocs: totals.allocs, has: with_job.contains(&node.id) };
         groups.entry(group_of(node, by)).or_default().push(place);
     }
     let mut groups = Vec::from_iter(groups);
@@ -220,7 +220,7 @@ fn reason_shade(said: Option<&Option<String>>, common: &[&str]) -> usize {
 }
 
 /// The shades that are on the map, each with the number of its clients.
-fn legend(shades: &[Shade], groups: &[(&str, Vec<Place<'_>>)], each: usize) -> Markup {
+fn legend(shades: &[Shade], groups: &[(&str, Vec<NodeCell<'_>>)], each: usize) -> Markup {
     let mut counts = vec![0_u64; shades.len()];
     for place in groups.iter().flat_map(|(_, places)| places) {
         counts[place.shade] += 1;
@@ -253,12 +253,12 @@ const fn level(full: u64) -> usize {
 fn group(
     by: &str,
     name: &str,
-    places: &mut [Place<'_>],
+    places: &mut [NodeCell<'_>],
     shades: &[Shade],
     each: usize,
     named: bool,
 ) -> Markup {
-    let kind = |place: &Place<'_>| (of_node(place.node), Reverse(place.shade), place.has);
+    let kind = |place: &NodeCell<'_>| (of_node(place.node), Reverse(place.shade), place.has);
     if each == 1 {
         places.sort_by(|a, b| natural(&a.node.name, &b.node.name));
     } else {
@@ -276,14 +276,14 @@ fn group(
 }
 
 /// The class of a cell, and what is written in it.
-fn look(place: &Place<'_>, shade: &Shade) -> (String, &'static str) {
+fn look(place: &NodeCell<'_>, shade: &Shade) -> (String, &'static str) {
     let mark = of_node(place.node).0;
     let class = format!("{}{}", shade.class, if place.has { " has" } else { "" });
     (class, if mark == Mark::Ok { shade.sign } else { mark.sign() })
 }
 
 /// One client. Small cells are skipped by the keyboard, which has the table.
-fn cell(place: &Place<'_>, shade: &Shade, named: bool) -> Markup {
+fn cell(place: &NodeCell<'_>, shade: &Shade, named: bool) -> Markup {
     let ((mark, word), (class, sign)) = (of_node(place.node), look(place, shade));
     let allocs = many(place.allocs, "allocation");
     let reason = if shade.sign.is_empty() { String::new() } else { format!("; {}", shade.words) };
@@ -304,7 +304,7 @@ fn cell(place: &Place<'_>, shade: &Shade, named: bool) -> Markup {
 ///
 /// A cell is a character over a tiled background, since a thousand elements take several frames to redraw. Only a mark of
 /// status needs an element, which gives it the width that the font may not.
-fn run(list: &str, alike: &[Place<'_>], shade: &Shade, each: usize) -> Markup {
+fn run(list: &str, alike: &[NodeCell<'_>], shade: &Shade, each: usize) -> Markup {
     let ((mark, word), (class, sign)) = (of_node(alike[0].node), look(&alike[0], shade));
     let (sign, cells) = (if sign.is_empty() { "\u{a0}" } else { sign }, alike.len().div_ceil(each));
     let title = format!("{}: {word}, {}", many(alike.len() as u64, "client"), shade.words);

@@ -127,7 +127,7 @@ impl Turns {
                 let mut pace = turns.pace();
                 if pace.taken < pace.most {
                     pace.taken += 1;
-                    return Turn(Arc::new(Mutex::new(Some(Place(Arc::clone(turns))))));
+                    return Turn(Arc::new(Mutex::new(Some(TurnPermit(Arc::clone(turns))))));
                 }
             }
             turns.changed.notified().await;
@@ -135,11 +135,11 @@ impl Turns {
     }
 }
 
-/// One of those who are worked on.
+/// One of the limited number of turns; dropping it frees the turn.
 #[derive(Debug)]
-struct Place(Arc<Turns>);
+struct TurnPermit(Arc<Turns>);
 
-impl Drop for Place {
+impl Drop for TurnPermit {
     fn drop(&mut self) {
         self.0.pace().taken -= 1;
         self.0.changed.notify_one();
@@ -148,10 +148,10 @@ impl Drop for Place {
 
 /// The turn of a newcomer. It ends when nobody holds it any more.
 #[derive(Clone, Debug)]
-pub(crate) struct Turn(Arc<Mutex<Option<Place>>>);
+pub(crate) struct Turn(Arc<Mutex<Option<TurnPermit>>>);
 
 impl Turn {
-    fn place(&self) -> MutexGuard<'_, Option<Place>> {
+    fn place(&self) -> MutexGuard<'_, Option<TurnPermit>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -169,7 +169,7 @@ impl Turn {
     }
 
     fn learn(&self, late: Duration) {
-        if let Some(Place(turns)) = &*self.place() {
+        if let Some(TurnPermit(turns)) = &*self.place() {
             turns.pace().learn(late);
             turns.changed.notify_one();
         }

@@ -23,4 +23,4 @@ mod serve;
 pub use call::{Answers, call, call_bytes, call_stream};
 pub use error::{CallError, FrameError, Refusal};
 pub use request::Request;
-pub use serve::{Answer, Handler, serve, serve_bytes};
+pub use serve::{Handler, ResponseSender, serve, serve_bytes};

@@ -25,19 +25,19 @@ pub trait Handler<R: Request>: Send + Sync + 'static {
     fn handle(
         &self,
         request: R,
-        answer: &mut Answer<R::Response>,
+        answer: &mut ResponseSender<R::Response>,
     ) -> impl Future<Output = Result<(), Refusal>> + Send;
 }
 
 /// The stream on which a handler sends its answers.
 #[derive(Debug)]
-pub struct Answer<T> {
+pub struct ResponseSender<T> {
     stream: SendStream,
     cap: usize,
     message: PhantomData<fn(T)>,
 }
 
-impl<T: Serialize> Answer<T> {
+impl<T: Serialize> ResponseSender<T> {
     /// Sends one answer; waits while the caller does not read.
     pub async fn send(&mut self, message: &T) -> Result<(), FrameError> {
         let body = msgpack::to_vec(message)?;
@@ -57,7 +57,7 @@ where
             let body = request(&mut recv, cap).await?;
             let request: R = msgpack::from_slice(&body)?;
             drop(body);
-            let mut answer = Answer { stream: send, cap, message: PhantomData };
+            let mut answer = ResponseSender { stream: send, cap, message: PhantomData };
             if let Err(refusal) = handler.handle(request, &mut answer).await {
                 codec::write_refusal(&mut answer.stream, &refusal).await?;
             }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
-use wire::frame::{Answer, CallError, FrameError, Handler, Refusal, Request};
+use wire::frame::{CallError, FrameError, Handler, Refusal, Request, ResponseSender};
 use wire::{Accepted, Client, Connection, Peer, Raft, Role, frame};
 
 use crate::cluster::{Agent, Cluster, connect};
@@ -32,7 +32,7 @@ struct Answers {
 }
 
 impl Handler<Ask> for Answers {
-    async fn handle(&self, request: Ask, answer: &mut Answer<String>) -> Result<(), Refusal> {
+    async fn handle(&self, request: Ask, answer: &mut ResponseSender<String>) -> Result<(), Refusal> {
         let gone = |error: FrameError| Refusal::new(1, error.to_string());
         match request {
             Ask::Echo(text) => answer.send(&text).await.map_err(gone),

@@ -25,7 +25,7 @@ pub(crate) struct Slot {
     pub(crate) mixed: u64,
     /// Its row, or [`NO_ROW`].
     pub(crate) row: u32,
-    /// Its node class: a place in the frame's `classes`.
+    /// Its node class: a place in the candidate set's `classes`.
     pub(crate) class: u32,
 }
 
@@ -41,13 +41,13 @@ pub(crate) struct Row {
     pub(crate) slot: u32,
     /// Allocations that it takes at most; 0 means any number.
     pub(crate) max_allocs: u32,
-    /// Its node class: a place in the frame's `classes`.
+    /// Its node class: a place in the candidate set's `classes`.
     pub(crate) class: u32,
 }
 
 /// The candidate nodes.
 #[derive(Debug, Default)]
-pub(crate) struct Frame {
+pub(crate) struct CandidateSet {
     pool: String,
     datacenters: Vec<String>,
     pub(crate) nodes: Vec<Arc<Node>>,
@@ -70,8 +70,8 @@ pub(crate) struct Frame {
     pub(crate) stamps: Stamps,
 }
 
-/// The frames of one set of nodes.
-type Frames = Recent<Frame, 16>;
+/// The candidate sets of one set of nodes.
+type CandidateSets = Recent<CandidateSet, 16>;
 
 /// A row, a slot or a count of nodes in 32 bits.
 pub(crate) fn index(number: usize) -> u32 {
@@ -89,19 +89,21 @@ pub(crate) fn amounts(room: &Room) -> Amounts {
     }
 }
 
-impl Frame {
+impl CandidateSet {
     /// The nodes on which a job may be placed now.
     pub(crate) fn of(snapshot: &State, job: &Job) -> Arc<Self> {
-        let frames = snapshot.columns().memo().get_or_init(Frames::default);
-        let is_same = |frame: &Self| frame.pool == job.node_pool && frame.datacenters == job.datacenters;
-        frames.get_or_make(is_same, || Self::new(snapshot, job))
+        let candidate_sets = snapshot.columns().memo().get_or_init(CandidateSets::default);
+        let is_same = |candidate_set: &Self| {
+            candidate_set.pool == job.node_pool && candidate_set.datacenters == job.datacenters
+        };
+        candidate_sets.get_or_make(is_same, || Self::new(snapshot, job))
     }
 
-    /// Builds the frame, examining the properties that nodes of one kind share only once.
+    /// Builds the candidate set, examining the properties that nodes of one kind share only once.
     fn new(snapshot: &State, job: &Job) -> Self {
         let columns = snapshot.columns();
         let slots = columns.chunks().len() * state::columns::CHUNK;
-        let mut frame = Self {
+        let mut candidate_set = Self {
             pool: job.node_pool.clone(),
             datacenters: job.datacenters.clone(),
             by_slot: vec![Slot { mixed: 0, row: NO_ROW, class: 0 }; slots],
@@ -114,23 +116,26 @@ impl Frame {
         for (node, (read, slot)) in snapshot.nodes().zip(places).filter(|(_, (read, _))| read.ready) {
             let kind = *known.entry((read.class, read.offer)).or_insert_with(|| {
                 in_scope(job, node).then(|| {
-                    frame.first.push(index(frame.nodes.len()));
-                    index(frame.first.len() - 1)
+                    candidate_set.first.push(index(candidate_set.nodes.len()));
+                    index(candidate_set.first.len() - 1)
                 })
             });
             let Some(kind) = kind else { continue };
             let class = *classes.entry(node.class.clone()).or_insert_with(|| {
-                frame.classes.push(node.class.clone());
-                index(frame.classes.len() - 1)
+                candidate_set.classes.push(node.class.clone());
+                index(candidate_set.classes.len() - 1)
             });
-            frame.push(node, &read, slot, kind, class);
+            candidate_set.push(node, &read, slot, kind, class);
         }
-        let mut counts = vec![0; frame.first.len()];
-        frame.kinds.iter().for_each(|&kind| counts[kind as usize] += 1);
-        for (&first, count) in frame.first.iter().zip(counts) {
-            *frame.available.entry(frame.nodes[first as usize].datacenter.clone()).or_default() += count;
+        let mut counts = vec![0; candidate_set.first.len()];
+        candidate_set.kinds.iter().for_each(|&kind| counts[kind as usize] += 1);
+        for (&first, count) in candidate_set.first.iter().zip(counts) {
+            *candidate_set
+                .available
+                .entry(candidate_set.nodes[first as usize].datacenter.clone())
+                .or_default() += count;
         }
-        frame
+        candidate_set
     }
 
     fn push(&mut self, node: &Arc<Node>, read: &NodeRow, slot: u32, kind: u32, class: u32) {

@@ -8,5 +8,5 @@ mod candidates;
 mod recent;
 mod stamps;
 
-pub(crate) use candidates::{Frame, amounts, index};
+pub(crate) use candidates::{CandidateSet, amounts, index};
 pub(crate) use recent::Recent;
