@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use driver::BoxFuture;
+use futures::FutureExt as _;
 use model::{Name, Node};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -119,21 +120,21 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
     let (inbox, messages) = mpsc::channel(INBOX);
     let mut engine = Engine::new(Arc::clone(&shared), inbox.clone());
     let mut tasks = JoinSet::new();
-    tasks.spawn(shared.db.clone().run());
+    tasks.spawn(shared.db.clone().run().boxed());
     engine.restore(restored);
-    tasks.spawn(engine.run(messages));
-    tasks.spawn(session::run(Arc::clone(&shared), inbox.clone()));
+    tasks.spawn(engine.run(messages).boxed());
+    tasks.spawn(session::run(Arc::clone(&shared), inbox.clone()).boxed());
     if !shared.is_simulated() {
-        tasks.spawn(node::refresh::run(Arc::clone(&shared)));
-        tasks.spawn(node::room::run(Arc::clone(&shared), inbox.clone()));
-        tasks.spawn(csi::run(Arc::clone(&shared)));
-        tasks.spawn(remove_postponed(Arc::clone(&shared)));
-        tasks.spawn(node::devices::run(Arc::clone(&shared)));
-        tasks.spawn(external::record_events(Arc::clone(&shared), inbox.clone()));
-        tasks.spawn(network::run(Arc::clone(&shared)));
-        tasks.spawn(consul::run(Arc::clone(&shared), inbox.clone()));
-        tasks.spawn(node::vault::run(Arc::clone(&shared)));
-        tasks.spawn(gc::run(inbox.clone(), shared.config.gc.interval.to_duration()));
+        tasks.spawn(node::refresh::run(Arc::clone(&shared)).boxed());
+        tasks.spawn(node::room::run(Arc::clone(&shared), inbox.clone()).boxed());
+        tasks.spawn(csi::run(Arc::clone(&shared)).boxed());
+        tasks.spawn(remove_postponed(Arc::clone(&shared)).boxed());
+        tasks.spawn(node::devices::run(Arc::clone(&shared)).boxed());
+        tasks.spawn(external::record_events(Arc::clone(&shared), inbox.clone()).boxed());
+        tasks.spawn(network::run(Arc::clone(&shared)).boxed());
+        tasks.spawn(consul::run(Arc::clone(&shared), inbox.clone()).boxed());
+        tasks.spawn(node::vault::run(Arc::clone(&shared)).boxed());
+        tasks.spawn(gc::run(inbox.clone(), shared.config.gc.interval.to_duration()).boxed());
     }
     Ok(Client::new(shared, volumes, inbox, Loops { tasks, _lock: opened.lock }))
 }

@@ -10,6 +10,7 @@ use std::time::Duration;
 use client::{Client, ShutdownMode};
 use control::HeartbeatOptions;
 use control::introduction::{Enforcement, IntroductionRules};
+use futures::FutureExt as _;
 use gossip::Gossip;
 use http::{HeaderName, HeaderValue};
 use http_api::audit::Audit;
@@ -117,11 +118,11 @@ impl Agent {
         let mut tasks = JoinSet::new();
         if let Some(trust) = trust.clone() {
             if let Some(server) = server.clone() {
-                tasks.spawn(trust::distribute::run(Arc::clone(&trust), server));
+                tasks.spawn(trust::distribute::run(Arc::clone(&trust), server).boxed());
             }
-            tasks.spawn(async move { trust.seek().await });
+            tasks.spawn(async move { trust.seek().await }.boxed());
         }
-        tasks.spawn(addresses::watch(rpc_address.clone()));
+        tasks.spawn(addresses::watch(rpc_address.clone()).boxed());
         let known = (server.as_ref(), trust.clone());
         let gossip = start_gossip(&mut tasks, &parts.config, known, &endpoint, &rpc_address, neighbours)?;
         let servers =
@@ -134,7 +135,7 @@ impl Agent {
         watch_over(&mut tasks, &parts.config, &backend)?;
         let api = Api::new(api_config(&parts.config)?, routes::all::<AgentBackend>(), Arc::clone(&backend));
         listen(&mut tasks, &mut parts, &endpoint, &api);
-        tasks.spawn(listeners::accept(listener, Arc::clone(&backend), api.clone()));
+        tasks.spawn(listeners::accept(listener, Arc::clone(&backend), api.clone()).boxed());
         let mut agent = Self {
             name: parts.config.name.clone(),
             http_address: http_address.clone(),
@@ -159,7 +160,7 @@ impl Agent {
         }
         agent.discover(&parts.config, &backend);
         // Last, when the locks say that the data directory is this agent's.
-        agent.tasks.spawn(listeners::unix(parts.socket, agent.api.clone()));
+        agent.tasks.spawn(listeners::unix(parts.socket, agent.api.clone()).boxed());
         Ok(agent)
     }
 
@@ -167,13 +168,14 @@ impl Agent {
     fn discover(&mut self, config: &AgentConfig, backend: &Arc<AgentBackend>) {
         self.advertisement = Advertisement::new(config, self).map(Arc::new);
         if let Some(advertisement) = self.advertisement.clone() {
-            self.tasks.spawn(advertisement.run(Arc::clone(backend)));
+            self.tasks.spawn(advertisement.run(Arc::clone(backend)).boxed());
         }
         let Some(join) = AutoJoin::new(config, &self.rpc_address) else { return };
         if self.server.is_some() {
-            self.tasks.spawn(join.run_server(Arc::clone(backend)));
+            self.tasks.spawn(join.run_server(Arc::clone(backend)).boxed());
         } else if let Some((client, link)) = self.client.as_ref().zip(self.link.clone()) {
-            self.tasks.spawn(join.run_client(client.registration(), link, config.client.all_servers()));
+            self.tasks
+                .spawn(join.run_client(client.registration(), link, config.client.all_servers()).boxed());
         }
     }
 
@@ -302,21 +304,21 @@ fn watch_over(
     backend: &Arc<AgentBackend>,
 ) -> Result<(), AgentError> {
     if !config.tls.insecure {
-        tasks.spawn(expiry::watch(config.clone(), backend.reload.clone()));
+        tasks.spawn(expiry::watch(config.clone(), backend.reload.clone()).boxed());
     }
     if config.has_certificates() {
-        tasks.spawn(crate::renewal::run(Arc::clone(backend)));
+        tasks.spawn(crate::renewal::run(Arc::clone(backend)).boxed());
         if let Some(server) = backend.server.clone() {
-            tasks.spawn(crate::renewal::spread::run(Arc::clone(backend), server));
+            tasks.spawn(crate::renewal::spread::run(Arc::clone(backend), server).boxed());
         }
     }
     if backend.server.is_some() {
-        tasks.spawn(crate::csi_publisher::run(Arc::clone(backend)));
-        tasks.spawn(routes::keep_job_index(Arc::clone(backend)));
+        tasks.spawn(crate::csi_publisher::run(Arc::clone(backend)).boxed());
+        tasks.spawn(routes::keep_job_index(Arc::clone(backend)).boxed());
     }
     if let Some(authority) = federation::authority(config)? {
         backend.follow(authority);
-        tasks.spawn(replicate::run(Arc::clone(backend)));
+        tasks.spawn(replicate::run(Arc::clone(backend)).boxed());
     }
     Ok(())
 }
@@ -339,7 +341,7 @@ fn listen(tasks: &mut JoinSet<()>, parts: &mut Parts, endpoint: &Endpoint, api: 
     let tcp = TcpConfig { limits, tls };
     parts.reload.renews(Certificates { endpoint: endpoint.clone(), https });
     for listener in parts.http.drain(..) {
-        tasks.spawn(listeners::tcp(listener, tcp.clone(), api.clone()));
+        tasks.spawn(listeners::tcp(listener, tcp.clone(), api.clone()).boxed());
     }
 }
 

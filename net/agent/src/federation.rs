@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use futures::FutureExt as _;
 use gossip::{Gossip, GossipConfig, Keyring, Profile, SharedKeys, Status};
 use raft::MemberStatus;
 use server::Server;
@@ -93,11 +94,11 @@ pub(crate) fn run(
     neighbours: watch::Sender<Vec<String>>,
 ) {
     let wanted = &config.server.join;
-    tasks.spawn(meet_the_group(gossip.clone(), server.clone(), trust.clone()));
-    tasks.spawn(join(gossip.clone(), trust, config.to_join(), wanted.retry_interval.to_duration()));
-    tasks.spawn(member_log::run(gossip.clone(), server.id().0));
-    tasks.spawn(introduce(gossip.clone(), config.region.to_ascii_lowercase(), neighbours));
-    tasks.spawn(take_out(gossip.clone(), server.clone(), config.region.to_ascii_lowercase()));
+    tasks.spawn(meet_the_group(gossip.clone(), server.clone(), trust.clone()).boxed());
+    tasks.spawn(join(gossip.clone(), trust, config.to_join(), wanted.retry_interval.to_duration()).boxed());
+    tasks.spawn(member_log::run(gossip.clone(), server.id().0).boxed());
+    tasks.spawn(introduce(gossip.clone(), config.region.to_ascii_lowercase(), neighbours).boxed());
+    tasks.spawn(take_out(gossip.clone(), server.clone(), config.region.to_ascii_lowercase()).boxed());
 }
 
 /// Joins the servers at these addresses, whatever their regions.

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use control::ServerStats;
 use control::autopilot::GroupHealth;
+use futures::FutureExt as _;
 use gossip::SharedKeys;
 use keyring::Keyring;
 use model::{NodeId, Timestamp};
@@ -277,10 +278,10 @@ impl Server {
                 }));
             }
             Accepted::Peer(connection) => {
-                tasks.spawn(peers::serve(connection, self.inner.calls.local.clone()));
+                tasks.spawn(peers::serve(connection, self.inner.calls.local.clone()).boxed());
             }
             Accepted::Client(connection) => {
-                tasks.spawn(clients::serve(connection, self.inner.context.clone()));
+                tasks.spawn(clients::serve(connection, self.inner.context.clone()).boxed());
             }
             other @ (Accepted::Http(_) | Accepted::Gossip(_) | Accepted::Newcomer(_)) => return Some(other),
         }

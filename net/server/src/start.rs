@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use control::autopilot::GroupHealth;
 use control::{BrokerOptions, ServerOptions};
+use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use keyring::Keyring;
 use raft::{Config, Consensus, NodeInfo, RealDisk};
@@ -118,12 +119,12 @@ impl Server {
             leading,
         };
         let mut tasks = JoinSet::new();
-        tasks.spawn(shell.run(control::Server::new(options(&config)), received));
-        tasks.spawn(levels::run(calls.clone(), asked));
-        tasks.spawn(pings::run(Arc::clone(&clients), Arc::clone(&store), calls.clone()));
-        tasks.spawn(keys::run(calls.clone(), Arc::clone(&watchers), config.root_keys));
-        tasks.spawn(autopilot::run(local, health));
-        tasks.spawn(authority::run(calls.clone()));
+        tasks.spawn(shell.run(control::Server::new(options(&config)), received).boxed());
+        tasks.spawn(levels::run(calls.clone(), asked).boxed());
+        tasks.spawn(pings::run(Arc::clone(&clients), Arc::clone(&store), calls.clone()).boxed());
+        tasks.spawn(keys::run(calls.clone(), Arc::clone(&watchers), config.root_keys).boxed());
+        tasks.spawn(autopilot::run(local, health).boxed());
+        tasks.spawn(authority::run(calls.clone()).boxed());
         let joining = start_joining(&mut tasks, &config, &calls);
         let pool = start_workers(&mut tasks, &config, &calls);
         let inner = Inner {
@@ -153,14 +154,14 @@ impl Server {
 /// Looks for other servers: to join them, and to say so when no majority answers.
 fn start_joining(tasks: &mut JoinSet<()>, config: &ServerConfig, calls: &Calls) -> AbortHandle {
     let consensus = calls.local.consensus.clone();
-    tasks.spawn(quorum::run(calls.clone(), Seeds::of(config), config.trusted.clone()));
-    tasks.spawn(join::run(consensus, calls.clone(), Seeds::of(config), config.trusted.clone()))
+    tasks.spawn(quorum::run(calls.clone(), Seeds::of(config), config.trusted.clone()).boxed());
+    tasks.spawn(join::run(consensus, calls.clone(), Seeds::of(config), config.trusted.clone()).boxed())
 }
 
 fn start_workers(tasks: &mut JoinSet<()>, config: &ServerConfig, calls: &Calls) -> Arc<WorkerPool> {
     let pool = Arc::new(WorkerPool::new(config.workers.clone()));
     for _ in 0..WorkerPool::evaluations(config.workers.seats.max(1)) {
-        tasks.spawn(worker::run(calls.clone(), Arc::clone(&calls.local.store), Arc::clone(&pool)));
+        tasks.spawn(worker::run(calls.clone(), Arc::clone(&calls.local.store), Arc::clone(&pool)).boxed());
     }
     pool
 }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures::FutureExt as _;
 use lifecycle::alloc::{Action, Event};
 use lifecycle::task;
 use model::{AllocId, Name, RunState, Timestamp};
@@ -94,21 +95,21 @@ impl Engine {
         let mut followers = Vec::new();
         credentials::resume_tokens(&self.shared, &context, &notes);
         if let Some(supervisor) = csi::supervise(&self.shared, &context, runner.created, notes.clone()) {
-            followers.push(self.operations.spawn(supervisor));
+            followers.push(self.operations.spawn(supervisor.boxed()));
         }
         if !started && !spec.volume_mounts.is_empty() {
             let repair = csi::repair(Arc::clone(&self.shared), Arc::clone(&context), notes.clone());
-            followers.push(self.operations.spawn(repair));
+            followers.push(self.operations.spawn(repair.boxed()));
         }
         if !spec.templates.is_empty() || spec.vault.is_some() {
             let following =
                 templates::watch(Arc::clone(&self.shared), Arc::clone(&context), notes.clone(), started);
-            followers.push(self.operations.spawn(following));
+            followers.push(self.operations.spawn(following.boxed()));
         }
         if !started || credentials::is_followed(spec) {
             let following =
                 credentials::follow(Arc::clone(&self.shared), Arc::clone(&context), notes, started);
-            followers.push(self.operations.spawn(following));
+            followers.push(self.operations.spawn(following.boxed()));
         }
         if let Some(runner) = self.runners.get_mut(&id) {
             runner.slot(task).followers = followers;
