@@ -80,6 +80,12 @@ fn mistakes_name_their_key() {
 }
 
 #[test]
+fn the_parent_is_no_slice_without_systemd() {
+    let spec = spec_of(&PodmanSettings::default(), &Libpod::default(), json!({})).expect("spec");
+    assert_eq!(spec["cgroup_parent"], "/nomad_containers");
+}
+
+#[test]
 fn rootless_containers_have_limits_only_with_cgroups_v2() {
     for (cgroup_v2, limit) in [(true, json!(256 << 20)), (false, Value::Null)] {
         let libpod = Libpod { rootless: true, cgroup_v2, ..Libpod::default() };
