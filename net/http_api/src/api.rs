@@ -210,8 +210,11 @@ impl<B: Backend + ?Sized> Api<B> {
             }
             Cleaned::Broken => return Err(ApiError::bad_request("invalid URL escape")),
         };
-        if path == "/" {
-            return redirect(StatusCode::TEMPORARY_REDIRECT, "/ui/", &request);
+        match &*path {
+            "/" => return redirect(StatusCode::TEMPORARY_REDIRECT, "/ui/", &request),
+            // Relative, so that it stays below the path of a proxy.
+            "/ui" => return redirect(StatusCode::MOVED_PERMANENTLY, "ui/", &request),
+            _ => {}
         }
         let RouteMatch { route, params } = self.0.routes.find(request.method(), &path)?;
         let _measured = Measured::new(request.method(), route.path);

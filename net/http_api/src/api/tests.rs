@@ -190,6 +190,7 @@ async fn answers_carry_the_headers_that_clients_read() {
             "GET /v1/nothing",
             "DELETE /v1/jobs",
             "GET /",
+            "GET /ui?ott=1",
             "GET //v1/jobs?index=1&wait=2s",
             "GET /v1/jobs?wait=abc",
         ],
@@ -215,6 +216,11 @@ async fn answers_carry_the_headers_that_clients_read() {
             GET /
                 307 vary=Accept-Encoding content-type=text/html; charset=utf-8 location=/ui/
                 <a href="/ui/">Temporary Redirect</a>.
+
+
+            GET /ui?ott=1
+                301 vary=Accept-Encoding content-type=text/html; charset=utf-8 location=ui/?ott=1
+                <a href="ui/?ott=1">Moved Permanently</a>.
 
 
             GET //v1/jobs?index=1&wait=2s
