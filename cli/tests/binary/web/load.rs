@@ -14,8 +14,9 @@ fn paint_time(browser: &Browser, path: &str) -> f64 {
     // The first paint is that of the shell, so the frame that has the heading is looked for.
     let source = "new MutationObserver(() => document.querySelector('h1') && requestAnimationFrame(() => \
         setTimeout(() => (window.painted ??= performance.now())))).observe(document, { childList: true, subtree: true })";
-    browser.devtools("Page.addScriptToEvaluateOnNewDocument", json!({ "source": source }));
+    let script = browser.devtools("Page.addScriptToEvaluateOnNewDocument", json!({ "source": source }));
     browser.open(path);
+    browser.devtools("Page.removeScriptToEvaluateOnNewDocument", script);
     browser.until("window.painted").as_f64().unwrap()
 }
 
@@ -42,6 +43,28 @@ fn code_size() {
     figure("CSS, lines", files("css").concat().lines().count() as f64, 500.0);
 }
 
+/// One load of the list of jobs; times are milliseconds.
+struct Visit {
+    /// Bytes of each request.
+    sizes: Vec<u64>,
+    first_paint: f64,
+    complete: f64,
+}
+
+fn visit_jobs(browser: &Browser, is_cold: bool) -> Visit {
+    let transfers = "performance.getEntries().filter((one) => one.transferSize && !/have=\\w/.test(one.name)).map((one) => one.transferSize)";
+    browser.visit("about:blank");
+    if is_cold {
+        browser.devtools("Network.clearBrowserCache", json!({}));
+    }
+    let complete = paint_time(browser, "jobs");
+    let sizes = serde_json::from_value(browser.eval(transfers)).unwrap();
+    let first_paint = browser.until("performance.getEntriesByType('paint')[0].startTime").as_f64().unwrap();
+    // The browser loads the icon when it likes, and a warm visit must find it in the cache.
+    browser.eval("fetch($('[rel=icon]').href).then((icon) => icon.text())");
+    Visit { sizes, first_paint, complete }
+}
+
 pub(super) fn first_page() {
     let site = Site::small();
     site.register_many("job", 50, 0);
@@ -49,20 +72,18 @@ pub(super) fn first_page() {
     let browser = Browser::start(site.address());
     // The browser itself is warmed up, at an address that loads none of the files.
     browser.visit(&format!("{}/v1/regions", site.address()));
-    let transfers = "performance.getEntries().filter((one) => one.transferSize && !/have=\\w/.test(one.name)).map((one) => one.transferSize)";
     for (visit, most_bytes, most_requests) in [("cold", 30_000, 8), ("warm", 5_000, 2)] {
-        browser.visit("about:blank");
-        let painted = paint_time(&browser, "jobs");
-        let sizes: Vec<u64> = serde_json::from_value(browser.eval(transfers)).unwrap();
+        let visits: Vec<Visit> =
+            (0..if is_full() { 9 } else { 1 }).map(|_| visit_jobs(&browser, visit == "cold")).collect();
+        let sizes =
+            visits.iter().map(|one| &one.sizes).max_by_key(|sizes| sizes.iter().sum::<u64>()).unwrap();
         let bytes: u64 = sizes.iter().sum();
         figure(&format!("{visit} page, bytes"), bytes as f64, most_bytes as f64);
         figure(&format!("{visit} page, requests"), sizes.len() as f64, most_requests as f64);
         assert!(bytes <= most_bytes && sizes.len() <= most_requests, "{sizes:?}");
-        let first = browser.until("performance.getEntriesByType('paint')[0].startTime");
-        figure(&format!("{visit} page, first paint, ms"), first.as_f64().unwrap(), 150.0);
-        figure(&format!("{visit} page complete, ms"), painted, 250.0);
-        // The browser loads the icon when it likes, and the next visit must find it in the cache.
-        browser.eval("fetch($('[rel=icon]').href).then((icon) => icon.text())");
+        let median = |of: fn(&Visit) -> f64| percentile(visits.iter().map(of).collect(), 50);
+        figure(&format!("{visit} page, first paint, ms"), median(|one| one.first_paint), 150.0);
+        figure(&format!("{visit} page complete, ms"), median(|one| one.complete), 250.0);
     }
     figure(
         "next page, ms",
@@ -140,13 +161,15 @@ pub(super) fn many_nodes() {
     browser.assert_clean(&[]);
 }
 
-/// Processor seconds and resident KiB of the cluster.
+/// Processor seconds and resident KiB of the cluster, without the pages of the program, which come and go.
 fn usage(site: &Site) -> (f64, f64) {
     let stat = std::fs::read_to_string(format!("/proc/{}/stat", site.cluster.process.pid())).unwrap();
     let field = |number: usize| {
         stat.rsplit_once(") ").unwrap().1.split(' ').nth(number - 3).unwrap().parse::<f64>().unwrap()
     };
-    ((field(14) + field(15)) / 100.0, field(24) * 4.0)
+    let status = std::fs::read_to_string(format!("/proc/{}/status", site.cluster.process.pid())).unwrap();
+    let resident = status.split_once("RssAnon:").unwrap().1.split_whitespace().next().unwrap();
+    ((field(14) + field(15)) / 100.0, resident.parse().unwrap())
 }
 
 /// Registers jobs of one allocation at 1,000 a second and waits until they run. Returns when they were confirmed.
@@ -240,6 +263,18 @@ pub(super) fn followers() {
     figure("memory for each page during placement, KiB", (with - without) / count as f64, 32.0);
     figure("commit to readers during placement, 95th percentile, ms", medians(|round| round.delay)[1], 150.0);
     with_a_browser(&site, count, jobs);
+    idle_pages(count);
+}
+
+/// Pages on a cluster without nodes, whose memory and load would vary by more than the pages cost.
+fn idle_pages(count: usize) {
+    let site = Site::dev("-servers 1 -clients 0");
+    site.register_many("job", 50, 0);
+    site.await_scheduler();
+    let (quiet, before) = (idle_load(&site), usage(&site).1);
+    let _followers = Followers::start(&site, count);
+    figure("1,000 idle pages, % of a core", (idle_load(&site) - quiet) * 1e3 / count as f64, 5.0);
+    figure("memory for each idle page, KiB", (usage(&site).1 - before) / count as f64, 32.0);
 }
 
 /// A calm cluster, and then a round of its own, since the browser takes processor time from the placement.
@@ -254,11 +289,7 @@ fn with_a_browser(site: &Site, count: usize, jobs: usize) {
         150.0,
     );
 
-    let (quiet, before, added) = (idle_load(site), usage(site).1, count - count / 5);
-    let _more = Followers::start(site, added);
-    figure("1,000 idle pages, % of a core", (idle_load(site) - quiet) * 1e3 / added as f64, 5.0);
-    figure("memory for each idle page, KiB", (usage(site).1 - before) / added as f64, 32.0);
-
+    let _more = Followers::start(site, count - count / 5);
     browser.eval(NOTE_SIGHTINGS);
     let confirmed = place(site, jobs);
     browser.see(&format!("All {}", probes + jobs));
