@@ -230,7 +230,9 @@ pub(crate) fn is_built_in(name: &str) -> bool {
 
 /// Returns what the node reports of a driver that it has.
 fn info_of(driver: &dyn Driver, fingerprint: &Fingerprint, now: model::Timestamp) -> DriverInfo {
-    DriverInfo { unconfined: driver.is_unconfined(), ..info(fingerprint, now) }
+    // Older servers drop the field. Where the name already tells, it is left out, so that their state stays the same as ours.
+    let unconfined = driver.is_unconfined() && !DriverInfo::is_unconfined(driver.name(), None);
+    DriverInfo { unconfined, ..info(fingerprint, now) }
 }
 
 fn info(fingerprint: &Fingerprint, now: model::Timestamp) -> DriverInfo {
@@ -275,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn only_raw_exec_is_reported_as_unconfined() {
+    fn only_raw_exec_is_unconfined_and_its_report_is_that_of_the_first_release() {
         let dir = tempfile::tempdir().expect("a directory");
         let mut config = Config::new(dir.path().join("state"), dir.path().join("alloc"));
         config.drivers.switch_off("docker");
@@ -283,7 +285,8 @@ mod tests {
         config.drivers.set("mock_driver", MockOptions::default());
         let mut drivers = Drivers::new(&config).by_name;
         let healthy = Fingerprint::healthy("any");
-        drivers.retain(|_, driver| info_of(driver.as_ref(), &healthy, clock::now()).unconfined);
+        assert!(drivers.values().all(|driver| !info_of(driver.as_ref(), &healthy, clock::now()).unconfined));
+        drivers.retain(|_, driver| driver.is_unconfined());
         assert_eq!(Vec::from_iter(drivers.into_keys()), ["raw_exec"]);
     }
 }
