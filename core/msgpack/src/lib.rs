@@ -5,6 +5,7 @@
 //! crates below it compiled.
 //!
 //! Limits: reads from a slice; values nest at most [`MAX_DEPTH`] deep; no extension types. It knows no type of ours.
+#![forbid(unsafe_code)]
 
 mod access;
 mod deserializer;
