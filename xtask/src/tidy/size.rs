@@ -8,7 +8,7 @@ use super::Finding;
 use crate::run::target_dir;
 
 /// Largest program, in megabytes of a million bytes. Lower it when the program shrinks.
-const MAX_MEGABYTES: u64 = 70;
+const MAX_MEGABYTES: u64 = 45;
 
 /// Returns where a release build leaves the program.
 pub(super) fn program() -> PathBuf {
