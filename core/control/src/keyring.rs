@@ -6,7 +6,8 @@
 //!       └──▶ prepublished ── time ─┘  └─▶ rekeying ── resealed ──┘
 //! ```
 //! Every server fetches what it lacks; the rest is the leader's. A key that every other server denies having is lost:
-//! if it was the active one, as after restoring the state of another cluster, a new one takes its place.
+//! if it was the active one, as after restoring the state of another cluster, a new one takes its place. It is still
+//! asked for from time to time, since an operator may put it back on one server.
 //! Limits: [`RESEAL_BATCH`] variables are sealed anew at a time.
 
 use std::collections::BTreeSet;
@@ -41,6 +42,8 @@ pub struct Holdings {
     pub held: BTreeSet<RootKeyId>,
     /// Keys that every other server denied having.
     pub lost: BTreeSet<RootKeyId>,
+    /// Whether it is time to ask for the lost keys again; they count as lost until they are held.
+    pub asks_again: bool,
     /// Whether it leads.
     pub leads: bool,
     /// The lifetimes of root keys.
@@ -67,7 +70,7 @@ pub enum KeyringTask {
 pub fn duties(state: &State, now: Timestamp, server: &Holdings) -> Vec<KeyringTask> {
     let missing = state.root_keys().map(|key| key.id).filter(|id| !server.held.contains(id));
     let mut tasks: Vec<KeyringTask> =
-        missing.filter(|id| !server.lost.contains(id)).map(KeyringTask::Fetch).collect();
+        missing.filter(|id| server.asks_again || !server.lost.contains(id)).map(KeyringTask::Fetch).collect();
     if !server.leads {
         return tasks;
     }

@@ -1,7 +1,7 @@
 //! Looks after the root keys of this server: fetches them from the others, and makes new ones while it leads.
 //!
 //! A key is agreed on only after most servers hold it, so that no crash loses what it sealed. Limits: one key is made
-//! at a time; a look at least every [`LOOK`].
+//! at a time; a look at least every [`LOOK`]; a lost key is asked for at most that often.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -78,6 +78,7 @@ pub(crate) async fn run(calls: Calls, watchers: Arc<Watchers>, lifetimes: Lifeti
     let mut leading = calls.local.leading.clone();
     let mut server = Holdings { lifetimes, ..Holdings::default() };
     let mut seen = (0, BTreeSet::new());
+    let mut ask_again_at = Instant::now() + LOOK;
     loop {
         let snapshot = calls.local.store.snapshot();
         let is_restored = seen.0 != snapshot.restored;
@@ -87,11 +88,15 @@ pub(crate) async fn run(calls: Calls, watchers: Arc<Watchers>, lifetimes: Lifeti
         // A saved state brings keys along that nobody had before.
         let Holdings { held, lost, .. } = &mut server;
         lost.retain(|id| !is_restored && !held.contains(id));
+        server.asks_again = Instant::now() >= ask_again_at;
         let tasks = duties(&snapshot, now(), &server);
         let idle = tasks.is_empty();
         let mut failed = false;
         for task in tasks {
             failed |= !carry_out(&calls, &snapshot, task, &mut server).await;
+        }
+        if server.asks_again {
+            ask_again_at = Instant::now() + LOOK;
         }
         let pause = match (idle, failed) {
             (_, true) => PAUSE,
@@ -129,9 +134,8 @@ async fn carry_out(calls: &Calls, snapshot: &Snapshot, task: KeyringTask, server
     let done = match task {
         KeyringTask::Fetch(id) => {
             let fetched = fetch(calls, id).await;
-            if fetched == Fetched::Nowhere {
+            if fetched == Fetched::Nowhere && server.lost.insert(id) {
                 tracing::warn!(key = %id, "no server has this root key: what it sealed cannot be read");
-                server.lost.insert(id);
             }
             return fetched != Fetched::Unknown;
         }

@@ -44,7 +44,7 @@ fn a_server_fetches_what_it_lacks_and_a_leader_replaces_what_is_lost_or_old() {
     let lifetimes = Lifetimes { rotate_after: Nanos::from_mins(5), ..Lifetimes::default() };
     let server = |held: &[u128], lost: &[u128], leads| {
         let keys = |ids: &[u128]| ids.iter().map(|id| RootKeyId(*id)).collect::<BTreeSet<_>>();
-        Holdings { held: keys(held), lost: keys(lost), leads, lifetimes }
+        Holdings { held: keys(held), lost: keys(lost), asks_again: false, leads, lifetimes }
     };
     assert_eq!(duties(&state, at(1), &server(&[], &[], false)), []);
     assert_eq!(duties(&state, at(1), &server(&[], &[], true)), [KeyringTask::Make]);
@@ -58,4 +58,17 @@ fn a_server_fetches_what_it_lacks_and_a_leader_replaces_what_is_lost_or_old() {
     assert_eq!(duties(&state, at(2), &server(&[], &[7], true)), [KeyringTask::Make]);
     assert_eq!(duties(&state, at(2), &server(&[7], &[], true)), []);
     assert_eq!(duties(&state, at(1) + lifetimes.rotate_after, &server(&[7], &[], true)), [KeyringTask::Make]);
+}
+
+#[test]
+fn a_lost_key_is_asked_for_again_and_counts_as_lost_meanwhile() {
+    let (mut state, id) = (State::new(), RootKeyId(7));
+    let public = PublicKey { modulus: Blob::from(vec![1]), exponent: Blob::from(vec![1]) };
+    let add = KeyringCommand::Add { id, public, publish_time: None, full: false };
+    apply(&mut state, at(1), Command::Keyring(Box::new(add)));
+    let server =
+        |asks_again, leads| Holdings { lost: BTreeSet::from([id]), asks_again, leads, ..Holdings::default() };
+    assert_eq!(duties(&state, at(2), &server(false, false)), []);
+    assert_eq!(duties(&state, at(2), &server(true, false)), [KeyringTask::Fetch(id)]);
+    assert_eq!(duties(&state, at(2), &server(true, true)), [KeyringTask::Fetch(id), KeyringTask::Make]);
 }
