@@ -23,8 +23,8 @@ use wire::Region;
 use crate::assemble::ServerParts;
 use crate::config::{AgentConfig, ConfigError};
 use crate::error::AgentError;
-use crate::member_log;
 use crate::trust::Trust;
+use crate::{known_servers, member_log};
 
 /// Pause after the first round of tries; it doubles up to the configured interval.
 const FIRST_PAUSE: Duration = Duration::from_millis(200);
@@ -95,6 +95,10 @@ pub(crate) fn run(
 ) {
     let wanted = &config.server.join;
     tasks.spawn(meet_the_group(gossip.clone(), server.clone(), trust.clone()).boxed());
+    if let Some(file) = known_servers::file(config) {
+        let region = config.region.to_ascii_lowercase();
+        tasks.spawn(known_servers::run(gossip.clone(), trust.clone(), region, file).boxed());
+    }
     tasks.spawn(join(gossip.clone(), trust, config.to_join(), wanted.retry_interval.to_duration()).boxed());
     tasks.spawn(member_log::run(gossip.clone(), server.id().0).boxed());
     tasks.spawn(introduce(gossip.clone(), config.region.to_ascii_lowercase(), neighbours).boxed());

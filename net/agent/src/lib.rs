@@ -31,6 +31,7 @@ mod generations;
 mod host_facts;
 mod host_names;
 mod journal;
+mod known_servers;
 mod leaving;
 mod listeners;
 mod local_client;
