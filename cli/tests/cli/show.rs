@@ -404,3 +404,18 @@ fn files_are_listed_with_readable_sizes() {
         drwxrwxrwx  4.0 KiB  2026-11-22T15:49:15Z  server/"#]]
     .assert_eq(&show::file_list(&answer::<Vec<_>>("fs-ls-root"), &clock(), false));
 }
+
+#[test]
+fn members_show_their_revisions_while_these_differ() {
+    let last_column = |revisions: [&str; 2]| -> Vec<String> {
+        let mut members: api::view::Members = answer("agent-members");
+        members.members.push(members.members[0].clone());
+        for (member, revision) in members.members.iter_mut().zip(revisions) {
+            member.tags.insert("revision".to_owned(), revision.to_owned());
+        }
+        let text = show::members(&members, &BTreeMap::new(), false);
+        text.lines().filter_map(|line| line.split_whitespace().next_back()).map(str::to_owned).collect()
+    };
+    assert_eq!(last_column(["0.1.0", "0.1.0+level.1"]), ["Revision", "0.1.0", "0.1.0+level.1"]);
+    assert_eq!(last_column(["0.1.0", "0.1.0"]), ["Region", "global", "global"]);
+}

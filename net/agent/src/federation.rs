@@ -61,7 +61,8 @@ pub(crate) fn gossip_config(
             region: region.as_str().into(),
             datacenter: config.datacenter.as_str().into(),
             address: rpc_address.into(),
-            build: env!("CARGO_PKG_VERSION").into(),
+            // The level tells programs apart that have the same version and know other commands.
+            build: format!("{}+level.{}", env!("CARGO_PKG_VERSION"), state::FEATURE_LEVEL).into(),
             expect: u32::try_from(config.server.bootstrap_expect).unwrap_or(u32::MAX),
             left: false,
         }

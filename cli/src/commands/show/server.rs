@@ -7,12 +7,18 @@ use api::view::{Member, Members, RaftConfiguration};
 use crate::format::Table;
 
 /// Returns the servers as a table; `leaders` holds the leader's RPC address by region.
+///
+/// `Build` is the version of the API, so servers that run different programs get a further column.
 #[must_use]
 pub fn members(members: &Members, leaders: &BTreeMap<String, String>, verbose: bool) -> String {
     let mut header =
         vec!["Name", "Address", "Port", "Status", "Leader", "Raft Version", "Build", "Datacenter", "Region"];
+    let are_mixed =
+        members.members.windows(2).any(|pair| tag(&pair[0], "revision") != tag(&pair[1], "revision"));
     if verbose {
         header.extend(["Protocol", "Tags"]);
+    } else if are_mixed {
+        header.push("Revision");
     }
     let mut sorted: Vec<&Member> = members.members.iter().collect();
     sorted.sort_by(|left, right| left.name.cmp(&right.name));
@@ -33,6 +39,8 @@ pub fn members(members: &Members, leaders: &BTreeMap<String, String>, verbose: b
             row.push(member.protocol_cur.to_string());
             let tags: Vec<String> = member.tags.iter().map(|(key, value)| format!("{key}={value}")).collect();
             row.push(tags.join(","));
+        } else if are_mixed {
+            row.push(tag(member, "revision"));
         }
         table.row(row);
     }
