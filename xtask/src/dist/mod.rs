@@ -102,6 +102,14 @@ esac
     }
 
     #[test]
+    fn the_unit_takes_exit_code_1_for_a_stop_and_still_restarts_an_agent_that_failed() {
+        let unit = include_str!("../../dist/nomadctl.service");
+        for setting in ["SuccessExitStatus=1", "RestartForceExitStatus=1", "Restart=on-failure"] {
+            assert!(unit.lines().any(|line| line == setting), "{setting}");
+        }
+    }
+
+    #[test]
     fn packages_hold_the_program_and_what_its_help_says() {
         let folder = std::env::temp_dir().join(format!("nomadctl-dist-{}", std::process::id()));
         std::fs::create_dir_all(&folder).unwrap();
