@@ -66,7 +66,8 @@ impl Level {
         let wanted = match (library, self) {
             (false, level) => level,
             (true, Self::Off | Self::Error | Self::Warn | Self::Info) => Self::Off,
-            (true, Self::Debug | Self::Trace) => Self::Info,
+            (true, Self::Debug) => Self::Warn,
+            (true, Self::Trace) => Self::Info,
         };
         event <= wanted
     }
@@ -122,7 +123,9 @@ mod tests {
         let library = "openraft::core::raft_core";
         assert!(Level::Info.shows(Level::Info, "server::quorum"));
         assert!(!Level::Info.shows(Level::Error, library));
-        assert!(Level::Debug.shows(Level::Info, library));
+        assert!(Level::Debug.shows(Level::Warn, library));
+        assert!(!Level::Debug.shows(Level::Info, library), "the level of 'agent -dev'");
+        assert!(Level::Trace.shows(Level::Info, library));
         assert!(!Level::Trace.shows(Level::Debug, library));
     }
 }
