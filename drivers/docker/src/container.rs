@@ -103,7 +103,11 @@ pub(crate) fn cgroup_parent(task: &TaskConfig, connection: &Connection) -> Optio
     if connection.uses_systemd() {
         return own_slice(parent);
     }
-    Some(format!("/{parent}"))
+    // Without systemd the parent is a path, and Podman refuses one that ends like a slice.
+    Some(match parent.strip_suffix(".slice") {
+        Some(name) if connection.libpod.is_some() => format!("/{name}_containers"),
+        Some(_) | None => format!("/{parent}"),
+    })
 }
 
 /// Returns the slice of containers that systemd makes: one beside that of other tasks, where systemd would take controllers

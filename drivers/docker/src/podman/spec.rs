@@ -38,7 +38,7 @@ pub(super) fn spec(parts: &Parts<'_>, podman: &PodmanSettings, libpod: &Libpod) 
         "r_limits": config.ulimits.iter().map(rlimit).collect::<Value>(),
         "devices": devices.map(|path| json!({ "path": path })).collect::<Value>(),
         "ipcns": config.filled("ipc_mode").map(|mode| namespace(&mode, &task.id)),
-        "cgroup_parent": container::cgroup_parent(task, connection).filter(|_| !libpod.rootless).map(no_slice_in_path),
+        "cgroup_parent": container::cgroup_parent(task, connection).filter(|_| !libpod.rootless),
     });
     // Only cgroups v2 can be delegated to a user.
     if libpod.cgroup_v2 || !libpod.rootless {
@@ -56,14 +56,6 @@ pub(super) fn spec(parts: &Parts<'_>, podman: &PodmanSettings, libpod: &Libpod) 
         config.list("tmpfs").into_iter().flatten().map(|text| mount("tmpfs", &format!("tmpfs:{text}")));
     spec["mounts"] = binds.iter().map(|text| mount("bind", text)).chain(tmpfs).collect();
     Ok(spec)
-}
-
-/// Without systemd the parent is a path, and Podman refuses one that ends like a slice.
-fn no_slice_in_path(parent: String) -> String {
-    match parent.strip_suffix(".slice") {
-        Some(path) if path.starts_with('/') => format!("{path}_containers"),
-        Some(_) | None => parent,
-    }
 }
 
 /// Converts `source:target[:options]`.
