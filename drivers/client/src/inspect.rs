@@ -4,7 +4,6 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use crate::shared::csi_mounts::MountRecord;
 use crate::state_db::{self, StateError};
 
 /// Reads the state of a client in its state directory. Nothing is changed.
@@ -12,5 +11,5 @@ use crate::state_db::{self, StateError};
 /// # Errors
 /// There is none, an agent uses it, or it is damaged.
 pub fn kept_state(state_dir: &Path) -> Result<Value, StateError> {
-    state_db::as_json::<MountRecord>(state_dir)
+    state_db::as_json(state_dir)
 }

@@ -12,7 +12,8 @@ use model::{AllocId, CsiPlugin, VolumeRequest};
 use sha2::{Digest, Sha256};
 
 use crate::shared::context::AllocContext;
-use crate::shared::csi_mounts::{MountRecord, Mounts};
+use crate::shared::csi_mounts::Mounts;
+use crate::state_db::MountRecord;
 
 /// The socket that a plugin creates in its directory.
 pub(super) const SOCKET: &str = "csi.sock";

@@ -21,7 +21,7 @@ use crate::notes::Notes;
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::shared::context::AllocContext;
-use crate::shared::csi_mounts::{MountArguments, MountProgress, MountRecord};
+use crate::state_db::{MountArguments, MountProgress, MountRecord};
 
 const DEADLINE: Duration = Duration::from_secs(10 * 60);
 /// Time between two requests for a claim.

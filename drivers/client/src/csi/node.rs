@@ -9,8 +9,8 @@ use super::controller::capacity_range;
 use super::endpoint::Endpoint;
 use super::proto;
 use crate::shared::Shared;
-use crate::shared::csi_mounts::{MountArguments, MountRecord};
 use crate::shared::csi_plugins::Plugin;
+use crate::state_db::{MountArguments, MountRecord};
 
 /// The plugin that serves one mount.
 pub(super) struct NodeService<'a> {

@@ -20,7 +20,7 @@ use super::node::NodeService;
 use super::{layout, plugins};
 use crate::shared::Shared;
 use crate::shared::context::AllocContext;
-use crate::shared::csi_mounts::{MountProgress, MountRecord};
+use crate::state_db::{MountProgress, MountRecord};
 
 const PATIENCE: Duration = Duration::from_secs(120);
 const FORGET_AFTER: Duration = Duration::from_secs(24 * 3600);

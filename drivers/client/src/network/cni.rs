@@ -16,7 +16,7 @@ use tokio::io::AsyncWriteExt;
 
 use super::make::MakeError;
 use crate::NetworkSettings;
-use crate::shared::networks::{Config, Made, Subject};
+use crate::state_db::{Config, Made, Subject};
 
 const PATIENCE: Duration = Duration::from_secs(30);
 const MAX_FILES: usize = 256;

@@ -15,7 +15,8 @@ use super::request::{Mode, NetworkRequest};
 use super::{cni, files, forward, ipam, rules};
 use crate::NetworkSettings;
 use crate::shared::Shared;
-use crate::shared::networks::{Made, Network, Networks, PortMap, Subject, dir};
+use crate::shared::networks::{Networks, dir};
+use crate::state_db::{Made, Network, PortMap, Subject};
 use crate::task::AllocContext;
 
 /// An error from creating an allocation's network.
@@ -370,7 +371,7 @@ async fn tear_down(shared: &Arc<Shared>, alloc: AllocId) {
         tracing::warn!(%alloc, %error, "a network was not removed cleanly");
     }
     shared.drivers.remove_network(alloc).await;
-    shared.db.put_network(alloc, None::<&Network>);
+    shared.db.put_network(alloc, None);
 }
 
 /// Removes link, rules, namespace and files, each whatever became of the one before. Blocks.

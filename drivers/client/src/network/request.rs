@@ -7,7 +7,7 @@ use model::{Dns, Node, TaskGroup};
 
 use super::make::MakeError;
 use crate::NetworkSettings;
-use crate::shared::networks::PortMap;
+use crate::state_db::PortMap;
 use crate::task::{AllocContext, NO_SECRETS, Scope, own_ports, service_environment};
 
 /// The kind of network that an allocation gets.

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use super::{files, tools};
 use crate::NetworkSettings;
-use crate::shared::networks::PortMap;
+use crate::state_db::PortMap;
 
 impl PortMap {
     /// A port of one address of the host, or of every one, that leads to `address` and `to`.

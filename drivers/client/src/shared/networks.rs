@@ -1,44 +1,12 @@
 //! The table of the networks of allocations, with all that is recorded of each.
 
 use std::collections::BTreeMap;
-use std::net::{Ipv4Addr, Ipv6Addr};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
-use driver::TaskNetwork;
-use model::{AllocId, NetworkStatus};
-use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
+use model::AllocId;
 
-use crate::state_db::StateDb;
-
-/// The network of an allocation.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct Network {
-    pub(crate) namespace: Option<PathBuf>,
-    pub(crate) hostname: Option<String>,
-    pub(crate) hosts: Option<PathBuf>,
-    pub(crate) resolv_conf: Option<PathBuf>,
-    /// On the bridge.
-    pub(crate) address: Option<Ipv4Addr>,
-    pub(crate) ports: Vec<PortMap>,
-    pub(crate) cni: Option<Made>,
-    /// The status that is reported to the servers.
-    pub(crate) status: Option<NetworkStatus>,
-}
-
-impl Network {
-    /// As tasks join it.
-    pub(crate) fn of_tasks(&self) -> TaskNetwork {
-        TaskNetwork {
-            namespace: self.namespace.clone(),
-            hostname: self.hostname.clone(),
-            hosts: self.hosts.clone(),
-            resolv_conf: self.resolv_conf.clone(),
-        }
-    }
-}
+use crate::state_db::{Network, StateDb};
 
 /// The networks of this node.
 #[derive(Debug)]
@@ -85,49 +53,4 @@ impl Networks {
 /// Returns the directory that holds the network namespaces.
 pub(crate) fn dir(state_dir: &Path) -> PathBuf {
     state_dir.join("network")
-}
-
-/// A port of the host that leads into a network.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct PortMap {
-    /// Address on the host; with none of either kind it is every one.
-    pub(crate) host: Option<Ipv4Addr>,
-    /// The same of IPv6.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) host_v6: Option<Ipv6Addr>,
-    /// Port on the host.
-    pub(crate) port: u16,
-    /// Address within.
-    pub(crate) address: Ipv4Addr,
-    /// Port within.
-    pub(crate) to: u16,
-}
-
-/// A CNI network as its file describes it.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Config {
-    pub(crate) name: String,
-    pub(crate) version: String,
-    pub(crate) plugins: Vec<Map<String, Value>>,
-}
-
-/// The allocation that a CNI network is for.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Subject {
-    /// The allocation.
-    pub(crate) id: String,
-    /// Path of its namespace.
-    pub(crate) namespace: PathBuf,
-    /// Arguments of the job.
-    pub(crate) arguments: BTreeMap<String, String>,
-    /// Ports as the plugins want them.
-    pub(crate) ports: Vec<Value>,
-}
-
-/// A network that CNI plugins have made, or have begun to.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Made {
-    pub(crate) config: Config,
-    pub(crate) subject: Subject,
-    pub(crate) result: Value,
 }

@@ -7,8 +7,10 @@
 
 mod file;
 mod identity;
+mod mount;
 #[cfg(test)]
 mod names;
+mod network;
 mod open;
 mod read;
 mod run;
@@ -17,6 +19,8 @@ mod volume;
 mod write;
 
 pub(crate) use identity::IssuedIdentity;
+pub(crate) use mount::{MountArguments, MountProgress, MountRecord};
+pub(crate) use network::{Config, Made, Network, PortMap, Subject};
 pub use open::StateError;
 pub(crate) use read::Recorded;
 pub(crate) use show::as_json;

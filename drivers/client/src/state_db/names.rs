@@ -5,10 +5,8 @@ use model::{Job, TaskStates};
 use testkit::Names;
 
 use super::read::{StoredAlloc, StoredRestarts};
-use super::{IssuedIdentity, NodeVolume};
+use super::{IssuedIdentity, MountRecord, Network, NodeVolume};
 use crate::node_record::Dynamic;
-use crate::shared::csi_mounts::MountRecord;
-use crate::shared::networks::Network;
 
 #[test]
 fn the_state_of_every_released_client_can_be_read() {

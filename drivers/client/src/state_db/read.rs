@@ -8,10 +8,9 @@ use lifecycle::restart::RestartWindow;
 use model::link::Assignment;
 use model::{AllocId, Job, Name, TaskStates, Timestamp};
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition};
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::{IssuedIdentity, NodeVolume};
+use super::{IssuedIdentity, MountRecord, Network, NodeVolume};
 
 pub(super) const TABLE: TableDefinition<'static, &str, &[u8]> = TableDefinition::new("state");
 
@@ -123,13 +122,13 @@ pub(super) fn volumes(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<String, N
 }
 
 /// Returns the networks among `entries`, by allocation.
-pub(super) fn networks<T: DeserializeOwned>(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<AllocId, T> {
+pub(super) fn networks(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<AllocId, Network> {
     let network = |(id, value): (&str, &[u8])| Some((id.parse().ok()?, msgpack::from_slice(value).ok()?));
     below(entries, "network/").filter_map(network).collect()
 }
 
 /// Returns the mounts of CSI volumes among `entries`, by target.
-pub(super) fn csi_mounts<T: DeserializeOwned>(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<String, T> {
+pub(super) fn csi_mounts(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<String, MountRecord> {
     let record = |(target, value): (&str, &[u8])| Some((target.to_owned(), msgpack::from_slice(value).ok()?));
     below(entries, "csi/").filter_map(record).collect()
 }

@@ -3,15 +3,13 @@
 use std::path::Path;
 
 use redb::Database;
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::open::{FILE, StateError, open_error};
 use super::read::{csi_mounts, entries, recorded, volumes};
 
-/// Reads the whole database; the records of CSI mounts have the type `M`.
-pub(crate) fn as_json<M: Serialize + DeserializeOwned>(state_dir: &Path) -> Result<Value, StateError> {
+/// Reads the whole database.
+pub(crate) fn as_json(state_dir: &Path) -> Result<Value, StateError> {
     let path = state_dir.join(FILE);
     let failed = |source: redb::Error| open_error(&path, source);
     let database = Database::open(&path).map_err(|error| failed(error.into()))?;
@@ -25,7 +23,7 @@ pub(crate) fn as_json<M: Serialize + DeserializeOwned>(state_dir: &Path) -> Resu
     };
     Ok(json!({
         "Allocations": recorded(&entries).into_iter().map(alloc).collect::<Vec<_>>(),
-        "CSIMounts": csi_mounts::<M>(&entries),
+        "CSIMounts": csi_mounts(&entries),
         "Volumes": volumes(&entries),
     }))
 }

@@ -12,7 +12,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::{Notify, oneshot, watch};
 
-use super::{IssuedIdentity, NodeVolume};
+use super::{IssuedIdentity, MountRecord, Network, NodeVolume};
 use crate::node_record::Dynamic;
 
 use super::file::{Entries, StateFile, Writes};
@@ -95,22 +95,22 @@ impl StateDb {
     }
 
     /// Returns the networks that are recorded, by allocation.
-    pub(crate) fn read_networks<T: DeserializeOwned>(&self) -> BTreeMap<AllocId, T> {
+    pub(crate) fn read_networks(&self) -> BTreeMap<AllocId, Network> {
         self.0.as_ref().map(|inner| networks(&inner.lock().entries)).unwrap_or_default()
     }
 
     /// Records the network of an allocation, or forgets it.
-    pub(crate) fn put_network(&self, alloc: AllocId, network: Option<&impl Serialize>) {
+    pub(crate) fn put_network(&self, alloc: AllocId, network: Option<&Network>) {
         self.put(format!("network/{alloc}"), network.and_then(encode));
     }
 
     /// Returns the mounts of CSI volumes that are recorded, by target.
-    pub(crate) fn read_csi_mounts<T: DeserializeOwned>(&self) -> BTreeMap<String, T> {
+    pub(crate) fn read_csi_mounts(&self) -> BTreeMap<String, MountRecord> {
         self.0.as_ref().map(|inner| csi_mounts(&inner.lock().entries)).unwrap_or_default()
     }
 
     /// Records the mount of a CSI volume, or forgets it.
-    pub(crate) fn put_csi_mount(&self, target: &str, record: Option<&impl Serialize>) {
+    pub(crate) fn put_csi_mount(&self, target: &str, record: Option<&MountRecord>) {
         self.put(format!("csi/{target}"), record.and_then(encode));
     }
 

@@ -20,7 +20,7 @@ use crate::Config;
 use crate::csi;
 use crate::shared::Shared;
 use crate::shared::csi_mounts::Mounts;
-use crate::shared::networks::Network;
+use crate::state_db::Network;
 
 /// Files kept per stream, and their size in MB, when the job says nothing.
 const LOG_FILES: (i64, i64) = (10, 10);
