@@ -1,14 +1,15 @@
 //! Reports that the servers have not got yet: the last one of each allocation, sent in batches.
 //!
-//! A batch is sent after [`QUIET`] without new reports, and at the latest after [`TICK`]. Bounded by the
-//! number of allocations, for each of which only the last report counts, and by one batch in [`LEAST`].
+//! A batch is sent when the last pending allocation has started, after [`QUIET`] without new reports, and at the latest
+//! after [`TICK`]. Bounded by the number of allocations, for each of which only the last report counts, and by one batch
+//! in [`LEAST`].
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use model::link::MAX_UPDATES;
-use model::{AllocId, AllocUpdate};
+use model::{AllocId, AllocUpdate, ClientStatus};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -26,25 +27,49 @@ const RETRY: Duration = Duration::from_millis(250);
 /// The reports that wait.
 #[derive(Debug, Default)]
 pub(crate) struct Reports {
-    waiting: Mutex<BTreeMap<AllocId, AllocUpdate>>,
+    waiting: Mutex<Waiting>,
     added: Notify,
+}
+
+#[derive(Debug, Default)]
+struct Waiting {
+    reports: BTreeMap<AllocId, AllocUpdate>,
+    /// Allocations whose last report, sent or not, says that they are pending.
+    pending: BTreeSet<AllocId>,
+    /// Whether the newest report is the start of the last of those: no other is to be expected soon.
+    all_started: bool,
+}
+
+impl Waiting {
+    fn note(&mut self, alloc: AllocId, status: ClientStatus) {
+        let was_pending = self.pending.remove(&alloc);
+        if status == ClientStatus::Pending {
+            self.pending.insert(alloc);
+        }
+        self.all_started = was_pending && status == ClientStatus::Running && self.pending.is_empty();
+    }
 }
 
 impl Reports {
     /// Adds a report; it replaces the last one of its allocation.
     pub(crate) fn add(&self, update: AllocUpdate) {
-        self.lock().insert(update.id, update);
+        let mut waiting = self.lock();
+        waiting.note(update.id, update.status);
+        waiting.reports.insert(update.id, update);
+        drop(waiting);
         self.added.notify_one();
     }
 
     /// Forgets what waits of an allocation that the servers have forgotten.
     pub(crate) fn forget(&self, alloc: AllocId) {
-        self.lock().remove(&alloc);
+        let mut waiting = self.lock();
+        waiting.reports.remove(&alloc);
+        waiting.pending.remove(&alloc);
     }
 
     /// Sends one batch, if there is any; it waits here until the servers have it, also when this is given up half way.
     pub(crate) async fn flush(&self, link: &dyn ServerLink) -> Result<(), LinkError> {
-        let batch: Vec<AllocUpdate> = self.lock().values().take(MAX_UPDATES).cloned().collect();
+        let batch: Vec<AllocUpdate> = self.lock().reports.values().take(MAX_UPDATES).cloned().collect();
         if batch.is_empty() {
             return Ok(());
         }
@@ -52,8 +77,8 @@ impl Reports {
         let mut waiting = self.lock();
         for sent in batch {
             // What changed meanwhile is still to be told.
-            if waiting.get(&sent.id) == Some(&sent) {
-                waiting.remove(&sent.id);
+            if waiting.reports.get(&sent.id) == Some(&sent) {
+                waiting.reports.remove(&sent.id);
             }
         }
         Ok(())
@@ -63,7 +88,7 @@ impl Reports {
     pub(crate) async fn send(&self, link: &dyn ServerLink) {
         let mut not_before = Instant::now();
         loop {
-            if self.lock().is_empty() {
+            if self.lock().reports.is_empty() {
                 self.added.notified().await;
             }
             tokio::time::sleep_until(not_before).await;
@@ -78,10 +103,10 @@ impl Reports {
         }
     }
 
-    /// Waits until nothing is added any more, but not beyond `latest` if that is still to come.
+    /// Waits until all have started or nothing is added any more, but not beyond `latest` if that is still to come.
     async fn settle(&self, latest: Instant) {
         let latest = latest.max(Instant::now() + QUIET);
-        loop {
+        while !self.lock().all_started {
             let until = latest.min(Instant::now() + QUIET);
             let more = tokio::time::timeout_at(until, self.added.notified()).await.is_ok();
             if !more || Instant::now() >= latest {
@@ -90,7 +115,30 @@ impl Reports {
         }
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<AllocId, AllocUpdate>> {
+    fn lock(&self) -> std::sync::MutexGuard<'_, Waiting> {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn only_the_start_of_the_last_pending_allocation_waits_for_no_other_report() {
+        let reports = Reports::default();
+        let steps = [
+            (1, ClientStatus::Pending, true),
+            (2, ClientStatus::Pending, true),
+            (1, ClientStatus::Running, true),
+            (2, ClientStatus::Running, false),
+            (2, ClientStatus::Running, true),
+        ];
+        for (alloc, status, waits) in steps {
+            reports.lock().note(AllocId(alloc), status);
+            let began = Instant::now();
+            reports.settle(began + TICK).await;
+            assert_eq!(began.elapsed() >= QUIET, waits, "{alloc} is {status:?}");
+        }
     }
 }
