@@ -5,7 +5,6 @@ use std::fs::{self, File};
 use std::io;
 use std::os::fd::OwnedFd;
 use std::path::Path;
-use std::process::Child;
 
 use sandbox::isolate::{self, Isolated, SpawnError};
 use sandbox::spawn::{Spawn, spawn as spawn_plainly};
@@ -19,14 +18,13 @@ pub(crate) type Streams = [Option<OwnedFd>; 3];
 
 /// Starts it; returns its pid as this process sees it.
 pub(crate) fn spawn(spec: &LaunchSpec, streams: Streams, join: Vec<File>) -> Result<i32, StartFailure> {
-    let child = match &spec.isolation {
-        None => plain(spec, streams, join)?,
-        Some(isolation) => isolated(spec, isolation, streams, join)?,
-    };
-    Ok(i32::try_from(child.id()).unwrap_or(0))
+    match &spec.isolation {
+        None => plain(spec, streams, join),
+        Some(isolation) => isolated(spec, isolation, streams, join),
+    }
 }
 
-fn plain(spec: &LaunchSpec, streams: Streams, join: Vec<File>) -> Result<Child, StartFailure> {
+fn plain(spec: &LaunchSpec, streams: Streams, join: Vec<File>) -> Result<i32, StartFailure> {
     if !fs::metadata(&spec.cwd).is_ok_and(|found| found.is_dir()) {
         return Err(StartFailure::DirectoryNotFound(spec.cwd.clone()));
     }
@@ -41,7 +39,7 @@ fn plain(spec: &LaunchSpec, streams: Streams, join: Vec<File>) -> Result<Child, 
         identity: spec.identity.clone(),
         oom_score_adj: spec.oom_score_adj,
     });
-    started.map_err(|error| failure(&spec.program, &error))
+    started.map(|child| child.pid()).map_err(|error| failure(&spec.program, &error))
 }
 
 fn isolated(
@@ -49,7 +47,7 @@ fn isolated(
     isolation: &Isolation,
     streams: Streams,
     join: Vec<File>,
-) -> Result<Child, StartFailure> {
+) -> Result<i32, StartFailure> {
     let world =
         isolate::prepare(&isolation.plan).map_err(|error| StartFailure::Isolation(with_causes(&error)))?;
     let mut args = args(spec);
@@ -68,7 +66,8 @@ fn isolated(
         },
         world,
     );
-    started.map_err(|error| isolated_failure(spec, isolation, error))
+    let child = started.map_err(|error| isolated_failure(spec, isolation, error))?;
+    Ok(i32::try_from(child.id()).unwrap_or(0))
 }
 
 fn isolated_failure(spec: &LaunchSpec, isolation: &Isolation, error: SpawnError) -> StartFailure {

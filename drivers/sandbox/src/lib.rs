@@ -18,6 +18,7 @@ pub mod secrets;
 pub mod session;
 pub mod spawn;
 pub mod streams;
+mod texts;
 pub mod user;
 #[cfg(feature = "tokio")]
 pub mod watch;

@@ -1,17 +1,26 @@
 //! Starting a task's process: in its cgroup, its own session, as its user, with default signals.
 //!
-//! All that happens between fork and exec uses only calls that are safe there. Meant for the single-threaded
-//! executor; nothing here allocates in the child.
+//! The child borrows the caller's memory until it execs, as after `vfork`: copying the page tables only to drop them is a
+//! twentieth of a task's start. So it only makes system calls, and changes nothing but its own stack. Meant for the
+//! executor, which has one thread, its three standard streams open, and no handlers of signals.
 
-use std::ffi::{OsStr, OsString};
+use std::collections::BTreeMap;
+use std::ffi::{CString, OsString, c_int, c_void};
 use std::fs::File;
-use std::io;
+use std::io::{self, Read};
 use std::mem::MaybeUninit;
 use std::os::fd::{AsRawFd, OwnedFd, RawFd};
-use std::os::unix::process::CommandExt;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::process::ExitStatusExt;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::ExitStatus;
 
+use rustix::process::{Pid, WaitOptions, waitpid};
+
+use crate::texts::{Texts, text, variable};
+
+/// Bytes of the child's stack, besides a word for each argument: the C library copies their list for a script.
+const STACK: usize = 64 << 10;
 /// The default OOM score adjustment of a process.
 const USUAL_OOM_SCORE: &[u8] = b"0";
 
@@ -50,42 +59,139 @@ pub struct Spawn<'a> {
     pub oom_score_adj: i32,
 }
 
-/// Starts the process. Its session and process group have its own pid.
+/// A started process, for its parent to collect.
+#[derive(Debug)]
+pub struct Spawned(Pid);
+
+impl Spawned {
+    /// Returns its pid.
+    #[must_use]
+    pub fn pid(&self) -> i32 {
+        self.0.as_raw_nonzero().get()
+    }
+
+    /// Waits for its end and collects it.
+    ///
+    /// # Errors
+    /// `ECHILD` when it has been collected already.
+    pub fn wait(self) -> io::Result<ExitStatus> {
+        let ended = rustix::io::retry_on_intr(|| waitpid(Some(self.0), WaitOptions::empty()))?;
+        let (_, status) = ended.ok_or(io::ErrorKind::WouldBlock)?;
+        Ok(ExitStatus::from_raw(status.as_raw()))
+    }
+}
+
+/// Starts the process. Its session and process group have its own pid. Of variables with one name the last counts.
 ///
 /// # Errors
 /// The failure of fork, of a step in the child, or of exec (`NotFound`, `PermissionDenied`).
-pub fn spawn(spawn: Spawn<'_>) -> io::Result<Child> {
-    let mut command = Command::new(spawn.program);
-    command.args(spawn.args).env_clear().current_dir(spawn.cwd);
-    command.envs(spawn.env.iter().map(|(key, value)| (OsStr::new(key), OsStr::new(value))));
-    let [stdin, stdout, stderr] = spawn.streams.map(|stream| stream.map_or_else(Stdio::null, Stdio::from));
-    command.stdin(stdin).stdout(stdout).stderr(stderr);
-    let terminal = spawn.terminal;
-    let join = spawn.join;
-    let joined: Vec<RawFd> = join.iter().map(AsRawFd::as_raw_fd).collect();
-    let identity = spawn.identity;
-    let score = oom_score(spawn.oom_score_adj);
-    let prepare = move || {
-        for &fd in &joined {
-            join_group(fd)?;
+pub fn spawn(spawn: Spawn<'_>) -> io::Result<Spawned> {
+    let words = STACK / size_of::<usize>() + spawn.args.len();
+    // Never initialised, so that only the pages which the child uses become resident.
+    let mut stack: Vec<usize> = Vec::with_capacity(words);
+    let top = stack.as_mut_ptr().wrapping_add(words).map_addr(|address| address & !15);
+    // A process of another user must never have our memory.
+    let memory = if spawn.identity.is_none() { libc::CLONE_VM } else { 0 };
+    let (mut notes, report) = io::pipe()?;
+    let child = Child::new(spawn, report.into())?;
+    let flags = memory | libc::CLONE_VFORK | libc::SIGCHLD;
+    // SAFETY: this thread stands still until the child has execed or ended, so `child` and the stack outlive their use.
+    // `enter` allocates nothing, takes no lock and writes only to that stack, whose top is aligned, and to `errno`.
+    let pid = unsafe { libc::clone(enter, top.cast(), flags, (&raw const child).cast_mut().cast()) };
+    check(pid.into())?;
+    // With it goes our end for writing: the pipe ends without a note once the program runs.
+    drop(child);
+    let spawned = Spawned(Pid::from_raw(pid).ok_or(io::ErrorKind::InvalidData)?);
+    let mut errno = [0; size_of::<i32>()];
+    if notes.read_exact(&mut errno).is_err() {
+        return Ok(spawned);
+    }
+    // It ends right after its note.
+    let _ = spawned.wait();
+    Err(io::Error::from_raw_os_error(i32::from_ne_bytes(errno)))
+}
+
+/// All that the child needs.
+struct Child {
+    program: CString,
+    args: Texts,
+    env: Texts,
+    cwd: CString,
+    streams: [OwnedFd; 3],
+    terminal: bool,
+    join: Vec<File>,
+    identity: Option<Identity>,
+    oom_score: Vec<u8>,
+    /// Gets the errno of a failure.
+    report: OwnedFd,
+}
+
+impl Child {
+    fn new(spawn: Spawn<'_>, report: OwnedFd) -> io::Result<Self> {
+        let program = text(spawn.program.as_os_str().as_bytes())?;
+        let mut args = vec![program.clone()];
+        for arg in spawn.args {
+            args.push(text(arg.as_bytes())?);
         }
-        write_oom_score(&score)?;
+        let mut env = BTreeMap::new();
+        for (key, value) in spawn.env {
+            env.insert(key, variable(key, value)?);
+        }
+        let [stdin, stdout, stderr] = spawn.streams;
+        Ok(Self {
+            program,
+            args: Texts::new(args),
+            env: Texts::new(env.into_values().collect()),
+            cwd: text(spawn.cwd.as_os_str().as_bytes())?,
+            streams: [or_null(stdin)?, or_null(stdout)?, or_null(stderr)?],
+            terminal: spawn.terminal,
+            join: spawn.join,
+            identity: spawn.identity,
+            oom_score: oom_score(spawn.oom_score_adj),
+            report,
+        })
+    }
+
+    /// Becomes the program; returns only with the reason why not.
+    fn run(&self) -> io::Result<()> {
+        let [stdin, stdout, stderr] = &self.streams;
+        rustix::stdio::dup2_stdin(stdin)?;
+        rustix::stdio::dup2_stdout(stdout)?;
+        rustix::stdio::dup2_stderr(stderr)?;
+        rustix::process::chdir(self.cwd.as_c_str())?;
+        for file in &self.join {
+            join_group(file.as_raw_fd())?;
+        }
+        write_oom_score(&self.oom_score)?;
         default_signals();
         new_session()?;
-        if terminal {
+        if self.terminal {
             take_terminal()?;
         }
-        match &identity {
-            Some(identity) => become_user(identity),
-            None => Ok(()),
+        if let Some(identity) = &self.identity {
+            become_user(identity)?;
         }
-    };
-    // SAFETY: the closure runs in the child between fork and exec. It calls only async-signal-safe functions on
-    // descriptors and buffers that were made before the fork, and allocates nothing.
-    unsafe { command.pre_exec(prepare) };
-    let child = command.spawn();
-    drop(join);
-    child
+        // SAFETY: both lists end in a null pointer and lead to texts that are alive. Unlike `execve` it gives a script
+        // without `#!` to the shell.
+        check(unsafe { libc::execvpe(self.program.as_ptr(), self.args.as_ptr(), self.env.as_ptr()) }.into())
+    }
+}
+
+/// The child's first function; the C library ends the child with its result, and runs nothing of the parent's.
+extern "C" fn enter(child: *mut c_void) -> c_int {
+    // SAFETY: `spawn` passes its `Child`, which it neither changes nor drops while this runs.
+    let child = unsafe { &*child.cast::<Child>() };
+    let errno = child.run().err().and_then(|error| error.raw_os_error()).unwrap_or(libc::EINVAL);
+    // Without the note the parent sees a task that ended with this code.
+    let _ = rustix::io::write(&child.report, &errno.to_ne_bytes());
+    127
+}
+
+fn or_null(stream: Option<OwnedFd>) -> io::Result<OwnedFd> {
+    match stream {
+        Some(stream) => Ok(stream),
+        None => Ok(File::options().read(true).write(true).open("/dev/null")?.into()),
+    }
 }
 
 fn check(result: libc::c_long) -> io::Result<()> {
@@ -161,7 +267,6 @@ pub(crate) fn oom_score(value: i32) -> Vec<u8> {
 #[cfg(test)]
 mod tests {
     use std::fs;
-    use std::io::Read;
 
     use super::*;
 
@@ -187,7 +292,7 @@ mod tests {
         let mut request = base(&args, dir.path());
         request.streams[1] = Some(write.into());
         change(&mut request);
-        let mut child = spawn(request).expect("spawn");
+        let child = spawn(request).expect("spawn");
         let mut text = String::new();
         read.read_to_string(&mut text).expect("output");
         assert!(child.wait().expect("wait").success(), "{text}");
@@ -227,6 +332,19 @@ mod tests {
         let text = output("cat /proc/$$/oom_score_adj", |_| {});
         fs::write(own, before.trim()).expect("as before");
         assert_eq!(text, "0\n");
+    }
+
+    #[test]
+    fn of_two_variables_with_one_name_the_last_counts() {
+        let env = [("A", "1"), ("A", "2")].map(|(key, value)| (OsString::from(key), OsString::from(value)));
+        let (mut read, write) = io::pipe().expect("pipe");
+        let mut request = base(&[], Path::new("/"));
+        (request.program, request.env) = (Path::new("/usr/bin/env"), env.as_slice());
+        request.streams[1] = Some(write.into());
+        assert!(spawn(request).expect("spawn").wait().expect("wait").success());
+        let mut text = String::new();
+        read.read_to_string(&mut text).expect("output");
+        assert_eq!(text, "A=2\n");
     }
 
     #[test]

@@ -6,7 +6,7 @@
 //! Descriptors of the executor lead to the host. They are closed before the first path of the job is looked at, because
 //! `/proc/self/fd` would make any of them a way out of the root.
 
-use std::ffi::{CStr, CString, c_char};
+use std::ffi::{CStr, CString};
 use std::io;
 use std::os::fd::{AsFd, AsRawFd, OwnedFd, RawFd};
 
@@ -21,6 +21,7 @@ use super::mounts::{self, READ_ONLY};
 use super::plan::{Rights, Share};
 use super::prepare::Prepared;
 use crate::spawn::{Identity, default_signals, join_group, new_session, take_terminal, write_oom_score};
+use crate::texts::Texts;
 
 /// Steps by number, as errors name them.
 pub(super) const STEPS: [&str; 17] = [
@@ -46,26 +47,6 @@ pub(super) const STEPS: [&str; 17] = [
 pub(super) const RUN: u8 = STEPS.len() as u8;
 /// As numbered in [`STEPS`].
 pub(super) const WORK_DIR: u8 = 13;
-
-/// Texts for `execve`.
-#[derive(Debug)]
-pub(super) struct Texts {
-    _owned: Vec<CString>,
-    pointers: Vec<*const c_char>,
-}
-
-// SAFETY: the pointers lead into `_owned`, which lives as long and is never changed.
-unsafe impl Send for Texts {}
-// SAFETY: as above; nothing is ever written through them.
-unsafe impl Sync for Texts {}
-
-impl Texts {
-    pub(super) fn new(owned: Vec<CString>) -> Self {
-        let mut pointers: Vec<*const c_char> = owned.iter().map(|text| text.as_ptr()).collect();
-        pointers.push(std::ptr::null());
-        Self { _owned: owned, pointers }
-    }
-}
 
 /// The program that the child runs, with its user and rights.
 #[derive(Debug)]
@@ -136,9 +117,7 @@ impl Program {
         let mut answer = libc::ENOENT;
         for candidate in &self.candidates {
             // SAFETY: both lists end in a null pointer and lead to texts that are alive.
-            unsafe {
-                libc::execve(candidate.as_ptr(), self.args.pointers.as_ptr(), self.env.pointers.as_ptr())
-            };
+            unsafe { libc::execve(candidate.as_ptr(), self.args.as_ptr(), self.env.as_ptr()) };
             let error = errno(&io::Error::last_os_error());
             if !matches!(error, libc::ENOENT | libc::ENOTDIR) {
                 answer = error;

@@ -8,10 +8,11 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
 
-use super::child::{self, Failed, Program, RUN, STEPS, Texts, WORK_DIR};
+use super::child::{self, Failed, Program, RUN, STEPS, WORK_DIR};
 use super::plan::{Rights, Share};
 use super::prepare::Prepared;
 use crate::spawn::{Identity, oom_score};
+use crate::texts::{Texts, text, variable};
 
 /// A program to start in a prepared sandbox.
 #[derive(Debug)]
@@ -152,10 +153,6 @@ fn name(step: u8, source: io::Error) -> SpawnError {
     }
 }
 
-fn text(bytes: &[u8]) -> io::Result<CString> {
-    CString::new(bytes).map_err(|_| io::ErrorKind::InvalidInput.into())
-}
-
 fn variables(env: &[(OsString, OsString)]) -> io::Result<Vec<CString>> {
-    env.iter().map(|(key, value)| text(&[key.as_bytes(), b"=", value.as_bytes()].concat())).collect()
+    env.iter().map(|(key, value)| variable(key, value)).collect()
 }
