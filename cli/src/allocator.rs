@@ -1,17 +1,15 @@
 //! The allocator of the process: the system's in executors, mimalloc elsewhere.
 //!
-//! Purpose: mimalloc reserves an arena that costs an executor 4 MB; the system's allocator costs it 0.2 MB. The
-//! choice is made by a constructor that the loader runs before any Rust code allocates.
-//! Limits: glibc on Linux, which passes the arguments to constructors. This is the only unsafe code of the crate.
-#![expect(unsafe_code, reason = "a global allocator and a constructor cannot be written without")]
+//! Purpose: mimalloc reserves an arena that costs an executor 4 MB; the system's allocator costs it 0.2 MB.
+//! Limits: the choice is made by [`crate::before_main`], before any Rust code allocates.
+#![expect(unsafe_code, reason = "a global allocator cannot be written without")]
 
 use std::alloc::{GlobalAlloc, Layout, System};
-use std::ffi::{c_char, c_int};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use mimalloc::MiMalloc;
 
-/// Set once, by [`choose`], before the first allocation.
+/// Set once, by [`choose_for_executor`], before the first allocation.
 static IS_EXECUTOR: AtomicBool = AtomicBool::new(false);
 
 #[global_allocator]
@@ -57,9 +55,7 @@ unsafe extern "C" {
 /// Gives memory back that the calling thread's heap holds and nobody uses. mimalloc does so by itself only with what a
 /// thread both allocates and frees.
 pub(crate) fn collect_heap(at_once: bool) {
-    if !is_executor() {
-        mi_collect(at_once);
-    }
+    mi_collect(at_once);
 }
 
 /// Unmaps the pages of the program's code and constants; the kernel maps again those that are used.
@@ -76,16 +72,7 @@ fn is_executor() -> bool {
     IS_EXECUTOR.load(Ordering::Relaxed)
 }
 
-/// Looks at the first argument. Runs in the loader: allocates nothing and cannot panic.
-extern "C" fn choose(argc: c_int, argv: *const *const c_char, _envp: *const *const c_char) {
-    if argc > 1 {
-        // SAFETY: glibc passes `argc` pointers to texts that end with a zero byte, and `argc` is at least two.
-        let is_executor = unsafe { libc::strcmp(*argv.add(1), c"executor".as_ptr()) == 0 };
-        IS_EXECUTOR.store(is_executor, Ordering::Relaxed);
-    }
+/// Chooses the system's allocator. Nothing may have been allocated yet.
+pub(crate) fn choose_for_executor() {
+    IS_EXECUTOR.store(true, Ordering::Relaxed);
 }
-
-// SAFETY: the section holds pointers to functions of this type, which the loader calls once before `main`.
-#[used]
-#[unsafe(link_section = ".init_array.00098")]
-static CHOOSE: extern "C" fn(c_int, *const *const c_char, *const *const c_char) = choose;

@@ -1,19 +1,16 @@
-//! Entry point: an executor, the process that fetches artifacts, or the command line.
+//! Entry point: the process that fetches artifacts, or the command line.
 //!
-//! Limits: an executor is dispatched before anything else, so that it starts no runtime and, by [`allocator`], has
-//! no arena of its own.
+//! Limits: an executor never gets here; [`before_main`] runs it.
 #![deny(unsafe_code)]
 
 mod allocator;
+mod before_main;
 
 use std::process::ExitCode;
 
 use nomadctl::{Cleanup, Invocation, Ui};
 
 fn main() -> ExitCode {
-    if executor::is_executor(std::env::args_os()) {
-        return exit_code(executor::main(std::env::args_os()));
-    }
     if artifact::is_getter(std::env::args_os()) {
         return exit_code(artifact::main());
     }

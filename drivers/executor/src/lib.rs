@@ -52,7 +52,7 @@ pub fn is_executor(mut args: impl Iterator<Item = OsString>) -> bool {
 /// Runs an executor to its end and returns the exit code of the process: 0 when the task was started and recorded,
 /// 1 when it could not be started, 2 for wrong arguments.
 ///
-/// `args` start with the program's name. Call it first in `main`, while the process has one thread.
+/// `args` start with the program's name. Call it before anything else, while the process has one thread.
 pub fn main(args: impl Iterator<Item = OsString>) -> i32 {
     let rest: Vec<OsString> = args.skip(2).collect();
     match rest.as_slice() {
