@@ -1,22 +1,27 @@
 //! `system gc` and `system reconcile summaries`.
 
+use crate::commands::subcommands::subcommands;
 use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// The subcommands of `system`.
-#[derive(clap::Subcommand, Debug)]
-pub(super) enum SystemCommand {
-    Gc(GcArgs),
-    /// Recompute data that the servers derive from their state
-    #[command(subcommand)]
-    Reconcile(ReconcileCommand),
+subcommands! {
+    /// The subcommands of `system`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(super) enum SystemCommand {
+        Gc(GcArgs),
+        /// Recompute data that the servers derive from their state
+        #[command(subcommand)]
+        Reconcile(ReconcileCommand),
+    }
 }
 
-/// The subcommands of `system reconcile`.
-#[derive(clap::Subcommand, Debug)]
-pub(super) enum ReconcileCommand {
-    Summaries(SummariesArgs),
+subcommands! {
+    /// The subcommands of `system reconcile`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(super) enum ReconcileCommand {
+        Summaries(SummariesArgs),
+    }
 }
 
 /// Run garbage collection now
@@ -29,6 +34,14 @@ pub(super) struct GcArgs {
     global: GlobalArgs,
 }
 
+impl GcArgs {
+    async fn run(&self, context: &Context<'_>) -> CommandResult {
+        let asked = context.client(&self.global)?.system().collect_garbage().await;
+        asked.map_err(|error| CommandError::request("running system garbage-collection", &error))?;
+        Ok(Exit::OK)
+    }
+}
+
 /// Recompute the summaries of all jobs
 #[derive(clap::Args, Debug)]
 pub(super) struct SummariesArgs {
@@ -36,20 +49,10 @@ pub(super) struct SummariesArgs {
     global: GlobalArgs,
 }
 
-impl SystemCommand {
-    pub(crate) async fn run(self, context: &Context<'_>) -> CommandResult {
-        match self {
-            SystemCommand::Gc(args) => {
-                let asked = context.client(&args.global)?.system().collect_garbage().await;
-                asked.map_err(|error| CommandError::request("running system garbage-collection", &error))?;
-            }
-            SystemCommand::Reconcile(ReconcileCommand::Summaries(args)) => {
-                let asked = context.client(&args.global)?.system().reconcile_summaries().await;
-                asked.map_err(|error| {
-                    CommandError::request("running system summary reconciliation", &error)
-                })?;
-            }
-        }
+impl SummariesArgs {
+    async fn run(&self, context: &Context<'_>) -> CommandResult {
+        let asked = context.client(&self.global)?.system().reconcile_summaries().await;
+        asked.map_err(|error| CommandError::request("running system summary reconciliation", &error))?;
         Ok(Exit::OK)
     }
 }

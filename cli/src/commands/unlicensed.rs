@@ -2,14 +2,17 @@
 
 use api::{Method, Query, Request};
 
+use crate::commands::subcommands::subcommands;
 use crate::context::Context;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// The subcommands of `license`.
-#[derive(clap::Subcommand, Debug)]
-pub(crate) enum LicenseCommand {
-    Get(GetArgs),
+subcommands! {
+    /// The subcommands of `license`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(crate) enum LicenseCommand {
+        Get(GetArgs),
+    }
 }
 
 /// Show the licence (nomadctl has none)
@@ -19,29 +22,47 @@ pub(crate) struct GetArgs {
     global: GlobalArgs,
 }
 
-/// The subcommands of `sentinel`.
-#[derive(clap::Subcommand, Debug)]
-pub(crate) enum SentinelCommand {
-    /// Write a Sentinel policy (not supported)
-    Apply(RefusedArgs),
-    /// Delete a Sentinel policy (not supported)
-    Delete(RefusedArgs),
-    List(ListArgs),
-    /// Read a Sentinel policy (not supported)
-    Read(RefusedArgs),
+impl GetArgs {
+    async fn run(&self, context: &Context<'_>) -> CommandResult {
+        let client = context.client(&self.global)?;
+        let answer = client.send(Request::get("/v1/operator/license", Query::default())).await;
+        let answer = answer.map_err(|error| CommandError::request("getting license", &error))?;
+        // An agent without licences has nothing to say.
+        if answer.status == 204 {
+            return Err(CommandError::failed("Error getting license: Nomad Enterprise only endpoint"));
+        }
+        answer.checked().await.map_err(|error| CommandError::request("getting license", &error))?;
+        Ok(Exit::OK)
+    }
 }
 
-/// The subcommands of `recommendation`.
-#[derive(clap::Subcommand, Debug)]
-pub(crate) enum RecommendationCommand {
-    /// Apply recommendations (not supported)
-    Apply(RefusedArgs),
-    /// Dismiss recommendations (not supported)
-    Dismiss(RefusedArgs),
-    /// Show a recommendation (not supported)
-    Info(RefusedArgs),
-    /// List recommendations (not supported)
-    List(RefusedArgs),
+subcommands! {
+    /// The subcommands of `sentinel`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(crate) enum SentinelCommand {
+        /// Write a Sentinel policy (not supported)
+        Apply(RefusedArgs),
+        /// Delete a Sentinel policy (not supported)
+        Delete(RefusedArgs),
+        List(ListArgs),
+        /// Read a Sentinel policy (not supported)
+        Read(RefusedArgs),
+    }
+}
+
+subcommands! {
+    /// The subcommands of `recommendation`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(crate) enum RecommendationCommand {
+        /// Apply recommendations (not supported)
+        Apply(RefusedArgs),
+        /// Dismiss recommendations (not supported)
+        Dismiss(RefusedArgs),
+        /// Show a recommendation (not supported)
+        Info(RefusedArgs),
+        /// List recommendations (not supported)
+        List(RefusedArgs),
+    }
 }
 
 /// This command is not supported
@@ -57,19 +78,8 @@ pub(crate) struct RefusedArgs {
 
 impl RefusedArgs {
     /// Refuses in the words of an agent of Nomad's open edition.
-    pub(crate) fn run(&self) -> CommandResult {
-        Err(CommandError::failed("Error: Nomad Enterprise only endpoint"))
-    }
-}
-
-impl RecommendationCommand {
     pub(crate) fn run(&self, _context: &Context<'_>) -> CommandResult {
-        match self {
-            RecommendationCommand::Apply(args)
-            | RecommendationCommand::Dismiss(args)
-            | RecommendationCommand::Info(args)
-            | RecommendationCommand::List(args) => args.run(),
-        }
+        Err(CommandError::failed("Error: Nomad Enterprise only endpoint"))
     }
 }
 
@@ -80,30 +90,9 @@ pub(crate) struct ListArgs {
     global: GlobalArgs,
 }
 
-impl LicenseCommand {
-    pub(crate) async fn run(self, context: &Context<'_>) -> CommandResult {
-        let LicenseCommand::Get(args) = self;
-        let client = context.client(&args.global)?;
-        let answer = client.send(Request::get("/v1/operator/license", Query::default())).await;
-        let answer = answer.map_err(|error| CommandError::request("getting license", &error))?;
-        // An agent without licences has nothing to say.
-        if answer.status == 204 {
-            return Err(CommandError::failed("Error getting license: Nomad Enterprise only endpoint"));
-        }
-        answer.checked().await.map_err(|error| CommandError::request("getting license", &error))?;
-        Ok(Exit::OK)
-    }
-}
-
-impl SentinelCommand {
-    pub(crate) async fn run(self, context: &Context<'_>) -> CommandResult {
-        let args = match self {
-            SentinelCommand::Apply(args) | SentinelCommand::Delete(args) | SentinelCommand::Read(args) => {
-                return args.run();
-            }
-            SentinelCommand::List(args) => args,
-        };
-        let client = context.client(&args.global)?;
+impl ListArgs {
+    async fn run(&self, context: &Context<'_>) -> CommandResult {
+        let client = context.client(&self.global)?;
         let request = Request::new(Method::GET, "/v1/sentinel/policies", Query::default());
         let failed = |error: api::ApiError| CommandError::request("listing Sentinel policies", &error);
         client.send(request).await.map_err(failed)?.checked().await.map_err(failed)?;

@@ -7,39 +7,27 @@ mod policy;
 mod role;
 mod token;
 
-use crate::CommandResult;
-use crate::context::Context;
+use crate::commands::subcommands::subcommands;
 
-/// The subcommands of `acl`.
-#[derive(clap::Subcommand, Debug)]
-pub(super) enum AclCommand {
-    Bootstrap(bootstrap::BootstrapArgs),
-    /// Work with ACL policies
-    #[command(subcommand)]
-    Policy(policy::PolicyCommand),
-    /// Work with ACL roles, which group policies
-    #[command(subcommand)]
-    Role(role::RoleCommand),
-    /// Work with tokens
-    #[command(subcommand)]
-    Token(token::TokenCommand),
-    /// Work with auth methods: logins by OIDC or JWT
-    #[command(subcommand)]
-    AuthMethod(auth_method::AuthMethodCommand),
-    /// Work with binding rules, which grant rights at login
-    #[command(subcommand)]
-    BindingRule(binding_rule::BindingRuleCommand),
-}
-
-impl AclCommand {
-    pub(crate) async fn run(self, context: &Context<'_>) -> CommandResult {
-        match self {
-            AclCommand::Bootstrap(args) => args.run(context).await,
-            AclCommand::Policy(command) => command.run(context).await,
-            AclCommand::Role(command) => command.run(context).await,
-            AclCommand::Token(command) => command.run(context).await,
-            AclCommand::AuthMethod(command) => command.run(context).await,
-            AclCommand::BindingRule(command) => command.run(context).await,
-        }
+subcommands! {
+    /// The subcommands of `acl`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(super) enum AclCommand {
+        Bootstrap(bootstrap::BootstrapArgs),
+        /// Work with ACL policies
+        #[command(subcommand)]
+        Policy(policy::PolicyCommand),
+        /// Work with ACL roles, which group policies
+        #[command(subcommand)]
+        Role(role::RoleCommand),
+        /// Work with tokens
+        #[command(subcommand)]
+        Token(token::TokenCommand),
+        /// Work with auth methods: logins by OIDC or JWT
+        #[command(subcommand)]
+        AuthMethod(auth_method::AuthMethodCommand),
+        /// Work with binding rules, which grant rights at login
+        #[command(subcommand)]
+        BindingRule(binding_rule::BindingRuleCommand),
     }
 }

@@ -2,19 +2,12 @@
 
 mod validate;
 
-use crate::CommandResult;
-use crate::context::Context;
+use crate::commands::subcommands::subcommands;
 
-/// The subcommands of `config`.
-#[derive(clap::Subcommand, Debug)]
-pub(super) enum ConfigCommand {
-    Validate(validate::ValidateArgs),
-}
-
-impl ConfigCommand {
-    pub(crate) fn run(self, context: &Context<'_>) -> CommandResult {
-        match self {
-            ConfigCommand::Validate(args) => args.run(context),
-        }
+subcommands! {
+    /// The subcommands of `config`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(super) enum ConfigCommand {
+        Validate(validate::ValidateArgs),
     }
 }

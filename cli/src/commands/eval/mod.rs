@@ -6,23 +6,14 @@ mod status;
 
 pub(super) use status::StatusArgs;
 
-use crate::CommandResult;
-use crate::context::Context;
+use crate::commands::subcommands::subcommands;
 
-/// The subcommands of `eval`.
-#[derive(clap::Subcommand, Debug)]
-pub(super) enum EvalCommand {
-    Delete(delete::DeleteArgs),
-    List(list::ListArgs),
-    Status(StatusArgs),
-}
-
-impl EvalCommand {
-    pub(crate) async fn run(self, context: &Context<'_>) -> CommandResult {
-        match self {
-            EvalCommand::Delete(args) => args.run(context).await,
-            EvalCommand::List(args) => args.run(context).await,
-            EvalCommand::Status(args) => args.run(context).await,
-        }
+subcommands! {
+    /// The subcommands of `eval`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(super) enum EvalCommand {
+        Delete(delete::DeleteArgs),
+        List(list::ListArgs),
+        Status(StatusArgs),
     }
 }

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use super::find_node;
+use crate::commands::subcommands::subcommands;
 use crate::context::Context;
 use crate::format::{Length, OutputArgs, Table};
 use crate::global::GlobalArgs;
@@ -13,19 +14,12 @@ const REGISTERED: [&str; 6] = ["aud", "exp", "iat", "jti", "nbf", "sub"];
 /// Those of them that are times, in seconds since the epoch.
 const TIMES: [&str; 3] = ["exp", "iat", "nbf"];
 
-/// The subcommands of `node identity`.
-#[derive(clap::Subcommand, Debug)]
-pub(crate) enum IdentityCommand {
-    Get(GetArgs),
-    Renew(RenewArgs),
-}
-
-impl IdentityCommand {
-    pub(super) async fn run(self, context: &Context<'_>) -> CommandResult {
-        match self {
-            IdentityCommand::Get(args) => args.run(context).await,
-            IdentityCommand::Renew(args) => args.run(context).await,
-        }
+subcommands! {
+    /// The subcommands of `node identity`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(crate) enum IdentityCommand {
+        Get(GetArgs),
+        Renew(RenewArgs),
     }
 }
 

@@ -16,43 +16,28 @@ pub(super) use drain::DrainArgs;
 pub(super) use find::find_node;
 pub(super) use status::StatusArgs;
 
-use crate::CommandResult;
-use crate::context::Context;
+use crate::commands::subcommands::subcommands;
 
-/// The subcommands of `node`.
-#[derive(clap::Subcommand, Debug)]
-pub(super) enum NodeCommand {
-    Config(ConfigArgs),
-    Drain(DrainArgs),
-    Eligibility(eligibility::EligibilityArgs),
-    /// Work with node identities
-    #[command(subcommand)]
-    Identity(identity::IdentityCommand),
-    /// Work with introduction tokens for new clients
-    #[command(subcommand)]
-    Intro(intro::IntroCommand),
-    /// Work with node metadata
-    #[command(subcommand)]
-    Meta(meta::MetaCommand),
-    /// Work with node pools
-    #[command(subcommand)]
-    Pool(pool::PoolCommand),
-    Status(StatusArgs),
-    StopForeign(stop_foreign::StopForeignArgs),
-}
-
-impl NodeCommand {
-    pub(crate) async fn run(self, context: &Context<'_>) -> CommandResult {
-        match self {
-            NodeCommand::Config(args) => args.run(context).await,
-            NodeCommand::Drain(args) => args.run(context).await,
-            NodeCommand::Eligibility(args) => args.run(context).await,
-            NodeCommand::Identity(command) => command.run(context).await,
-            NodeCommand::Intro(command) => command.run(context).await,
-            NodeCommand::Meta(command) => command.run(context).await,
-            NodeCommand::Pool(command) => command.run(context).await,
-            NodeCommand::Status(args) => args.run(context).await,
-            NodeCommand::StopForeign(args) => args.run(context).await,
-        }
+subcommands! {
+    /// The subcommands of `node`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(super) enum NodeCommand {
+        Config(ConfigArgs),
+        Drain(DrainArgs),
+        Eligibility(eligibility::EligibilityArgs),
+        /// Work with node identities
+        #[command(subcommand)]
+        Identity(identity::IdentityCommand),
+        /// Work with introduction tokens for new clients
+        #[command(subcommand)]
+        Intro(intro::IntroCommand),
+        /// Work with node metadata
+        #[command(subcommand)]
+        Meta(meta::MetaCommand),
+        /// Work with node pools
+        #[command(subcommand)]
+        Pool(pool::PoolCommand),
+        Status(StatusArgs),
+        StopForeign(stop_foreign::StopForeignArgs),
     }
 }

@@ -3,16 +3,19 @@
 use serde_json::Value;
 
 use crate::commands::show;
+use crate::commands::subcommands::subcommands;
 use crate::context::Context;
 use crate::format::OutputArgs;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// The subcommands of `operator scheduler`.
-#[derive(clap::Subcommand, Debug)]
-pub(crate) enum SchedulerCommand {
-    GetConfig(GetArgs),
-    SetConfig(SetArgs),
+subcommands! {
+    /// The subcommands of `operator scheduler`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(crate) enum SchedulerCommand {
+        GetConfig(GetArgs),
+        SetConfig(SetArgs),
+    }
 }
 
 /// Show the scheduler configuration
@@ -75,15 +78,6 @@ pub(crate) struct SetArgs {
     /// Allow sysbatch jobs to preempt allocations of lower priority
     #[arg(long, value_name = "true|false")]
     preempt_sysbatch_scheduler: Option<bool>,
-}
-
-impl SchedulerCommand {
-    pub(crate) async fn run(self, context: &Context<'_>) -> CommandResult {
-        match self {
-            SchedulerCommand::GetConfig(args) => args.run(context).await,
-            SchedulerCommand::SetConfig(args) => args.run(context).await,
-        }
-    }
 }
 
 impl GetArgs {

@@ -2,18 +2,12 @@
 
 mod status;
 
-use crate::CommandResult;
-use crate::context::Context;
+use crate::commands::subcommands::subcommands;
 
-/// The subcommands of `plugin`.
-#[derive(clap::Subcommand, Debug)]
-pub(super) enum PluginCommand {
-    Status(status::StatusArgs),
-}
-
-impl PluginCommand {
-    pub(crate) async fn run(self, context: &Context<'_>) -> CommandResult {
-        let PluginCommand::Status(args) = self;
-        args.run(context).await
+subcommands! {
+    /// The subcommands of `plugin`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(super) enum PluginCommand {
+        Status(status::StatusArgs),
     }
 }

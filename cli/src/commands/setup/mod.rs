@@ -10,25 +10,19 @@ use std::path::PathBuf;
 
 use serde_json::Value;
 
+use crate::CommandError;
+use crate::commands::subcommands::subcommands;
 use crate::context::Context;
-use crate::{CommandError, CommandResult};
 
 /// Name of what tasks log in by.
 const METHOD: &str = "nomad-workloads";
 
-/// The subcommands of `setup`.
-#[derive(clap::Subcommand, Debug)]
-pub(super) enum SetupCommand {
-    Consul(consul::ConsulArgs),
-    Vault(Box<vault::VaultArgs>),
-}
-
-impl SetupCommand {
-    pub(super) async fn run(self, context: &Context<'_>) -> CommandResult {
-        match self {
-            SetupCommand::Consul(args) => args.run(context).await,
-            SetupCommand::Vault(args) => args.run(context).await,
-        }
+subcommands! {
+    /// The subcommands of `setup`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(super) enum SetupCommand {
+        Consul(consul::ConsulArgs),
+        Vault(Box<vault::VaultArgs>),
     }
 }
 

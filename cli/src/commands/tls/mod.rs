@@ -12,52 +12,40 @@ mod file;
 mod init;
 mod token;
 
-use crate::CommandResult;
-use crate::commands::runtime;
-use crate::context::Context;
+use crate::commands::subcommands::subcommands;
 
-/// The subcommands of `tls`.
-#[derive(clap::Subcommand, Debug)]
-pub(super) enum TlsCommand {
-    Init(init::InitArgs),
-    Token(token::TokenArgs),
-    /// Work with certificate authorities
-    #[command(subcommand)]
-    Ca(CaCommand),
-    /// Work with the certificates of agents and the CLI
-    #[command(subcommand)]
-    Cert(CertCommand),
+subcommands! {
+    /// The subcommands of `tls`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(super) enum TlsCommand {
+        Init(init::InitArgs),
+        Token(token::TokenArgs),
+        /// Work with certificate authorities
+        #[command(subcommand)]
+        Ca(CaCommand),
+        /// Work with the certificates of agents and the CLI
+        #[command(subcommand)]
+        Cert(CertCommand),
+    }
 }
 
-/// The subcommands of `tls ca`.
-#[derive(clap::Subcommand, Debug)]
-pub(super) enum CaCommand {
-    Create(Box<ca_create::CaCreateArgs>),
-    Info(ca_info::CaInfoArgs),
-    Export(ca_export::CaExportArgs),
-    Rotate(ca_rotate::CaRotateArgs),
+subcommands! {
+    /// The subcommands of `tls ca`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(super) enum CaCommand {
+        Create(Box<ca_create::CaCreateArgs>),
+        Info(ca_info::CaInfoArgs),
+        Export(ca_export::CaExportArgs),
+        Rotate(ca_rotate::CaRotateArgs),
+    }
 }
 
-/// The subcommands of `tls cert`.
-#[derive(clap::Subcommand, Debug)]
-pub(super) enum CertCommand {
-    Create(cert_create::CertCreateArgs),
-    Info(cert_info::CertInfoArgs),
-    Renew(Box<cert_renew::CertRenewArgs>),
-}
-
-impl TlsCommand {
-    pub(crate) fn run(self, context: &Context<'_>) -> CommandResult {
-        match self {
-            TlsCommand::Init(args) => args.run(context),
-            TlsCommand::Token(args) => runtime::one_thread()?.block_on(args.run(context)),
-            TlsCommand::Ca(CaCommand::Create(args)) => args.run(context),
-            TlsCommand::Ca(CaCommand::Info(args)) => args.run(context),
-            TlsCommand::Ca(CaCommand::Export(args)) => runtime::one_thread()?.block_on(args.run(context)),
-            TlsCommand::Ca(CaCommand::Rotate(args)) => runtime::one_thread()?.block_on(args.run(context)),
-            TlsCommand::Cert(CertCommand::Create(args)) => args.run(context),
-            TlsCommand::Cert(CertCommand::Renew(args)) => args.run(context),
-            TlsCommand::Cert(CertCommand::Info(args)) => args.run(context),
-        }
+subcommands! {
+    /// The subcommands of `tls cert`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(super) enum CertCommand {
+        Create(cert_create::CertCreateArgs),
+        Info(cert_info::CertInfoArgs),
+        Renew(Box<cert_renew::CertRenewArgs>),
     }
 }

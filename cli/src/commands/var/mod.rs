@@ -10,29 +10,17 @@ mod output;
 mod purge;
 mod put;
 
-use crate::CommandResult;
-use crate::context::Context;
+use crate::commands::subcommands::subcommands;
 
-/// The subcommands of `var`.
-#[derive(clap::Subcommand, Debug)]
-pub(super) enum VarCommand {
-    Get(get::GetArgs),
-    Init(init::InitArgs),
-    List(list::ListArgs),
-    Lock(lock::LockArgs),
-    Purge(purge::PurgeArgs),
-    Put(put::PutArgs),
-}
-
-impl VarCommand {
-    pub(crate) async fn run(self, context: &Context<'_>) -> CommandResult {
-        match self {
-            VarCommand::Get(args) => args.run(context).await,
-            VarCommand::Init(args) => args.run(context),
-            VarCommand::List(args) => args.run(context).await,
-            VarCommand::Lock(args) => args.run(context).await,
-            VarCommand::Purge(args) => args.run(context).await,
-            VarCommand::Put(args) => args.run(context).await,
-        }
+subcommands! {
+    /// The subcommands of `var`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(super) enum VarCommand {
+        Get(get::GetArgs),
+        Init(init::InitArgs),
+        List(list::ListArgs),
+        Lock(lock::LockArgs),
+        Purge(purge::PurgeArgs),
+        Put(put::PutArgs),
     }
 }

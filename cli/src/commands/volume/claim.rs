@@ -3,24 +3,18 @@
 use api::Query;
 
 use crate::commands::show;
+use crate::commands::subcommands::subcommands;
 use crate::context::Context;
 use crate::format::{Length, OutputArgs};
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// The subcommands of `volume claim`.
-#[derive(clap::Subcommand, Debug)]
-pub(crate) enum ClaimCommand {
-    List(ListArgs),
-    Delete(DeleteArgs),
-}
-
-impl ClaimCommand {
-    pub(super) async fn run(self, context: &Context<'_>) -> CommandResult {
-        match self {
-            ClaimCommand::List(args) => args.run(context).await,
-            ClaimCommand::Delete(args) => args.run(context).await,
-        }
+subcommands! {
+    /// The subcommands of `volume claim`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(crate) enum ClaimCommand {
+        List(ListArgs),
+        Delete(DeleteArgs),
     }
 }
 

@@ -2,19 +2,12 @@
 
 mod create;
 
-use crate::CommandResult;
-use crate::context::Context;
+use crate::commands::subcommands::subcommands;
 
-/// The subcommands of `node intro`.
-#[derive(clap::Subcommand, Debug)]
-pub(crate) enum IntroCommand {
-    Create(create::CreateArgs),
-}
-
-impl IntroCommand {
-    pub(crate) async fn run(self, context: &Context<'_>) -> CommandResult {
-        match self {
-            IntroCommand::Create(args) => args.run(context).await,
-        }
+subcommands! {
+    /// The subcommands of `node intro`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(crate) enum IntroCommand {
+        Create(create::CreateArgs),
     }
 }

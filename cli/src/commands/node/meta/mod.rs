@@ -3,21 +3,13 @@
 mod apply;
 mod read;
 
-use crate::CommandResult;
-use crate::context::Context;
+use crate::commands::subcommands::subcommands;
 
-/// The subcommands of `node meta`.
-#[derive(clap::Subcommand, Debug)]
-pub(crate) enum MetaCommand {
-    Apply(apply::ApplyArgs),
-    Read(read::ReadArgs),
-}
-
-impl MetaCommand {
-    pub(crate) async fn run(self, context: &Context<'_>) -> CommandResult {
-        match self {
-            MetaCommand::Apply(args) => args.run(context).await,
-            MetaCommand::Read(args) => args.run(context).await,
-        }
+subcommands! {
+    /// The subcommands of `node meta`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(crate) enum MetaCommand {
+        Apply(apply::ApplyArgs),
+        Read(read::ReadArgs),
     }
 }

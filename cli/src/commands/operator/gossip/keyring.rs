@@ -2,19 +2,22 @@
 //!
 //! Limits: `generate` asks nobody; the others ask every server that answers.
 
+use crate::commands::subcommands::subcommands;
 use crate::context::Context;
 use crate::format::Table;
 use crate::global::GlobalArgs;
 use crate::{CommandError, CommandResult, Exit};
 
-/// The subcommands of `operator gossip keyring`.
-#[derive(clap::Subcommand, Debug)]
-pub(crate) enum KeyringCommand {
-    Generate(super::generate::GenerateArgs),
-    Install(InstallArgs),
-    List(ListArgs),
-    Remove(RemoveArgs),
-    Use(UseArgs),
+subcommands! {
+    /// The subcommands of `operator gossip keyring`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(crate) enum KeyringCommand {
+        Generate(super::generate::GenerateArgs),
+        Install(InstallArgs),
+        List(ListArgs),
+        Remove(RemoveArgs),
+        Use(UseArgs),
+    }
 }
 
 /// Install a key on every server, without changing the active key
@@ -28,11 +31,31 @@ pub(crate) struct InstallArgs {
     key: String,
 }
 
+impl InstallArgs {
+    async fn run(&self, context: &Context<'_>) -> CommandResult {
+        change(context, &self.global, "install", "Installing new gossip encryption key...", &self.key).await
+    }
+}
+
 /// List the keys that are installed
 #[derive(clap::Args, Debug)]
 pub(crate) struct ListArgs {
     #[command(flatten)]
     global: GlobalArgs,
+}
+
+impl ListArgs {
+    async fn run(&self, context: &Context<'_>) -> CommandResult {
+        let client = context.client(&self.global)?;
+        context.ui.print("Gathering installed encryption keys...");
+        let reply = client.agent().gossip_keys("list", "").await.map_err(|error| failed(&error))?;
+        let mut table = Table::new(&["Key"]);
+        for key in reply.value.keys.keys() {
+            table.row([key.clone()]);
+        }
+        context.ui.print(&table.render());
+        Ok(Exit::OK)
+    }
 }
 
 /// Remove a key that is not in use from every server
@@ -46,6 +69,12 @@ pub(crate) struct RemoveArgs {
     key: String,
 }
 
+impl RemoveArgs {
+    async fn run(&self, context: &Context<'_>) -> CommandResult {
+        change(context, &self.global, "remove", "Removing gossip encryption key...", &self.key).await
+    }
+}
+
 /// Make an installed key the active key on every server
 #[derive(clap::Args, Debug)]
 pub(crate) struct UseArgs {
@@ -57,36 +86,10 @@ pub(crate) struct UseArgs {
     key: String,
 }
 
-impl KeyringCommand {
-    pub(crate) async fn run(self, context: &Context<'_>) -> CommandResult {
-        match self {
-            KeyringCommand::Generate(args) => args.run(context),
-            KeyringCommand::List(args) => list(context, &args.global).await,
-            KeyringCommand::Install(args) => {
-                change(context, &args.global, "install", "Installing new gossip encryption key...", &args.key)
-                    .await
-            }
-            KeyringCommand::Use(args) => {
-                change(context, &args.global, "use", "Changing primary gossip encryption key...", &args.key)
-                    .await
-            }
-            KeyringCommand::Remove(args) => {
-                change(context, &args.global, "remove", "Removing gossip encryption key...", &args.key).await
-            }
-        }
+impl UseArgs {
+    async fn run(&self, context: &Context<'_>) -> CommandResult {
+        change(context, &self.global, "use", "Changing primary gossip encryption key...", &self.key).await
     }
-}
-
-async fn list(context: &Context<'_>, global: &GlobalArgs) -> CommandResult {
-    let client = context.client(global)?;
-    context.ui.print("Gathering installed encryption keys...");
-    let reply = client.agent().gossip_keys("list", "").await.map_err(|error| failed(&error))?;
-    let mut table = Table::new(&["Key"]);
-    for key in reply.value.keys.keys() {
-        table.row([key.clone()]);
-    }
-    context.ui.print(&table.render());
-    Ok(Exit::OK)
 }
 
 async fn change(

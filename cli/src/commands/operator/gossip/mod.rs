@@ -3,21 +3,14 @@
 mod generate;
 mod keyring;
 
-use crate::CommandResult;
-use crate::context::Context;
+use crate::commands::subcommands::subcommands;
 
-/// The subcommands of `operator gossip`.
-#[derive(clap::Subcommand, Debug)]
-pub(crate) enum GossipCommand {
-    /// Work with the gossip encryption keys
-    #[command(subcommand)]
-    Keyring(keyring::KeyringCommand),
-}
-
-impl GossipCommand {
-    pub(crate) async fn run(self, context: &Context<'_>) -> CommandResult {
-        match self {
-            GossipCommand::Keyring(command) => command.run(context).await,
-        }
+subcommands! {
+    /// The subcommands of `operator gossip`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(crate) enum GossipCommand {
+        /// Work with the gossip encryption keys
+        #[command(subcommand)]
+        Keyring(keyring::KeyringCommand),
     }
 }

@@ -6,34 +6,27 @@ mod rotate;
 
 use api::view::RootKeyView;
 
-use crate::CommandResult;
+use crate::commands::subcommands::subcommands;
 use crate::context::Context;
 use crate::format::{Length, Table};
 
-/// The subcommands of `operator root`.
-#[derive(clap::Subcommand, Debug)]
-pub(crate) enum RootCommand {
-    /// Work with the root keyring
-    #[command(subcommand)]
-    Keyring(KeyringCommand),
+subcommands! {
+    /// The subcommands of `operator root`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(crate) enum RootCommand {
+        /// Work with the root keyring
+        #[command(subcommand)]
+        Keyring(KeyringCommand),
+    }
 }
 
-/// The subcommands of `operator root keyring`.
-#[derive(clap::Subcommand, Debug)]
-pub(crate) enum KeyringCommand {
-    List(list::ListArgs),
-    Remove(remove::RemoveArgs),
-    Rotate(rotate::RotateArgs),
-}
-
-impl RootCommand {
-    pub(crate) async fn run(self, context: &Context<'_>) -> CommandResult {
-        let RootCommand::Keyring(command) = self;
-        match command {
-            KeyringCommand::List(args) => args.run(context).await,
-            KeyringCommand::Remove(args) => args.run(context).await,
-            KeyringCommand::Rotate(args) => args.run(context).await,
-        }
+subcommands! {
+    /// The subcommands of `operator root keyring`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(crate) enum KeyringCommand {
+        List(list::ListArgs),
+        Remove(remove::RemoveArgs),
+        Rotate(rotate::RotateArgs),
     }
 }
 
