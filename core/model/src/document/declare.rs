@@ -122,7 +122,6 @@ macro_rules! document {
                     leaf: <$type as $crate::document::Field>::LEAF,
                     draft: $crate::document!(@form $dform),
                     canonical: $crate::document!(@form $cform),
-                    doc: concat!($($fdoc),*),
                 } ),* ];
                 FIELDS
             }

@@ -72,8 +72,6 @@ pub struct FieldDef {
     pub draft: Form,
     /// Its form in the canonical JSON when it is empty.
     pub canonical: Form,
-    /// The doc comment.
-    pub doc: &'static str,
 }
 
 /// A type that can be a field of a document.
