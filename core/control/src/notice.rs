@@ -184,7 +184,7 @@ fn of_eval(before: &State, after: &State, id: EvalId) -> Option<Notice> {
         .iter()
         .map(|(group, metric)| {
             let count = metric.coalesced_failures.saturating_add(1);
-            format!("{count} of group {group} ({})", main_reason(metric))
+            format!("{count} of group {group} ({})", most_common_reason(metric))
         })
         .collect();
     let flag = if &*eval.job.namespace == "default" {
@@ -206,7 +206,7 @@ fn is_shut_down(state: &State) -> bool {
 }
 
 /// Returns the resource that most feasible nodes lacked; without feasible nodes, the filter that ruled out the most.
-fn main_reason(metric: &AllocMetric) -> String {
+fn most_common_reason(metric: &AllocMetric) -> String {
     let pass = &metric.pass;
     if let Some(limit) = pass.quota_exhausted.first() {
         return format!("quota: {limit}");
