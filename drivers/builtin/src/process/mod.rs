@@ -5,6 +5,7 @@ mod command;
 mod denied;
 mod driver;
 mod handle;
+pub(crate) mod host_command;
 #[cfg(test)]
 mod names;
 mod runnable;

@@ -9,8 +9,8 @@ use driver::{
 use super::RawExecOptions;
 use super::config::Config;
 use super::fingerprint::fingerprint;
-use super::{command, spec};
-use crate::process::{ProcessDriver, ProcessKind, Tasks};
+use super::spec;
+use crate::process::{ProcessDriver, ProcessKind, Tasks, host_command};
 
 const NAME: &str = "raw_exec";
 
@@ -70,6 +70,6 @@ impl ProcessKind for RawExecKind {
         id: &'a TaskId,
         request: ExecRequest,
     ) -> BoxFuture<'a, Result<ExecSession, TaskError>> {
-        Box::pin(tasks.exec(id, request, command::candidates))
+        Box::pin(tasks.exec(id, request, host_command::candidates))
     }
 }

@@ -2,7 +2,6 @@
 //!
 //! Off unless the agent's configuration enables it.
 
-mod command;
 pub(crate) mod config;
 mod driver;
 mod fingerprint;

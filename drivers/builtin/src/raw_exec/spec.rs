@@ -6,9 +6,9 @@ use sandbox::cgroup::Hierarchies;
 use sandbox::spawn::Identity;
 use text::matches_wildcard;
 
+use super::RawExecOptions;
 use super::config::{CgroupOverride, Config};
-use super::{RawExecOptions, command};
-use crate::process::{DeniedIds, check_user, limits, logs, network, own_group, text};
+use crate::process::{DeniedIds, check_user, host_command, limits, logs, network, own_group, text};
 
 /// Returns what the executor is to start. Blocks for lookups of the user and of the command.
 ///
@@ -20,7 +20,7 @@ pub(super) fn of(
     task: &TaskConfig,
 ) -> Result<LaunchSpec, StartError> {
     let program =
-        command::resolve(&config.command, task).map_err(|error| StartError::Fatal(error.to_string()))?;
+        host_command::resolve(&config.command, task).map_err(|error| StartError::Fatal(error.to_string()))?;
     let patterns: Vec<&String> = options.denied_envvars.iter().chain(&config.denied_envvars).collect();
     let allowed = |name: &str| !patterns.iter().any(|pattern| matches_wildcard(pattern, name));
     Ok(LaunchSpec {

@@ -7,8 +7,8 @@ use driver::{ConfigMap, LogConfig, Resources, TaskConfig, TaskDirs, TaskId};
 use serde_json::{Value, json};
 
 use super::RawExecSettings;
-use super::command::resolve;
 use super::config::{CgroupOverride, Config};
+use crate::process::host_command::resolve;
 
 fn block(value: Value) -> ConfigMap {
     match value {

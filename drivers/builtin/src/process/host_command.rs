@@ -5,22 +5,22 @@ use std::path::{Path, PathBuf};
 
 use driver::TaskConfig;
 
-use crate::process::make_runnable;
+use super::make_runnable;
 
 /// Searched when the task's environment has no `PATH`.
 const DEFAULT_PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 /// A command that names no file.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct CommandNotFound {
+pub(crate) struct CommandNotFound {
     /// As the job has it.
-    pub(super) command: String,
+    command: String,
     /// The paths that were searched.
-    pub(super) searched: Vec<PathBuf>,
+    searched: Vec<PathBuf>,
 }
 
 /// Returns the places of a command that is run in a task: as it is, or in the default `PATH`.
-pub(super) fn candidates(command: &str) -> Vec<String> {
+pub(crate) fn candidates(command: &str) -> Vec<String> {
     if command.contains('/') {
         return vec![command.to_owned()];
     }
@@ -32,7 +32,7 @@ pub(super) fn candidates(command: &str) -> Vec<String> {
 ///
 /// # Errors
 /// The places that were searched.
-pub(super) fn resolve(command: &str, task: &TaskConfig) -> Result<PathBuf, CommandNotFound> {
+pub(crate) fn resolve(command: &str, task: &TaskConfig) -> Result<PathBuf, CommandNotFound> {
     let mut searched = Vec::new();
     let mut candidates: Vec<PathBuf> = Vec::new();
     if Path::new(command).is_absolute() {
