@@ -2,10 +2,12 @@
 //!
 //! Each is a folder with the same files: `config.rs` (the job's block), `driver.rs` (the trait
 //! `Driver`, or `ProcessKind` for a [`ProcessDriver`]), `fingerprint.rs`, `tests.rs`.
+//! [`example`] has all that a driver needs in one file.
 //! None of them decides about restarts or allocations.
 
 #![forbid(unsafe_code)]
 
+pub mod example;
 pub mod exec;
 pub mod java;
 pub mod mock;

@@ -164,12 +164,27 @@ fn exec_options(config: &Config, driver: &str) -> Option<ExecOptions> {
 
 #[cfg(test)]
 mod tests {
+    use builtin::example::{self, Example, ExampleSettings};
+
     use super::*;
+
+    /// The row to copy for a new driver, which a `plugin` block switches on. For one that is on by default, take `Offered::Always`, and
+    /// `unless_off` in place of `if_set`.
+    static EXAMPLE: DriverRow = DriverRow {
+        keys: example::KEYS,
+        offered: Offered::OnRequest,
+        configure: |settings, block| ExampleSettings::decode(block).map(|own| settings.set("example", own)),
+        make: |config| {
+            let settings = config.drivers.if_set::<ExampleSettings>("example")?;
+            Some(Arc::new(Example::new(settings, config.executor.clone(), executors_dir(&config.state_dir))))
+        },
+        remove_leftovers: |_| Vec::new(),
+    };
 
     #[tokio::test]
     async fn every_row_finds_the_settings_that_it_has_read() {
         let dir = tempfile::tempdir().expect("a directory");
-        for row in &DRIVERS {
+        for row in DRIVERS.iter().chain([&EXAMPLE]) {
             let mut config = Config::new(dir.path().join("state"), dir.path().join("alloc"));
             config.drivers.switch_off(row.keys.driver);
             assert_eq!((row.make)(&config).is_some(), row.keys.driver == "raw_exec", "{}", row.keys.driver);

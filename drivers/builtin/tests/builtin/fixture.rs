@@ -78,6 +78,20 @@ impl Host {
     pub(crate) fn shell(&self, script: &str) -> TaskConfig {
         self.config(json!({ "command": "/bin/sh", "args": ["-c", script] }))
     }
+
+    /// Returns the shell script that behaves as the suite asks; `None` where none can.
+    pub(crate) fn shell_script(&self, script: &Script) -> Option<String> {
+        Some(match script {
+            Script::Exit(code) => format!("exit {code}"),
+            Script::Run => "exec sleep 60".to_owned(),
+            Script::Graceful => "trap 'exit 0' INT; echo ready; while :; do sleep 0.01; done".to_owned(),
+            Script::Stubborn => "trap '' INT TERM; echo ready; while :; do sleep 0.01; done".to_owned(),
+            Script::Family => FAMILY.to_owned(),
+            Script::Print(out, err) => format!("echo {out}; echo {err} >&2"),
+            Script::Hog if self.by_cgroup => HOG.to_owned(),
+            Script::Hog | Script::Missing | Script::BadConfig => return None,
+        })
+    }
 }
 
 impl Fixture for Host {
@@ -87,16 +101,9 @@ impl Fixture for Host {
 
     fn task(&self, script: &Script) -> Option<TaskConfig> {
         Some(match script {
-            Script::Exit(code) => self.shell(&format!("exit {code}")),
-            Script::Run => self.shell("exec sleep 60"),
-            Script::Graceful => self.shell("trap 'exit 0' INT; echo ready; while :; do sleep 0.01; done"),
-            Script::Stubborn => self.shell("trap '' INT TERM; echo ready; while :; do sleep 0.01; done"),
-            Script::Family => self.shell(FAMILY),
-            Script::Print(out, err) => self.shell(&format!("echo {out}; echo {err} >&2")),
-            Script::Hog if !self.by_cgroup => return None,
-            Script::Hog => self.shell(HOG),
             Script::Missing => self.config(json!({ "command": "no-such-program" })),
             Script::BadConfig => self.config(json!({ "command": "/bin/true", "no_such_key": 1 })),
+            other => self.shell(&self.shell_script(other)?),
         })
     }
 

@@ -1,6 +1,7 @@
 //! Drivers with real processes. This binary is also the executor that the driver starts, hence its own `main`;
 //! `NOMADCTL_BINARY` names another one, such as a program that is to be released.
 
+mod example;
 mod exec;
 mod exec_fixture;
 mod fixture;
@@ -26,11 +27,12 @@ fn main() {
             Ok(())
         })
     };
-    let trials = [raw_exec::TESTS, exec::TESTS, java::TESTS, qemu::TESTS, probes::TESTS, leaks::TESTS]
-        .into_iter()
-        .flatten()
-        .map(trial)
-        .collect();
+    let trials =
+        [raw_exec::TESTS, exec::TESTS, java::TESTS, qemu::TESTS, example::TESTS, probes::TESTS, leaks::TESTS]
+            .into_iter()
+            .flatten()
+            .map(trial)
+            .collect();
     let conclusion = libtest_mimic::run(&Arguments::from_args(), trials);
     let own = i32::try_from(std::process::id()).expect("pid");
     let left = sandbox::descendants::of(own);

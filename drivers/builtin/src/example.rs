@@ -1,0 +1,146 @@
+//! `example`: a whole driver in one file, to be copied for a new one. Its tasks are shell scripts on the host.
+//!
+//! Limits: it passes the conformance suite, but has no row in `DRIVERS`, so no agent offers it. It isolates nothing: see `exec` for that.
+
+use std::path::PathBuf;
+
+use driver::config::{ConfigError, ConfigErrors, DriverKeys, Field, Kind, decode};
+use driver::{
+    BoxFuture, Capabilities, ConfigMap, ExecRequest, ExecSession, Fingerprint, FsIsolation, StartError,
+    TaskConfig, TaskError, TaskHandle, TaskId,
+};
+use executor::link::Program;
+use executor::{CgroupPlan, LaunchSpec};
+
+use crate::process::{self, DeniedIds, ProcessDriver, ProcessKind, Tasks, host_command};
+
+/// The driver's name and the keys that it takes.
+///
+/// The other kinds are `Bool`, `Int { min, max }`, `Duration`, `TextList` and `TextMap`. What [`decode`] returns has a getter for each:
+/// `bool`, `int`, `duration`, `text_list`, `text_map`.
+pub const KEYS: DriverKeys = DriverKeys {
+    driver: "example",
+    task: &[Field::required("script", Kind::Text), Field::optional("shell", Kind::Text)],
+    plugin: &[Field::optional("default_shell", Kind::Text)],
+};
+
+/// The operator's settings: the `config` block of `plugin "example"`.
+#[derive(Clone, Debug, Default)]
+pub struct ExampleSettings {
+    default_shell: Option<String>,
+}
+
+impl ExampleSettings {
+    /// Reads the block.
+    ///
+    /// # Errors
+    /// Every mistake, each with its place.
+    pub fn decode(config: &ConfigMap) -> Result<Self, ConfigErrors> {
+        Ok(Self { default_shell: decode(KEYS.plugin, config)?.text("default_shell") })
+    }
+}
+
+/// The `config` block of a task.
+struct Config {
+    script: String,
+    shell: Option<String>,
+}
+
+impl Config {
+    /// Reads the block. Unknown keys, missing ones and wrong types are found by [`decode`].
+    fn decode(config: &ConfigMap) -> Result<Self, ConfigErrors> {
+        let decoded = decode(KEYS.task, config)?;
+        let script = decoded.text("script").unwrap_or_default();
+        if script.is_empty() {
+            return Err(ConfigError::new("config.script", "must not be empty").into());
+        }
+        Ok(Self { script, shell: decoded.text("shell") })
+    }
+}
+
+/// The driver. [`ProcessDriver`] waits for tasks, stops, signals and measures them, and finds them again after a restart of the agent.
+pub type Example = ProcessDriver<ExampleKind>;
+
+/// The part of the driver that is its own.
+#[derive(Debug)]
+pub struct ExampleKind {
+    settings: ExampleSettings,
+}
+
+impl Example {
+    /// Makes a driver that holds no task yet. Each task gets an `executor`, which keeps its state below `state_root`.
+    #[must_use]
+    pub fn new(settings: ExampleSettings, executor: Program, state_root: PathBuf) -> Self {
+        Self::of(ExampleKind { settings }, executor, state_root)
+    }
+}
+
+impl ProcessKind for ExampleKind {
+    fn name(&self) -> &'static str {
+        KEYS.driver
+    }
+
+    /// With `FsIsolation::None`, `alloc exec` asks for the capability `alloc-node-exec`.
+    fn capabilities(&self) -> Capabilities {
+        Capabilities { send_signals: true, exec: true, fs_isolation: FsIsolation::None }
+    }
+
+    /// `Fingerprint::undetected("why")` keeps tasks off this node; `crate::program::find` tells whether a program is installed.
+    fn fingerprint(&self) -> BoxFuture<'_, Fingerprint> {
+        Box::pin(async { Fingerprint::healthy(KEYS.driver) })
+    }
+
+    fn validate(&self, config: &ConfigMap) -> Result<(), ConfigErrors> {
+        Config::decode(config).map(drop)
+    }
+
+    fn start<'a>(
+        &'a self,
+        tasks: &'a Tasks,
+        task: TaskConfig,
+    ) -> BoxFuture<'a, Result<TaskHandle, StartError>> {
+        Box::pin(async move {
+            let config = Config::decode(&task.config)?;
+            let settings = self.settings.clone();
+            tasks.start(task, move |task| launch_spec(settings, config, task)).await
+        })
+    }
+
+    fn exec<'a>(
+        &'a self,
+        tasks: &'a Tasks,
+        id: &'a TaskId,
+        request: ExecRequest,
+    ) -> BoxFuture<'a, Result<ExecSession, TaskError>> {
+        Box::pin(tasks.exec(id, request, host_command::candidates))
+    }
+}
+
+/// Returns what the executor is to start. It runs on a thread that may block.
+///
+/// [`StartError::Fatal`] fails the task; after [`StartError::Recoverable`] its restart policy applies.
+fn launch_spec(
+    settings: ExampleSettings,
+    config: Config,
+    task: &TaskConfig,
+) -> Result<LaunchSpec, StartError> {
+    let shell = config.shell.or(settings.default_shell);
+    let program = host_command::resolve(shell.as_deref().unwrap_or("/bin/sh"), task)
+        .map_err(|error| StartError::Fatal(error.to_string()))?;
+    let user = task.user.as_deref().filter(|user| !user.is_empty());
+    let identity = process::check_user(&DeniedIds::default(), user)?;
+    Ok(LaunchSpec {
+        program: process::text(&program),
+        args: vec!["-c".to_owned(), config.script],
+        env: task.env.clone().into_iter().collect(),
+        cwd: process::text(&task.dirs.task),
+        // Without one the task runs as the agent's user.
+        identity: user.is_some().then_some(identity),
+        oom_score_adj: 0,
+        // The job's limits of CPU and memory, where the node has cgroups.
+        cgroup: process::own_group(task, process::limits(task), false).unwrap_or(CgroupPlan::None),
+        logs: process::logs(task),
+        network: process::network(task),
+        isolation: None,
+    })
+}

@@ -1,0 +1,52 @@
+//! The conformance suite for `example`, to be copied for a new driver.
+
+use std::sync::Arc;
+
+use builtin::example::{Example, ExampleSettings};
+use driver::conformance::{self, Fixture, Script};
+use driver::{Driver, TaskConfig};
+use serde_json::json;
+
+use crate::fixture::Host;
+use crate::raw_exec::on_runtime;
+
+/// This binary has its own `main`, which runs such lists.
+pub(crate) const TESTS: &[(&str, fn())] = &[("example_passes_the_suite", passes_the_suite)];
+
+fn passes_the_suite() {
+    let by_cgroup = false;
+    let report = on_runtime(conformance::run(&ExampleFixture(Host::new(by_cgroup))));
+    // Without a cgroup nothing limits a task's memory.
+    assert_eq!(report.not_applicable.len(), 1, "{report:?}");
+}
+
+struct ExampleFixture(Host);
+
+impl Fixture for ExampleFixture {
+    fn driver(&self) -> Arc<dyn Driver> {
+        let options = self.0.options();
+        Arc::new(Example::new(ExampleSettings::default(), options.executor, options.state_root))
+    }
+
+    /// The `config` block of a task that behaves as the suite asks; `None` skips the case.
+    fn task(&self, script: &Script) -> Option<TaskConfig> {
+        let block = match script {
+            // Its start must fail with an error that says "not found".
+            Script::Missing => json!({ "script": "true", "shell": "no-such-program" }),
+            Script::BadConfig => json!({ "script": "true", "no_such_key": 1 }),
+            other => {
+                let text = self.0.shell_script(other)?;
+                json!({ "script": text })
+            }
+        };
+        Some(self.0.config(block))
+    }
+
+    fn survives(&self) -> bool {
+        true
+    }
+
+    fn leftovers(&self, task: &TaskConfig) -> Vec<String> {
+        self.0.leftovers(task)
+    }
+}
