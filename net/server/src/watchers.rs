@@ -1,15 +1,17 @@
 //! Readers that wait for a change: only those are woken whose keys changed.
 //!
-//! Readers of the same keys share one ticket, so that waking thousands of them takes one lookup.
+//! Readers of the same keys share one ticket, so that waking thousands of them takes one lookup. They are woken in the order
+//! in which they came, which is also the order in which their requests and sockets lie in memory.
 //!
 //! Limits: at most [`MAX_GROUPS`] different lists of keys are known; the reader of a further one is woken by every change.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use state::watch::{Ticket, WatchKey, Watches, is_newer};
 use state::{News, Snapshot};
-use tokio::sync::watch;
+use tokio::sync::Notify;
+use tokio::sync::futures::OwnedNotified;
 
 use crate::store::Store;
 
@@ -29,8 +31,7 @@ struct Waiting {
 struct Group {
     keys: Vec<WatchKey>,
     readers: usize,
-    /// Dropped to wake them.
-    waker: watch::Sender<()>,
+    waker: Arc<Notify>,
 }
 
 impl Waiting {
@@ -55,7 +56,7 @@ impl Watchers {
 
     /// Completes once one of `keys` is newer than in `seen`; now and then too early, never too late.
     pub(crate) async fn changed(&self, store: &Store, seen: &Snapshot, keys: &[WatchKey]) {
-        let Some(mut reader) = self.register(keys) else {
+        let Some((reader, woken)) = self.register(keys) else {
             let mut index = store.watch_index();
             // The sender lives as long as the server.
             let _ = index.wait_for(|index| *index > seen.index).await;
@@ -63,22 +64,25 @@ impl Watchers {
         };
         // What was applied before the registration is not told any more.
         if !is_newer(&store.snapshot(), seen, keys) {
-            // Nothing is ever sent: this ends when the sender is dropped.
-            let _ = reader.woken.changed().await;
+            woken.await;
+            // Nothing is left of a ticket that fired, so thousands need not take the lock to look for it.
+            std::mem::forget(reader);
         }
     }
 
-    fn register(&self, keys: &[WatchKey]) -> Option<Registered<'_>> {
+    fn register(&self, keys: &[WatchKey]) -> Option<(Registered<'_>, OwnedNotified)> {
         let mut waiting = self.waiting();
         let known = waiting.tickets.get(keys).copied();
         let ticket = known.or_else(|| waiting.watches.register(keys.to_vec()).ok())?;
         if known.is_none() {
             waiting.tickets.insert(keys.to_vec(), ticket);
         }
-        let new = || Group { keys: keys.to_vec(), readers: 0, waker: watch::Sender::new(()) };
+        let new = || Group { keys: keys.to_vec(), readers: 0, waker: Arc::default() };
         let group = waiting.groups.entry(ticket).or_insert_with(new);
         group.readers += 1;
-        Some(Registered { watchers: self, ticket, woken: group.waker.subscribe() })
+        // It hears of every wake-up from here on, also before it is awaited.
+        let woken = Arc::clone(&group.waker).notified_owned();
+        Some((Registered { watchers: self, ticket }, woken))
     }
 
     /// Wakes who waits for what changed up to `snapshot`.
@@ -88,7 +92,9 @@ impl Watchers {
         let woken: Vec<Group> = fired.into_iter().filter_map(|ticket| waiting.take_group(ticket)).collect();
         // In this order: those who are woken may want to wait again at once.
         drop(waiting);
-        drop(woken);
+        for group in woken {
+            group.waker.notify_waiters();
+        }
     }
 }
 
@@ -96,15 +102,10 @@ impl Watchers {
 struct Registered<'a> {
     watchers: &'a Watchers,
     ticket: Ticket,
-    woken: watch::Receiver<()>,
 }
 
 impl Drop for Registered<'_> {
     fn drop(&mut self) {
-        // Nothing is left of a ticket that fired.
-        if self.woken.has_changed().is_err() {
-            return;
-        }
         let mut waiting = self.watchers.waiting();
         let Some(group) = waiting.groups.get_mut(&self.ticket) else { return };
         group.readers -= 1;
@@ -118,9 +119,9 @@ impl Drop for Registered<'_> {
 #[cfg(test)]
 mod tests {
     use std::pin::pin;
-    use std::sync::Arc;
 
-    use futures::FutureExt as _;
+    use futures::stream::FuturesUnordered;
+    use futures::{FutureExt as _, StreamExt as _};
     use model::{Eval, EvalId, EvalTrigger, JobKey, JobKind, Timestamp};
     use raft::{Encoded, Machine as _};
     use state::{Command, Entry, Table, codec};
@@ -169,6 +170,21 @@ mod tests {
         assert!(second.now_or_never().is_some() && third.now_or_never().is_some());
         assert!(later.as_mut().now_or_never().is_none());
         drop(later);
+        assert!(nobody_waits(&watchers));
+    }
+
+    #[tokio::test]
+    async fn readers_are_woken_in_the_order_in_which_they_came() {
+        let (store, watchers) = (Store::default(), Watchers::default());
+        let seen = store.snapshot();
+        let evals = [WatchKey::Table(Table::Evals)];
+        let mut readers = FuturesUnordered::new();
+        for number in 0..50_u32 {
+            readers.push(watchers.changed(&store, &seen, &evals).map(move |()| number));
+            assert!(readers.next().now_or_never().is_none());
+        }
+        change(&store, &watchers, 1).await;
+        assert_eq!(readers.collect::<Vec<u32>>().await, (0..50).collect::<Vec<u32>>());
         assert!(nobody_waits(&watchers));
     }
 
