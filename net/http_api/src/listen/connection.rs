@@ -1,10 +1,10 @@
 //! One connection over a byte stream.
 //!
-//! Purpose: HTTP/1.1 with upgrades on any stream, the same for TCP, TLS and unix sockets. While a page of the web interface
-//! waits for a change, its connection is parked: taken out of hyper, whose buffers are most of what it costs.
-//! Limits: heads of 64 KiB within 120 s; a client that goes away cancels its handler. A connection is closed after a
-//! request in chunks, so that no request can be smuggled past a proxy. Blocking queries are not parked, since thousands
-//! of them are answered at once and would all need new buffers then.
+//! Purpose: HTTP/1.1 with upgrades on any stream, the same for TCP, TLS and unix sockets. While a blocking query or a page of
+//! the web interface waits for a change, its connection is parked: taken out of hyper, whose buffers are most of what it
+//! costs. It comes back with the next request, or for a response that is not [plain](direct::is_plain).
+//! Limits: heads of 64 KiB within 120 s, which on a parked connection count anew from the first byte; a client that goes away
+//! cancels its handler. A connection is closed after a request in chunks, so that no request can be smuggled past a proxy.
 
 use std::convert::Infallible;
 use std::future::poll_fn;
@@ -25,6 +25,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tower::{Service, ServiceExt};
 use wire::http::ListenerKind;
 
+use super::direct;
 use super::rewind::Rewind;
 
 /// Largest request head in bytes.
@@ -69,13 +70,22 @@ where
             Requests { service: service.clone(), via: via.clone(), handover: Arc::clone(&handover) };
         let Some((parked, answer)) = Box::pin(serve_until_parked(stream, requests)).await else { return };
         stream = parked;
-        let response = tokio::select! {
+        let answered: Result<Response, Infallible> = tokio::select! {
             biased;
-            response = answer => response.ok(),
+            answered = answer => answered,
             () = stream.closed() => return,
         };
-        lock(&handover).response = response;
-        stream.put_back(STAND_IN);
+        let Ok(response) = answered;
+        if direct::is_plain(&response) {
+            // On the heap, where it is for a moment; or every connection would have room for it.
+            let is_sent = Box::pin(direct::send(&mut *stream, response)).await.is_ok();
+            if !is_sent || !matches!(tokio::time::timeout(HEAD_LIMIT, stream.has_more()).await, Ok(true)) {
+                return;
+            }
+        } else {
+            lock(&handover).response = Some(response);
+            stream.put_back(STAND_IN);
+        }
     }
 }
 
@@ -128,13 +138,14 @@ where
         if let Some(response) = lock(&self.handover).response.take() {
             return Box::pin(std::future::ready(Ok(response)));
         }
-        let mut request = request.map(Body::new);
+        let mut request =
+            request.map(|body| if body.is_end_stream() { Body::empty() } else { Body::new(body) });
         request.extensions_mut().insert(self.via.clone());
         let waits = request.uri().query().is_some_and(|query| query.contains("index="));
         if waits {
             copy_head(&mut request);
         }
-        let parks = waits && request.uri().path().starts_with("/v1/ui/") && is_like_stand_in(&request);
+        let parks = waits && is_like_stand_in(&request);
         let in_chunks = request.headers().contains_key(header::TRANSFER_ENCODING);
         let answer: Answer = Box::pin(self.service.clone().oneshot(request));
         if in_chunks {
@@ -177,7 +188,7 @@ async fn unless_parked(handover: Arc<Mutex<Handover>>) -> Result<Response, Infal
 }
 
 /// Gives a request that may wait for long its own copy of its head. As it comes, the head points into the connection's read
-/// buffer of 8 KiB, so that hyper needs a second one to notice that the client goes away.
+/// buffer of 8 KiB, and would keep it while the connection is parked.
 fn copy_head(request: &mut Request<Body>) {
     if let Ok(uri) = request.uri().to_string().parse::<Uri>() {
         *request.uri_mut() = uri;
@@ -252,10 +263,69 @@ mod tests {
         sender.closed().await;
     }
 
-    #[tokio::test]
-    async fn a_page_that_waits_gives_up_its_place_in_hyper() {
+    /// Answers two requests for `target` and a last one alike, none at once; returns what the client gets, without dates.
+    async fn answered(target: &str, response: fn() -> Response) -> String {
         let (mut client, server) = tokio::io::duplex(1_024);
-        client.write_all(PAGE.as_bytes()).await.unwrap();
+        let service = tower::service_fn(move |_: Request<Body>| async move {
+            tokio::task::yield_now().await;
+            Ok::<_, Infallible>(response())
+        });
+        tokio::spawn(serve(server, service, ListenerKind::Unix));
+        let request = format!("GET {target} HTTP/1.1\r\n\r\n");
+        client.write_all(format!("{request}{request}{LAST}").as_bytes()).await.unwrap();
+        let mut all = String::new();
+        client.read_to_string(&mut all).await.unwrap();
+        let lines = all.split("\r\n").map(|line| if line.ends_with(" GMT") { "date" } else { line });
+        lines.collect::<Vec<&str>>().join("\r\n")
+    }
+
+    #[tokio::test]
+    async fn a_parked_request_gets_the_bytes_that_hyper_would_send() {
+        fn with(name: &str, value: &str, body: Body) -> Response {
+            Response::builder().header("vary", "a").header(name, value).body(body).unwrap()
+        }
+        let responses: [fn() -> Response; 7] = [
+            || with("x-nomad-index", "7", Body::from("{}")),
+            || with("vary", "b", Body::empty()),
+            || with("x-nomad-index", "7", Body::from("long".repeat(10_000))),
+            || with("content-length", "2", Body::from("{}")),
+            || with("transfer-encoding", "chunked", Body::from("{}")),
+            || {
+                with(
+                    "x-nomad-index",
+                    "7",
+                    Body::from_stream(futures::stream::iter([Ok::<_, Infallible>("{}")])),
+                )
+            },
+            || Response::builder().status(404).body(Body::from("not found")).unwrap(),
+        ];
+        for response in responses {
+            let by_hyper = answered("/v1/jobs", response).await;
+            assert_eq!(by_hyper.matches("HTTP/1.1 ").count(), 3);
+            assert_eq!(answered("/v1/jobs?index=1", response).await, by_hyper);
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_parked_connection_serves_a_later_request_and_is_closed_when_none_comes() {
+        let (mut client, mut requests) = connect();
+        for _ in 0..2 {
+            client.write_all(PAGE.as_bytes()).await.unwrap();
+            requests.recv().await.unwrap().1.send("one".to_owned()).unwrap();
+            let mut response = Vec::new();
+            while !response.ends_with(b"one") {
+                response.push(client.read_u8().await.unwrap());
+            }
+        }
+        let start = tokio::time::Instant::now();
+        assert!(client.read_u8().await.is_err());
+        assert_eq!(start.elapsed().as_secs(), HEAD_LIMIT.as_secs());
+    }
+
+    #[tokio::test]
+    async fn a_query_that_waits_gives_up_its_place_in_hyper() {
+        let (mut client, server) = tokio::io::duplex(1_024);
+        client.write_all(b"GET /v1/jobs?index=1 HTTP/1.1\r\n\r\n").await.unwrap();
         let service =
             tower::service_fn(|_: Request<Body>| std::future::pending::<Result<Response, Infallible>>());
         let requests = Requests { service, via: ListenerKind::Unix, handover: Arc::default() };

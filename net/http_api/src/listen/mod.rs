@@ -6,6 +6,7 @@
 //! how long an idle connection is kept. A listener ends, with all its connections, when its future is dropped.
 
 mod connection;
+mod direct;
 mod quic;
 mod rewind;
 mod task;

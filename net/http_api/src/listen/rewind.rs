@@ -2,14 +2,19 @@
 //!
 //! Purpose: lets one HTTP connection end and another go on with the same stream.
 
+use std::future::poll_fn;
 use std::io::{IoSlice, Result};
+use std::mem::MaybeUninit;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+
+/// Most bytes that are read to learn whether there are any: a usual request, so that it takes one read.
+const AHEAD: usize = 2 << 10;
 
 pub(super) struct Rewind<I> {
     io: I,
@@ -29,14 +34,27 @@ impl<I: AsyncRead + Unpin> Rewind<I> {
         self.unread = Bytes::from([bytes, &self.unread[..]].concat());
     }
 
+    /// Waits until there is something to read, which is kept; `false` when the other side has gone instead.
+    pub(super) async fn has_more(&mut self) -> bool {
+        poll_fn(|cx| self.poll_more(cx)).await
+    }
+
+    fn poll_more(&mut self, cx: &mut Context<'_>) -> Poll<bool> {
+        if self.unread.is_empty() {
+            let mut room = [MaybeUninit::<u8>::uninit(); AHEAD];
+            let mut read = ReadBuf::uninit(&mut room);
+            if ready!(Pin::new(&mut self.io).poll_read(cx, &mut read)).is_ok() {
+                self.put_back(read.filled());
+            }
+        }
+        Poll::Ready(!self.unread.is_empty())
+    }
+
     /// Completes when the other side has gone; never once it has sent more, which is kept.
     pub(super) async fn closed(&mut self) {
-        let mut next = [0_u8];
-        if self.unread.is_empty() {
-            let Ok(1) = self.io.read(&mut next).await else { return };
-            self.put_back(&next);
+        if self.has_more().await {
+            std::future::pending::<()>().await;
         }
-        std::future::pending::<()>().await;
     }
 }
 
