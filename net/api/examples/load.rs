@@ -10,13 +10,15 @@
 //! measured along. It shares the cores with the server, so it has one thread and reads no more of an answer than it checks.
 #![forbid(unsafe_code)]
 
-use std::io::Write as _;
+use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::SocketAddr;
+use std::os::fd::OwnedFd;
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use rustix::buffer::spare_capacity;
+use rustix::event::epoll;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
@@ -29,23 +31,15 @@ const USAGE: &str = "usage: load writes|jobs|watch|dispatches ADDRESS CLIENTS SE
 
 /// Room for one read from a connection, in bytes.
 const READ: usize = 1_024;
-/// Pause between two looks at the connections while [`COLLECTS`] is set. It counts as part of the measured times.
+/// Pause between two looks at thousands of connections: being woken for each answer would cost more than reading it. It
+/// counts as part of the measured times.
 const PAUSE: Duration = Duration::from_micros(500);
 
-/// Set while thousands of answers are expected: being woken for each of them would cost more than reading it.
-static COLLECTS: AtomicBool = AtomicBool::new(false);
-
 fn main() -> ExitCode {
-    let pause = || {
-        if COLLECTS.load(Ordering::Relaxed) {
-            std::thread::sleep(PAUSE);
-        }
+    let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
+        Ok(runtime) => runtime,
+        Err(error) => return fail(&error.to_string()),
     };
-    let runtime =
-        match tokio::runtime::Builder::new_current_thread().enable_all().on_thread_park(pause).build() {
-            Ok(runtime) => runtime,
-            Err(error) => return fail(&error.to_string()),
-        };
     match runtime.block_on(run()) {
         #[expect(clippy::print_stdout, reason = "the answer of a tool for developers")]
         Ok(answer) => {
@@ -110,13 +104,42 @@ struct Namespace {
 }
 
 /// A kept-alive connection that speaks as much HTTP/1.1 as answers with a length need.
-struct Client {
-    stream: TcpStream,
+struct Client<S = TcpStream> {
+    stream: S,
     host: String,
     /// The request, and then its answer.
     buffer: Vec<u8>,
     /// The offset of the answer's body.
     body: usize,
+}
+
+impl<S> Client<S> {
+    /// Tells whether the whole answer has been read, which has to be a success.
+    fn is_whole(&mut self) -> Result<bool, String> {
+        let Some(at) = self.buffer.windows(4).position(|four| four == b"\r\n\r\n") else { return Ok(false) };
+        self.body = at + 4;
+        if !self.buffer.starts_with(b"HTTP/1.1 200 ") {
+            return Err(self.unexpected());
+        }
+        Ok(self.buffer.len() >= self.body + self.header::<usize>("content-length")?)
+    }
+
+    /// Reads a header of the answer.
+    fn header<T: std::str::FromStr>(&self, name: &str) -> Result<T, String> {
+        let head = std::str::from_utf8(&self.buffer[..self.body]).unwrap_or_default();
+        let mut headers = head.lines().filter_map(|line| line.split_once(':'));
+        let found = headers.find(|(found, _)| found.eq_ignore_ascii_case(name));
+        found.and_then(|(_, value)| value.trim().parse().ok()).ok_or_else(|| self.unexpected())
+    }
+
+    /// Reads the body of the answer.
+    fn json<T: DeserializeOwned>(&self) -> Result<T, String> {
+        serde_json::from_slice(&self.buffer[self.body..]).map_err(|_| self.unexpected())
+    }
+
+    fn unexpected(&self) -> String {
+        format!("unexpected answer: {}", String::from_utf8_lossy(&self.buffer))
+    }
 }
 
 impl Client {
@@ -140,17 +163,10 @@ impl Client {
     /// Reads a whole answer, which has to be a success.
     async fn receive(&mut self) -> Result<(), String> {
         self.buffer.clear();
-        self.body = loop {
-            self.read_more().await?;
-            if let Some(at) = self.buffer.windows(4).position(|four| four == b"\r\n\r\n") {
-                break at + 4;
-            }
-        };
-        let length: usize = self.header("content-length")?;
-        while self.buffer.len() < self.body + length {
+        while !self.is_whole()? {
             self.read_more().await?;
         }
-        if self.buffer.starts_with(b"HTTP/1.1 200 ") { Ok(()) } else { Err(self.unexpected()) }
+        Ok(())
     }
 
     async fn read_more(&mut self) -> Result<(), String> {
@@ -165,23 +181,6 @@ impl Client {
     async fn ask(&mut self, method: &str, path: &str, body: &str) -> Result<(), String> {
         self.send(method, path, body).await?;
         self.receive().await
-    }
-
-    /// Reads a header of the answer.
-    fn header<T: std::str::FromStr>(&self, name: &str) -> Result<T, String> {
-        let head = std::str::from_utf8(&self.buffer[..self.body]).unwrap_or_default();
-        let mut headers = head.lines().filter_map(|line| line.split_once(':'));
-        let found = headers.find(|(found, _)| found.eq_ignore_ascii_case(name));
-        found.and_then(|(_, value)| value.trim().parse().ok()).ok_or_else(|| self.unexpected())
-    }
-
-    /// Reads the body of the answer.
-    fn json<T: DeserializeOwned>(&self) -> Result<T, String> {
-        serde_json::from_slice(&self.buffer[self.body..]).map_err(|_| self.unexpected())
-    }
-
-    fn unexpected(&self) -> String {
-        format!("unexpected answer: {}", String::from_utf8_lossy(&self.buffer))
     }
 
     async fn write(&mut self, client: usize, number: usize) -> Result<(), String> {
@@ -253,36 +252,21 @@ async fn repeat(address: SocketAddr, clients: usize, time: Duration, work: Work)
 async fn watch(address: SocketAddr, clients: usize, rounds: u64) -> Result<Value, String> {
     let mut writer = Client::new(address).await?;
     writer.write(0, 0).await?;
-    let mut watchers = Vec::with_capacity(clients);
-    for _ in 0..clients {
-        watchers.push(Client::new(address).await?);
-    }
+    let mut watchers = Watchers::connect(address, clients).map_err(|error| error.to_string())?;
     let mut times = Vec::new();
     for round in 1..=usize::try_from(rounds).unwrap_or(0) {
         writer.ask("GET", "/v1/namespace/bench-0", "").await?;
         let index: u64 = writer.header("x-nomad-index")?;
-        let path = format!("/v1/namespace/bench-0?index={index}&wait=60s");
-        let mut blocked = JoinSet::new();
-        for mut watcher in watchers.drain(..) {
-            watcher.send("GET", &path, "").await?;
-            blocked.spawn(async move {
-                watcher.receive().await?;
-                Ok::<_, String>((watcher, Instant::now()))
-            });
-        }
+        watchers.send(&format!("/v1/namespace/bench-0?index={index}&wait=60s"))?;
         // Long enough that all of them wait at the server.
         tokio::time::sleep(Duration::from_secs(2)).await;
-        COLLECTS.store(true, Ordering::Relaxed);
-        let started = Instant::now();
-        writer.write(0, round).await?;
-        while let Some(done) = blocked.join_next().await {
-            let (watcher, at) = done.map_err(|error| error.to_string())??;
-            times.push(at.saturating_duration_since(started));
-            watchers.push(watcher);
-        }
-        COLLECTS.store(false, Ordering::Relaxed);
         let written = format!("write {round}");
-        for watcher in &watchers {
+        let body = format!(r#"{{"Name":"bench-0","Description":"{written}"}}"#);
+        let started = Instant::now();
+        writer.send("PUT", "/v1/namespace/bench-0", &body).await?;
+        times.extend(watchers.receive(started)?);
+        writer.receive().await?;
+        for watcher in &watchers.clients {
             let Namespace { description } = watcher.json()?;
             if description != written || watcher.header::<u64>("x-nomad-index")? <= index {
                 return Err(watcher.unexpected());
@@ -290,6 +274,75 @@ async fn watch(address: SocketAddr, clients: usize, rounds: u64) -> Result<Value
         }
     }
     Ok(summary(times, Duration::ZERO))
+}
+
+/// Thousands of clients that ask the same. They do without the runtime, where each answer would cost a task.
+struct Watchers {
+    clients: Vec<Client<std::net::TcpStream>>,
+    /// Tells the positions of the clients that were sent something.
+    epoll: OwnedFd,
+}
+
+impl Watchers {
+    fn connect(address: SocketAddr, count: usize) -> std::io::Result<Self> {
+        let epoll = epoll::create(epoll::CreateFlags::CLOEXEC)?;
+        let mut clients = Vec::with_capacity(count);
+        for at in 0..count as u64 {
+            let stream = std::net::TcpStream::connect(address)?;
+            stream.set_nodelay(true)?;
+            stream.set_nonblocking(true)?;
+            let wanted = epoll::EventFlags::IN | epoll::EventFlags::ET;
+            epoll::add(&epoll, &stream, epoll::EventData::new_u64(at), wanted)?;
+            // Filled, so that its memory is mapped before the first answer comes.
+            let buffer = vec![b' '; READ];
+            clients.push(Client { stream, host: address.to_string(), buffer, body: 0 });
+        }
+        Ok(Self { clients, epoll })
+    }
+
+    fn send(&mut self, path: &str) -> Result<(), String> {
+        for Client { stream, host, buffer, .. } in &mut self.clients {
+            let request = format!("GET {path} HTTP/1.1\r\nhost: {host}\r\ncontent-length: 0\r\n\r\n");
+            stream.write_all(request.as_bytes()).map_err(|error| error.to_string())?;
+            buffer.clear();
+        }
+        Ok(())
+    }
+
+    /// Reads the whole answer of each, and returns how long after `started` that was done.
+    fn receive(&mut self, started: Instant) -> Result<Vec<Duration>, String> {
+        let mut times = Vec::with_capacity(self.clients.len());
+        let mut events: Vec<epoll::Event> = Vec::with_capacity(self.clients.len());
+        let mut room = [0_u8; READ];
+        // The last answer that was parsed, with the offset of its body: most are the same, byte for byte.
+        let mut known: (Vec<u8>, usize) = (Vec::new(), 0);
+        while times.len() < self.clients.len() {
+            std::thread::sleep(PAUSE);
+            epoll::wait(&self.epoll, spare_capacity(&mut events), None).map_err(|error| error.to_string())?;
+            for event in events.drain(..) {
+                let at = event.data;
+                let client = &mut self.clients[at.u64() as usize];
+                loop {
+                    match client.stream.read(&mut room) {
+                        Ok(0) => return Err("the server has closed the connection".to_owned()),
+                        Ok(count) => client.buffer.extend_from_slice(&room[..count]),
+                        Err(error) if error.kind() == ErrorKind::WouldBlock => break,
+                        Err(error) => return Err(error.to_string()),
+                    }
+                    if client.buffer == known.0 {
+                        client.body = known.1;
+                    } else if client.is_whole()? {
+                        known = (client.buffer.clone(), client.body);
+                    } else {
+                        continue;
+                    }
+                    times.push(started.elapsed());
+                    break;
+                }
+            }
+        }
+        Ok(times)
+    }
 }
 
 /// Dispatches one job again and again. No node has its datacenter, so that everything stays pending.
