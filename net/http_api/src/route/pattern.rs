@@ -69,22 +69,29 @@ impl Pattern {
     /// Matches the segments of a decoded path.
     #[must_use]
     pub fn matches(&self, given: &[&str]) -> Option<Params> {
+        let surplus = given.len().checked_sub(self.segments.len())?;
         let wide = self.segments.iter().position(|segment| matches!(segment, Segment::Many(_)));
-        let Some(wide) = wide else {
-            let mut params = Params::default();
-            return take(&self.segments, given, &mut params).then_some(params);
-        };
-        let after = self.segments.len() - wide - 1;
-        if given.len() < self.segments.len() {
-            return None;
+        let wide = wide.or((surplus == 0).then_some(given.len()))?;
+        // The `*name` takes the surplus, which moves all that follows it.
+        let start = |at: usize| if at > wide { at + surplus } else { at };
+        let taken = |at: usize| &given[start(at)..start(at + 1)];
+        // Dozens of patterns are tried on a path: nothing is copied for those that do not fit.
+        for (at, segment) in self.segments.iter().enumerate() {
+            let fits = match segment {
+                Segment::Literal(text) => given[start(at)] == *text,
+                Segment::One(_) | Segment::Many(_) => !matches!(taken(at), [""]),
+            };
+            if !fits {
+                return None;
+            }
         }
-        let (head, rest) = given.split_at(wide);
-        let (middle, tail) = rest.split_at(rest.len() - after);
         let mut params = Params::default();
-        let fits = take(&self.segments[..wide], head, &mut params)
-            && take(&self.segments[wide..=wide], &[middle.join("/").as_str()], &mut params)
-            && take(&self.segments[wide + 1..], tail, &mut params);
-        fits.then_some(params)
+        for (at, segment) in self.segments.iter().enumerate() {
+            if let Segment::One(name) | Segment::Many(name) = segment {
+                params.0.push((*name, taken(at).join("/")));
+            }
+        }
+        Some(params)
     }
 
     /// Returns the literal start of the pattern up to its first hole, such as `/v1/job/`; `None` without holes.
@@ -96,17 +103,6 @@ impl Pattern {
         });
         Some(literals.collect::<String>() + "/")
     }
-}
-
-fn take(segments: &[Segment], given: &[&str], params: &mut Params) -> bool {
-    segments.len() == given.len()
-        && segments.iter().zip(given).all(|(segment, given)| match segment {
-            Segment::Literal(text) => text == given,
-            Segment::One(name) | Segment::Many(name) => {
-                params.0.push((name, (*given).to_owned()));
-                !given.is_empty()
-            }
-        })
 }
 
 #[cfg(test)]
