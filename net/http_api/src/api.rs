@@ -15,6 +15,7 @@ use axum::response::Response;
 use futures::StreamExt;
 use futures::future::{BoxFuture, Either};
 use http::request::Parts;
+use http::uri::PathAndQuery;
 use http::{HeaderName, HeaderValue, Method, StatusCode, header};
 use telemetry::metrics;
 use tower::Service;
@@ -133,11 +134,11 @@ impl<B: Backend + ?Sized> Api<B> {
 
     async fn answer(&self, request: Request) -> Response {
         let (start, method) = (Instant::now(), request.method().clone());
-        let path = request.uri().path_and_query().map(ToString::to_string).unwrap_or_default();
+        let target = request.uri().path_and_query().cloned();
         let is_events = request.uri().path() == EVENT_STREAM;
         requests::count(&method);
         let response = self.answer_now(request).await;
-        requests::note(&method, &path, response.status(), start);
+        requests::note(&method, target.as_ref().map_or("", PathAndQuery::as_str), response.status(), start);
         if is_events { self.0.streams.ends(response) } else { response }
     }
 
@@ -217,6 +218,8 @@ impl<B: Backend + ?Sized> Api<B> {
             _ => {}
         }
         let RouteMatch { route, params } = self.0.routes.find(request.method(), &path)?;
+        // Whatever is kept during a wait is cold when it is freed, which delays the answers.
+        drop(path);
         let _measured = Measured::new(request.method(), route.path);
         let query = Query::parse(request.uri().query().unwrap_or_default())?;
         wishes.pretty = query.pretty;

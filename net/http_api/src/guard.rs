@@ -107,12 +107,10 @@ fn foreign_origin(host: Option<&str>, headers: &HeaderMap) -> Option<String> {
 /// Tells whether a person follows a link to the web interface, whose frame holds nothing of the cluster, or a browser loads a
 /// file of it, which everybody has: what is in the pages comes from below `/v1/`.
 fn is_visit(method: &Method, uri: &Uri, headers: &HeaderMap) -> bool {
-    let navigates = headers.get("sec-fetch-mode").is_some_and(|mode| mode == "navigate");
     let path = uri.path();
-    let is_file = web::file(path).is_some();
     *method == Method::GET
-        && (navigates || is_file)
         && (path == "/" || path == "/ui" || path.starts_with("/ui/"))
+        && (headers.get("sec-fetch-mode").is_some_and(|mode| mode == "navigate") || web::file(path).is_some())
 }
 
 fn host<'a>(uri: &'a Uri, headers: &'a HeaderMap) -> Option<&'a str> {
