@@ -35,6 +35,8 @@ pub(super) async fn answer_once<C: Cluster, T>(
     encode: impl FnOnce(Read<T>) -> Result<Reply, ApiError>,
 ) -> Result<Reply, ApiError> {
     let asker = call.asker();
+    // Before the wait, while the headers are in the processor's cache.
+    let wishes = ResponseFormat { pretty: call.query.pretty, ..ResponseFormat::of(&call.parts.headers) };
     let mut arrival: Option<u64> = None;
     let found = blocking(&*call.backend, &call.query, topics, |state: &Snapshot| {
         let since = *arrival.get_or_insert(state.index);
@@ -47,10 +49,7 @@ pub(super) async fn answer_once<C: Cluster, T>(
     .await?;
     let Read { index, value } = found;
     match value {
-        Either::Left(shared) => {
-            let gzip = ResponseFormat::of(&call.parts.headers).gzip;
-            Ok(shared.reply(ResponseFormat { pretty: call.query.pretty, gzip }).await)
-        }
+        Either::Left(shared) => Ok(shared.reply(wishes).await),
         Either::Right((state, value)) => {
             let reply = encode(Read { index, value })?;
             // One whose time was up has nothing that others wait for.
