@@ -16,7 +16,7 @@ use quinn::{RecvStream, SendStream};
 use rustls_pki_types::CertificateDer;
 
 use crate::ca::{CertInfo, Presented};
-use crate::endpoint::{Activity, Newcomer, Turn};
+use crate::endpoint::{ConnectionTask, Newcomer, Turn};
 use crate::limit::Permit;
 use crate::streams::{self, Allowance, OpenStream};
 use crate::{Alpn, Client, Gossip, Http, Peer, PeerIdentity, Protocol, Raft};
@@ -35,8 +35,7 @@ pub struct Connection<P: Protocol> {
     permit: Option<Arc<Permit>>,
     /// Keeps the next newcomer waiting until this one has settled.
     turn: Option<Turn>,
-    /// Only a server has it, for the connection of a client.
-    activity: Option<Activity>,
+    task: ConnectionTask,
     protocol: PhantomData<fn() -> P>,
 }
 
@@ -48,7 +47,7 @@ impl<P: Protocol> Clone for Connection<P> {
             allowance: self.allowance.clone(),
             permit: self.permit.clone(),
             turn: self.turn.clone(),
-            activity: self.activity.clone(),
+            task: self.task.clone(),
             protocol: PhantomData,
         }
     }
@@ -66,7 +65,12 @@ impl<P: Protocol> std::fmt::Debug for Connection<P> {
 
 impl<P: Protocol> Connection<P> {
     /// Wraps a connection after `admission` has let the peer in.
-    pub(crate) fn new(quic: quinn::Connection, peer: PeerIdentity, max_streams: u32) -> Connection<P> {
+    pub(crate) fn new(
+        quic: quinn::Connection,
+        peer: PeerIdentity,
+        max_streams: u32,
+        task: ConnectionTask,
+    ) -> Connection<P> {
         let first = if P::ALPN == Alpn::Client { streams::FIRST } else { streams::BUSY };
         if first > streams::FIRST {
             quic.set_max_concurrent_bi_streams(first.min(max_streams).into());
@@ -78,7 +82,7 @@ impl<P: Protocol> Connection<P> {
             allowance,
             permit: None,
             turn: None,
-            activity: None,
+            task,
             protocol: PhantomData,
         }
     }
@@ -168,7 +172,7 @@ impl Connection<Client> {
     /// Tells whether [`Self::signs_of_life`] may have changed since the last call, at a fraction of its cost. One caller only.
     #[must_use]
     pub fn was_active(&self) -> bool {
-        self.activity.as_ref().is_none_or(Activity::take)
+        self.task.has_run()
     }
 }
 
@@ -216,17 +220,17 @@ impl Accepted {
         max_streams: u32,
         permit: Permit,
         turn: Turn,
-        activity: Activity,
+        task: ConnectionTask,
     ) -> Accepted {
         match alpn {
-            Alpn::Raft => Accepted::Raft(Connection::new(quic, peer, max_streams).counted(permit)),
-            Alpn::Peer => Accepted::Peer(Connection::new(quic, peer, max_streams).counted(permit)),
+            Alpn::Raft => Accepted::Raft(Connection::new(quic, peer, max_streams, task).counted(permit)),
+            Alpn::Peer => Accepted::Peer(Connection::new(quic, peer, max_streams, task).counted(permit)),
             Alpn::Client => {
-                let connection = Connection::new(quic, peer, max_streams).counted(permit);
-                Accepted::Client(Connection { turn: Some(turn), activity: Some(activity), ..connection })
+                let connection = Connection::new(quic, peer, max_streams, task).counted(permit);
+                Accepted::Client(Connection { turn: Some(turn), ..connection })
             }
-            Alpn::Gossip => Accepted::Gossip(Connection::new(quic, peer, max_streams).counted(permit)),
-            Alpn::Http => Accepted::Http(Connection::new(quic, peer, max_streams).counted(permit)),
+            Alpn::Gossip => Accepted::Gossip(Connection::new(quic, peer, max_streams, task).counted(permit)),
+            Alpn::Http => Accepted::Http(Connection::new(quic, peer, max_streams, task).counted(permit)),
         }
     }
 }

@@ -15,7 +15,7 @@ use super::bind::Secrets;
 use super::gate::Gate;
 use super::hello;
 use super::queue::{Queue, Turn};
-use super::{Activity, Endpoint, Newcomer};
+use super::{ConnectionTask, Endpoint, Newcomer};
 use crate::connection::CLOSE_REFUSED;
 use crate::limit::{Counter, Permit};
 use crate::{Accepted, AdmissionError, Alpn, IdentityError, PeerIdentity, admit};
@@ -102,12 +102,13 @@ impl Listener {
         let gate = self.endpoint.gate.clone();
         self.handshakes.spawn(async move {
             turn.begin(gate.behind(Instant::now())).await;
-            let activity = Activity::default();
-            let connection = tokio::time::timeout(limit, activity.accept(incoming)).await;
+            let task = ConnectionTask::default();
+            // Until it turns out to be no client: those are many, and are sent little.
+            task.send_singly(true);
+            let handshake = task.within(|| incoming.into_future());
+            let connection = tokio::time::timeout(limit, handshake).await;
             let accepted = match connection {
-                Ok(connection) => {
-                    greet(connection, &secrets, &gate, max_streams, permit, turn, activity).await
-                }
+                Ok(connection) => greet(connection, &secrets, &gate, max_streams, permit, turn, task).await,
                 Err(_) => Err(RejectError::Slow),
             };
             accepted.inspect_err(|error| log_rejected(addr, error, secrets.is_provisional)).ok()
@@ -123,7 +124,7 @@ async fn greet(
     max_streams: u32,
     permit: Permit,
     turn: Turn,
-    activity: Activity,
+    task: ConnectionTask,
 ) -> Result<Accepted, RejectError> {
     let connection = connection?;
     if Newcomer::is_one(&connection) {
@@ -132,9 +133,10 @@ async fn greet(
     match identify(&connection, secrets) {
         Ok((alpn, peer)) => {
             gate.note(connection.remote_address(), alpn);
+            task.send_singly(alpn == Alpn::Client);
             hello::send(&connection).await?;
             turn.limit();
-            Ok(Accepted::new(alpn, connection, peer, max_streams, permit, turn, activity))
+            Ok(Accepted::new(alpn, connection, peer, max_streams, permit, turn, task))
         }
         Err(error) => {
             connection.close(CLOSE_REFUSED.into(), error.to_string().as_bytes());
@@ -200,21 +202,40 @@ fn without_times(error: String) -> String {
 mod tests {
     use std::time::SystemTime;
 
-    use super::Queue;
+    use super::{Listener, Queue};
     use crate::ca::{CaRequest, ClusterCa, LeafRequest};
-    use crate::{Client, Credentials, DialError, Endpoint, EndpointConfig, Expect, Peer, Raft, Region, Role};
+    use crate::{
+        Accepted, Client, Credentials, DialError, Endpoint, EndpointConfig, Expect, Peer, Raft, Region, Role,
+    };
+
+    fn bind(ca: &ClusterCa, role: Role) -> (Endpoint, Listener) {
+        let request = LeafRequest::new(role, Region::new("global").unwrap());
+        let credentials = Credentials::issue(ca, &request, SystemTime::now()).unwrap();
+        Endpoint::bind(EndpointConfig::new("127.0.0.1:0".parse().unwrap()), &credentials).unwrap()
+    }
+
+    #[tokio::test]
+    async fn a_client_is_sent_its_packets_one_by_one() {
+        let ca = ClusterCa::create(&CaRequest::default(), SystemTime::now()).unwrap();
+        let ((server, mut listener), (client, _)) = (bind(&ca, Role::Server), bind(&ca, Role::Client));
+        let (addr, expect) = (server.local_addr().unwrap(), Expect::server(Region::new("global").unwrap()));
+        let (dialled, accepted) = tokio::join!(client.dial::<Client>(addr, &expect), listener.next());
+        let _dialled = dialled.unwrap();
+        let Some(Accepted::Client(accepted)) = accepted else { panic!("no client arrived") };
+        let (mut send, _recv) = accepted.quic().open_bi().await.unwrap();
+        send.write_all(&[0; 12_000]).await.unwrap();
+        send.finish().unwrap();
+        send.stopped().await.unwrap();
+        let sent = accepted.quic().stats().udp_tx;
+        assert_eq!(sent.ios, sent.datagrams);
+    }
 
     #[tokio::test]
     async fn a_known_server_gets_in_while_the_queue_of_clients_is_full() {
         let ca = ClusterCa::create(&CaRequest::default(), SystemTime::now()).unwrap();
         let region = Region::new("global").unwrap();
-        let bind = |role| {
-            let request = LeafRequest::new(role, region.clone());
-            let credentials = Credentials::issue(&ca, &request, SystemTime::now()).unwrap();
-            Endpoint::bind(EndpointConfig::new("127.0.0.1:0".parse().unwrap()), &credentials).unwrap()
-        };
         let ((server, mut listener), (other, _), (client, _)) =
-            (bind(Role::Server), bind(Role::Server), bind(Role::Client));
+            (bind(&ca, Role::Server), bind(&ca, Role::Server), bind(&ca, Role::Client));
         let (addr, expect) = (server.local_addr().unwrap(), Expect::server(region.clone()));
         let (met, _accepted) = tokio::join!(other.dial::<Peer>(addr, &expect), listener.next());
         let _met = met.unwrap();

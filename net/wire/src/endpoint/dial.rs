@@ -7,8 +7,8 @@ use std::net::SocketAddr;
 
 use quinn::ConnectionError;
 
-use super::Endpoint;
 use super::hello::{self, HelloError};
+use super::{ConnectionTask, Endpoint};
 use crate::connection::CLOSE_REFUSED;
 use crate::{AdmissionError, Connection, Gossip, IdentityError, PeerIdentity, Protocol, Region, Role, admit};
 
@@ -170,9 +170,9 @@ impl Endpoint {
         check: impl Fn(&PeerIdentity) -> Result<(), String>,
     ) -> Result<Connection<P>, DialError> {
         self.gate.note(addr, P::ALPN);
-        let connecting = self
-            .quic
-            .connect_with(config, addr, expected)
+        let task = ConnectionTask::default();
+        let connecting = task
+            .within(|| self.quic.connect_with(config, addr, expected))
             .map_err(|error| DialError::Address { addr, reason: error.to_string() })?;
         let connection = tokio::time::timeout(hello::LIMIT, connecting)
             .await
@@ -192,7 +192,7 @@ impl Endpoint {
             })
             .inspect_err(|error| connection.close(CLOSE_REFUSED.into(), error.to_string().as_bytes()))?;
         match hello::receive(&connection).await {
-            Ok(()) => Ok(Connection::new(connection, peer, self.config.max_streams)),
+            Ok(()) => Ok(Connection::new(connection, peer, self.config.max_streams, task)),
             Err(HelloError::Closed(error)) => Err(explain(addr, P::ALPN.name(), expected, error)),
             Err(HelloError::Version(theirs)) => Err(DialError::Version { addr, theirs }),
             Err(HelloError::Silent) => Err(DialError::NoAnswer { addr }),

@@ -26,4 +26,4 @@ pub(crate) use hello::VERSION;
 pub(crate) use newcomer::ADMISSION;
 pub use newcomer::{AskError, Newcomer, Stranger};
 pub(crate) use queue::Turn;
-pub(crate) use runtime::Activity;
+pub(crate) use runtime::ConnectionTask;

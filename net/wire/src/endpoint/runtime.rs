@@ -1,8 +1,8 @@
 //! The runtime of QUIC's tasks and timers.
 //!
 //! Purpose: tokio, with two savings for thousands of idle connections. Long timers expire on a [`GRID`] of the wall clock, so
-//! that clients whose clocks agree ping together and their server wakes up once for many of them. And the task of an accepted
-//! connection notes that it ran ([`Activity`]), so that nobody has to lock an idle connection to learn that nothing came.
+//! that clients whose clocks agree ping together and their server wakes up once for many of them. And the task of a
+//! connection notes that it ran ([`ConnectionTask`]), so that nobody has to lock an idle connection to learn that nothing came.
 //! Limits: a timer of [`LONG`] or more expires up to [`GRID`] late.
 
 use std::io;
@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use quinn::{AsyncTimer, AsyncUdpSocket, IncomingFuture, Runtime, TokioRuntime};
+use quinn::{AsyncTimer, AsyncUdpSocket, Runtime, TokioRuntime};
 
 /// Time between the moments at which long timers expire; it divides a second. A coarser grid saves more, but a packet of
 /// consensus may wait behind all pings of one moment: 80 of them with 5,000 clients.
@@ -21,24 +21,41 @@ pub(super) const GRID: Duration = Duration::from_millis(25);
 const LONG: Duration = Duration::from_secs(1);
 
 tokio::task_local! {
-    /// The activity of the connection that is being accepted.
-    static ACCEPTING: Activity;
+    /// The connection that is being opened, or whose task runs. quinn tells neither its socket nor its timers whom they serve.
+    static CURRENT: ConnectionTask;
 }
 
-/// Whether the task of a connection has run, as it does for every packet. Clones share it.
+/// The task in which quinn runs a connection. Clones share it.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Activity(Arc<AtomicBool>);
+pub(crate) struct ConnectionTask(Arc<Shared>);
 
-impl Activity {
-    /// Begins the handshake of a connection whose task is to be noted here. quinn spawns that task within this call.
-    pub(super) fn accept(&self, incoming: quinn::Incoming) -> IncomingFuture {
-        ACCEPTING.sync_scope(self.clone(), || incoming.into_future())
+#[derive(Debug, Default)]
+struct Shared {
+    has_run: AtomicBool,
+    sends_singly: AtomicBool,
+}
+
+impl ConnectionTask {
+    /// Runs `work` on behalf of the connection. quinn spawns the task within the call that begins a handshake.
+    pub(super) fn within<T>(&self, work: impl FnOnce() -> T) -> T {
+        CURRENT.sync_scope(self.clone(), work)
     }
 
-    /// Tells whether the task has run since the last call.
-    pub(crate) fn take(&self) -> bool {
-        self.0.swap(false, Ordering::Acquire)
+    /// Tells whether it has run since the last call, as it does for every packet.
+    pub(crate) fn has_run(&self) -> bool {
+        self.0.has_run.swap(false, Ordering::Acquire)
     }
+
+    /// Says whether each packet has a system call of its own. At the first two that share one, which a handshake has, quinn
+    /// makes room for ten and keeps it: 12 kB for as long as the connection lasts.
+    pub(crate) fn send_singly(&self, singly: bool) {
+        self.0.sends_singly.store(singly, Ordering::Relaxed);
+    }
+}
+
+/// Tells whether the connection whose task runs sends its packets one by one.
+pub(super) fn sends_singly() -> bool {
+    CURRENT.try_with(|task| task.0.sends_singly.load(Ordering::Relaxed)).unwrap_or(false)
 }
 
 /// The runtime of every endpoint.
@@ -51,11 +68,11 @@ impl Runtime for QuicRuntime {
     }
 
     fn spawn(&self, mut future: Pin<Box<dyn Future<Output = ()> + Send>>) {
-        let Ok(activity) = ACCEPTING.try_with(Activity::clone) else { return TokioRuntime.spawn(future) };
+        let Ok(task) = CURRENT.try_with(ConnectionTask::clone) else { return TokioRuntime.spawn(future) };
         tokio::spawn(std::future::poll_fn(move |cx| {
-            let polled = future.as_mut().poll(cx);
+            let polled = task.within(|| future.as_mut().poll(cx));
             // Afterwards: whoever sees this finds the packets counted.
-            activity.0.store(true, Ordering::Release);
+            task.0.has_run.store(true, Ordering::Release);
             polled
         }));
     }

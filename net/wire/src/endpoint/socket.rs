@@ -17,6 +17,7 @@ use socket2::{Domain, Protocol, Socket, Type};
 
 use super::faults::{Faults, FaultySender};
 use super::gate::Gate;
+use super::runtime::sends_singly;
 
 /// Wanted size of each kernel buffer in bytes.
 const KERNEL_BUFFER: usize = 16 << 20;
@@ -88,7 +89,7 @@ impl AsyncUdpSocket for FilteredSocket {
     }
 
     fn max_transmit_segments(&self) -> usize {
-        self.socket.max_transmit_segments()
+        if sends_singly() { 1 } else { self.socket.max_transmit_segments() }
     }
 
     fn max_receive_segments(&self) -> usize {
