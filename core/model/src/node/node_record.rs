@@ -157,12 +157,29 @@ impl Node {
         self.modify_index = known.modify_index;
     }
 
+    /// Has its attributes and metadata use the memory of another node's, as far as they are the same. Most are.
+    pub fn share_texts_with(&mut self, other: &Self) {
+        share_texts(&mut self.attributes, &other.attributes);
+        share_texts(&mut self.meta, &other.meta);
+    }
+
     /// Adds an event and forgets the oldest beyond [`Self::MAX_EVENTS`].
     pub fn push_event(&mut self, event: NodeEvent) {
         if self.events.len() >= Self::MAX_EVENTS {
             self.events.remove(0);
         }
         self.events.push(event);
+    }
+}
+
+fn share_texts(own: &mut BTreeMap<Name, Name>, other: &BTreeMap<Name, Name>) {
+    for (key, value) in std::mem::take(own) {
+        let (key, value) = match other.get_key_value(&key) {
+            Some((key, same)) if *same == value => (Name::clone(key), Name::clone(same)),
+            Some((key, _)) => (Name::clone(key), value),
+            None => (key, value),
+        };
+        own.insert(key, value);
     }
 }
 
@@ -285,7 +302,20 @@ pub struct NodeEvent {
 
 #[cfg(test)]
 mod tests {
-    use super::{BTreeMap, DriverInfo, Name, Timestamp};
+    use super::{BTreeMap, DriverInfo, Name, Timestamp, share_texts};
+
+    #[test]
+    fn equal_keys_and_values_are_shared_and_none_changes() {
+        let map =
+            |pairs: [(&str, &str); 3]| BTreeMap::from(pairs.map(|(key, value)| (key.into(), value.into())));
+        let other: BTreeMap<Name, Name> = map([("a", "1"), ("b", "2"), ("c", "3")]);
+        let pairs = [("a", "1"), ("b", "9"), ("d", "3")];
+        let mut own = map(pairs);
+        share_texts(&mut own, &other);
+        assert_eq!(own, map(pairs));
+        let holders = own.iter().map(|(key, value)| (Name::strong_count(key), Name::strong_count(value)));
+        assert_eq!(holders.collect::<Vec<_>>(), [(2, 2), (2, 1), (1, 1)]);
+    }
 
     #[test]
     fn a_driver_is_unconfined_by_its_report_and_raw_exec_also_without_one() {

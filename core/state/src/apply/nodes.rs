@@ -52,6 +52,9 @@ impl Txn<'_> {
     pub(super) fn register_node(&mut self, node: &Node, evals: &[Eval]) -> Result<(), ApplyError> {
         let now = self.now();
         let mut node = node.clone();
+        if let Some(other) = self.state.nodes().next() {
+            node.share_texts_with(other);
+        }
         if let Some(known) = self.state.node(node.id) {
             if known.secret != node.secret {
                 return Err(ApplyError::NodeSecret(node.id));
