@@ -147,6 +147,17 @@ impl Heartbeats {
         self.set(node, Beat { phase, heard: false, last: now, back_at: None, deadline: now + within });
     }
 
+    /// Takes the ping of a node that is alive and has announced nothing, as nearly all are, with one look-up. Returns whether
+    /// it is such a node; others need [`Self::ping`].
+    pub fn renew(&mut self, now: Timestamp, node: NodeId) -> bool {
+        let is_plain = |beat: &&mut Beat| beat.phase == Phase::Alive && beat.heard && beat.back_at.is_none();
+        let Some(beat) = self.nodes.get_mut(&node).filter(is_plain) else { return false };
+        self.deadlines.remove(&(beat.deadline, node));
+        (beat.last, beat.deadline) = (now, now + self.options.notice_after);
+        self.deadlines.insert((beat.deadline, node));
+        true
+    }
+
     /// A node pinged.
     pub fn ping(&mut self, now: Timestamp, node: NodeId) -> Option<Pulse> {
         let deadline = now + self.options.notice_after;

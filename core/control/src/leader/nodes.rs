@@ -15,7 +15,7 @@ const REPLACES_RUNNING: u8 = 1;
 
 impl Leader {
     pub(super) fn ping(&mut self, now: Timestamp, node: NodeId, actions: &mut Vec<Action>) {
-        if self.snapshot.node(node).is_none() {
+        if self.heartbeats.renew(now, node) || self.snapshot.node(node).is_none() {
             return;
         }
         if let Some(pulse) = self.heartbeats.ping(now, node) {

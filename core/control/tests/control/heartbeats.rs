@@ -284,3 +284,19 @@ fn the_grace_grows_while_hundreds_are_silent() {
     assert_eq!(given_up_after(2_100, 2_100), (30, 30));
     assert_eq!(given_up_after(2_100, 5), (15, 15));
 }
+
+#[test]
+fn only_a_node_that_was_heard_and_stays_is_renewed() {
+    let at = |second: i64| Timestamp(1_000_000_000_000) + Nanos::from_secs(second);
+    let (options, node) = (HeartbeatOptions::default(), node_id(1));
+    let mut machine = Heartbeats::new(options);
+    machine.track(at(0), node, true);
+    assert!(!machine.renew(at(1), node));
+    assert_eq!(machine.ping(at(1), node), None);
+    assert!(machine.renew(at(2), node));
+    assert_eq!(machine.next_deadline(), Some(at(2) + options.notice_after));
+    assert_eq!(machine.tick(at(5)), [Pulse::Silent(node)]);
+    assert!(!machine.renew(at(5), node));
+    assert_eq!(machine.leaving(at(6), node, Nanos::from_secs(60)), None);
+    assert!(!machine.renew(at(7), node));
+}
