@@ -17,7 +17,8 @@
 //! leader waits for those that it has not heard yet, for [`LONGEST_RETURN`] at most.
 //!
 //! The grace grows while hundreds are silent at once. Overload or the network is the likely cause then, and they can only
-//! come back one after another. Replacing all their work would add to the load and silence the rest.
+//! come back one after another. Replacing all their work would add to the load and silence the rest. With more than
+//! [`QUICK_CLIENTS`] nodes, the grace and a new leader's wait are [`SLOW_TO_NOTICE`] longer: some may ping less often.
 //!
 //! A tick that comes much too late says nothing about the nodes: this server was paused, or its clock was set forward,
 //! and the pings of that time are still to be read. Everybody gets another chance to be heard.
@@ -25,6 +26,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::link::{QUICK_CLIENTS, SLOW_TO_NOTICE};
 use model::{Nanos, NodeId, Timestamp};
 
 /// Silence after which a node is noticed: with a quarter of a second for the batch that brings its last ping, a dead
@@ -221,7 +223,7 @@ impl Heartbeats {
                 break;
             }
             let mut beat = *self.nodes.get(&node).expect("every deadline belongs to a tracked node");
-            let longest = beat.last + self.options.grace + self.further_grace();
+            let longest = beat.last + self.options.grace + self.slowness() + self.further_grace();
             match beat.phase {
                 Phase::Silent if beat.heard && self.silent > FEW_SILENT && now < longest => {
                     // Fewer may be silent by then.
@@ -230,7 +232,7 @@ impl Heartbeats {
                 _ if self.may_still_return(now, &beat) => beat.deadline = now + self.options.notice_after,
                 Phase::Alive => {
                     beat.phase = Phase::Silent;
-                    let given = beat.last + self.options.grace;
+                    let given = beat.last + self.options.grace + self.slowness();
                     beat.deadline = beat.back_at.unwrap_or(given).max(given).max(now + Nanos(1));
                     pulses.push(Pulse::Silent(node));
                 }
@@ -273,14 +275,23 @@ impl Heartbeats {
         self.nodes.values().filter(|beat| beat.phase == Phase::Alive).count()
     }
 
+    /// The extra time for clients that ping slowly, if there can be any.
+    fn slowness(&self) -> Nanos {
+        if self.nodes.len() > QUICK_CLIENTS { SLOW_TO_NOTICE } else { Nanos::ZERO }
+    }
+
     fn further_grace(&self) -> Nanos {
         let many = i64::try_from(self.silent.saturating_sub(FEW_SILENT)).unwrap_or(i64::MAX);
         Nanos(RETURN_OF_ONE.0.saturating_mul(many))
     }
 
-    /// Whether a node was never heard, and others like it are still coming back.
+    /// Whether a node was never heard, and may not have missed its server yet, or others like it are still coming back.
     fn may_still_return(&self, now: Timestamp, beat: &Beat) -> bool {
-        !beat.heard && now < self.returned + self.options.notice_after && now < beat.last + LONGEST_RETURN
+        let others_return =
+            now < self.returned + self.options.notice_after && now < beat.last + LONGEST_RETURN;
+        let slowness = self.slowness();
+        let may_be_slow = slowness > Nanos::ZERO && now < beat.last + self.options.failover + slowness;
+        !beat.heard && (others_return || may_be_slow)
     }
 
     /// Gives every node that could have been heard meanwhile as long as after a ping.

@@ -24,6 +24,15 @@ pub const LINK_VERSION: u16 = 2;
 pub const OLDEST_LINK_VERSION: u16 = 1;
 /// The version since which clients join the pieces of a push.
 pub const PIECES_SINCE: u16 = 2;
+/// The version since which clients ping less often when they are told to.
+pub const SLOW_PING_SINCE: u16 = 2;
+
+/// The clients of one server that ping every 1.6 s. Further ones are told to ping every [`SLOW_PING`].
+pub const QUICK_CLIENTS: usize = 6_000;
+/// The longest time between two pings.
+pub const SLOW_PING: Nanos = Nanos::from_secs(10);
+/// How much longer than a quick client a slow one may take to notice that its server is dead.
+pub const SLOW_TO_NOTICE: Nanos = Nanos::from_secs(30);
 
 /// A message from a client.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -110,7 +119,7 @@ pub const MAX_IDENTITIES: usize = 256;
 pub enum ServerMessage {
     /// The node is registered.
     Registered {
-        /// Send a ping at least this often.
+        /// The time between two looks of the client at its connection, and between two pings if it is longer than 1.6 s.
         ping_every: Nanos,
         /// The time that the servers wait for a silent node before its allocations are replaced.
         grace: Nanos,

@@ -9,7 +9,8 @@ use std::time::Instant;
 
 use control::alloc_watch::{AllocWatch, Dirty, changed_allocs};
 use model::link::{
-    AllocPush, ClientMessage, LINK_VERSION, MAX_UPDATES, OLDEST_LINK_VERSION, PIECES_SINCE, ServerMessage,
+    AllocPush, ClientMessage, LINK_VERSION, MAX_UPDATES, OLDEST_LINK_VERSION, PIECES_SINCE, QUICK_CLIENTS,
+    ServerMessage,
 };
 use model::{MAX_JOB_BYTES, Nanos, NodeId};
 use state::{News, State, codec};
@@ -23,6 +24,7 @@ use crate::forgotten::{NodePresence, Removals};
 use crate::identities::{self, SignError};
 use crate::leader_call::Calls;
 use crate::look_up::look_up;
+use crate::pings::Signs;
 use crate::protocol::{CLIENT_FRAME, FromServer, PeerRequest, PeerResponse, ToServer};
 use crate::quorum::trouble;
 use crate::store::Store;
@@ -31,8 +33,8 @@ use crate::watchers::Watchers;
 /// Clients connected to one server at a time.
 pub(crate) const MAX_CLIENTS: usize = 65_536;
 
-/// The interval at which a client checks its connection; the connection itself sends pings at the same interval.
-const PING_EVERY: Nanos = Nanos::from_millis(1_000);
+/// Slow clients that are hung up on at one look when the crowd has gone. They come back as quick ones, as the leader expects.
+const HURRIED_AT_ONCE: usize = 8;
 
 /// The reason given for closing the connection of a node that was purged or garbage-collected.
 const FORGOTTEN: &str = "the node was forgotten: register again";
@@ -60,8 +62,7 @@ impl Wake {
 struct Connected {
     connection: Connection<wire::Client>,
     wake: Arc<Wake>,
-    /// Signs of life that were counted at the last look.
-    heard: u64,
+    signs: Signs,
     standing: NodePresence,
     /// Tells this connection from a later one of the same node.
     number: u64,
@@ -126,6 +127,8 @@ impl Clients {
         let mut alive = Vec::new();
         let mut table = self.table();
         let are_due = table.removals.are_due(state.index);
+        let mut to_hurry = if table.by_node.len() <= QUICK_CLIENTS { HURRIED_AT_ONCE } else { 0 };
+        let now = Instant::now();
         for (node, one) in &mut table.by_node {
             if (are_due || !one.standing.known)
                 && one.standing.is_forgotten(state.node(*node).is_some(), state.restored)
@@ -133,12 +136,15 @@ impl Clients {
                 one.connection.close(FORGOTTEN);
                 continue;
             }
-            if !one.connection.was_active() {
-                continue;
-            }
-            let heard = one.connection.signs_of_life();
-            if std::mem::replace(&mut one.heard, heard) != heard {
+            if one.signs.look(now, one.connection.was_active().then(|| one.connection.signs_of_life())) {
                 alive.push(*node);
+                // Right after a sign, so that it has the most time to come back.
+                if one.signs.is_slow && to_hurry > 0 {
+                    to_hurry -= 1;
+                    one.connection.close("this server has few clients again: register again");
+                }
+            } else if one.signs.have_ceased() {
+                one.connection.close("nothing was heard of the client");
             }
         }
         alive
@@ -164,8 +170,9 @@ impl Clients {
         &self,
         node: NodeId,
         connection: Connection<wire::Client>,
+        version: u16,
         restored: u64,
-    ) -> Option<(Arc<Wake>, u64)> {
+    ) -> Option<Registered> {
         let mut table = self.table();
         if table.by_node.len() >= MAX_CLIENTS && !table.by_node.contains_key(&node) {
             return None;
@@ -177,15 +184,23 @@ impl Clients {
             dirty: Mutex::new(Dirty::Anything),
             notice: Mutex::new(None),
         });
+        let signs = Signs::new(version, table.by_node.len());
+        let ping_every = signs.ping_every();
         let one = Connected {
             connection,
             wake: Arc::clone(&wake),
-            heard: 0,
+            signs,
             standing: NodePresence { known: false, restored },
             number,
         };
         table.by_node.insert(node, one);
-        Some((wake, number))
+        Some(Registered { node, number, wake, version, ping_every })
+    }
+
+    fn note_leaving(&self, node: NodeId) {
+        if let Some(one) = self.table().by_node.get_mut(&node) {
+            one.signs.leaves();
+        }
     }
 
     fn remove(&self, node: NodeId, number: u64) {
@@ -221,6 +236,7 @@ struct Registered {
     wake: Arc<Wake>,
     /// The newest version of the protocol that the client knows.
     version: u16,
+    ping_every: Nanos,
 }
 
 /// Returns the reason why a client with these protocol versions cannot be served; none if it can.
@@ -305,6 +321,7 @@ impl Session {
                 self.ask(PeerRequest::NodeEvents { node: self.node()?, events }).await
             }
             ClientMessage::Leaving { back_in } => {
+                self.context.clients.note_leaving(self.node()?);
                 self.ask(PeerRequest::Leaving { node: self.node()?, back_in }).await
             }
             ClientMessage::Drain { deadline, ignore_system_jobs } => {
@@ -364,16 +381,15 @@ impl Session {
                 return Err(Refusal::new(503, reason));
             }
         }
-        if self.registered().is_none() {
-            let added = self.context.clients.add(id, self.connection.clone(), restored);
-            let (wake, number) = added.ok_or_else(|| Refusal::new(503, "too many clients"))?;
-            *self.registered.lock().unwrap_or_else(PoisonError::into_inner) =
-                Some(Registered { node: id, number, wake, version: *known.end() });
-        }
+        let add = || self.context.clients.add(id, self.connection.clone(), *known.end(), restored);
+        let registered =
+            self.registered().or_else(add).ok_or_else(|| Refusal::new(503, "too many clients"))?;
+        let ping_every = registered.ping_every;
+        *self.registered.lock().unwrap_or_else(PoisonError::into_inner) = Some(registered);
         // One snapshot: a restore changes both the cluster's id and that index.
         let state = self.context.store.snapshot();
         Ok(ServerMessage::Registered {
-            ping_every: PING_EVERY,
+            ping_every,
             grace: self.context.grace,
             servers: self.context.calls.addresses().into_iter().map(Into::into).collect(),
             newest: LINK_VERSION,

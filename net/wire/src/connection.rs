@@ -16,7 +16,7 @@ use quinn::{RecvStream, SendStream};
 use rustls_pki_types::CertificateDer;
 
 use crate::ca::{CertInfo, Presented};
-use crate::endpoint::{ConnectionTask, Newcomer, Turn};
+use crate::endpoint::{CLIENT_PING, ConnectionTask, Newcomer, Turn};
 use crate::limit::Permit;
 use crate::streams::{self, Allowance, OpenStream};
 use crate::{Alpn, Client, Gossip, Http, Peer, PeerIdentity, Protocol, Raft};
@@ -25,6 +25,12 @@ use crate::{Alpn, Client, Gossip, Http, Peer, PeerIdentity, Protocol, Raft};
 pub(crate) const CLOSE_DONE: u32 = 0;
 /// Application code of a peer that was refused; the reason is text for people.
 pub(crate) const CLOSE_REFUSED: u32 = 1;
+/// The longest time between two pings of a client; well below the silence that QUIC bears on its connection.
+const SLOWEST_PING: Duration = Duration::from_secs(10);
+/// Time between two looks of a client at whether its server answers.
+const LOOK: Duration = Duration::from_secs(1);
+/// Looks without an answer after which it hangs up: a ping is due, and 5 s more.
+const SILENT_LOOKS: u32 = 6;
 
 /// An established connection that speaks protocol `P`. Clones share it; it closes when the last one is dropped.
 pub struct Connection<P: Protocol> {
@@ -166,6 +172,25 @@ impl Connection<Client> {
     pub fn settled(&self) {
         if let Some(turn) = &self.turn {
             turn.end();
+        }
+    }
+
+    /// Sets the time between two pings of the dialling side, within 1.6 and 10 s.
+    pub fn ping_every(&self, interval: Duration) {
+        self.task.delay_long_timers(interval.min(SLOWEST_PING).saturating_sub(CLIENT_PING));
+    }
+
+    /// Ends the connection when the server has left pings unanswered for 5 s; returns once it has ended. With slow pings,
+    /// QUIC's own timeout comes first.
+    pub async fn close_when_silent(self) {
+        let (mut counted, mut silent) = (self.signs_of_life(), 0);
+        while !self.is_closed() {
+            tokio::time::sleep(LOOK + self.task.delay()).await;
+            let before = std::mem::replace(&mut counted, self.signs_of_life());
+            silent = if counted == before { silent + 1 } else { 0 };
+            if silent >= SILENT_LOOKS {
+                self.close("the server does not answer");
+            }
         }
     }
 

@@ -5,6 +5,7 @@ use std::fmt::Write;
 use control::HeartbeatOptions;
 use control::heartbeat::{Heartbeats, Pulse};
 use expect_test::{Expect, expect};
+use model::link::{QUICK_CLIENTS, SLOW_TO_NOTICE};
 use model::{Nanos, Timestamp};
 use testkit::node_id;
 
@@ -299,4 +300,33 @@ fn only_a_node_that_was_heard_and_stays_is_renewed() {
     assert!(!machine.renew(at(5), node));
     assert_eq!(machine.leaving(at(6), node, Nanos::from_secs(60)), None);
     assert!(!machine.renew(at(7), node));
+}
+
+#[test]
+fn the_grace_is_longer_where_clients_may_ping_slowly() {
+    let at = |second: i64| Timestamp(1_000_000_000_000) + Nanos::from_secs(second);
+    let options = HeartbeatOptions::default();
+    for (others, extra) in [(QUICK_CLIENTS - 1, Nanos::ZERO), (QUICK_CLIENTS, SLOW_TO_NOTICE)] {
+        let mut machine = Heartbeats::new(options);
+        machine.registered(at(0), node_id(0));
+        (1..=others as u64).for_each(|node| machine.track(at(60), node_id(node), true));
+        assert_eq!(machine.tick(at(3)), [Pulse::Silent(node_id(0))]);
+        assert_eq!(machine.next_deadline(), Some(at(0) + options.grace + extra));
+    }
+}
+
+#[test]
+fn a_new_leader_waits_for_clients_that_may_ping_slowly() {
+    let begin = Timestamp(1_000_000_000_000);
+    let options = HeartbeatOptions::default();
+    let mut machine = Heartbeats::new(options);
+    (0..=QUICK_CLIENTS as u64).for_each(|node| machine.take_over(begin, node_id(node), true));
+    let first_pulse = loop {
+        let due = machine.next_deadline().unwrap();
+        if !machine.tick(due).is_empty() {
+            break due;
+        }
+    };
+    let earliest = begin + options.failover + SLOW_TO_NOTICE;
+    assert!((earliest..earliest + options.notice_after).contains(&first_pulse));
 }

@@ -220,7 +220,7 @@ impl QuicLink {
                         "the cluster was recovered without the server at {server}"
                     )));
                 }
-                self.learn(&message);
+                self.learn(&connection, &message);
                 Ok(message)
             }
             Ok(Ok(FromServer(ServerMessage::Refused { reason }))) => {
@@ -319,8 +319,9 @@ impl QuicLink {
         self.hang_up("the client looks elsewhere");
     }
 
-    fn learn(&self, registered: &ServerMessage) {
-        let ServerMessage::Registered { servers, newest, now, .. } = registered else { return };
+    fn learn(&self, connection: &Connection<Client>, registered: &ServerMessage) {
+        let ServerMessage::Registered { ping_every, servers, newest, now, .. } = registered else { return };
+        connection.ping_every(ping_every.to_duration());
         crate::clock_check::compare(*now);
         let mut state = self.state();
         state.version = (*newest).clamp(OLDEST_LINK_VERSION, LINK_VERSION);
@@ -379,6 +380,7 @@ impl QuicLink {
             Ok(connection) => connection,
             Err(error) => return Err(self.explain(server, error).await),
         };
+        tokio::spawn(connection.clone().close_when_silent());
         if let Some(api) = self.api.get() {
             tokio::spawn(http_api::listen::serve_quic(connection.clone(), api.clone()));
         } else if let Some(refusal) = self.refusal {

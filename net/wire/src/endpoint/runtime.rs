@@ -3,12 +3,12 @@
 //! Purpose: tokio, with two savings for thousands of idle connections. Long timers expire on a [`GRID`] of the wall clock, so
 //! that clients whose clocks agree ping together and their server wakes up once for many of them. And the task of a
 //! connection notes that it ran ([`ConnectionTask`]), so that nobody has to lock an idle connection to learn that nothing came.
-//! Limits: a timer of [`LONG`] or more expires up to [`GRID`] late.
+//! Limits: a timer of [`LONG`] or more expires up to [`GRID`] late, besides the delay that its connection asks for.
 
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
@@ -33,6 +33,7 @@ pub(crate) struct ConnectionTask(Arc<Shared>);
 struct Shared {
     has_run: AtomicBool,
     sends_singly: AtomicBool,
+    delay_millis: AtomicU32,
 }
 
 impl ConnectionTask {
@@ -50,6 +51,16 @@ impl ConnectionTask {
     /// makes room for ten and keeps it: 12 kB for as long as the connection lasts.
     pub(crate) fn send_singly(&self, singly: bool) {
         self.0.sends_singly.store(singly, Ordering::Relaxed);
+    }
+
+    /// Has its long timers expire later. quinn's interval of keep-alive packets cannot be changed once a connection is open.
+    pub(crate) fn delay_long_timers(&self, delay: Duration) {
+        self.0.delay_millis.store(u32::try_from(delay.as_millis()).unwrap_or(u32::MAX), Ordering::Relaxed);
+    }
+
+    /// Returns by how much its long timers are delayed.
+    pub(crate) fn delay(&self) -> Duration {
+        Duration::from_millis(u64::from(self.0.delay_millis.load(Ordering::Relaxed)))
     }
 }
 
@@ -102,17 +113,18 @@ impl AsyncTimer for GridTimer {
 /// Returns the time at which a timer for this deadline expires.
 fn on_grid(deadline: Instant) -> Instant {
     let left = deadline.saturating_duration_since(TokioRuntime.now());
-    deadline + slack(left, || SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())
+    let delay = CURRENT.try_with(ConnectionTask::delay).unwrap_or_default();
+    deadline + slack(left, delay, || SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())
 }
 
-/// Returns the extra delay of a timer that is due after `left`.
-fn slack(left: Duration, wall_clock: impl FnOnce() -> Duration) -> Duration {
+/// Returns the extra delay of a timer that is due after `left`; a long one is to be late by `delay` at least.
+fn slack(left: Duration, delay: Duration, wall_clock: impl FnOnce() -> Duration) -> Duration {
     if left < LONG {
         return Duration::ZERO;
     }
     let grid = GRID.subsec_nanos();
-    let past = (wall_clock() + left).subsec_nanos() % grid;
-    Duration::from_nanos(u64::from((grid - past) % grid))
+    let past = (wall_clock() + left + delay).subsec_nanos() % grid;
+    delay + Duration::from_nanos(u64::from((grid - past) % grid))
 }
 
 #[cfg(test)]
@@ -124,8 +136,17 @@ mod tests {
         let millis = Duration::from_millis;
         for (set_at, expires_at) in [(7_001, 8_600), (7_013, 8_600), (7_025, 8_600), (7_026, 8_625)] {
             let (set_at, left) = (millis(set_at), millis(1_575));
-            assert_eq!(set_at + left + slack(left, || set_at), millis(expires_at));
-            assert_eq!(slack(millis(999), || set_at), Duration::ZERO);
+            assert_eq!(set_at + left + slack(left, Duration::ZERO, || set_at), millis(expires_at));
+            assert_eq!(slack(millis(999), millis(1_600), || set_at), Duration::ZERO);
         }
+    }
+
+    #[test]
+    fn a_connection_delays_its_own_long_timers_only() {
+        let (task, delay) = (ConnectionTask::default(), Duration::from_millis(1_600));
+        task.delay_long_timers(delay);
+        let deadline = Instant::now() + Duration::from_secs(60);
+        assert!((delay..delay + GRID).contains(&(task.within(|| on_grid(deadline)) - deadline)));
+        assert!(on_grid(deadline) - deadline < GRID);
     }
 }

@@ -30,6 +30,8 @@ const UNI_STREAMS: u32 = 1;
 const PACKET_STEP: u16 = 127;
 /// Buffers of handshake bytes; certificate chains are far smaller.
 const CRYPTO_BUFFER: usize = 16 << 10;
+/// Time between two pings of a client.
+pub(crate) const CLIENT_PING: Duration = Duration::from_millis(1_600);
 
 /// Returns the settings of the accepting side.
 pub(super) fn server_config(config: &EndpointConfig, crypto: Arc<QuicServerConfig>) -> quinn::ServerConfig {
@@ -67,8 +69,9 @@ fn timers(alpn: Alpn) -> (Duration, Duration) {
     match alpn {
         Alpn::Raft | Alpn::Peer | Alpn::Http => (Duration::from_millis(500), Duration::from_secs(2)),
         // Servers count a client's pings to know that it is alive: one that is lost is repeated before the next is due.
-        // The timer may be late by a step of the grid.
-        Alpn::Client => (Duration::from_millis(1_600).saturating_sub(GRID), Duration::from_secs(5)),
+        // The timer may be late by a step of the grid. The silence suits the slowest pings; with quick ones both sides hang
+        // up sooner by themselves.
+        Alpn::Client => (CLIENT_PING.saturating_sub(GRID), Duration::from_secs(15)),
         // Probes say who is alive; a connection to an agent that was killed must not stand in their way for long.
         Alpn::Gossip => (Duration::from_secs(2), Duration::from_secs(5)),
     }
