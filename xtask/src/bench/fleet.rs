@@ -79,7 +79,8 @@ impl Fleet {
             if elapsed > limit {
                 bail!("after {} s the nodes are only as far as {counts}", limit.as_secs());
             }
-            sleep(self.look);
+            // A long wait needs no more than a hundredth of precision, which is never in favour of what is measured.
+            sleep(self.look.max(elapsed / 100));
         }
     }
 
