@@ -45,6 +45,7 @@ mod search;
 mod seed;
 mod server_handle;
 mod shell;
+mod small_evals;
 mod start;
 mod store;
 mod transport;

@@ -1,4 +1,4 @@
-//! The workers: each asks the leader for an evaluation, schedules it on rayon, and submits the plan.
+//! The workers: each asks the leader for an evaluation, schedules it (on rayon, unless it is small), and submits the plan.
 //!
 //! While a plan is being committed its worker only waits, so there are more workers than schedule at a time: [`WorkerPool`].
 
@@ -10,12 +10,14 @@ use std::time::{Duration, Instant};
 use control::{Delivery, PlanError, Worker, WorkerAction, WorkerEvent};
 use model::{Eval, EvalStatus, JobKind, Name, Nanos, Outcome, Plan, Timestamp};
 use scheduler::{Claims, Receipt, ScheduleError};
+use state::Snapshot;
 use telemetry::metrics;
 use tokio::sync::{Semaphore, oneshot};
 
 use crate::leader_call::Calls;
 use crate::protocol::{PeerRequest, PeerResponse};
 use crate::seed::now;
+use crate::small_evals::{self, Pace};
 use crate::store::Store;
 
 /// The time a dequeue waits for an evaluation.
@@ -36,6 +38,8 @@ pub(crate) struct WorkerPool {
     settings: Mutex<WorkerSettings>,
     /// Placements that are on their way to the leader.
     claims: Mutex<Arc<Claims>>,
+    /// Of small evaluations.
+    pace: Pace,
 }
 
 /// The settings of a server's workers.
@@ -50,7 +54,7 @@ pub struct WorkerSettings {
 impl WorkerPool {
     pub(crate) fn new(settings: WorkerSettings) -> Self {
         let free = Arc::new(Semaphore::new(settings.seats));
-        Self { free, settings: Mutex::new(settings), claims: Mutex::default() }
+        Self { free, settings: Mutex::new(settings), claims: Mutex::default(), pace: Pace::default() }
     }
 
     /// Evaluations that may be in work for so many seats.
@@ -276,19 +280,35 @@ async fn schedule(store: &Store, pool: &WorkerPool, eval: Arc<Eval>) -> WorkerEv
     // In this order: what is claimed no more is in the snapshot.
     let claims = Arc::clone(&pool.claims());
     let snapshot = store.snapshot();
-    let (answer, result) = oneshot::channel();
-    rayon::spawn(move || {
-        let options =
-            scheduler::Options { now: now(), annotate: true, claims: Some(&claims), ..Default::default() };
-        let start = Instant::now();
-        let mut event = guarded(&eval, || scheduler::schedule(&snapshot, &eval, &options));
-        if let WorkerEvent::Scheduled(outcome) = &mut event {
-            share_time(&mut outcome.plan, start.elapsed());
-        }
-        // The worker waits unless the server stops.
-        let _ = answer.send(event);
-    });
-    result.await.unwrap_or(WorkerEvent::Lagging)
+    let is_small = small_evals::is_small(&snapshot, &eval);
+    let (event, took) = if is_small && pool.pace.is_quick() {
+        schedule_here(&snapshot, &eval, &claims)
+    } else {
+        let (answer, result) = oneshot::channel();
+        rayon::spawn(move || {
+            // The worker waits unless the server stops.
+            let _ = answer.send(schedule_here(&snapshot, &eval, &claims));
+        });
+        let Ok(scheduled) = result.await else { return WorkerEvent::Lagging };
+        scheduled
+    };
+    if is_small {
+        pool.pace.note(took);
+    }
+    event
+}
+
+/// Runs the scheduler on this thread; returns what came of it, and how long it took.
+fn schedule_here(snapshot: &Snapshot, eval: &Eval, claims: &Claims) -> (WorkerEvent, Duration) {
+    let options =
+        scheduler::Options { now: now(), annotate: true, claims: Some(claims), ..Default::default() };
+    let start = Instant::now();
+    let mut event = guarded(eval, || scheduler::schedule(snapshot, eval, &options));
+    let took = start.elapsed();
+    if let WorkerEvent::Scheduled(outcome) = &mut event {
+        share_time(&mut outcome.plan, took);
+    }
+    (event, took)
 }
 
 /// Notes in a plan how long each placement took, on average.
