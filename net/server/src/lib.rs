@@ -51,6 +51,7 @@ mod store;
 mod transport;
 mod watchers;
 mod worker;
+mod write_batches;
 
 pub use authority::ConnectedClient;
 pub use clocks::clock_difference;

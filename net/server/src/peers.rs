@@ -31,6 +31,7 @@ use crate::quorum::trouble;
 use crate::seed::{now, random};
 use crate::shell::{Input, Inputs, Waiting};
 use crate::store::Store;
+use crate::write_batches::WriteBatches;
 
 /// Longest time that a dequeue waits for an evaluation.
 const LONGEST_WAIT: Nanos = Nanos::from_secs(5);
@@ -43,6 +44,8 @@ const OTHER_KEY: &str = "its gossip key (server.encrypt) is not the one that the
 #[derive(Clone)]
 pub(crate) struct Local {
     pub(crate) consensus: Consensus,
+    /// Of registrations of jobs.
+    pub(crate) batches: WriteBatches,
     pub(crate) store: Arc<Store>,
     pub(crate) levels: Levels,
     pub(crate) inputs: Inputs,
@@ -85,7 +88,13 @@ impl Local {
         let bytes = codec::encode(&entry).map_err(|error| ProposeFailure::Encode(error.to_string()))?;
         self.levels.permit(codec::level_of(&bytes)).await?;
         let start = Instant::now();
-        let committed = self.consensus.propose(Encoded::with_decoded(bytes, Arc::new(entry))).await?;
+        let is_job = matches!(entry.command, Command::RegisterJob(_));
+        let encoded = Encoded::with_decoded(bytes, Arc::new(entry));
+        let committed = if is_job {
+            self.batches.propose(encoded).await?
+        } else {
+            self.consensus.propose(encoded).await?
+        };
         metrics::count("nomad.raft.apply", 1);
         metrics::time("nomad.raft.commitTime", start);
         committed

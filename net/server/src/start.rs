@@ -33,6 +33,7 @@ use crate::store::Store;
 use crate::transport::QuicTransport;
 use crate::watchers::Watchers;
 use crate::worker::WorkerPool;
+use crate::write_batches::WriteBatches;
 use crate::{authority, autopilot, join, keys, levels, pings, quorum, worker};
 
 /// Name of the cluster in data directories. Regions tell clusters apart.
@@ -90,6 +91,7 @@ impl Server {
         let (levels, asked) = Levels::new(Arc::clone(&store));
         let local = Local {
             consensus: consensus.clone(),
+            batches: WriteBatches::start(&consensus),
             store: Arc::clone(&store),
             levels: levels.clone(),
             inputs: inputs.clone(),
@@ -108,7 +110,6 @@ impl Server {
         };
         let (health, seen_health) = watch::channel(GroupHealth::default());
         let calls = Calls::new(consensus.clone(), local.clone(), endpoint, region.clone());
-        let context = Arc::new(client_context(&config, &calls, &watchers));
         let shell = Shell {
             consensus: consensus.clone(),
             store: Arc::clone(&store),
@@ -128,6 +129,7 @@ impl Server {
         let joining = start_joining(&mut tasks, &config, &calls);
         let pool = start_workers(&mut tasks, &config, &calls);
         let inner = Inner {
+            context: Arc::new(client_context(&config, &calls, &watchers)),
             consensus,
             store,
             clients,
@@ -135,7 +137,6 @@ impl Server {
             inputs,
             events,
             watchers,
-            context,
             pool,
             started: now(),
             leading: is_leading,
