@@ -53,7 +53,8 @@ impl Leader {
             order.sort_unstable();
         }
         for (remote, call) in order {
-            if remote && self.broker.ready_count() <= self.remote_threshold {
+            let kept = if remote { self.remote_threshold } else { 0 };
+            if self.broker.ready_count() <= kept {
                 break;
             }
             let Some(waiter) = self.waiters.get(&call) else { continue };
