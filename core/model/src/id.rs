@@ -15,8 +15,13 @@ pub type Name = Arc<str>;
 pub struct ParseIdError(pub String);
 
 fn format_uuid(value: u128, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    let hex = format!("{value:032x}");
-    write!(f, "{}-{}-{}-{}-{}", &hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..])
+    let mut text = *b"00000000-0000-0000-0000-000000000000";
+    let mut rest = value;
+    for digit in text.iter_mut().rev().filter(|place| **place != b'-') {
+        *digit = b"0123456789abcdef"[(rest & 0xf) as usize];
+        rest >>= 4;
+    }
+    f.write_str(std::str::from_utf8(&text).map_err(|_| fmt::Error)?)
 }
 
 fn parse_uuid(text: &str) -> Option<u128> {
