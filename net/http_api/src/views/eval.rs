@@ -71,15 +71,31 @@ pub fn eval_stub(eval: &Eval) -> Value {
 pub fn annotations(annotations: &PlanAnnotations) -> Value {
     let groups: Map<String, Value> =
         annotations.groups.iter().map(|(group, updates)| (group.to_string(), desired(updates))).collect();
-    json!({ "DesiredTGUpdates": groups, "PreemptedAllocs": null })
+    // Not by `json!`, which would copy the groups.
+    let mut object = Map::new();
+    object.insert("DesiredTGUpdates".to_owned(), Value::Object(groups));
+    object.insert("PreemptedAllocs".to_owned(), Value::Null);
+    Value::Object(object)
 }
 
 fn desired(updates: &DesiredUpdates) -> Value {
-    json!({
-        "Canary": updates.canary, "DestructiveUpdate": updates.destructive_update,
-        "Disconnect": updates.disconnect, "Ignore": updates.ignore, "InPlaceUpdate": updates.in_place_update,
-        "Migrate": updates.migrate, "Place": updates.place, "Preemptions": updates.preemptions,
-        "Reconnect": updates.reconnect, "RescheduleLater": updates.reschedule_later,
-        "RescheduleNow": updates.reschedule_now, "Stop": updates.stop,
-    })
+    let counts = [
+        ("Canary", updates.canary),
+        ("DestructiveUpdate", updates.destructive_update),
+        ("Disconnect", updates.disconnect),
+        ("Ignore", updates.ignore),
+        ("InPlaceUpdate", updates.in_place_update),
+        ("Migrate", updates.migrate),
+        ("Place", updates.place),
+        ("Preemptions", updates.preemptions),
+        ("Reconnect", updates.reconnect),
+        ("RescheduleLater", updates.reschedule_later),
+        ("RescheduleNow", updates.reschedule_now),
+        ("Stop", updates.stop),
+    ];
+    let mut object = Map::with_capacity(counts.len());
+    for (name, count) in counts {
+        object.insert(name.to_owned(), count.into());
+    }
+    Value::Object(object)
 }
