@@ -3,19 +3,22 @@
 //! A snapshot is free while it is the newest. Later it keeps alive whatever was replaced since, which after a few large
 //! plans is every index of every allocation.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use imbl::OrdMap;
 
 use crate::apply::AclChange;
 use crate::{Change, Snapshot, State};
 
+/// What every excerpt begins with. There is one for each entry, and a copy shares all that a new state would allocate.
+static BLANK: LazyLock<State> = LazyLock::new(State::new);
+
 impl State {
     /// A state that has the records which `changes` name, as they are in this one, and no others. Allocations are in the
     /// changes themselves.
     #[must_use]
     pub fn excerpt(&self, changes: &[Change]) -> Snapshot {
-        let mut excerpt = Self { index: self.index, base: self.base, now: self.now, ..Self::new() };
+        let mut excerpt = Self { index: self.index, base: self.base, now: self.now, ..Self::clone(&BLANK) };
         for change in changes {
             excerpt.take_over(self, change);
         }
