@@ -139,7 +139,7 @@ fn of_jobs(state: &State, telemetry: &TelemetrySection, all: &mut Gauges) {
             continue;
         }
         let Some(summary) = state.job_summary(&job.key()) else { continue };
-        for (group, counts) in &summary.groups {
+        for (group, counts) in summary.groups.iter() {
             let labels =
                 [("job", job.id.as_str()), ("task_group", &**group), ("namespace", job.namespace.as_str())];
             for (name, count) in [

@@ -1,12 +1,10 @@
 //! Summaries of jobs, kept incrementally: a count moves when an allocation does.
 
-use std::collections::BTreeMap;
-
 use model::{Alloc, ChildrenSummary, ClientStatus, Eval, GroupSummary, Job, JobKey, JobStatus, Name};
 
 use super::Change;
 use crate::State;
-use crate::tables::{JobSummary, parent_of};
+use crate::tables::{GroupCounts, JobSummary, parent_of};
 use crate::txn::Txn;
 
 impl Txn<'_> {
@@ -46,9 +44,7 @@ impl Txn<'_> {
         }
         if let Some(summary) = self.summary_mut(key) {
             for group in &job.task_groups {
-                if !summary.groups.contains_key(group.name.as_str()) {
-                    summary.groups.insert(Name::from(group.name.as_str()), GroupSummary::default());
-                }
+                summary.groups.entry(&group.name);
             }
         }
     }
@@ -89,7 +85,7 @@ impl Txn<'_> {
         if summary.create_index != job.create_index {
             return;
         }
-        let group = summary.groups.entry(Name::clone(group)).or_default();
+        let group = summary.groups.entry(group);
         if let Some(status) = old {
             let slot = slot(group, status);
             *slot = slot.saturating_sub(count);
@@ -109,8 +105,8 @@ impl Txn<'_> {
         }
         let Some(summary) = self.summary_mut(&eval.job) else { return };
         for (name, queued) in &eval.queued {
-            if let Some(group) = summary.groups.get_mut(name) {
-                group.queued = *queued;
+            if summary.groups.get(name).is_some_and(|group| group.queued != *queued) {
+                summary.groups.entry(name).queued = *queued;
             }
         }
     }
@@ -143,9 +139,9 @@ impl Txn<'_> {
             self.open_summary(&key, &job);
             let counted = self.state.counted_summary(&key, &job);
             let Some(summary) = self.summary_mut(&key) else { continue };
-            for (name, mut group) in counted.groups {
-                group.queued = summary.groups.get(&name).map_or(0, |known| known.queued);
-                summary.groups.insert(name, group);
+            for (name, group) in counted.groups.iter() {
+                let known = summary.groups.entry(name);
+                *known = GroupSummary { queued: known.queued, ..*group };
             }
             summary.children = counted.children;
         }
@@ -155,12 +151,12 @@ impl Txn<'_> {
 impl State {
     /// The summary of a job, counted. What waits to be placed is not known here: it is 0.
     pub(crate) fn counted_summary(&self, key: &JobKey, job: &Job) -> JobSummary {
-        let mut groups: BTreeMap<Name, GroupSummary> = BTreeMap::new();
+        let mut groups = GroupCounts::default();
         for group in &job.task_groups {
-            groups.insert(Name::from(group.name.as_str()), GroupSummary::default());
+            groups.entry(&group.name);
         }
         for alloc in self.allocs_of_job(key).filter(|alloc| alloc.job.create_index == job.create_index) {
-            *slot(groups.entry(Name::clone(&alloc.group)).or_default(), alloc.client) += 1;
+            *slot(groups.entry(&alloc.group), alloc.client) += 1;
         }
         let children = self.counted_children(key);
         JobSummary { groups, children, create_index: job.create_index, ..JobSummary::default() }

@@ -1,11 +1,11 @@
 //! Summaries of jobs: how many allocations, or children, are in which state. Kept by `apply`, never counted.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{ChildrenSummary, GroupSummary, JobKey, Name};
+use model::{ChildrenSummary, JobKey};
 use serde::{Deserialize, Serialize};
 
+use super::GroupCounts;
 use crate::{State, Table};
 
 /// The counts of a job's allocations by state.
@@ -13,7 +13,7 @@ use crate::{State, Table};
 #[serde(default)]
 pub struct JobSummary {
     /// By group.
-    pub groups: BTreeMap<Name, GroupSummary>,
+    pub groups: GroupCounts,
     /// Children of a parent job.
     pub children: ChildrenSummary,
     /// Index that created it.
