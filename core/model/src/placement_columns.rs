@@ -199,7 +199,7 @@ mod tests {
 
     fn placement(number: u128) -> Placement {
         let node = NodeId(number + 1);
-        let score = |node| NodeScore { node, parts: vec![(ScorePart::Pack, 0.25)], score: 0.5 };
+        let score = |node| NodeScore { node, parts: [(ScorePart::Pack, 0.25)].into(), score: 0.5 };
         Placement {
             id: AllocId(number),
             index: 7,

@@ -47,8 +47,11 @@ mod tests {
     #[test]
     fn allocations_that_are_placed_alike_share_their_metrics() {
         let (mut known, pass) = (SharedMetrics::default(), Arc::default());
-        let score =
-            |node, fill| NodeScore { node: NodeId(node), parts: vec![(ScorePart::Pack, fill)], score: 0.5 };
+        let score = |node, fill| NodeScore {
+            node: NodeId(node),
+            parts: [(ScorePart::Pack, fill)].into(),
+            score: 0.5,
+        };
         let mut metrics = |node, scores: &[NodeScore]| known.metrics((0, &pass), NodeId(node), scores);
         let first = metrics(1, &[score(1, 0.5)]);
         assert_eq!(first.scores, [score(0, 0.5)]);

@@ -306,7 +306,7 @@ fn further_pieces_of_a_very_large_plan_follow_those_in_flight_and_go_with_a_lost
         let nodes: Vec<u64> = (1..=NODES).flat_map(|node| [node; 3]).collect();
         let mut outcome = outcome(&job, number, &nodes);
         for placement in &mut outcome.plan.placements[0].placements {
-            let parts = vec![(ScorePart::Pack, 1.0); 700];
+            let parts = vec![(ScorePart::Pack, 1.0); 700].into();
             placement.scores = vec![NodeScore { node: placement.node, parts, score: 1.0 }];
         }
         outcome

@@ -84,8 +84,8 @@ impl ScorePart {
 pub struct NodeScore {
     /// The node.
     pub node: NodeId,
-    /// Terms in the order they were added.
-    pub parts: Vec<(ScorePart, f64)>,
+    /// Terms in the order they were added; scores with equal terms may share them.
+    pub parts: Arc<[(ScorePart, f64)]>,
     /// Their mean.
     pub score: f64,
 }

@@ -11,6 +11,7 @@ use super::cohorts::AllCohorts;
 use super::counted::Counted;
 use super::group_feasibility::asks_alike;
 use super::ranking::{Ranking, RowScore};
+use super::recent_parts::RecentParts;
 use super::roster::{Roster, Single};
 use super::tally::{Tally, Verdict};
 use super::ties::Ties;
@@ -48,6 +49,7 @@ pub(crate) struct GroupPass {
     pub(super) roster: Roster,
     pub(super) tally: Tally,
     pub(super) ranking: Option<Ranking>,
+    pub(super) recent_parts: RecentParts,
     /// The number of log entries processed so far.
     followed: usize,
     /// About how many allocations are to be placed.
@@ -145,6 +147,7 @@ impl GroupPass {
             roster: Roster::new(cluster.candidate_set(), AllCohorts::default()),
             tally: Tally::default(),
             ranking: None,
+            recent_parts: RecentParts::default(),
             followed: log.all().len(),
             // Where allocations need not keep apart, the best row stays the best one for a while.
             expected: if anti_affinity { rules.expected } else { rules.expected / 16 },

@@ -13,6 +13,7 @@ mod picks;
 mod placer;
 mod preempt;
 mod ranking;
+mod recent_parts;
 mod request;
 mod roster;
 mod scan;

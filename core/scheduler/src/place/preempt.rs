@@ -64,7 +64,7 @@ impl GroupPass {
             let Some((victims, after)) = self.victims(cluster, row, request, evicted) else { continue };
             let terms = self.preempting_terms(cluster, row, &after, request, &victims);
             let (score, tie) = (terms.mean(), self.tie(cluster, row, after.used));
-            scores.push(NodeScore { node: cluster.id(row), score, parts: terms.parts.to_vec() });
+            scores.push(NodeScore { node: cluster.id(row), score, parts: terms.parts.as_slice().into() });
             let better = best.as_ref().is_none_or(|best| match score.total_cmp(&best.0) {
                 Ordering::Greater => true,
                 Ordering::Equal => tie > best.1,

@@ -8,6 +8,7 @@ use super::request::Request;
 use super::score::After;
 use super::tally::Verdict;
 use crate::cluster::Cluster;
+use crate::rank::Terms;
 
 /// Best nodes that a placement names with their terms.
 const NAMED: usize = 5;
@@ -111,11 +112,13 @@ impl GroupPass {
     }
 
     /// The terms of the best rows.
-    fn scores(&self, cluster: &mut Cluster<'_>, top: &[Ranked], request: &Request) -> Vec<NodeScore> {
+    fn scores(&mut self, cluster: &mut Cluster<'_>, top: &[Ranked], request: &Request) -> Vec<NodeScore> {
         let mut scores = Vec::with_capacity(top.len().min(NAMED));
         for ranked in top.iter().take(NAMED) {
             if let Ok(after) = self.after_scored(cluster, ranked.row, request.id) {
-                scores.push(self.score_of(cluster, ranked.row, &after, request));
+                let terms = self.all_terms(cluster, ranked.row, &after, request);
+                let parts = self.recent_parts.share(&terms.parts);
+                scores.push(NodeScore { node: cluster.id(ranked.row), score: terms.mean(), parts });
             }
         }
         scores
@@ -129,13 +132,18 @@ impl GroupPass {
         after: &After,
         request: &Request,
     ) -> NodeScore {
-        let node = cluster.id(row);
-        let mut terms = self.terms(cluster, row, after, request.penalty.contains(&node));
+        let terms = self.all_terms(cluster, row, after, request);
+        NodeScore { node: cluster.id(row), score: terms.mean(), parts: terms.parts.as_slice().into() }
+    }
+
+    /// The terms of a row with that of spreads.
+    fn all_terms(&self, cluster: &Cluster<'_>, row: usize, after: &After, request: &Request) -> Terms {
+        let mut terms = self.terms(cluster, row, after, request.penalty.contains(&cluster.id(row)));
         let boost = self.spread_boost(row);
         if boost != 0.0 {
             terms.push(ScorePart::Spread, boost);
         }
-        NodeScore { node, score: terms.mean(), parts: terms.parts.into_vec() }
+        terms
     }
 
     /// The spread's term of a row; 0 without spreads.
