@@ -29,9 +29,9 @@ pub fn computed_class(node: &Node) -> u64 {
     hash.0.max(1)
 }
 
-/// Returns a hash of a node's offer beyond its class: drivers and whether they work, networks, host volumes, storage
-/// plugins and device instances. Nodes of one class and one offer pass the same filters, unless those look at something
-/// unique.
+/// Returns a hash of a node's offer beyond its class: drivers and whether they work, networks and how many ports they have,
+/// host volumes, storage plugins and device instances. Nodes of one class and one offer pass the same filters, unless those
+/// look at something unique.
 #[must_use]
 pub fn offer_class(node: &Node) -> u64 {
     let mut hash = Hasher(0x6f66_6665_7200_0001);
@@ -43,7 +43,12 @@ pub fn offer_class(node: &Node) -> u64 {
     for network in &node.resources.networks {
         hash.text(&network.mode);
         hash.text(&network.alias);
+        hash.number(u64::from(network.ip.is_empty()));
     }
+    let (range, host_networks) = (node.resources.dynamic_ports, &node.resources.host_networks);
+    hash.number(u64::from(range.min) << 16 | u64::from(range.max));
+    hash.number(node.reserved.ports.len() as u64);
+    hash.number(u64::from(host_networks.iter().all(|network| network.reserved_ports.is_empty())));
     for (name, volume) in &node.host_volumes {
         hash.text(name);
         hash.number(u64::from(volume.read_only) | u64::from(volume.id.is_empty()) << 1);

@@ -12,7 +12,7 @@ use state::columns::{Memo, NodeRow, Room};
 
 use super::Recent;
 use super::stamps::Stamps;
-use crate::feasible::{Rows, in_scope};
+use crate::feasible::{Kind, Rows, in_scope};
 use crate::usage::Amounts;
 
 /// The row of a slot whose node is no candidate.
@@ -55,9 +55,8 @@ pub(crate) struct CandidateSet {
     pub(crate) ids: Vec<NodeId>,
     pub(crate) rows: Vec<Row>,
     /// The kind of each node: nodes of one class with the same offer share a kind.
-    kinds: Vec<u32>,
-    /// The first row of each kind.
-    first: Vec<u32>,
+    kind_of: Vec<u32>,
+    kinds: Vec<Kind>,
     /// Names of node classes.
     pub(crate) classes: Vec<Name>,
     /// As long as the columns.
@@ -110,14 +109,17 @@ impl CandidateSet {
             ..Self::default()
         };
         let mut known: BTreeMap<(u64, u64), Option<u32>> = BTreeMap::new();
+        let mut offers: BTreeMap<u64, u32> = BTreeMap::new();
         let mut classes: BTreeMap<Name, u32> = BTreeMap::new();
         // All three are in the order of ids and hold the same nodes.
         let places = columns.in_order().zip(columns.slots());
         for (node, (read, slot)) in snapshot.nodes().zip(places).filter(|(_, (read, _))| read.ready) {
             let kind = *known.entry((read.class, read.offer)).or_insert_with(|| {
                 in_scope(job, node).then(|| {
-                    candidate_set.first.push(index(candidate_set.nodes.len()));
-                    index(candidate_set.first.len() - 1)
+                    let (first, kind) = (index(candidate_set.nodes.len()), index(candidate_set.kinds.len()));
+                    let same_offer = *offers.entry(read.offer).or_insert(kind);
+                    candidate_set.kinds.push(Kind { first, class: read.class, same_offer });
+                    kind
                 })
             });
             let Some(kind) = kind else { continue };
@@ -127,12 +129,12 @@ impl CandidateSet {
             });
             candidate_set.push(node, &read, slot, kind, class);
         }
-        let mut counts = vec![0; candidate_set.first.len()];
-        candidate_set.kinds.iter().for_each(|&kind| counts[kind as usize] += 1);
-        for (&first, count) in candidate_set.first.iter().zip(counts) {
+        let mut counts = vec![0; candidate_set.kinds.len()];
+        candidate_set.kind_of.iter().for_each(|&kind| counts[kind as usize] += 1);
+        for (kind, count) in candidate_set.kinds.iter().zip(counts) {
             *candidate_set
                 .available
-                .entry(candidate_set.nodes[first as usize].datacenter.clone())
+                .entry(candidate_set.nodes[kind.first as usize].datacenter.clone())
                 .or_default() += count;
         }
         candidate_set
@@ -151,7 +153,7 @@ impl CandidateSet {
         });
         self.nodes.push(Arc::clone(node));
         self.ids.push(read.id);
-        self.kinds.push(kind);
+        self.kind_of.push(kind);
     }
 
     /// Returns the number of candidates.
@@ -161,6 +163,6 @@ impl CandidateSet {
 
     /// The rows as filters look at them.
     pub(crate) fn view(&self) -> Rows<'_> {
-        Rows { nodes: &self.nodes, kinds: &self.kinds, first: &self.first }
+        Rows { nodes: &self.nodes, kind_of: &self.kind_of, kinds: &self.kinds }
     }
 }

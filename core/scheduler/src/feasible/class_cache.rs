@@ -1,6 +1,6 @@
 //! All filters together. Constraints on what nodes of one class share are evaluated once per class.
 //!
-//! The health of drivers and the networks of a node are no part of its class and are looked at node by node: what one
+//! The health of drivers and the networks of a node are no part of its class but of its offer: what one
 //! node lacks of that, it may have again, so it never rules its class out.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -89,7 +89,7 @@ impl GroupFilter {
 
     /// Whether all nodes of the node's class are kept off as well.
     pub(crate) fn rules_class_out(&self, node: &Node, index: u32) -> bool {
-        self.reason(node, Some(&self.class_verdict(node)), index).is_some_and(|reason| reason.by_class)
+        self.reason(node, index, false).is_some_and(|reason| reason.by_class)
     }
 
     /// Whether a constraint excludes a node, whatever else the node lacks.
@@ -105,14 +105,19 @@ impl GroupFilter {
     /// Looks at every node; `index` is the number of the allocation to place.
     pub(crate) fn evaluate(&self, rows: Rows<'_>, index: u32) -> Feasibility {
         let unique = self.job_escaped || self.escaped || self.network.is_unique();
-        let ask = |node: &Node| self.reason(node, Some(&self.class_verdict(node)), index);
-        let reasons = if unique { rows.each(ask) } else { rows.by_kind(ask) };
-        self.settle(rows, reasons)
+        if unique {
+            return self.settle(rows, rows.each(|node| self.reason(node, index, false)));
+        }
+        let offered = rows.by_offer(|node| self.drivers.are_offered(node) && self.network.is_offered(node));
+        let kinds = rows.kinds.iter().zip(offered);
+        let reasons: Vec<Option<Filtered>> =
+            kinds.map(|(kind, offered)| self.reason(rows.first_of(kind), index, offered)).collect();
+        self.settle(rows, rows.for_every_node(&reasons))
     }
 
     /// Returns the reason why one node may not be used; none when it may.
     pub(crate) fn reason_alone(&self, node: &Node, index: u32) -> Option<Name> {
-        self.reason(node, Some(&self.class_verdict(node)), index).map(|reason| reason.name)
+        self.reason(node, index, false).map(|reason| reason.name)
     }
 
     /// Computes the verdict that all nodes of the class share.
@@ -124,9 +129,10 @@ impl GroupFilter {
         job.map_or(ClassVerdict::Eligible, ClassVerdict::Ineligible)
     }
 
-    fn reason(&self, node: &Node, class: Option<&ClassVerdict>, index: u32) -> Option<Filtered> {
-        if let Some(ClassVerdict::Ineligible(name)) = class {
-            return Some(Filtered { name: name.clone(), by_class: true, lasts: true });
+    /// `offered` says that the node is known to have the drivers and the network.
+    fn reason(&self, node: &Node, index: u32, offered: bool) -> Option<Filtered> {
+        if let ClassVerdict::Ineligible(name) = self.class_verdict(node) {
+            return Some(Filtered { name, by_class: true, lasts: true });
         }
         let failed = |checks: &[Check]| {
             checks.iter().find(|check| !check.matches(node)).map(|check| Name::from(check.text.as_str()))
@@ -139,7 +145,7 @@ impl GroupFilter {
         let of_group = |name: Name, lasts: bool| {
             Some(Filtered { name, by_class: !self.escaped, lasts: !self.escaped && lasts })
         };
-        if self.drivers.missing(node).is_some() {
+        if !offered && self.drivers.missing(node).is_some() {
             return of_group(Reason::DRIVER_MISSING.into(), self.drivers.class_lacks(node));
         }
         if let Some(name) = failed(&self.checks) {
@@ -148,7 +154,7 @@ impl GroupFilter {
         if !self.devices.is_empty() && self.devices.missing(node).is_some() {
             return of_group(Reason::DEVICE_MISSING.into(), self.devices.class_lacks(node));
         }
-        if let Some(reason) = self.network.reason(node) {
+        if !offered && let Some(reason) = self.network.reason(node) {
             return of_group(reason.into(), false);
         }
         if self.secrets.missing(node).is_some() {
@@ -163,13 +169,12 @@ impl GroupFilter {
         let mut result = Feasibility { escaped: self.job_escaped || self.escaped, ..Feasibility::default() };
         let mut seen: BTreeSet<(u64, Name)> = BTreeSet::new();
         let mut classes = BTreeMap::new();
-        let mut last = None;
-        for (row, reason) in reasons.into_iter().enumerate() {
-            let class = rows.class(row);
+        let mut noted: Vec<Option<bool>> = vec![None; rows.kinds.len()];
+        for (&kind, reason) in rows.kind_of.iter().zip(reasons) {
+            let class = rows.kinds[kind as usize].class;
             let eligible = reason.as_ref().is_none_or(|reason| !reason.lasts);
-            if last != Some((class, eligible)) {
+            if noted[kind as usize].replace(eligible) != Some(eligible) {
                 *classes.entry(class).or_insert(false) |= eligible;
-                last = Some((class, eligible));
             }
             result.reasons.push(reason.map(|reason| {
                 let known = self.ruled_out.contains(&class);

@@ -18,6 +18,12 @@ impl DriverCheck {
         self.0.iter().find(|driver| !has_driver(node, driver)).map(String::as_str)
     }
 
+    /// Whether the node has details of every driver, and all work. That holds for all nodes with its offer.
+    pub(crate) fn are_offered(&self, node: &Node) -> bool {
+        let works = |driver: &str| node.drivers.get(driver).is_some_and(|info| info.detected && info.healthy);
+        self.0.iter().all(|driver| works(driver))
+    }
+
     /// Whether all nodes of its class lack one of them: that a driver is there is an attribute, that it works is none.
     pub(crate) fn class_lacks(&self, node: &Node) -> bool {
         self.0.iter().any(|driver| !has_driver(node, driver) && !says_driver(node, driver))

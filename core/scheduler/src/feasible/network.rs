@@ -22,6 +22,11 @@ impl NetworkCheck {
         networks.any(|network| !network.is_of_class())
     }
 
+    /// Whether the node can take it, and so can all nodes with its offer.
+    pub(crate) fn is_offered(&self, node: &Node) -> bool {
+        self.0.iter().all(names_networks_plainly) && self.reason(node).is_none()
+    }
+
     /// Returns the reason why the node cannot take it; none when it can.
     pub(crate) fn reason(&self, node: &Node) -> Option<String> {
         let ask = self.0.as_ref()?;
@@ -34,6 +39,11 @@ impl NetworkCheck {
         }
         ask.reserved_ports.iter().chain(&ask.dynamic_ports).find_map(|port| port_reason(node, port))
     }
+}
+
+/// Whether no port names its host network by a template.
+pub(crate) fn names_networks_plainly(ask: &NetworkAsk) -> bool {
+    ask.reserved_ports.iter().chain(&ask.dynamic_ports).all(|port| !port.host_network.starts_with("${"))
 }
 
 fn port_reason(node: &Node, port: &PortAsk) -> Option<String> {

@@ -16,7 +16,7 @@ use super::tally::{Tally, Verdict};
 use crate::assign::{has_ports_when_idle, pick};
 use crate::candidate_set::{CandidateSet, Recent, index};
 use crate::cluster::Cluster;
-use crate::feasible::{DistinctProperty, Feasibility, GroupFilter, Target};
+use crate::feasible::{DistinctProperty, Feasibility, GroupFilter, Target, names_networks_plainly};
 use crate::rank::{NodeAffinity, Property, Telling, spread_blocks};
 use crate::usage::NodeUse;
 
@@ -157,9 +157,7 @@ impl GroupFeasibility {
         };
         feasible.judge(candidate_set);
         if task_group.all_networks().next().is_some() {
-            feasible.ports = (0..candidate_set.len())
-                .map(|row| feasible.free_ports(candidate_set, row, task_group))
-                .collect();
+            feasible.ports = feasible.free_ports(candidate_set, task_group);
             feasible.fewest_ports =
                 feasible.ports.iter().copied().filter(|free| *free > 0).min().unwrap_or(0);
             let is_unsure =
@@ -188,17 +186,19 @@ impl GroupFeasibility {
         self.verdicts = verdicts;
     }
 
-    /// Counts the free ports of a row on which nothing runs, provided that the group could have its ports there.
-    fn free_ports(&self, candidate_set: &CandidateSet, row: usize, group: &TaskGroup) -> u32 {
-        let node: &Node = &candidate_set.nodes[row];
-        let host = &node.resources.host_networks;
-        let simple = host.iter().all(|network| network.reserved_ports.is_empty());
-        let range = node.resources.dynamic_ports;
-        let width = range.max.checked_sub(range.min).map_or(0, |span| u32::from(span) + 1);
-        let free = width.saturating_sub(u32::try_from(node.reserved.ports.len()).unwrap_or(u32::MAX));
-        let is_sure =
-            self.verdicts[row] == Verdict::Open && simple && has_ports_when_idle(node, group, free as usize);
-        if is_sure { free } else { 0 }
+    /// Counts the free ports of every open row as if nothing ran there.
+    fn free_ports(&self, candidate_set: &CandidateSet, group: &TaskGroup) -> Vec<u32> {
+        let rows = candidate_set.view();
+        let offer_decides =
+            group.all_networks().all(|(_, ask)| ask.reserved_ports.is_empty() && names_networks_plainly(ask));
+        let of_kinds = offer_decides.then(|| rows.by_offer(|node| free_when_idle(node, group)));
+        let free = |row: usize| match &of_kinds {
+            Some(of_kinds) => of_kinds[rows.kind_of[row] as usize],
+            None => free_when_idle(&rows.nodes[row], group),
+        };
+        (0..candidate_set.len())
+            .map(|row| if self.verdicts[row] == Verdict::Open { free(row) } else { 0 })
+            .collect()
     }
 
     fn picks_unused(&self, candidate_set: &CandidateSet, group: &TaskGroup) -> PicksByRow {
@@ -216,15 +216,18 @@ impl GroupFeasibility {
     fn group_by_values(&self, candidate_set: &CandidateSet, job: &Job, group: &TaskGroup) -> Sets {
         let telling =
             |spread: &Spread| Telling::new(spread, self.property(&Target::parse(&spread.attribute)));
-        let values: Vec<Telling> = spread_blocks(job, group).map(telling).collect();
+        let tellings: Vec<Telling> = spread_blocks(job, group).map(telling).collect();
         let mut ids: BTreeMap<Vec<u32>, u32> = BTreeMap::new();
         let mut grouped = Sets { sets: Vec::new(), of_row: Vec::with_capacity(candidate_set.len()) };
+        let mut values: Vec<u32> = Vec::new();
         for row in 0..candidate_set.len() {
-            let values: Vec<u32> = values.iter().map(|telling| telling.value(row)).collect();
-            let set = *ids.entry(values).or_insert_with_key(|values| {
+            values.clear();
+            values.extend(tellings.iter().map(|telling| telling.value(row)));
+            let set = ids.get(&values).copied().unwrap_or(index(grouped.sets.len()));
+            if set as usize == grouped.sets.len() {
+                ids.insert(values.clone(), set);
                 grouped.sets.push((values.clone(), Vec::new()));
-                index(grouped.sets.len() - 1)
-            });
+            }
             grouped.of_row.push(set);
         }
         for (slot, node) in candidate_set.by_slot.iter().enumerate() {
@@ -241,6 +244,16 @@ impl GroupFeasibility {
         let known = self.properties.iter().find(|property| property.target() == target);
         known.cloned().expect("properties of all rules were looked up")
     }
+}
+
+/// Counts the free ports of a node on which nothing runs, provided that the group could have its ports there. All that is
+/// read of the node here has to be in [`model::offer_class`].
+fn free_when_idle(node: &Node, group: &TaskGroup) -> u32 {
+    let simple = node.resources.host_networks.iter().all(|network| network.reserved_ports.is_empty());
+    let range = node.resources.dynamic_ports;
+    let width = range.max.checked_sub(range.min).map_or(0, |span| u32::from(span) + 1);
+    let free = width.saturating_sub(u32::try_from(node.reserved.ports.len()).unwrap_or(u32::MAX));
+    if simple && has_ports_when_idle(node, group, free as usize) { free } else { 0 }
 }
 
 fn properties(candidate_set: &CandidateSet, job: &Job, group: &TaskGroup) -> Vec<Property> {

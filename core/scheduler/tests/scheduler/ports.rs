@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::{Job, Outcome};
+use model::{Job, Node, NodeId, Outcome};
 use scheduler::verify;
 use serde_json::json;
 use state::Snapshot;
@@ -47,6 +47,32 @@ fn jobs_take_the_ports_of_a_node_until_none_is_left() {
         snapshot = committed(&snapshot, outcome);
     }
     assert_eq!(taken.into_iter().collect::<BTreeSet<_>>().len(), 20);
+}
+
+#[test]
+fn nodes_that_differ_only_in_their_ports_are_told_apart() {
+    let changes: [fn(&mut Node); 3] = [
+        |node| node.resources.dynamic_ports.max = node.resources.dynamic_ports.min - 1,
+        |node| {
+            node.reserved.ports =
+                (node.resources.dynamic_ports.min..=node.resources.dynamic_ports.max).collect()
+        },
+        |node| node.resources.networks.iter_mut().for_each(|network| network.ip = "".into()),
+    ];
+    for change in changes {
+        let twin = |number: u128| {
+            let mut twin = Node { id: NodeId(number), ..node(0) };
+            twin.resources.dynamic_ports.max = twin.resources.dynamic_ports.min + 9;
+            if number > 1 {
+                change(&mut twin);
+            }
+            twin
+        };
+        let job = listening(0, 4);
+        let outcome = register(&with_job(&cluster_of((1..=8).map(twin), "pack"), &job), &job);
+        let placements = outcome.plan.placements.iter().flat_map(|run| &run.placements);
+        assert_eq!(placements.map(|placement| placement.node).collect::<Vec<_>>(), [NodeId(1); 4]);
+    }
 }
 
 #[test]
