@@ -140,7 +140,7 @@ impl BySet {
             }
         }
         let worst = best.last().map(|head| head.0).filter(|_| best.len() == count);
-        let mut all: Vec<Key> = Vec::with_capacity(2 * count);
+        let mut all: Vec<(Key, usize)> = Vec::with_capacity(count + 1);
         for (_, set) in best {
             let (values, seats) = &self.sets.sets[set];
             let boost = spreads.boost(values);
@@ -149,16 +149,16 @@ impl BySet {
                 let seats = if lane == set { &seats[..] } else { &[] };
                 let keys = self.lanes[lane].best(count, seats, &self.singles[set], supply);
                 let shifted = keys.iter().rev().take(count).map(|key| shift.apply(*key));
-                all.extend(shifted.take_while(|key| worst.is_none_or(|worst| !worst.beats(key))));
+                for key in shifted.take_while(|key| worst.is_none_or(|worst| !worst.beats(key))) {
+                    keep_best(&mut all, count, key, set);
+                }
             }
         }
-        all.sort_unstable_by(|left, right| right.order(left));
-        all.truncate(count);
-        all.into_iter().map(Ranked::of).collect()
+        all.iter().map(|(key, _)| Ranked::of(*key)).collect()
     }
 }
 
-/// Puts a head where it belongs among the best ones, of which there are at most `count`, best first.
+/// Puts the key of a set where it belongs among the best ones, of which there are at most `count`, best first.
 fn keep_best(heads: &mut Vec<(Key, usize)>, count: usize, key: Key, set: usize) {
     if heads.len() >= count && heads.last().is_none_or(|worst| !key.beats(&worst.0)) {
         return;
