@@ -36,6 +36,9 @@ const QUEUE: usize = 16_384;
 /// Reports of its own tasks that may wait for the loop; a task waits with a further one.
 const REPORTS: usize = 1_024;
 
+/// Changes from which on readers are answered before the loop goes through them, which takes milliseconds.
+const MANY_CHANGES: usize = 256;
+
 /// A request to the machine.
 pub(crate) enum Input {
     Call(LeaderCall, Waiting),
@@ -131,7 +134,14 @@ impl Shell {
                         return;
                     }
                 },
-                news = running.shell.store.news() => running.news(news),
+                news = running.shell.store.news() => {
+                    let snapshot = running.wake_readers(&news);
+                    if has_many_changes(&news) {
+                        // The reader that was woken last waits for this thread: tokio lets no other one take it.
+                        tokio::task::yield_now().await;
+                    }
+                    running.follow(snapshot, news);
+                }
                 Ok(()) = all_know.changed() => {
                     let level = *all_know.borrow_and_update();
                     running.handle(Event::AllKnow { level });
@@ -223,7 +233,8 @@ impl Running {
         if matches!(input, Input::Call(LeaderCall::SubmitPlan { .. } | LeaderCall::Ack { .. }, _))
             && let Some(news) = self.shell.store.take_news()
         {
-            self.news(news);
+            let snapshot = self.wake_readers(&news);
+            self.follow(snapshot, news);
         }
         let event = match input {
             Input::Call(call, waiting) => {
@@ -267,10 +278,16 @@ impl Running {
         }
     }
 
-    fn news(&mut self, news: News) {
+    /// Wakes who waits for what was applied; returns a state that has all of it.
+    fn wake_readers(&self, news: &News) -> Snapshot {
         let snapshot = self.shell.store.snapshot();
-        self.shell.events.record(&snapshot, &news);
-        self.shell.watchers.notify(&snapshot, &news);
+        self.shell.events.record(&snapshot, news);
+        self.shell.watchers.notify(&snapshot, news);
+        snapshot
+    }
+
+    /// Tells clients, operators and the machine what was applied.
+    fn follow(&mut self, snapshot: Snapshot, news: News) {
         self.shell.clients.notify(&snapshot, &news);
         self.tell_operators(&snapshot, &news);
         self.handle(if news.gap {
@@ -320,6 +337,10 @@ impl Running {
             }
         });
     }
+}
+
+fn has_many_changes(news: &News) -> bool {
+    news.applied.iter().map(|applied| applied.changes.len()).sum::<usize>() >= MANY_CHANGES
 }
 
 fn has_plans(run: &[Proposal]) -> bool {
