@@ -37,7 +37,7 @@ struct Rest<'a> {
     canary: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     rare: Option<Box<PlacementRare>>,
-    #[serde(skip_serializing_if = "is_default")]
+    #[serde(skip_serializing_if = "is_default", serialize_with = "briefly")]
     scores: Cow<'a, [NodeScore]>,
     #[serde(skip_serializing_if = "is_default")]
     runners_up: Cow<'a, [NodeId]>,
@@ -45,6 +45,32 @@ struct Rest<'a> {
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
+}
+
+/// Writes scores with their fields in order and without names, which every release reads as well.
+/// They are most of a plan's bytes.
+fn briefly<S: Serializer>(scores: &[NodeScore], serializer: S) -> Result<S::Ok, S::Error> {
+    if serializer.is_human_readable() {
+        return scores.serialize(serializer);
+    }
+    serializer.collect_seq(scores.iter().map(|score| (score.node, BriefParts(&score.parts), score.score)))
+}
+
+struct BriefParts<'a>(&'a [(ScorePart, f64)]);
+
+impl Serialize for BriefParts<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.0.iter().map(|&(part, value)| (part, BriefNumber(value))))
+    }
+}
+
+/// Most terms are 0, which takes one byte as a whole number and nine otherwise.
+struct BriefNumber(f64);
+
+impl Serialize for BriefNumber {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if self.0.to_bits() == 0 { serializer.serialize_u8(0) } else { serializer.serialize_f64(self.0) }
+    }
 }
 
 /// The terms of a placement's score, if that is the only one and of its own node.

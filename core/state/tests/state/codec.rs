@@ -1,6 +1,6 @@
 //! Entries as bytes.
 
-use model::Timestamp;
+use model::{NodeScore, ScorePart, Timestamp};
 use state::apply::{Piece, PlanCommit, PlanGroup};
 use state::codec::{DecodeError, EncodeError, MAX_ENTRY_BYTES, WHOLE_BYTES, decode, encode, level_of};
 use state::{Command, Entry};
@@ -20,6 +20,18 @@ fn plan_of(placements: u64) -> Entry {
         after: 1,
         commits: vec![PlanCommit { plan, evals: vec![eval] }],
     }))
+}
+
+#[test]
+fn scores_come_back_from_their_brief_form() {
+    let mut entry = plan_of(1);
+    let Command::ApplyPlans(group) = &mut entry.command else { panic!("a plan") };
+    let parts = [(ScorePart::Pack, 0.25), (ScorePart::JobAntiAffinity, 0.0), (ScorePart::Spread, -1.0)];
+    let score = |number| NodeScore { node: node_id(number), parts: parts.into(), score: 0.5 };
+    group.commits[0].plan.placements[0].placements[0].scores = (0..5).map(score).collect();
+    let bytes = encode(&entry).unwrap();
+    assert_eq!(decode(&bytes).unwrap(), entry);
+    assert!(bytes.len() < encode(&plan_of(1)).unwrap().len() + 5 * 90, "{}", bytes.len());
 }
 
 #[test]
