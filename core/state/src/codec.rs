@@ -6,12 +6,12 @@
 
 use std::collections::BTreeMap;
 
-use model::Job;
 use model::link::AllocPush;
+use model::{Job, Placement};
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 
-use crate::{Entry, FEATURE_LEVEL};
+use crate::{Command, Entry, FEATURE_LEVEL};
 
 /// Largest encoded entry in bytes.
 pub const MAX_ENTRY_BYTES: usize = 64 << 20;
@@ -70,7 +70,7 @@ pub enum DecodeError {
 /// # Errors
 /// [`EncodeError::TooLarge`] names the size.
 pub fn encode(entry: &Entry) -> Result<Vec<u8>, EncodeError> {
-    let mut bytes = Vec::with_capacity(USUAL_BYTES);
+    let mut bytes = Vec::with_capacity(USUAL_BYTES + bytes_of_placements(&entry.command));
     bytes.push(entry.command.level());
     msgpack::write(&mut bytes, entry)?;
     if bytes.len() > MAX_ENTRY_BYTES {
@@ -82,6 +82,15 @@ pub fn encode(entry: &Entry) -> Result<Vec<u8>, EncodeError> {
     // The log keeps recent entries in memory, and counts their length.
     bytes.shrink_to_fit();
     Ok(bytes)
+}
+
+/// Estimates the bytes of a command's placements. A buffer that grew to them would be copied, to pages that are all new.
+fn bytes_of_placements(command: &Command) -> usize {
+    let Command::ApplyPlans(group) = command else { return 0 };
+    let runs = group.commits.iter().flat_map(|commit| &commit.plan.placements);
+    let bytes =
+        |one: &Placement| 128 * one.assigned.ports.len() + if one.scores.len() > 1 { 720 } else { 96 };
+    runs.flat_map(|run| &run.placements).map(bytes).sum()
 }
 
 /// Returns the size of a job in the log, in bytes.
