@@ -11,6 +11,9 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::TaskState;
 use crate::Name;
 
+/// Tasks for which room is made before they are decoded: their number may be a lie.
+const RESERVED: usize = 16;
+
 /// The states of an allocation's tasks by name, in the order of names.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct TaskStates(Vec<(Name, TaskState)>);
@@ -20,6 +23,12 @@ impl TaskStates {
     #[must_use]
     pub const fn new() -> Self {
         Self(Vec::new())
+    }
+
+    /// No task, with room for so many.
+    #[must_use]
+    pub fn with_capacity(tasks: usize) -> Self {
+        Self(Vec::with_capacity(tasks))
     }
 
     fn find(&self, name: &str) -> Result<usize, usize> {
@@ -164,7 +173,7 @@ impl<'de> Visitor<'de> for StatesVisitor {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<TaskStates, A::Error> {
-        let mut states = TaskStates::new();
+        let mut states = TaskStates::with_capacity(map.size_hint().unwrap_or(0).min(RESERVED));
         while let Some((name, state)) = map.next_entry()? {
             states.insert(name, state);
         }
