@@ -103,39 +103,39 @@ pub(super) struct EndRow {
     pub(super) allocs: u64,
 }
 
-/// An allocation; its fields are stored in this order, without names.
+/// An allocation; its fields are stored in this order, without names. `alloc_decoder` reads them in that order.
 #[derive(Serialize, Deserialize)]
 pub(super) struct AllocRow {
-    id: AllocId,
-    eval: EvalId,
+    pub(super) id: AllocId,
+    pub(super) eval: EvalId,
     pub(super) node: NodeId,
     /// None if it is the name that the node has.
     pub(super) node_name: Option<Name>,
     /// Position of its job version.
     pub(super) job: u32,
-    group: Name,
-    index: u32,
-    assigned: Assigned,
-    desired: DesiredStatus,
-    reason: StopReason,
-    client: ClientStatus,
-    client_description: Name,
-    tasks: Arc<TaskStates>,
-    deployment: DeploymentId,
-    health: Option<DeploymentHealth>,
-    previous: AllocId,
-    next: AllocId,
-    followup_eval: EvalId,
+    pub(super) group: Name,
+    pub(super) index: u32,
+    pub(super) assigned: Assigned,
+    pub(super) desired: DesiredStatus,
+    pub(super) reason: StopReason,
+    pub(super) client: ClientStatus,
+    pub(super) client_description: Name,
+    pub(super) tasks: Arc<TaskStates>,
+    pub(super) deployment: DeploymentId,
+    pub(super) health: Option<DeploymentHealth>,
+    pub(super) previous: AllocId,
+    pub(super) next: AllocId,
+    pub(super) followup_eval: EvalId,
     /// Position of its pass.
     pub(super) pass: u32,
     pub(super) scores: Vec<NodeScore>,
     pub(super) coalesced_failures: u32,
-    rare: Option<Box<AllocRare>>,
-    create_time: Timestamp,
-    modify_time: Timestamp,
-    create_index: u64,
-    modify_index: u64,
-    alloc_modify_index: u64,
+    pub(super) rare: Option<Box<AllocRare>>,
+    pub(super) create_time: Timestamp,
+    pub(super) modify_time: Timestamp,
+    pub(super) create_index: u64,
+    pub(super) modify_index: u64,
+    pub(super) alloc_modify_index: u64,
 }
 
 impl AllocRow {
@@ -169,10 +169,6 @@ impl AllocRow {
             modify_index: alloc.modify_index,
             alloc_modify_index: alloc.alloc_modify_index,
         }
-    }
-
-    pub(super) const fn id(&self) -> AllocId {
-        self.id
     }
 
     /// Replaces the texts that most allocations repeat by shared ones.

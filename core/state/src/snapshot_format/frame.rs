@@ -215,22 +215,22 @@ impl Frame {
 
     /// Decodes the rows ahead of [`Self::each`], which has to take them as the same type.
     pub(super) fn decoded<T: DeserializeOwned + Send + 'static>(self) -> Result<Self, ReadError> {
-        self.prepared(|_: &mut T| ())
+        self.decoded_by(next_value::<T>)
     }
 
-    /// As [`Self::decoded`], and has `prepare` work on each row.
-    pub(super) fn prepared<T: DeserializeOwned + Send + 'static>(
+    /// As [`Self::decoded`], with a function that takes one row from the beginning of some bytes.
+    pub(super) fn decoded_by<T: Send + 'static>(
         self,
-        mut prepare: impl FnMut(&mut T),
+        mut next_row: impl FnMut(&mut &[u8]) -> Result<T, msgpack::Error>,
     ) -> Result<Self, ReadError> {
-        let Rows::Bytes { count, .. } = self.rows else { return Ok(self) };
-        let kind = self.kind;
-        let mut rows = Vec::with_capacity((count as usize).min(RESERVED_ROWS));
-        self.every(|mut row: T| {
-            prepare(&mut row);
-            rows.push(row);
-        })?;
-        Ok(Self { kind, rows: Rows::Decoded(Box::new(rows)) })
+        let Rows::Bytes { count, bytes } = &self.rows else { return Ok(self) };
+        let mut rows = Vec::with_capacity((*count as usize).min(RESERVED_ROWS));
+        let mut rest = bytes.as_slice();
+        for _ in 0..*count {
+            rows.push(next_row(&mut rest)?);
+        }
+        nothing_follows(rest)?;
+        Ok(Self { kind: self.kind, rows: Rows::Decoded(Box::new(rows)) })
     }
 
     /// As [`Frame::each`], for rows that can always be taken.
@@ -256,13 +256,22 @@ impl Frame {
                 return rows.into_iter().try_for_each(take);
             }
         };
-        let mut reader = msgpack::Deserializer::new(&bytes);
+        let mut rest = bytes.as_slice();
         for _ in 0..count {
-            take(T::deserialize(&mut reader)?)?;
+            take(next_value(&mut rest)?)?;
         }
-        match reader.rest().len() {
-            0 => Ok(()),
-            bytes => Err(ReadError::Trailing { bytes }),
-        }
+        nothing_follows(rest)
     }
+}
+
+/// Takes a value from the beginning of `rest`.
+pub(super) fn next_value<T: DeserializeOwned>(rest: &mut &[u8]) -> Result<T, msgpack::Error> {
+    let mut reader = msgpack::Deserializer::new(rest);
+    let value = T::deserialize(&mut reader)?;
+    *rest = reader.rest();
+    Ok(value)
+}
+
+fn nothing_follows(rest: &[u8]) -> Result<(), ReadError> {
+    if rest.is_empty() { Ok(()) } else { Err(ReadError::Trailing { bytes: rest.len() }) }
 }

@@ -15,6 +15,7 @@
 //! Checksums and files are the caller's. A state that needs a feature level beyond this version's is refused by number.
 
 mod acl_row;
+mod alloc_decoder;
 mod alloc_row;
 mod census;
 mod frame;

@@ -164,7 +164,7 @@ impl Reader {
     }
 
     fn take_alloc(&mut self, row: AllocRow) -> Result<(), ReadError> {
-        let missing = |what| ReadError::Dangling { alloc: row.id(), what };
+        let missing = |what| ReadError::Dangling { alloc: row.id, what };
         let position = row.job as usize;
         let job = self.jobs.get(position).map(|(_, job)| Arc::clone(job));
         let job = job.ok_or_else(|| missing("job version"))?;

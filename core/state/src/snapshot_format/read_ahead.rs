@@ -8,9 +8,9 @@ use std::sync::mpsc::sync_channel;
 use model::{Deployment, Eval, Node, PassMetrics};
 
 use super::ReadError;
-use super::alloc_row::{AllocRow, JobRecordRow, JobRow, SubmissionRow, SummaryRow};
+use super::alloc_decoder::AllocDecoder;
+use super::alloc_row::{JobRecordRow, JobRow, SubmissionRow, SummaryRow};
 use super::frame::{Frame, Kind};
-use crate::texts::Texts;
 
 /// Frames that were read and not taken yet.
 const AHEAD: usize = 8;
@@ -30,9 +30,9 @@ pub(super) fn each_frame(
             let (done, decoded) = sync_channel::<Result<Frame, ReadError>>(AHEAD);
             scope.spawn(move || {
                 // Each has its own: the copies that sharing frees are then freed by the thread that made them.
-                let mut texts = Texts::default();
+                let mut allocs = AllocDecoder::default();
                 for frame in waiting {
-                    if done.send(decode(frame, &mut texts)).is_err() {
+                    if done.send(decode(frame, &mut allocs)).is_err() {
                         return;
                     }
                 }
@@ -58,7 +58,7 @@ pub(super) fn each_frame(
     })
 }
 
-fn decode(frame: Frame, texts: &mut Texts) -> Result<Frame, ReadError> {
+fn decode(frame: Frame, allocs: &mut AllocDecoder) -> Result<Frame, ReadError> {
     match frame.kind {
         Kind::Nodes => frame.decoded::<Node>(),
         Kind::JobVersions => frame.decoded::<JobRow>(),
@@ -68,7 +68,7 @@ fn decode(frame: Frame, texts: &mut Texts) -> Result<Frame, ReadError> {
         Kind::Evals => frame.decoded::<Eval>(),
         Kind::Deployments => frame.decoded::<Deployment>(),
         Kind::Passes => frame.decoded::<PassMetrics>(),
-        Kind::Allocs => frame.prepared(|row: &mut AllocRow| row.share_texts(texts)),
+        Kind::Allocs => frame.decoded_by(|rest| allocs.next_row(rest)),
         Kind::Root
         | Kind::Namespaces
         | Kind::NodePools
