@@ -146,7 +146,7 @@ async fn a_restarted_server_decodes_large_commands_ahead() {
     write(&servers, "last").await;
     let expected: Vec<String> = (0..12).map(large).chain(["last".to_owned()]).collect();
     assert_eq!(servers[0].ledger.commands(), expected);
-    assert!(servers[0].ledger.decoded_ahead() > 0);
+    assert!(servers[0].ledger.decoded_ahead() >= 11, "the last may not be known as committed");
 }
 
 #[tokio::test(flavor = "multi_thread")]

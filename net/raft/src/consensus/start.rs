@@ -60,7 +60,7 @@ pub(super) async fn start<Rt: AsyncRuntime>(
 
     let halted = Arc::new(OnceLock::new());
     let mut applying = StateMachine::new(machine, halted.clone(), snapshots.clone(), wal.clone());
-    let resumed = restored.and_then(|restored| applying.resume::<Rt>(restored));
+    let resumed = restored.and_then(|restored| applying.resume(restored));
     resumed.map_err(|error| StartError::Restore(error.to_string()))?;
     let raft = Raft::<Rt>::new(
         id,

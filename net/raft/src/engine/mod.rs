@@ -3,6 +3,7 @@
 mod declare;
 mod log_store;
 mod network;
+mod read_ahead;
 mod state_machine;
 
 pub(crate) use declare::{Raft, Types, settings};

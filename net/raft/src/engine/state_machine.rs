@@ -6,7 +6,6 @@
 //! machine hears only when it is whole, or will never be.
 
 use std::io;
-use std::ops::Range;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use futures::{Stream, TryStreamExt};
@@ -14,6 +13,7 @@ use openraft::storage::{ApplyResponder, EntryResponder, RaftSnapshotBuilder, Raf
 use openraft::{AsyncRuntime, OptionalSend, Snapshot};
 
 use super::Types;
+use super::read_ahead::each_entry;
 use crate::disk::is_full;
 use crate::machine::{Frozen, Machine};
 use crate::member::StoredNode;
@@ -73,36 +73,22 @@ impl StateMachine {
     ///
     /// openraft would apply them 64 at a time: the state would be copied for readers after each such run, and little would
     /// be decoded ahead.
-    pub(crate) fn resume<Rt: AsyncRuntime>(&mut self, restored: Option<SnapshotMeta>) -> io::Result<()> {
+    pub(crate) fn resume(&mut self, restored: Option<SnapshotMeta>) -> io::Result<()> {
         if let Some(meta) = restored {
             self.applied = meta.last_log_id;
             self.membership = meta.last_membership;
         }
         if let Some(committed) = self.wal.committed().filter(|committed| Some(*committed) > self.applied) {
-            let mut left = self.applied.map_or(0, |id| id.index + 1)..committed.index + 1;
-            let mut run = self.read_run::<Rt>(&mut left)?;
-            while !run.is_empty() {
-                let mut next = self.read_run::<Rt>(&mut left)?;
-                let (_, done) = self.apply_run::<Rt>(run, &mut next);
-                done?;
-                run = next;
-            }
+            let indexes = self.applied.map_or(0, |id| id.index + 1)..committed.index + 1;
+            let (wal, machine) = (Arc::clone(&self.wal), Arc::clone(&self.machine));
+            each_entry(&wal, machine.as_ref(), indexes, &mut |entry| {
+                self.apply_one(entry.log_id, entry.payload).map(drop)
+            })?;
         }
         if self.applied.is_some() {
             self.machine.publish();
         }
         Ok(())
-    }
-
-    /// Takes a run from the beginning of `left`. It is empty where the log lacks the first entry; openraft reports that.
-    fn read_run<Rt: AsyncRuntime>(&self, left: &mut Range<u64>) -> io::Result<Run<Rt>> {
-        let entries = self.wal.read(left.clone(), RUN_BYTES)?;
-        if entries.first().is_none_or(|entry| entry.log_id.index != left.start) {
-            return Ok(Vec::new());
-        }
-        left.start += entries.len() as u64;
-        self.wal.count_replayed(&entries);
-        Ok(entries.into_iter().map(|entry| (entry, None)).collect())
     }
 
     /// Remembers why the machine goes on no more.
@@ -169,7 +155,7 @@ impl StateMachine {
     }
 
     /// Applies a run, up to a command that the machine does not understand, and returns its proposers with their
-    /// answers. Where this server has not decoded much of the next one, as after a restart, another thread does that
+    /// answers. Where this server has not decoded much of the next one, as on a follower, another thread does that
     /// meanwhile.
     fn apply_run<Rt: AsyncRuntime>(
         &mut self,
