@@ -109,25 +109,11 @@ pub trait DiskFile: Send + Sync + 'static {
 
 /// Reads a whole file.
 pub(crate) fn read_all(file: &dyn DiskFile) -> io::Result<Vec<u8>> {
-    let mut bytes = Vec::new();
-    read_all_into(file, &mut bytes)?;
-    Ok(bytes)
-}
-
-/// Replaces `bytes` by a whole file. Fresh memory costs more than the reading, so whoever reads several files reuses it.
-///
-/// # Errors
-/// Fails when the disk does.
-pub(crate) fn read_all_into(file: &dyn DiskFile, bytes: &mut Vec<u8>) -> io::Result<()> {
     let len = usize::try_from(file.len()?).map_err(|_| io::ErrorKind::FileTooLarge)?;
-    if len > bytes.capacity() {
-        // Rounded up, since files of the log differ by a few bytes.
-        *bytes = vec![0; len.next_power_of_two()];
-    }
-    bytes.resize(len, 0);
-    let read = file.read_at(bytes, 0)?;
+    let mut bytes = vec![0; len];
+    let read = file.read_at(&mut bytes, 0)?;
     bytes.truncate(read);
-    Ok(())
+    Ok(bytes)
 }
 
 /// Runs `job` where it may block and waits for its result.

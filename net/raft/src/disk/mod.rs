@@ -9,7 +9,7 @@ mod pages;
 mod real;
 
 pub use api::{Disk, DiskFile, Done};
-pub(crate) use api::{read_all, read_all_into, run_on};
+pub(crate) use api::{read_all, run_on};
 pub use model::{Latency, ModelDisk, PowerCut};
 pub use real::RealDisk;
 pub(crate) use real::is_full;

@@ -15,6 +15,7 @@ mod record;
 mod recover;
 mod replay;
 mod segment;
+mod window;
 mod writer;
 
 pub(crate) use entry::{

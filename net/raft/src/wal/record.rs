@@ -66,6 +66,13 @@ pub(super) fn put<E>(
     Ok(())
 }
 
+/// Returns how many bytes the record at the beginning of `bytes` says that it takes, if it says that it is at `position`.
+pub(super) fn claimed_size(bytes: &[u8], position: u64) -> Option<usize> {
+    let header = bytes.get(..HEADER)?;
+    let len = u32::from_le_bytes([header[4], header[5], header[6], 0]) as usize;
+    (header[8..16] == position.to_le_bytes()).then_some(size(len))
+}
+
 /// Returns the record at `at` of `bytes`, if there is a valid one whose position is `position`.
 pub(super) fn get(bytes: &[u8], at: usize, position: u64) -> Option<Record<'_>> {
     let header = bytes.get(at..at + HEADER)?;

@@ -5,19 +5,20 @@
 //! the last: right up to its last record; behind that, a torn tail may be cut off, unless a later record proves that
 //!           what is damaged had been synced
 //! ```
-//! Limits: one segment is in memory at a time. Segments older than a gap in their sequence are leftovers of a purge
+//! Limits: segments are read through a [`Window`]. Segments older than a gap in their sequence are leftovers of a purge
 //! whose removal was not durable, and go.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::sync::Arc;
 
 use super::entry::{Entry, LogId};
 use super::index::{EntrySource, RecordLocation};
 use super::replay::LogState;
-use super::segment::{self, Header};
-use super::{record, segment::HEADER};
+use super::segment::{self, HEADER, Header};
+use super::window::Window;
 use crate::OpenError;
-use crate::disk::{Disk, DiskFile, read_all, read_all_into};
+use crate::disk::{Disk, DiskFile};
 
 /// An unfinished write at the end of the log, which was cut off.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -50,7 +51,6 @@ pub(super) async fn recover(
     let mut found = Recovered { state, files: BTreeMap::new(), next: 1, base: 0, torn: None };
     let last = sequences.last().copied();
     let mut ended = 0;
-    let mut bytes = Vec::new();
     for (i, sequence) in sequences.into_iter().enumerate() {
         let name = segment::name(sequence);
         let file = disk.open(&name).map_err(OpenError::io("open", &name))?;
@@ -58,16 +58,15 @@ pub(super) async fn recover(
             // Only there can a sync have failed.
             file.forget_cached();
         }
-        read_all_into(file.as_ref(), &mut bytes).map_err(OpenError::io("read", &name))?;
-        let header = Header::decode(&bytes, sequence, incarnation)?;
+        let (header, mut window) = begin(file.as_ref(), sequence, incarnation)?;
         if i > 0 && header.base != found.base {
             let reason = format!("the log ends there, but {name} begins at position {}", header.base);
             return Err(OpenError::corrupt(segment::name(sequence - 1), ended, reason));
         }
-        let end = replay(&mut found.state, &header, &bytes)?;
+        let end = replay(&mut found.state, &header, &mut window)?;
         ended = end as u64;
-        if end < bytes.len() {
-            let dirty = check_tail(&header, &bytes, end)?;
+        if end < window.end {
+            let dirty = check_tail(&header, &mut window, end)?;
             if dirty && Some(sequence) != last {
                 return Err(OpenError::corrupt(name, end as u64, "the record there is damaged"));
             }
@@ -90,8 +89,8 @@ pub(crate) fn look(disk: &dyn Disk, incarnation: u128) -> Result<(Vec<Entry>, Op
     for sequence in sequences(&names).1 {
         let name = segment::name(sequence);
         let file = disk.open(&name).map_err(OpenError::io("open", &name))?;
-        let bytes = read_all(file.as_ref()).map_err(OpenError::io("read", &name))?;
-        replay(&mut state, &Header::decode(&bytes, sequence, incarnation)?, &bytes)?;
+        let (header, mut window) = begin(file.as_ref(), sequence, incarnation)?;
+        replay(&mut state, &header, &mut window)?;
     }
     state.settle();
     let indexes = state.index.first().zip(state.index.last()).map(|(first, last)| first.index..=last.index);
@@ -123,16 +122,28 @@ fn tidy(disk: &dyn Disk) -> Result<Vec<u64>, OpenError> {
     Ok(kept)
 }
 
+/// Reads the header of a segment.
+fn begin(file: &dyn DiskFile, sequence: u64, incarnation: u128) -> Result<(Header, Window<'_>), OpenError> {
+    let mut window = Window::new(file).map_err(unreadable(sequence))?;
+    let bytes = window.bytes(0, HEADER).map_err(unreadable(sequence))?;
+    let header = Header::decode(bytes, sequence, incarnation)?;
+    Ok((header, window))
+}
+
+fn unreadable(sequence: u64) -> impl FnOnce(io::Error) -> OpenError {
+    move |error| OpenError::io("read", segment::name(sequence))(error)
+}
+
 /// Applies the valid records of a segment and returns where they end.
-fn replay(state: &mut LogState, header: &Header, bytes: &[u8]) -> Result<usize, OpenError> {
+fn replay(state: &mut LogState, header: &Header, window: &mut Window<'_>) -> Result<usize, OpenError> {
     let mut at = HEADER;
-    while let Some(found) = record::get(bytes, at, header.base + at as u64) {
+    while let Some(found) = window.record(at, header.base + at as u64).map_err(unreadable(header.sequence))? {
         let place =
             RecordLocation { segment: header.sequence, offset: at as u64, len: found.payload.len() as u32 };
         state
             .replay(found.kind, found.payload, place)
             .map_err(|reason| OpenError::corrupt(segment::name(header.sequence), at as u64, reason))?;
-        at = found.next;
+        at += found.next;
     }
     if at < header.head as usize {
         return Err(OpenError::corrupt(
@@ -145,14 +156,11 @@ fn replay(state: &mut LogState, header: &Header, bytes: &[u8]) -> Result<usize, 
 }
 
 /// Looks behind the last valid record for a proof that it was not the last one; returns whether anything is there.
-fn check_tail(header: &Header, bytes: &[u8], end: usize) -> Result<bool, OpenError> {
-    let mut dirty = false;
-    for at in (end..bytes.len().saturating_sub(7)).step_by(8) {
-        if bytes[at..at + 8] == [0; 8] {
-            continue;
-        }
-        dirty = true;
-        let proof = record::get(bytes, at, header.base + at as u64);
+fn check_tail(header: &Header, window: &mut Window<'_>, end: usize) -> Result<bool, OpenError> {
+    let mut from = end;
+    while let Some(at) = window.next_word(from).map_err(unreadable(header.sequence))? {
+        from = at + 8;
+        let proof = window.record(at, header.base + at as u64).map_err(unreadable(header.sequence))?;
         if proof.is_some_and(|later| later.durable > header.base + end as u64) {
             return Err(OpenError::corrupt(
                 segment::name(header.sequence),
@@ -161,7 +169,7 @@ fn check_tail(header: &Header, bytes: &[u8], end: usize) -> Result<bool, OpenErr
             ));
         }
     }
-    Ok(dirty)
+    Ok(from > end)
 }
 
 fn settle(found: &mut Recovered) -> Result<(), OpenError> {

@@ -201,6 +201,34 @@ fn a_torn_tail_is_cut_off_and_reported() {
     });
 }
 
+#[test]
+fn long_files_and_records_are_read_and_checked_to_their_end() {
+    const NAME: &str = "wal-0000000000000001.log";
+    let limits = Limits { segment_bytes: 2 << 20, ..LIMITS };
+    simulate(10, async {
+        let disk = SimDisk::new(10, Latency::none());
+        let (wal, _, _) = Wal::open(Arc::new(disk.clone()), INCARNATION, limits).await.expect("it is empty");
+        for (index, len) in (0..).zip([200_001_usize, 100_002, 600_003, 5]) {
+            let bytes: Vec<u8> = (0..len).map(|at| (at % 251) as u8).collect();
+            let long = Entry { log_id: id(1, index), payload: Payload::Normal(Encoded::new(bytes)) };
+            wal.append([long], Box::new(|_| ())).expect("the log is open");
+        }
+        run_step(&wal, Step::Vote(1)).await.expect("the disk works");
+        run_step(&wal, Step::Vote(2)).await.expect("the disk works");
+        let before = digest(&wal);
+        disk.open(NAME).expect("it exists").write_at(&[1; 8], (2 << 20) - 8).expect("the disk works");
+        disk.cut(PowerCut::KeepAll);
+        let disk = disk.reopen();
+        let (wal, torn, _) =
+            Wal::open(Arc::new(disk.clone()), INCARNATION, limits).await.expect("it is whole");
+        assert_eq!((digest(&wal), torn.is_some()), (before, true));
+        disk.cut(PowerCut::KeepAll);
+        let disk = disk.reopen();
+        disk.flip(NAME, 1_000);
+        assert!(matches!(open(&disk).await, Err(OpenError::Corrupt { .. })), "the last vote proves it");
+    });
+}
+
 fn byte(file: &dyn crate::disk::DiskFile, at: u64) -> u8 {
     let mut one = [0];
     file.read_at(&mut one, at).expect("the disk works");
