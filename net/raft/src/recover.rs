@@ -23,7 +23,7 @@ use crate::wal::{
 };
 use crate::{GroupMember, OpenError, ServerId};
 
-const LIMITS: Limits = Limits { segment_bytes: 1 << 20, cache_bytes: 1 << 20 };
+const LIMITS: Limits = Limits { segment_bytes: 1 << 20, cache_bytes: 1 << 20, cache_from: 0 };
 /// Bits of an id that tell different groups after the same log apart.
 const CONTENT_BITS: u32 = 24;
 

@@ -108,7 +108,9 @@ async fn open(
         None => Arc::new(Snapshots::open(disk.clone())?),
     };
     snapshots.forget_log();
-    let limits = Limits { segment_bytes: config.segment_bytes, cache_bytes: config.cache_bytes };
+    let snapshot = snapshots.newest().and_then(|stored| stored.meta.last_log_id);
+    let cache_from = snapshot.map_or(0, |id| id.index + 1);
+    let limits = Limits { segment_bytes: config.segment_bytes, cache_bytes: config.cache_bytes, cache_from };
     // The first is handed to a thread of its own before the second blocks this one.
     let restoring = restore(disk.clone(), machine, snapshots.newest());
     let (restored, opened) = join(restoring, Wal::open(disk, identity.incarnation, limits)).await;
@@ -120,7 +122,6 @@ async fn open(
             "cut off an unfinished write at the end of the log"
         );
     }
-    let snapshot = snapshots.newest().and_then(|stored| stored.meta.last_log_id);
     let last = wal.last().max(snapshot).map(|id| id.index);
     let committed = wal.committed().map(|id| id.index);
     if committed > last {

@@ -137,6 +137,13 @@ impl Index {
         self.evicted = index;
     }
 
+    /// Drops the entry at `index` from memory, if it is in a file.
+    pub(super) fn uncache(&mut self, index: u64) {
+        let slot = self.slot_mut(index).filter(|slot| slot.place.is_some());
+        let payload = slot.and_then(|slot| slot.payload.take());
+        self.forget(payload);
+    }
+
     /// Returns the oldest segment that an entry is in.
     pub(super) fn oldest_segment(&self) -> Option<u64> {
         self.slots.front().and_then(|slot| slot.place).map(|place| place.segment)

@@ -27,6 +27,8 @@ pub(crate) struct Limits {
     pub(crate) segment_bytes: u64,
     /// The size of the in-memory cache of entries, in bytes.
     pub(crate) cache_bytes: usize,
+    /// Entries before this index are not cached when the log is opened: a snapshot covers them.
+    pub(crate) cache_from: u64,
 }
 
 /// The write-ahead log of one server.
@@ -50,7 +52,7 @@ impl Wal {
         incarnation: u128,
         limits: Limits,
     ) -> Result<(Self, Option<Torn>, Ended), OpenError> {
-        let found = recover(disk.as_ref(), incarnation, limits.cache_bytes).await?;
+        let found = recover(disk.as_ref(), incarnation, limits).await?;
         let Recovered { state, files, next, base, torn } = found;
         let marks = Marks { vote: state.vote, committed: state.committed, purged: state.purged };
         let shared = Arc::new(Shared::new(state, files));

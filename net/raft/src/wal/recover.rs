@@ -14,6 +14,7 @@ use std::sync::Arc;
 
 use super::entry::{Entry, LogId};
 use super::index::{EntrySource, RecordLocation};
+use super::log::Limits;
 use super::replay::LogState;
 use super::segment::{self, HEADER, Header};
 use super::window::Window;
@@ -44,10 +45,10 @@ pub(super) struct Recovered {
 pub(super) async fn recover(
     disk: &dyn Disk,
     incarnation: u128,
-    cache_bytes: usize,
+    limits: Limits,
 ) -> Result<Recovered, OpenError> {
     let sequences = tidy(disk)?;
-    let state = LogState::new(cache_bytes);
+    let state = LogState::new(limits.cache_bytes, limits.cache_from);
     let mut found = Recovered { state, files: BTreeMap::new(), next: 1, base: 0, torn: None };
     let last = sequences.last().copied();
     let mut ended = 0;
@@ -85,7 +86,7 @@ pub(super) async fn recover(
 /// Reads the entries of a log and how far they are committed, and changes nothing.
 pub(crate) fn look(disk: &dyn Disk, incarnation: u128) -> Result<(Vec<Entry>, Option<LogId>), OpenError> {
     let names = disk.list().map_err(OpenError::io("list", "."))?;
-    let mut state = LogState::new(usize::MAX);
+    let mut state = LogState::new(usize::MAX, 0);
     for sequence in sequences(&names).1 {
         let name = segment::name(sequence);
         let file = disk.open(&name).map_err(OpenError::io("open", &name))?;

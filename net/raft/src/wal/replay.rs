@@ -21,10 +21,12 @@ pub(super) struct LogState {
     pub(super) generation: u64,
     /// Bytes of entries that were applied again at the start, or appended since.
     pub(super) appended_bytes: u64,
+    /// Entries before this index that are read stay in their files only.
+    cache_from: u64,
 }
 
 impl LogState {
-    pub(super) fn new(cache_bytes: usize) -> Self {
+    pub(super) fn new(cache_bytes: usize, cache_from: u64) -> Self {
         Self {
             vote: None,
             committed: None,
@@ -32,6 +34,7 @@ impl LogState {
             index: Index::new(cache_bytes),
             generation: 0,
             appended_bytes: 0,
+            cache_from,
         }
     }
 
@@ -53,6 +56,9 @@ impl LogState {
                     self.generation = self.generation.max(generation_of(group));
                 }
                 self.index.push(entry, Some(place));
+                if index < self.cache_from {
+                    self.index.uncache(index);
+                }
             }
         }
         Ok(())

@@ -12,7 +12,7 @@ use crate::{Encoded, OpenError, ServerId};
 
 type SimDisk = ModelDisk<SimRuntime>;
 
-const LIMITS: Limits = Limits { segment_bytes: 2048, cache_bytes: 600 };
+const LIMITS: Limits = Limits { segment_bytes: 2048, cache_bytes: 600, cache_from: 0 };
 const INCARNATION: u128 = 7;
 
 fn id(term: u64, index: u64) -> LogId {
@@ -334,6 +334,22 @@ fn damage_found_while_reading_is_named_and_not_served() {
             wal.read(0..1, usize::MAX).expect_err("the first entry is damaged and no longer in memory");
         assert!(error.to_string().contains("wal-0000000000000001.log is corrupt at byte"), "{error}");
         assert_eq!(wal.read(20..21, usize::MAX).expect("another entry is whole")[0].log_id, id(1, 20));
+    });
+}
+
+#[test]
+fn entries_that_a_snapshot_covers_stay_in_their_files() {
+    simulate(11, async {
+        let disk = SimDisk::new(11, Latency::none());
+        let wal = open(&disk).await.expect("the disk is empty");
+        run_step(&wal, Step::Append(1, 0, 3)).await.expect("the disk works");
+        let before = digest(&wal);
+        disk.cut(PowerCut::KeepAll);
+        let (disk, limits) = (disk.reopen(), Limits { cache_from: 1, ..LIMITS });
+        let (wal, _, _) = Wal::open(Arc::new(disk.clone()), INCARNATION, limits).await.expect("it is whole");
+        assert_eq!(digest(&wal), before);
+        disk.flip("wal-0000000000000001.log", 120);
+        assert!(wal.read(0..1, usize::MAX).is_err(), "it is read from its file");
     });
 }
 
