@@ -19,7 +19,7 @@ use crate::wal::Wal;
 use crate::{Config, FatalError, Member, ServerId};
 
 /// Bytes of log that a restart reads again in a moment.
-const LITTLE_LOG: u64 = 16 << 20;
+const LITTLE_LOG: u64 = 8 << 20;
 
 pub(super) struct Node<Rt: AsyncRuntime> {
     pub(super) id: ServerId,
@@ -61,12 +61,12 @@ impl<Rt: AsyncRuntime> Node<Rt> {
         }
     }
 
-    /// A restart reads the newest snapshot and the log behind it, of which each byte is more work: there is half as much of
-    /// that as of the state, so that writing snapshots costs twice as much as writing the log. Beyond a state of twice
-    /// `snapshot_bytes` it costs more.
+    /// A restart reads the newest snapshot and the log behind it, of which each byte is more than twice the work: there is
+    /// a quarter as much of that as of the state, so that snapshots write four times the bytes of the log. Beyond a state
+    /// of four times `snapshot_bytes` they write more.
     fn bytes_between_snapshots(&self) -> u64 {
         let state = self.snapshots.newest().map_or(0, |stored| stored.file_len());
-        (state / 2).max(LITTLE_LOG).min(self.config.snapshot_bytes)
+        (state / 4).max(LITTLE_LOG).min(self.config.snapshot_bytes)
     }
 
     async fn compact(&self) -> Result<(), FatalError> {
