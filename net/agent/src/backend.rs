@@ -162,7 +162,7 @@ impl AgentBackend {
             if is_lost || Instant::now() >= deadline {
                 return Err(self.no_leader());
             }
-            tokio::time::sleep(PAUSE).await;
+            server.until_leader(PAUSE).await;
         }
     }
 

@@ -152,6 +152,19 @@ impl Server {
         *self.inner.leading.borrow()
     }
 
+    /// Waits until this server leads and its machines run, for `limit` at most.
+    pub async fn until_leader(&self, limit: Duration) {
+        let mut leading = self.inner.leading.clone();
+        let leads = async {
+            if leading.wait_for(|leads| *leads).await.is_err() {
+                // A server whose loop has ended never will.
+                std::future::pending::<()>().await;
+            }
+        };
+        // The caller looks at who leads either way.
+        let _ = tokio::time::timeout(limit, leads).await;
+    }
+
     /// Returns the current term and leader.
     #[must_use]
     pub fn leadership(&self) -> Leadership {
