@@ -191,6 +191,7 @@ pub const fn folded(bits: u128) -> u64 {
 
 /// One step of SplitMix64: a bijection of 64 bits whose outputs look random.
 #[must_use]
+#[inline]
 pub const fn splitmix(seed: u64) -> u64 {
     let mut z = seed.wrapping_add(0x9e37_79b9_7f4a_7c15);
     z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
