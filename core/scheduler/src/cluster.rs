@@ -198,7 +198,7 @@ impl<'a> Cluster<'a> {
     }
 
     /// Returns the usage of a row in the given slot, as of the stamp of its chunk.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn as_stamped(&self, slot: usize, row: usize) -> (Room, u32) {
         let changed = if self.restamped[slot / CHUNK] { self.change_of(row) } else { None };
         changed

@@ -1,7 +1,8 @@
 //! Cohorts: the feasible nodes of one chunk that have the same room, the same use, the same affinity and the same
 //! devices to pick. Whatever is asked, they fit alike and score alike, so one is scored for all.
 //!
-//! They hold no scores and are shared between evaluations. A chunk is sorted anew when its use has changed.
+//! They hold no scores and are shared between evaluations. Where the use of a few nodes of a chunk has changed, those
+//! move to other cohorts; where that of many has, the chunk is sorted anew.
 //!
 //! Limits: where no two nodes are alike there are as many cohorts as nodes, and they take 60 bytes each.
 
@@ -16,6 +17,8 @@ use crate::rank::{Bounds, Columns, LANES};
 
 /// Places of the hash table in which the cohorts of a chunk are found.
 const TABLE: usize = 4 * CHUNK;
+/// Nodes of a chunk that are moved at most: more take longer than sorting it.
+const MOST_MOVES: usize = 24;
 
 /// A node of a cohort.
 #[derive(Debug, Clone, Copy, Default)]
@@ -47,7 +50,7 @@ struct Traits {
 }
 
 /// The cohorts of one chunk.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Cohorts {
     /// The last one is filled up with places that take nothing.
     columns: Vec<Columns>,
@@ -56,6 +59,8 @@ pub(super) struct Cohorts {
     members: Vec<Member>,
     /// The cohort of every feasible node of the chunk.
     of_place: [u8; CHUNK],
+    /// Whether a place of the chunk has a feasible node.
+    is_feasible: [bool; CHUNK],
 }
 
 /// The cohorts of all chunks, with the stamp that each chunk had.
@@ -66,7 +71,7 @@ pub(super) type AllCohorts = Arc<Vec<(u64, Arc<Cohorts>)>>;
 pub(super) struct CohortCache(Mutex<AllCohorts>);
 
 impl GroupFeasibility {
-    /// The cohorts of all chunks; only those that changed since the last call are sorted.
+    /// The cohorts of all chunks; only those that changed since the last call are looked at.
     pub(super) fn cohorts(&self, cluster: &Cluster<'_>) -> AllCohorts {
         let lock = || self.cohorts.0.lock().unwrap_or_else(PoisonError::into_inner);
         let known = Arc::clone(&lock());
@@ -74,8 +79,11 @@ impl GroupFeasibility {
             return known;
         }
         let current = cluster.stamps().iter().enumerate().map(|(chunk, &stamp)| {
-            let kept = known.get(chunk).filter(|known| known.0 == stamp).cloned();
-            kept.unwrap_or_else(|| (stamp, Arc::new(Cohorts::new(cluster, self, chunk))))
+            let known = known.get(chunk);
+            known.filter(|known| known.0 == stamp).cloned().unwrap_or_else(|| {
+                let updated = known.and_then(|known| known.1.updated(cluster, self, chunk));
+                (stamp, Arc::new(updated.unwrap_or_else(|| Cohorts::new(cluster, self, chunk))))
+            })
         });
         let current = Arc::new(current.collect());
         *lock() = Arc::clone(&current);
@@ -83,16 +91,21 @@ impl GroupFeasibility {
     }
 }
 
+impl Common {
+    /// Those of the node in a place of a chunk.
+    #[inline(always)]
+    fn of(cluster: &Cluster<'_>, chunk: usize, place: usize, row: usize) -> Self {
+        let columns = &cluster.snapshot().columns().chunks()[chunk];
+        let (used, allocs) = cluster.as_stamped(chunk * CHUNK + place, row);
+        let max = columns.max_allocs[place];
+        Self { has: columns.capacity.at(place), used, capped: max > 0 && allocs >= max }
+    }
+}
+
 impl Traits {
-    fn of(cluster: &Cluster<'_>, feasible: &GroupFeasibility, slot: usize, row: usize) -> Self {
-        let chunk = &cluster.snapshot().columns().chunks()[slot / CHUNK];
-        let (used, allocs) = cluster.as_stamped(slot, row);
-        let max = chunk.max_allocs[slot % CHUNK];
-        Self {
-            common: Common { has: chunk.capacity.at(slot % CHUNK), used, capped: max > 0 && allocs >= max },
-            affinity: feasible.affinity.as_ref().map_or(0, |scores| scores[row].to_bits()),
-            picks: feasible.picks.number(row),
-        }
+    fn of(feasible: &GroupFeasibility, row: usize, common: Common) -> Self {
+        let affinity = feasible.affinity.as_ref().map_or(0, |scores| scores[row].to_bits());
+        Self { common, affinity, picks: feasible.picks.number(row) }
     }
 
     /// Returns the position at which the search in the hash table starts.
@@ -111,13 +124,14 @@ impl Cohorts {
         let mut table = [None::<u8>; TABLE];
         let mut found: Vec<Traits> = Vec::with_capacity(CHUNK);
         let mut open: Vec<(u8, Member)> = Vec::with_capacity(CHUNK);
-        let mut of_place = [0; CHUNK];
+        let (mut of_place, mut is_feasible) = ([0; CHUNK], [false; CHUNK]);
         for (place, slot) in slots.iter().enumerate() {
             let row = slot.row as usize;
             if feasible.verdicts.get(row) != Some(&Verdict::Open) {
                 continue;
             }
-            let traits = Traits::of(cluster, feasible, chunk * CHUNK + place, row);
+            let traits = Traits::of(feasible, row, Common::of(cluster, chunk, place, row));
+            is_feasible[place] = true;
             let mut at = traits.place();
             while table[at].is_some_and(|cohort| found[usize::from(cohort)] != traits) {
                 at = (at + 1) % TABLE;
@@ -129,7 +143,64 @@ impl Cohorts {
             open.push((of_place[place], Member { mixed: slot.mixed, row: slot.row, class: slot.class }));
         }
         let (starts, members) = by_cohort(&open, found.len());
-        Self { columns: columns(&found), starts, members, of_place }
+        Self { columns: columns(&found), starts, members, of_place, is_feasible }
+    }
+
+    /// These cohorts after the use of their chunk has changed; none if that of too many nodes has. Nothing else can
+    /// differ: a change of a node ends the life of all cohorts.
+    fn updated(&self, cluster: &Cluster<'_>, feasible: &GroupFeasibility, chunk: usize) -> Option<Self> {
+        let slots = &cluster.candidate_set().by_slot[chunk * CHUNK..][..CHUNK];
+        let traits = |cohort| Traits::of(feasible, self.members(cohort)[0].row as usize, self.common(cohort));
+        let mut found: Vec<Traits> = (0..self.len()).map(traits).collect();
+        let mut changed = Vec::new();
+        for (place, slot) in slots.iter().enumerate() {
+            if !self.is_feasible[place] {
+                continue;
+            }
+            let before = &found[usize::from(self.of_place[place])];
+            let Common { used, capped, .. } = Common::of(cluster, chunk, place, slot.row as usize);
+            if used != before.common.used || capped != before.common.capped {
+                if changed.len() == MOST_MOVES {
+                    return None;
+                }
+                changed.push((place, Traits { common: Common { used, capped, ..before.common }, ..*before }));
+            }
+        }
+        let mut updated = self.clone();
+        for (place, traits) in changed {
+            let member = updated.take_out(&mut found, place, slots[place].row)?;
+            updated.put_in(&mut found, place, member, traits);
+        }
+        updated.columns = columns(&found);
+        Some(updated)
+    }
+
+    /// Takes a node out of its cohort, which ends with its last member. `found` has the traits of each cohort.
+    fn take_out(&mut self, found: &mut Vec<Traits>, place: usize, row: u32) -> Option<Member> {
+        let number = self.of_place[place];
+        let cohort = usize::from(number);
+        let at = self.members(cohort).iter().position(|member| member.row == row)?;
+        let member = self.members.remove(usize::from(self.starts[cohort]) + at);
+        self.starts[cohort + 1..].iter_mut().for_each(|start| *start -= 1);
+        if self.members(cohort).is_empty() {
+            self.starts.remove(cohort);
+            found.remove(cohort);
+            self.of_place.iter_mut().for_each(|other| *other -= u8::from(*other > number));
+        }
+        Some(member)
+    }
+
+    /// Puts a node into the cohort of its traits, which begins if there is none.
+    fn put_in(&mut self, found: &mut Vec<Traits>, place: usize, member: Member, traits: Traits) {
+        let cohort = found.iter().position(|known| *known == traits).unwrap_or(found.len());
+        if cohort == found.len() {
+            found.push(traits);
+            let end = self.starts[cohort];
+            self.starts.push(end);
+        }
+        self.members.insert(usize::from(self.starts[cohort + 1]), member);
+        self.starts[cohort + 1..].iter_mut().for_each(|start| *start += 1);
+        self.of_place[place] = u8::try_from(cohort).expect("a chunk has 256 nodes");
     }
 
     /// Returns the number of cohorts.

@@ -35,6 +35,33 @@ fn a_plan_does_not_depend_on_the_snapshots_that_were_scheduled_before() {
 }
 
 #[test]
+fn nodes_that_move_between_cohorts_are_ranked_as_if_all_were_sorted_anew() {
+    let rules = json!({
+        "Constraints": [{"LTarget": "${meta.rack}", "Operand": "!=", "RTarget": "r3"}],
+        "Affinities": [{"LTarget": "${node.class}", "Operand": "=", "RTarget": "class-1", "Weight": 5}],
+    });
+    // Cohorts begin, grow, run out of room and end; with `spread` many nodes change, and end up alike.
+    for (algorithm, nodes) in [("pack", 300), ("spread", 20), ("spread", 300)] {
+        let mut snapshot = cluster(nodes, &job("batch", 1, &rules), algorithm);
+        let mut seen = Vec::new();
+        for number in 0..12_u32 {
+            let (kind, count) = [("batch", 1), ("service", 3), ("batch", 35)][number as usize % 3];
+            let (id, create_index) = (format!("job-{number}"), 20 + u64::from(number));
+            let job = Job { id, create_index, ..job(kind, count, &rules) };
+            snapshot = with_job(&snapshot, &job);
+            let outcome = register(&snapshot, &job);
+            assert_eq!(outcome.plan, register(&unseen(&snapshot), &job).plan, "{algorithm} {number}");
+            seen.push((Arc::clone(&snapshot), job, outcome.plan.clone()));
+            snapshot = committed(&snapshot, outcome);
+        }
+        // Backwards, nodes get their room back.
+        for (snapshot, job, plan) in seen.iter().rev() {
+            assert_eq!(register(snapshot, job).plan, *plan, "{algorithm} {}", job.id);
+        }
+    }
+}
+
+#[test]
 fn each_of_many_groups_sees_the_room_that_those_before_it_took() {
     let one = job("batch", 300, &json!({}));
     let many = with_groups(job("batch", 1, &json!({})), 300);
