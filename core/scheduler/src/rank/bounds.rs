@@ -12,6 +12,7 @@ const SWEEPS: usize = 32;
 /// Bounds by place.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Bounds {
+    /// Filled up to whole blocks with places that may not be used.
     of_place: Vec<f32>,
     of_block: Vec<f32>,
 }
@@ -24,7 +25,7 @@ const fn in_order(bits: i32) -> i32 {
 
 /// The largest bound of a block. Whole numbers may be compared in any order, so that many are at once.
 #[inline(always)]
-fn largest(block: &[f32]) -> f32 {
+fn largest(block: &[f32; BLOCK]) -> f32 {
     let mut largest = in_order(f32::NEG_INFINITY.to_bits().cast_signed());
     for bound in block {
         largest = largest.max(in_order(bound.to_bits().cast_signed()));
@@ -36,14 +37,10 @@ fn largest(block: &[f32]) -> f32 {
 
 /// The largest bound of every block.
 #[multiversion(targets("x86_64+avx512f+avx512bw+avx512dq+avx512vl", "x86_64+avx2+fma"))]
-fn largest_of_blocks(of_place: &[f32]) -> Vec<f32> {
-    let (blocks, rest) = of_place.as_chunks::<BLOCK>();
-    let mut of_block = vec![f32::NEG_INFINITY; of_place.len().div_ceil(BLOCK)];
+fn largest_of_blocks(blocks: &[[f32; BLOCK]]) -> Vec<f32> {
+    let mut of_block = vec![f32::NEG_INFINITY; blocks.len()];
     for (of_block, block) in of_block.iter_mut().zip(blocks) {
         *of_block = largest(block);
-    }
-    if let Some(last) = of_block.last_mut().filter(|_| !rest.is_empty()) {
-        *last = largest(rest);
     }
     of_block
 }
@@ -52,8 +49,11 @@ impl Bounds {
     /// The maximum error of a bound: half of the 2⁻¹⁶ within which scores are computed exactly.
     pub(crate) const MARGIN: f32 = 1.0 / 131_072.0;
 
-    pub(crate) fn new(of_place: Vec<f32>) -> Self {
-        let of_block = largest_of_blocks(&of_place);
+    pub(crate) fn new(mut of_place: Vec<f32>) -> Self {
+        let places = of_place.len().next_multiple_of(BLOCK);
+        of_place.reserve_exact(places - of_place.len());
+        of_place.resize(places, f32::NEG_INFINITY);
+        let of_block = largest_of_blocks(of_place.as_chunks::<BLOCK>().0);
         Self { of_place, of_block }
     }
 
@@ -81,7 +81,9 @@ impl Bounds {
         for sweep in 0..SWEEPS.min(self.of_block.len()) {
             for block in (sweep..self.of_block.len()).step_by(SWEEPS) {
                 if self.of_block[block] > reach.least {
-                    self.in_block(block).for_each(|place| reach.offer(self.of_place[place], || rows(place)));
+                    for place in block * BLOCK..(block + 1) * BLOCK {
+                        reach.offer(self.of_place[place], || rows(place));
+                    }
                 }
             }
         }
@@ -89,13 +91,15 @@ impl Bounds {
     }
 
     /// The places with at least this bound, in their order.
-    pub(crate) fn from(&self, least: f32) -> impl Iterator<Item = usize> {
-        let mut places = Vec::with_capacity(self.of_block.len());
-        for (block, bounds) in self.of_place.chunks(BLOCK).enumerate() {
+    pub(crate) fn from(&self, least: f32) -> impl ExactSizeIterator<Item = usize> {
+        let mut places = Vec::with_capacity(2 * self.of_block.len());
+        for (block, bounds) in self.of_place.as_chunks::<BLOCK>().0.iter().enumerate() {
             if self.of_block[block] >= least {
                 // Without a branch for each place: which ones reach it cannot be foreseen.
-                let mut reached =
-                    bounds.iter().rev().fold(0_u32, |bits, bound| (bits << 1) | u32::from(*bound >= least));
+                let mut reached = 0_u32;
+                for (at, bound) in bounds.iter().enumerate() {
+                    reached |= u32::from(*bound >= least) << at;
+                }
                 while reached != 0 {
                     places.push(block * BLOCK + reached.trailing_zeros() as usize);
                     reached &= reached - 1;
@@ -103,10 +107,6 @@ impl Bounds {
             }
         }
         places.into_iter()
-    }
-
-    fn in_block(&self, block: usize) -> std::ops::Range<usize> {
-        block * BLOCK..self.of_place.len().min((block + 1) * BLOCK)
     }
 }
 
