@@ -58,7 +58,8 @@ pub(crate) struct Placer<'a> {
     /// The job's allocations before the plan; read when the first pass is created.
     existing: Option<Log>,
     log: Log,
-    passes: BTreeMap<(u64, usize), GroupPass>,
+    /// Boxed, since a pass is large and a map has room for eleven at least.
+    passes: BTreeMap<(u64, usize), Box<GroupPass>>,
     /// The class eligibility found by passes that have been closed.
     closed: Vec<Feasibility>,
     /// Closed passes that other groups may take over, oldest first.
@@ -191,16 +192,16 @@ impl<'a> Placer<'a> {
             let existing = self.existing.get_or_insert_with(|| Log::existing(&self.cluster, job));
             let spare = self.spare.iter().position(|spare| spare.serves(job, group));
             if let Some(at) = spare.filter(|_| rules.ruled_out.is_none()) {
-                let mut pass = self.spare.remove(at);
+                let mut pass = Box::new(self.spare.remove(at));
                 pass.turn_to(&mut self.cluster, group, existing, &mut self.log);
                 return pass;
             }
             let pass = GroupPass::new(&mut self.cluster, job, group, rules, index, existing, &mut self.log);
             self.spread_weight = pass.counted().spreads.total_weight();
-            pass
+            Box::new(pass)
         });
         pass.catch_up(&mut self.cluster, &mut self.log, index);
-        (pass, &mut self.cluster)
+        (&mut **pass, &mut self.cluster)
     }
 
     /// Frees the pass of a group that places nothing more: a job may have thousands.
@@ -218,7 +219,7 @@ impl<'a> Placer<'a> {
             if self.spare.len() == SPARE {
                 self.spare.remove(0);
             }
-            self.spare.push(pass);
+            self.spare.push(*pass);
         }
     }
 
@@ -400,6 +401,6 @@ impl<'a> Placer<'a> {
 
     /// Returns the filter results of all groups that placed.
     pub(crate) fn feasibility(&self) -> impl Iterator<Item = &Feasibility> {
-        self.passes.values().map(GroupPass::feasibility).chain(&self.closed)
+        self.passes.values().map(|pass| pass.feasibility()).chain(&self.closed)
     }
 }

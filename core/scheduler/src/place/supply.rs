@@ -73,15 +73,16 @@ impl Supply<'_> {
                 sieve.offer(score.mean_key(single.row));
             }
         }
-        let mut large = Vec::new();
-        for (number, cohorts, cohort) in roster.cohorts(roster.bounds.from(near)) {
+        let numbers = roster.bounds.from(near);
+        let mut large = Vec::with_capacity(if turns.is_some() { numbers.len() } else { 0 });
+        for (number, cohorts, cohort) in roster.cohorts(numbers) {
             let scored = self.pass.score_cohort(cohorts, cohort, &mut self.scores.last);
             let score = scored.with_tie(0).mean_key(0).score;
-            let near = Near { number, members: cohorts.members(cohort), score, stranded: scored.stranded };
-            if turns.is_some() && near.members.len() >= LARGE {
-                large.push(near);
+            let (members, stranded) = (cohorts.members(cohort), scored.stranded);
+            if turns.is_some() && members.len() >= LARGE {
+                large.push(Near { number, members, score, stranded });
             } else {
-                self.members(&near, sieve);
+                self.members(members, score, stranded, sieve);
             }
         }
         let Some(turns) = turns else { return };
@@ -95,14 +96,14 @@ impl Supply<'_> {
             if MEMBERS_PER_ROW * (sieve.wanted() * roster.candidate_set().len() / rows + RUN) < rows {
                 self.first_runs(tied, turns, sieve);
             } else {
-                tied.iter().for_each(|near| self.members(near, sieve));
+                tied.iter().for_each(|near| self.members(near.members, near.score, near.stranded, sieve));
             }
         }
     }
 
     /// Offers the rows that go with a cohort.
-    fn members(&self, near: &Near<'_>, sieve: &mut Sieve) {
-        let (&Near { members, score, stranded, .. }, ties) = (near, self.pass.ties);
+    fn members(&self, members: &[Member], score: f64, stranded: u8, sieve: &mut Sieve) {
+        let ties = self.pass.ties;
         let mut least = sieve.least_tie(score);
         for member in members {
             let tie = ties.of(member.row, member.mixed, stranded);
