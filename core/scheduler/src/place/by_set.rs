@@ -96,6 +96,11 @@ impl BySet {
         self.top_of(spreads, count, supply)
     }
 
+    /// The best row of each set, as of the last selection.
+    pub(super) fn heads(&self) -> &[Option<Key>] {
+        self.heads.keys()
+    }
+
     /// Brings the heads up to date.
     fn compare(&mut self, spreads: &Spreads, supply: &mut Supply<'_>) {
         if self.epoch == Some(spreads.epoch()) {

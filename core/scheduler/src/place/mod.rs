@@ -12,6 +12,7 @@ mod near_miss;
 mod picks;
 mod placer;
 mod preempt;
+mod prefetch;
 mod ranking;
 mod recent_parts;
 mod request;

@@ -10,11 +10,18 @@ use super::roster::Single;
 use super::supply::{CohortScores, Supply};
 use crate::rank::{Front, Key};
 
+/// Selections for which rows are prefetched at once.
+const AHEAD: usize = 32;
+/// Sets up to which the best row of each is prefetched: of more, too few would be chosen meanwhile.
+const MOST_SETS_AHEAD: usize = 4 * AHEAD;
+
 /// The rows that may be used.
 #[derive(Debug, Clone)]
 pub(super) struct Ranking {
     order: Order,
     scores: CohortScores,
+    /// The number of selections so far.
+    selections: usize,
 }
 
 #[derive(Debug, Clone)]
@@ -69,7 +76,7 @@ impl Ranking {
             Some(sets) => Order::Spread(BySet::new(sets, terms, expected)),
             None => Order::Plain(Front::new(expected)),
         };
-        Self { order, scores: CohortScores::new(cohorts) }
+        Self { order, scores: CohortScores::new(cohorts), selections: 0 }
     }
 
     /// Follows a row that changed. `before` is none where it went with its cohort.
@@ -84,6 +91,24 @@ impl Ranking {
                 }
             }
             Order::Spread(by_set) => by_set.set(before, now),
+        }
+    }
+
+    /// Counts a selection. Once in [`AHEAD`] times, guesses the rows that the next ones choose or name as runners-up.
+    pub(super) fn upcoming(&mut self) -> Option<Vec<usize>> {
+        self.selections += 1;
+        if !self.selections.is_multiple_of(AHEAD) {
+            return None;
+        }
+        let row = |key: &Key| key.row as usize;
+        match &self.order {
+            Order::Plain(front) => {
+                Some(front.known().iter().rev().take(AHEAD + AHEAD / 4).map(row).collect())
+            }
+            Order::Spread(by_set) => {
+                let heads = by_set.heads();
+                (heads.len() <= MOST_SETS_AHEAD).then(|| heads.iter().flatten().map(row).collect())
+            }
         }
     }
 

@@ -96,6 +96,7 @@ impl GroupPass {
         }
         let wanted = if detail == Detail::Full { RUNNERS_UP + 1 } else { 1 };
         let top = self.top(wanted);
+        self.prefetch(cluster);
         let best = top.first()?.row;
         let after = self.after(cluster, best, request.id).ok()?;
         let scores = self.scores(cluster, &top, request);

@@ -62,6 +62,11 @@ impl Front {
         }
     }
 
+    /// The rows that it holds, worst first.
+    pub(crate) fn known(&self) -> &[Key] {
+        &self.best
+    }
+
     /// The best rows, worst first: at least `count`, unless fewer are open. `supply` offers the open rows.
     #[inline]
     pub(crate) fn best(&mut self, count: usize, supply: impl FnOnce(&mut Sieve)) -> &[Key] {
