@@ -38,11 +38,15 @@ function route() {
 async function* pagesOf(response) {
   if (response.headers.get("Content-Type").includes("json")) return yield response.json();
   const reader = response.body.getReader();
-  for (let part, rest = []; !(part = await reader.read()).done; ) {
-    let frame, end;
-    rest = rest.concat([...part.value]);
-    while ((end = 4 + rest.slice(0, 4).reduce((sum, byte) => sum * 256 + byte, 0)) <= rest.length) frame = rest.splice(0, end).slice(4);
-    if (frame) yield new Response(new Response(new Uint8Array(frame)).body.pipeThrough(new DecompressionStream("gzip"))).json();
+  for (let part, rest = new Uint8Array(); !(part = await reader.read()).done; ) {
+    let [frame, end, before] = [null, 0, rest];
+    rest = new Uint8Array(before.length + part.value.length);
+    rest.set(before);
+    rest.set(part.value, before.length);
+    while ((end = 4 + rest.subarray(0, 4).reduce((sum, byte) => sum * 256 + byte, 0)) <= rest.length) {
+      [frame, rest] = [rest.subarray(4, end), rest.subarray(end)];
+    }
+    if (frame) yield new Response(new Response(frame).body.pipeThrough(new DecompressionStream("gzip"))).json();
   }
 }
 
