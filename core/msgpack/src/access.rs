@@ -11,20 +11,21 @@ use crate::{Deserializer, Error};
 /// The items of a list, or the pairs of a map, that are still to be read.
 pub(crate) struct Items<'a, 'de> {
     pub(crate) reader: &'a mut Deserializer<'de>,
-    pub(crate) left: u32,
 }
 
-impl<'de> Items<'_, 'de> {
-    fn next<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, Error> {
-        let Some(left) = self.left.checked_sub(1) else { return Ok(None) };
-        self.left = left;
-        seed.deserialize(&mut *self.reader).map(Some)
+impl Items<'_, '_> {
+    /// Counts one item as read, if one is left.
+    #[inline]
+    fn advance(&mut self) -> bool {
+        let Some(left) = self.reader.left.checked_sub(1) else { return false };
+        self.reader.left = left;
+        true
     }
 
     /// An item takes a byte at least, so a head that lies cannot make anybody reserve more than the input holds.
     #[inline]
     fn at_most(&self) -> usize {
-        self.reader.rest().len().min(self.left as usize)
+        self.reader.rest().len().min(self.reader.left as usize)
     }
 }
 
@@ -33,7 +34,7 @@ impl<'de> SeqAccess<'de> for Items<'_, 'de> {
 
     #[inline(never)]
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, Error> {
-        self.next(seed)
+        if self.advance() { seed.deserialize(&mut *self.reader).map(Some) } else { Ok(None) }
     }
 
     #[inline]
@@ -46,7 +47,7 @@ impl<'de> MapAccess<'de> for Items<'_, 'de> {
     type Error = Error;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, Error> {
-        self.next(seed)
+        if self.advance() { seed.deserialize(&mut *self.reader).map(Some) } else { Ok(None) }
     }
 
     #[inline(never)]

@@ -16,6 +16,8 @@ pub const MAX_DEPTH: u16 = 1024;
 #[derive(Debug)]
 pub struct Deserializer<'de> {
     pub(crate) tokens: Tokens<'de>,
+    /// Items of the innermost list, or pairs of the innermost map, that are still to be read.
+    pub(crate) left: u32,
     depth: u16,
 }
 
@@ -23,7 +25,7 @@ impl<'de> Deserializer<'de> {
     /// Starts at the beginning of `bytes`.
     #[must_use]
     pub fn new(bytes: &'de [u8]) -> Self {
-        Self { tokens: Tokens(bytes), depth: 0 }
+        Self { tokens: Tokens(bytes), left: 0, depth: 0 }
     }
 
     /// Returns the bytes behind the last value that was read.
@@ -37,19 +39,42 @@ impl<'de> Deserializer<'de> {
         if self.depth > MAX_DEPTH { Err(Problem::TooDeep.into()) } else { Ok(()) }
     }
 
-    /// Has `visit` read the `length` items of a list or map.
-    #[inline]
-    fn items<T>(
-        &mut self,
-        length: u32,
-        visit: impl FnOnce(&mut Items<'_, 'de>) -> Result<T, Error>,
-    ) -> Result<T, Error> {
+    /// Begins a list or map of `length` items. Returns what is left of the one around it, for [`Self::close`].
+    fn open(&mut self, length: u32) -> Result<u32, Error> {
         self.enter()?;
-        let mut items = Items { reader: self, left: length };
-        let result = visit(&mut items);
-        let left = items.left;
+        Ok(std::mem::replace(&mut self.left, length))
+    }
+
+    fn open_list(&mut self, expected: &dyn Expected) -> Result<u32, Error> {
+        match self.tokens.read()? {
+            Token::List(length) => self.open(length),
+            other => Err(other.instead_of(expected)),
+        }
+    }
+
+    fn open_map(&mut self, expected: &dyn Expected) -> Result<u32, Error> {
+        match self.tokens.read()? {
+            Token::Map(length) => self.open(length),
+            other => Err(other.instead_of(expected)),
+        }
+    }
+
+    /// Begins the fields of a struct, and also tells whether they have names.
+    fn open_struct(&mut self, expected: &dyn Expected) -> Result<(u32, bool), Error> {
+        match self.tokens.read()? {
+            Token::Map(length) => Ok((self.open(length)?, true)),
+            Token::List(length) => Ok((self.open(length)?, false)),
+            other => Err(other.instead_of(expected)),
+        }
+    }
+
+    /// Ends a list or map of which a visitor made `result`, and goes on with the `outer` items.
+    #[inline]
+    fn close<T>(&mut self, outer: u32, result: Result<T, Error>) -> Result<T, Error> {
+        let left = self.left;
+        self.left = outer;
         self.depth -= 1;
-        if left > 0 && result.is_ok() { Err(Problem::Excess(left).into()) } else { result }
+        if left > 0 && result.is_ok() { Err(excess(left)) } else { result }
     }
 
     fn text(&mut self, expected: &dyn Expected) -> Result<&'de str, Error> {
@@ -89,6 +114,11 @@ impl<'de> Deserializer<'de> {
     }
 }
 
+#[cold]
+fn excess(left: u32) -> Error {
+    Problem::Excess(left).into()
+}
+
 fn utf8(bytes: &[u8]) -> Result<&str, Error> {
     str::from_utf8(bytes).map_err(|_| Problem::Text.into())
 }
@@ -110,8 +140,13 @@ impl<'de> de::Deserializer<'de> for &mut Deserializer<'de> {
             Token::Float(value) => visitor.visit_f64(value),
             Token::Text(bytes) => visitor.visit_borrowed_str(utf8(bytes)?),
             Token::Bytes(bytes) => visitor.visit_borrowed_bytes(bytes),
-            Token::List(length) => self.items(length, |items| visitor.visit_seq(items)),
-            Token::Map(length) => self.items(length, |items| visitor.visit_map(items)),
+            token @ (Token::List(length) | Token::Map(length)) => {
+                let outer = self.open(length)?;
+                let items = Items { reader: self };
+                let is_map = matches!(token, Token::Map(_));
+                let result = if is_map { visitor.visit_map(items) } else { visitor.visit_seq(items) };
+                self.close(outer, result)
+            }
         }
     }
 
@@ -161,10 +196,9 @@ impl<'de> de::Deserializer<'de> for &mut Deserializer<'de> {
 
     #[inline(never)]
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        match self.tokens.read()? {
-            Token::List(length) => self.items(length, |items| visitor.visit_seq(items)),
-            other => Err(other.instead_of(&visitor)),
-        }
+        let outer = self.open_list(&visitor)?;
+        let result = visitor.visit_seq(Items { reader: self });
+        self.close(outer, result)
     }
 
     fn deserialize_tuple<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, Error> {
@@ -182,19 +216,17 @@ impl<'de> de::Deserializer<'de> for &mut Deserializer<'de> {
 
     #[inline(never)]
     fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        match self.tokens.read()? {
-            Token::Map(length) => self.items(length, |items| visitor.visit_map(items)),
-            other => Err(other.instead_of(&visitor)),
-        }
+        let outer = self.open_map(&visitor)?;
+        let result = visitor.visit_map(Items { reader: self });
+        self.close(outer, result)
     }
 
     #[inline(never)]
     fn deserialize_struct<V: Visitor<'de>>(self, _: &str, _: &[&str], visitor: V) -> Result<V::Value, Error> {
-        match self.tokens.read()? {
-            Token::Map(length) => self.items(length, |items| visitor.visit_map(items)),
-            Token::List(length) => self.items(length, |items| visitor.visit_seq(items)),
-            other => Err(other.instead_of(&visitor)),
-        }
+        let (outer, named) = self.open_struct(&visitor)?;
+        let items = Items { reader: self };
+        let result = if named { visitor.visit_map(items) } else { visitor.visit_seq(items) };
+        self.close(outer, result)
     }
 
     #[inline(never)]

@@ -112,3 +112,11 @@ fn items_that_the_type_leaves_unread_are_an_error() {
     let error = from_slice::<(u8, u8)>(&[0x93, 1, 2, 3]).unwrap_err();
     assert_eq!(error.to_string(), "a list or map has more items than its type: 1 left");
 }
+
+#[test]
+fn a_list_goes_on_where_it_was_after_one_within_it() {
+    let read = from_slice::<(Vec<u8>, u8)>(&[0x92, 0x93, 1, 2, 3, 4]).unwrap();
+    assert_eq!(read, (vec![1, 2, 3], 4));
+    let error = from_slice::<(Vec<u8>,)>(&[0x93, 0x90, 1, 2]).unwrap_err();
+    assert_eq!(error.to_string(), "a list or map has more items than its type: 2 left");
+}
