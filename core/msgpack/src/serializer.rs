@@ -168,6 +168,11 @@ impl Items<'_> {
     }
 }
 
+/// The length of an iterator that knows it.
+fn exact_length((least, most): (usize, Option<usize>)) -> Option<usize> {
+    most.filter(|&most| most == least)
+}
+
 /// Methods for values that have no parts and cannot fail.
 macro_rules! scalars {
     ($($method:ident($encoder:ident, $value:ident: $type:ty) => $write:expr;)*) => {
@@ -252,6 +257,22 @@ impl<'a> ser::Serializer for &'a mut Encoder {
 
     fn serialize_map(self, length: Option<usize>) -> Result<Items<'a>, EncodeError> {
         Ok(self.items(&MAP, length))
+    }
+
+    /// A plain loop: that of serde is compiled to twice as much for each type of item.
+    fn collect_seq<I>(self, all: I) -> Written
+    where
+        I: IntoIterator,
+        I::Item: Serialize,
+    {
+        let all = all.into_iter();
+        let mut items = self.items(&LIST, exact_length(all.size_hint()));
+        for item in all {
+            items.count += 1;
+            items.encoder.value(&item)?;
+        }
+        items.close();
+        Ok(())
     }
 
     fn serialize_tuple(self, length: usize) -> Result<Self, EncodeError> {
