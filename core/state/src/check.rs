@@ -146,7 +146,7 @@ impl State {
         }
         let system = self.jobs.iter().filter(|(_, job)| job.kind().is_system()).map(|(key, _)| key);
         found.require(system.eq(self.system_jobs.iter()), "system jobs", "index differs from the jobs");
-        for (parent, children) in &self.job_children {
+        for (parent, children) in self.job_children.iter() {
             for child in children {
                 let named = self.job(child).is_some_and(|child| child.parent_id == *parent.id);
                 found.require(named, child, "job is listed as a child of another than its parent");
@@ -225,11 +225,11 @@ impl State {
     }
 
     fn check_volumes(&self, found: &mut Violations) {
-        for (id, volume) in &self.volumes {
+        for (id, volume) in self.volumes.iter() {
             let known = self.namespace(&volume.namespace).is_some();
             found.require(known, id, "volume is of a namespace that is not there");
         }
-        for (id, claim) in &self.volume_claims {
+        for (id, claim) in self.volume_claims.iter() {
             let known = self.volume(&claim.volume_id).is_some();
             found.require(known, id, "claim is on a volume that is not there");
         }

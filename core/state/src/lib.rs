@@ -10,6 +10,7 @@
 #![warn(clippy::wildcard_enum_match_arm)]
 #![warn(missing_docs)]
 
+mod any_map;
 pub mod apply;
 mod builder;
 mod check;

@@ -64,7 +64,7 @@ impl State {
             if let Some(token) = token_of(&job) {
                 self.dispatch_tokens.entry((parent.clone(), token)).or_insert_with(|| key.clone());
             }
-            self.job_children.entry(parent).or_default().insert(key.clone());
+            self.job_children.get_or_default(&parent).insert(key.clone());
         }
         if job.kind().is_system() {
             self.system_jobs.insert(key.clone());
@@ -111,7 +111,7 @@ impl State {
 
     pub(crate) fn put_submission(&mut self, key: JobKey, submission: JobSubmission) {
         let version = submission.version;
-        self.submissions.entry(key).or_default().insert(version, Arc::new(submission));
+        self.submissions.get_or_default(&key).insert(version, Arc::new(submission));
         self.indexes.set(Table::Jobs, self.index);
     }
 

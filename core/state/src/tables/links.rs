@@ -57,11 +57,8 @@ impl State {
         if let Some((known, _)) = self.jobs.get_key_value(key) {
             return known.clone();
         }
-        let namespace = self.namespaces.get_key_value(key.namespace);
-        JobKey::new(
-            namespace.map_or_else(|| Name::from(key.namespace), |(name, _)| Name::clone(name)),
-            key.id,
-        )
+        let namespace = self.namespaces.get_key(key.namespace);
+        JobKey::new(namespace.map_or_else(|| Name::from(key.namespace), Name::clone), key.id)
     }
 
     pub(crate) fn links_mut(&mut self, key: &JobKey) -> &mut JobLinks {
