@@ -6,10 +6,11 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::Arc;
 
-use model::{Alloc, Job, JobKey, Name, RootKeyState};
+use model::{Alloc, DeploymentId, Job, JobKey, Name, RootKeyState};
 
 use crate::State;
 use crate::columns::NodeColumns;
+use crate::id_set::AllocIndex;
 use crate::tables::{JobLinks, JobSummary, fails_in};
 
 /// Violations reported at most.
@@ -46,35 +47,33 @@ impl State {
     }
 
     fn check_allocs(&self, found: &mut Violations) {
-        let (mut deployed, mut failing) = (0, Vec::new());
+        let (mut deployed, mut failing) = (0, AllocIndex::<DeploymentId>::default());
         for (id, alloc) in &self.allocs {
             found.require(*id == alloc.id, id, "allocation is stored under another id");
             found.require(
-                self.allocs_by_node.contains(&(alloc.node, *id)),
+                self.allocs_by_node.contains(alloc.node, *id),
                 id,
                 "allocation is missing in the index by node",
             );
             found.require(
-                self.allocs_by_eval.contains(&(alloc.eval, *id)),
+                self.allocs_by_eval.contains(alloc.eval, *id),
                 id,
                 "allocation is missing in the index by evaluation",
             );
-            let in_deployment = self.allocs_by_deployment.contains(&(alloc.deployment, *id));
+            let in_deployment = self.allocs_by_deployment.contains(alloc.deployment, *id);
             found.require(
                 in_deployment != alloc.deployment.is_none(),
                 id,
                 "allocation and the index by deployment disagree",
             );
             deployed += usize::from(!alloc.deployment.is_none());
-            failing.extend(Some((fails_in(alloc), *id)).filter(|(deployment, _)| !deployment.is_none()));
+            let deployment = fails_in(alloc);
+            if !deployment.is_none() {
+                failing.insert(deployment, *id);
+            }
             self.check_version(alloc, found);
         }
-        failing.sort_unstable();
-        found.require(
-            self.failing_allocs.iter().eq(&failing),
-            "failing_allocs",
-            "index differs from the allocations",
-        );
+        found.require(self.failing_allocs == failing, "failing_allocs", "index differs from the allocations");
         let count = self.allocs.len();
         found.require(self.allocs_by_node.len() == count, "allocs_by_node", "has entries without allocation");
         found.require(self.allocs_by_eval.len() == count, "allocs_by_eval", "has entries without allocation");

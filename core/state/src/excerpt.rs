@@ -76,7 +76,7 @@ impl State {
                 // A node is shown with the index of its last allocation update.
                 if let Some(last) = from.allocs_on_node(*id).max_by_key(|alloc| alloc.modify_index) {
                     self.allocs.insert(last.id, Arc::clone(last));
-                    self.allocs_by_node.insert((*id, last.id));
+                    self.allocs_by_node.insert(*id, last.id);
                 }
             }
             Change::NodePool(name) => self.node_pools.copy_from(&from.node_pools, name),

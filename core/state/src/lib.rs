@@ -17,6 +17,7 @@ mod check;
 pub mod codec;
 pub mod columns;
 mod excerpt;
+mod id_set;
 mod over_committed;
 mod shared_metrics;
 mod snapshot;

@@ -13,6 +13,7 @@ use crate::Table;
 use crate::any_map::AnyMap;
 use crate::apply::Restoring;
 use crate::columns::NodeColumns;
+use crate::id_set::AllocIndex;
 use crate::tables::{AclTables, CsiTable, JobLinks, JobRecord, JobSummary, NameKey};
 use crate::texts::Texts;
 
@@ -61,11 +62,11 @@ pub struct State {
     pub(crate) submissions: AnyMap<JobKey, OrdMap<u64, Arc<JobSubmission>>>,
     pub(crate) evals: OrdMap<EvalId, Arc<Eval>>,
     pub(crate) allocs: OrdMap<AllocId, Arc<Alloc>>,
-    pub(crate) allocs_by_node: OrdSet<(NodeId, AllocId)>,
-    pub(crate) allocs_by_eval: OrdSet<(EvalId, AllocId)>,
-    pub(crate) allocs_by_deployment: OrdSet<(DeploymentId, AllocId)>,
+    pub(crate) allocs_by_node: AllocIndex<NodeId>,
+    pub(crate) allocs_by_eval: AllocIndex<EvalId>,
+    pub(crate) allocs_by_deployment: AllocIndex<DeploymentId>,
     /// Those of `allocs_by_deployment` that failed or were found unhealthy.
-    pub(crate) failing_allocs: OrdSet<(DeploymentId, AllocId)>,
+    pub(crate) failing_allocs: AllocIndex<DeploymentId>,
     pub(crate) deployments: OrdMap<DeploymentId, Arc<Deployment>>,
     pub(crate) services: OrdMap<AllocId, Arc<Vec<ServiceRegistration>>>,
     pub(crate) services_by_name: OrdSet<NameKey>,
@@ -173,10 +174,10 @@ impl State {
             submissions: AnyMap::default(),
             evals: OrdMap::new(),
             allocs: OrdMap::new(),
-            allocs_by_node: OrdSet::new(),
-            allocs_by_eval: OrdSet::new(),
-            allocs_by_deployment: OrdSet::new(),
-            failing_allocs: OrdSet::new(),
+            allocs_by_node: AllocIndex::default(),
+            allocs_by_eval: AllocIndex::default(),
+            allocs_by_deployment: AllocIndex::default(),
+            failing_allocs: AllocIndex::default(),
             deployments: OrdMap::new(),
             services: OrdMap::new(),
             services_by_name: OrdSet::new(),

@@ -6,6 +6,7 @@ use imbl::{OrdMap, OrdSet};
 use model::{Alloc, Node, NodeId};
 
 use super::{CHUNK, ExclusiveResources, Memo, NodeChunk, Room};
+use crate::id_set::IdSet;
 
 /// The columns of all nodes of a region. Cheap to clone: chunks are shared until they change.
 #[derive(Debug, Clone, Default)]
@@ -15,7 +16,7 @@ pub struct NodeColumns {
     free: OrdSet<u32>,
     held: OrdMap<NodeId, Arc<ExclusiveResources>>,
     /// Nodes on which something is held twice.
-    contested: OrdSet<NodeId>,
+    contested: IdSet<NodeId>,
     memo: Memo,
 }
 
@@ -120,7 +121,7 @@ impl NodeColumns {
 
     /// Nodes on which a port, core or device is held by more than one allocation, in the order of their ids.
     pub fn contested(&self) -> impl Iterator<Item = NodeId> {
-        self.contested.iter().copied()
+        self.contested.iter()
     }
 
     /// Returns the cache of data that readers derived from the nodes.
@@ -177,7 +178,7 @@ impl NodeColumns {
         chunk.ready[row] = 0;
         self.free.insert(slot);
         self.held.remove(&id);
-        self.contested.remove(&id);
+        self.contested.remove(id);
     }
 
     /// Adds what an allocation uses; nothing if its node is not there.
@@ -210,7 +211,7 @@ impl NodeColumns {
             let was_contested = held.is_contested();
             held.count(alloc, false);
             if was_contested && !held.is_contested() {
-                self.contested.remove(&alloc.node);
+                self.contested.remove(alloc.node);
             }
             if held.is_empty() {
                 self.held.remove(&alloc.node);

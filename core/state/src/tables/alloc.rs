@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use imbl::OrdSet;
 use model::{Alloc, AllocId, ClientStatus, DeploymentId, EvalId, JobKey, NodeId};
 
+use crate::id_set::{AllocIndex, IdSet};
 use crate::{State, Table};
 
 impl State {
@@ -33,27 +33,27 @@ impl State {
     /// The allocations of a job, by id.
     pub fn allocs_of_job(&self, key: &JobKey) -> impl Iterator<Item = &Arc<Alloc>> {
         let ids = self.job_links.get(key).map(|links| &links.allocs);
-        ids.into_iter().flatten().filter_map(|id| self.allocs.get(id))
+        ids.into_iter().flat_map(IdSet::iter).filter_map(|id| self.allocs.get(&id))
     }
 
     /// The allocations on a node, by id.
     pub fn allocs_on_node(&self, id: NodeId) -> impl Iterator<Item = &Arc<Alloc>> {
-        self.resolve(self.allocs_by_node.range((id, FIRST)..=(id, LAST)).map(|entry| entry.1))
+        self.resolve(self.allocs_by_node.of(id))
     }
 
     /// The allocations that an evaluation placed or changed last, by id.
     pub fn allocs_of_eval(&self, id: EvalId) -> impl Iterator<Item = &Arc<Alloc>> {
-        self.resolve(self.allocs_by_eval.range((id, FIRST)..=(id, LAST)).map(|entry| entry.1))
+        self.resolve(self.allocs_by_eval.of(id))
     }
 
     /// The allocations of a deployment, by id.
     pub fn allocs_of_deployment(&self, id: DeploymentId) -> impl Iterator<Item = &Arc<Alloc>> {
-        self.resolve(self.allocs_by_deployment.range((id, FIRST)..=(id, LAST)).map(|entry| entry.1))
+        self.resolve(self.allocs_by_deployment.of(id))
     }
 
     /// The allocations of a deployment that failed or were found unhealthy, by id.
     pub fn failing_allocs_of_deployment(&self, id: DeploymentId) -> impl Iterator<Item = &Arc<Alloc>> {
-        self.resolve(self.failing_allocs.range((id, FIRST)..=(id, LAST)).map(|entry| entry.1))
+        self.resolve(self.failing_allocs.of(id))
     }
 
     /// Keeps the index of failing allocations when one is stored, replaced or forgotten.
@@ -82,8 +82,8 @@ impl State {
         self.follow_failure(old.as_deref(), Some(&alloc));
         match &old {
             None => {
-                self.allocs_by_node.insert((node, id));
-                self.allocs_by_eval.insert((eval, id));
+                self.allocs_by_node.insert(node, id);
+                self.allocs_by_eval.insert(eval, id);
                 relink(&mut self.allocs_by_deployment, DeploymentId::NONE, deployment, id);
                 let links = self.links_mut(key);
                 links.allocs.insert(id);
@@ -91,8 +91,8 @@ impl State {
             }
             Some(old) => {
                 if old.eval != eval {
-                    self.allocs_by_eval.remove(&(old.eval, id));
-                    self.allocs_by_eval.insert((eval, id));
+                    self.allocs_by_eval.remove(old.eval, id);
+                    self.allocs_by_eval.insert(eval, id);
                 }
                 relink(&mut self.allocs_by_deployment, old.deployment, deployment, id);
                 if old.is_terminal() == live {
@@ -114,10 +114,12 @@ impl State {
         allocs.sort_unstable_by_key(|alloc| alloc.id);
         let live = allocs.iter().filter(|alloc| !alloc.is_terminal()).count();
         let links = self.links_mut(key);
-        links.allocs.extend(filling(&allocs).map(|alloc| alloc.id));
+        for alloc in filling(&allocs) {
+            links.allocs.insert(alloc.id);
+        }
         links.live += u32::try_from(live).unwrap_or(u32::MAX);
         for alloc in filling(&allocs) {
-            self.allocs_by_eval.insert((alloc.eval, alloc.id));
+            self.allocs_by_eval.insert(alloc.eval, alloc.id);
             relink(&mut self.allocs_by_deployment, DeploymentId::NONE, alloc.deployment, alloc.id);
         }
         for alloc in filling(&allocs) {
@@ -128,7 +130,9 @@ impl State {
             self.allocs.insert(alloc.id, Arc::clone(alloc));
         }
         allocs.sort_unstable_by_key(|alloc| (alloc.node, alloc.id));
-        self.allocs_by_node.extend(filling(&allocs).map(|alloc| (alloc.node, alloc.id)));
+        for alloc in filling(&allocs) {
+            self.allocs_by_node.insert(alloc.node, alloc.id);
+        }
         self.indexes.set(Table::Allocs, self.index);
     }
 
@@ -139,21 +143,18 @@ impl State {
         self.follow_quota(Some(&removed), None);
         self.follow_csi(Some(&removed), None);
         self.follow_failure(Some(&removed), None);
-        self.allocs_by_node.remove(&(removed.node, id));
-        self.allocs_by_eval.remove(&(removed.eval, id));
+        self.allocs_by_node.remove(removed.node, id);
+        self.allocs_by_eval.remove(removed.eval, id);
         relink(&mut self.allocs_by_deployment, removed.deployment, DeploymentId::NONE, id);
         let key = self.key_of(&removed.job);
         self.unlink(&key, |links| {
-            links.allocs.remove(&id);
+            links.allocs.remove(id);
             links.live = links.live.saturating_sub(u32::from(!removed.is_terminal()));
         });
         self.indexes.set(Table::Allocs, self.index);
         Some(removed)
     }
 }
-
-const FIRST: AllocId = AllocId(0);
-const LAST: AllocId = AllocId(u128::MAX);
 
 /// Sorted records in an order that fills the leaves of a tree: every second one, then those between them. One after the
 /// other they would leave every leaf half empty.
@@ -168,14 +169,14 @@ pub(crate) fn fails_in(alloc: &Alloc) -> DeploymentId {
 }
 
 /// Moves an allocation from one deployment to another; either may be none.
-fn relink(index: &mut OrdSet<(DeploymentId, AllocId)>, old: DeploymentId, new: DeploymentId, id: AllocId) {
+fn relink(index: &mut AllocIndex<DeploymentId>, old: DeploymentId, new: DeploymentId, id: AllocId) {
     if old == new {
         return;
     }
     if !old.is_none() {
-        index.remove(&(old, id));
+        index.remove(old, id);
     }
     if !new.is_none() {
-        index.insert((new, id));
+        index.insert(new, id);
     }
 }

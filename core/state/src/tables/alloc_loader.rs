@@ -5,11 +5,11 @@
 
 use std::sync::Arc;
 
-use imbl::OrdSet;
-use model::{Alloc, AllocId, DeploymentId, EvalId, Job, JobKey, NodeId};
+use model::{Alloc, AllocId, Job, JobKey};
 
 use super::alloc::filling;
 use crate::State;
+use crate::id_set::{AllocIndex, Id, OwnedAlloc};
 
 /// Allocations whose index entries are inserted together.
 const BATCH: usize = 32_768;
@@ -19,9 +19,9 @@ const MANY: usize = 1_024;
 /// Index entries of allocations that are in their table already. The state is whole again after [`AllocLoader::flush`].
 #[derive(Default)]
 pub(crate) struct AllocLoader {
-    by_node: Vec<(NodeId, AllocId)>,
-    by_eval: Vec<(EvalId, AllocId)>,
-    by_deployment: Vec<(DeploymentId, AllocId)>,
+    by_node: Vec<OwnedAlloc>,
+    by_eval: Vec<OwnedAlloc>,
+    by_deployment: Vec<OwnedAlloc>,
     /// The position of the job version, the allocation, and whether it is live.
     by_job: Vec<(usize, AllocId, bool)>,
 }
@@ -37,10 +37,10 @@ impl AllocLoader {
         alloc: Alloc,
     ) -> bool {
         let id = alloc.id;
-        self.by_node.push((alloc.node, id));
-        self.by_eval.push((alloc.eval, id));
+        self.by_node.push((alloc.node.number(), id));
+        self.by_eval.push((alloc.eval.number(), id));
         if !alloc.deployment.is_none() {
-            self.by_deployment.push((alloc.deployment, id));
+            self.by_deployment.push((alloc.deployment.number(), id));
         }
         self.by_job.push((job, id, !alloc.is_terminal()));
         state.follow_alloc(None, Some(&alloc));
@@ -78,13 +78,17 @@ impl AllocLoader {
     }
 }
 
-/// Allocations come in the order of their ids, so a stable sort by their owner is enough, and owners are few.
-fn insert_all<K: Ord + Copy>(index: &mut OrdSet<(K, AllocId)>, entries: &mut Vec<(K, AllocId)>) {
-    entries.sort_by_key(|entry| entry.0);
-    for entry in filling(entries.as_slice()) {
-        index.insert(*entry);
+fn insert_all<Owner: Id>(index: &mut AllocIndex<Owner>, entries: &mut Vec<OwnedAlloc>) {
+    sort_by_owner(entries);
+    for &(owner, id) in filling(entries.as_slice()) {
+        index.insert(Owner::from_number(owner), id);
     }
     entries.clear();
+}
+
+/// Allocations come in the order of their ids, so a stable sort by their owner is enough, and owners are few.
+fn sort_by_owner(entries: &mut [OwnedAlloc]) {
+    entries.sort_by_key(|entry| entry.0);
 }
 
 fn link_all(state: &mut State, jobs: &[(JobKey, Arc<Job>)], entries: &mut Vec<(usize, AllocId, bool)>) {

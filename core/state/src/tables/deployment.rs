@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use model::{Deployment, DeploymentId, JobKey};
 
+use crate::id_set::IdSet;
 use crate::{State, Table};
 
 impl State {
@@ -21,7 +22,7 @@ impl State {
     /// The deployments of a job, by id.
     pub fn deployments_of_job(&self, key: &JobKey) -> impl Iterator<Item = &Arc<Deployment>> {
         let ids = self.job_links.get(key).map(|links| &links.deployments);
-        ids.into_iter().flatten().filter_map(|id| self.deployments.get(id))
+        ids.into_iter().flat_map(IdSet::iter).filter_map(|id| self.deployments.get(&id))
     }
 
     /// The newest deployment of a job.
@@ -41,7 +42,7 @@ impl State {
     pub(crate) fn remove_deployment(&mut self, id: DeploymentId) -> Option<Arc<Deployment>> {
         let removed = self.deployments.remove(&id)?;
         self.unlink(&removed.job, |links| {
-            links.deployments.remove(&id);
+            links.deployments.remove(id);
         });
         self.indexes.set(Table::Deployments, self.index);
         Some(removed)

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use model::{Eval, EvalId, JobKey};
 
+use crate::id_set::IdSet;
 use crate::{State, Table};
 
 impl State {
@@ -21,7 +22,7 @@ impl State {
     /// The evaluations of a job, by id.
     pub fn evals_of_job(&self, key: &JobKey) -> impl Iterator<Item = &Arc<Eval>> {
         let ids = self.job_links.get(key).map(|links| &links.evals);
-        ids.into_iter().flatten().filter_map(|id| self.evals.get(id))
+        ids.into_iter().flat_map(IdSet::iter).filter_map(|id| self.evals.get(&id))
     }
 
     /// Stores an evaluation. Indexes on the record are the caller's.
@@ -39,7 +40,7 @@ impl State {
     pub(crate) fn remove_eval(&mut self, id: EvalId) -> Option<Arc<Eval>> {
         let removed = self.evals.remove(&id)?;
         self.unlink(&removed.job, |links| {
-            links.evals.remove(&id);
+            links.evals.remove(id);
             links.open_evals = links.open_evals.saturating_sub(u32::from(!removed.status.is_terminal()));
         });
         self.indexes.set(Table::Evals, self.index);

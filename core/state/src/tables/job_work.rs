@@ -28,21 +28,25 @@ impl<'a> JobWork<'a> {
     /// Its allocations, by id.
     pub fn allocs(self) -> impl Iterator<Item = &'a Arc<Alloc>> {
         let state = self.state;
-        self.links.into_iter().flat_map(|links| &links.allocs).filter_map(move |id| state.allocs.get(id))
+        self.links
+            .into_iter()
+            .flat_map(|links| links.allocs.iter())
+            .filter_map(move |id| state.allocs.get(&id))
     }
 
     /// Its newest deployment.
     #[must_use]
     pub fn latest_deployment(self) -> Option<&'a Arc<Deployment>> {
-        let deployments = self.links?.deployments.iter().filter_map(|id| self.state.deployments.get(id));
+        let deployments = self.links?.deployments.iter().filter_map(|id| self.state.deployments.get(&id));
         deployments.max_by_key(|deployment| (deployment.create_index, deployment.id))
     }
 
     /// Whether one of its evaluations waits for room.
     #[must_use]
     pub fn is_blocked(self) -> bool {
-        let ids = self.links.filter(|links| links.open_evals > 0).into_iter().flat_map(|links| &links.evals);
-        ids.filter_map(|id| self.state.evals.get(id)).any(|eval| eval.status == EvalStatus::Blocked)
+        let ids =
+            self.links.filter(|links| links.open_evals > 0).into_iter().flat_map(|links| links.evals.iter());
+        ids.filter_map(|id| self.state.evals.get(&id)).any(|eval| eval.status == EvalStatus::Blocked)
     }
 }
 

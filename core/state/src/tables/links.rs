@@ -3,17 +3,17 @@
 use std::cmp::Ordering;
 
 use equivalent::{Comparable, Equivalent};
-use imbl::OrdSet;
 use model::{AllocId, DeploymentId, EvalId, Job, JobKey, Name};
 
 use crate::State;
+use crate::id_set::IdSet;
 
 /// The objects that belong to a job, whether or not the job itself still exists.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct JobLinks {
-    pub(crate) allocs: OrdSet<AllocId>,
-    pub(crate) evals: OrdSet<EvalId>,
-    pub(crate) deployments: OrdSet<DeploymentId>,
+    pub(crate) allocs: IdSet<AllocId>,
+    pub(crate) evals: IdSet<EvalId>,
+    pub(crate) deployments: IdSet<DeploymentId>,
     /// Allocations that neither side is done with.
     pub(crate) live: u32,
     /// Evaluations that are not terminal.
