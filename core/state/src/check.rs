@@ -2,10 +2,10 @@
 //!
 //! Costs a walk over every table.
 
-use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::Arc;
 
+use imbl::OrdMap;
 use model::{Alloc, DeploymentId, Job, JobKey, Name, RootKeyState};
 
 use crate::State;
@@ -95,7 +95,7 @@ impl State {
     }
 
     fn check_links(&self, found: &mut Violations) {
-        let mut counted: BTreeMap<JobKey, JobLinks> = BTreeMap::new();
+        let mut counted: OrdMap<JobKey, JobLinks> = OrdMap::new();
         for alloc in self.allocs.values() {
             let links = counted.entry(self.key_of(&alloc.job)).or_default();
             links.allocs.insert(alloc.id);
@@ -266,7 +266,7 @@ impl State {
 }
 
 /// The counts of a summary that are not all 0, without what waits to be placed.
-fn visible(summary: &JobSummary) -> BTreeMap<&str, model::GroupSummary> {
+fn visible(summary: &JobSummary) -> Vec<(&str, model::GroupSummary)> {
     let groups = summary.groups.iter().map(|(name, group)| {
         let mut group = *group;
         group.queued = 0;

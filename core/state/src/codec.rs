@@ -4,12 +4,13 @@
 //! servers of level 0 do not know, so that it needs [`PARTS_LEVEL`] whatever its command. A reader refuses an entry beyond
 //! its own level, even where it could decode it: the fields that it does not know would be lost.
 
-use std::collections::BTreeMap;
+use std::fmt;
+use std::marker::PhantomData;
 
 use model::link::AllocPush;
 use model::{Job, Placement};
-use serde::Deserialize;
-use serde::de::{DeserializeOwned, IgnoredAny};
+use serde::de::{self, DeserializeOwned, IgnoredAny, MapAccess, Visitor};
+use serde::{Deserialize, Deserializer};
 
 use crate::{Command, Entry, FEATURE_LEVEL};
 
@@ -173,14 +174,39 @@ const GROUPS: [&str; 6] = ["Acl", "Variables", "Keyring", "Volume", "Quota", "Cs
 
 /// The name of the command in an entry of any version; in a group that of its member, too: `Acl.UpsertRoles`.
 fn name_of(bytes: &[u8]) -> String {
-    type Variant<T> = BTreeMap<String, T>;
-    let variant = peek::<Variant<IgnoredAny>>(bytes).and_then(|mut command| command.pop_first());
-    let name = variant.map(|(name, _)| name).or_else(|| peek::<String>(bytes)).map(|name| {
+    let variant = peek::<Variant<IgnoredAny>>(bytes);
+    let name = variant.map(|Variant(name, _)| name).or_else(|| peek::<String>(bytes)).map(|name| {
         let group = GROUPS.contains(&name.as_str()).then(|| peek::<Variant<Variant<IgnoredAny>>>(bytes));
-        let member = group.flatten().and_then(|mut group| group.pop_first()?.1.pop_first());
-        member.map_or_else(|| name.clone(), |(member, _)| format!("{name}.{member}"))
+        let member = group.flatten().map(|Variant(_, member)| member);
+        member.map_or_else(|| name.clone(), |Variant(member, _)| format!("{name}.{member}"))
     });
     name.map_or_else(|| "its command cannot be read".to_owned(), |name| format!("command {name}"))
+}
+
+/// The name and the content of a variant of any enum.
+struct Variant<T>(String, T);
+
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for Variant<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_map(VariantVisitor(PhantomData))
+    }
+}
+
+struct VariantVisitor<T>(PhantomData<T>);
+
+impl<'de, T: Deserialize<'de>> Visitor<'de> for VariantVisitor<T> {
+    type Value = Variant<T>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a map of one entry")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Variant<T>, A::Error> {
+        match map.next_entry()? {
+            Some((name, content)) => Ok(Variant(name, content)),
+            None => Err(de::Error::custom("a variant has no name")),
+        }
+    }
 }
 
 /// Reads the command of an entry as something simpler.

@@ -1,6 +1,5 @@
 //! Deployments: their status, promotion, and the health of their allocations.
 
-use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::sync::Arc;
 
@@ -77,8 +76,9 @@ impl Txn<'_> {
         eval: Option<&Eval>,
     ) -> Result<(), ApplyError> {
         let deployment = Arc::clone(self.active_deployment(id)?);
-        let groups: Option<BTreeSet<&Name>> = groups.map(|groups| groups.iter().collect());
-        let chosen = |group: &Name| groups.as_ref().is_none_or(|groups| groups.contains(group));
+        let mut named: Vec<&Name> = groups.unwrap_or_default().iter().collect();
+        named.sort_unstable();
+        let chosen = |group: &Name| groups.is_none() || named.binary_search(&group).is_ok();
         self.require_healthy_canaries(&deployment, chosen)?;
         let now = self.now();
         let mut canaries = Vec::new();

@@ -42,7 +42,8 @@ impl Txn<'_> {
         if versions.len() <= KEPT_VERSIONS {
             return;
         }
-        let mut used: BTreeSet<u64> = self.state.allocs_of_job(key).map(|alloc| alloc.job.version).collect();
+        let mut used: BTreeSet<u64> = BTreeSet::new();
+        used.extend(self.state.allocs_of_job(key).map(|alloc| alloc.job.version));
         let active = self.state.deployments_of_job(key).filter(|deployment| deployment.status.is_active());
         used.extend(active.map(|deployment| deployment.job_version));
         used.extend(versions.iter().rev().find(|job| job.stable).map(|job| job.version));

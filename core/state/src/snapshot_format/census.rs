@@ -32,7 +32,8 @@ pub fn census(input: &mut dyn Read) -> Result<Vec<Census>, ReadError> {
             return Err(ReadError::Incomplete);
         }
         if head.kind == Kind::End {
-            counts.sort_by(|left, right| right.bytes.cmp(&left.bytes).then(left.kind.cmp(right.kind)));
+            counts
+                .sort_unstable_by(|left, right| right.bytes.cmp(&left.bytes).then(left.kind.cmp(right.kind)));
             return Ok(counts);
         }
         let kind = head.kind.name();
