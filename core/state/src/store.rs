@@ -14,7 +14,7 @@ use crate::any_map::AnyMap;
 use crate::apply::Restoring;
 use crate::columns::NodeColumns;
 use crate::id_set::AllocIndex;
-use crate::tables::{AclTables, CsiTable, JobLinks, JobRecord, JobSummary, NameKey};
+use crate::tables::{AclTables, CsiTable, JobLinks, JobRecord, JobSummary, NameKey, Versions};
 use crate::texts::Texts;
 
 /// Every table of one region at one index.
@@ -53,13 +53,13 @@ pub struct State {
     /// Jobs that run on every feasible node: each node that comes has them looked at.
     pub(crate) system_jobs: OrdSet<JobKey>,
     /// Every version that is kept, the current one included.
-    pub(crate) job_versions: OrdMap<JobKey, OrdMap<u64, Arc<Job>>>,
+    pub(crate) job_versions: AnyMap<JobKey, Versions<Job>>,
     pub(crate) job_children: AnyMap<JobKey, OrdSet<JobKey>>,
     pub(crate) job_records: AnyMap<JobKey, Arc<JobRecord>>,
     /// Children by parent and idempotency token.
     pub(crate) dispatch_tokens: OrdMap<(JobKey, Name), JobKey>,
     pub(crate) job_summaries: OrdMap<JobKey, Arc<JobSummary>>,
-    pub(crate) submissions: AnyMap<JobKey, OrdMap<u64, Arc<JobSubmission>>>,
+    pub(crate) submissions: AnyMap<JobKey, Versions<JobSubmission>>,
     pub(crate) evals: OrdMap<EvalId, Arc<Eval>>,
     pub(crate) allocs: OrdMap<AllocId, Arc<Alloc>>,
     pub(crate) allocs_by_node: AllocIndex<NodeId>,
@@ -166,7 +166,7 @@ impl State {
             nodes: OrdMap::new(),
             jobs: OrdMap::new(),
             system_jobs: OrdSet::new(),
-            job_versions: OrdMap::new(),
+            job_versions: AnyMap::default(),
             job_children: AnyMap::default(),
             job_records: AnyMap::default(),
             dispatch_tokens: OrdMap::new(),

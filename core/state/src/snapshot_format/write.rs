@@ -100,10 +100,10 @@ impl State {
     fn write_jobs(&self, out: &mut dyn Write) -> Result<BTreeMap<VersionKey, u32>, WriteError> {
         let mut positions = BTreeMap::new();
         let mut rows = FrameWriter::new(Kind::JobVersions);
-        for (key, versions) in &self.job_versions {
+        for (key, versions) in self.job_versions.iter() {
             let current = self.jobs.get(key).map(|job| job.version);
-            for (version, job) in versions {
-                let place = if current == Some(*version) { JobPlace::Current } else { JobPlace::Kept };
+            for job in versions.values() {
+                let place = if current == Some(job.version) { JobPlace::Current } else { JobPlace::Kept };
                 positions.insert(version_key(job), position(&positions));
                 push(out, &mut rows, &self.job_row(key, job, place))?;
             }

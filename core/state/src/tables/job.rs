@@ -32,7 +32,7 @@ impl State {
     /// A kept version of a job.
     #[must_use]
     pub fn job_version(&self, key: &JobKey, version: u64) -> Option<&Arc<Job>> {
-        self.job_versions.get(key)?.get(&version)
+        self.job_versions.get(key)?.get(version)
     }
 
     /// The kept versions of a job, oldest first.
@@ -48,13 +48,13 @@ impl State {
     /// The text that a version of a job was submitted as.
     #[must_use]
     pub fn submission(&self, key: &JobKey, version: u64) -> Option<&Arc<JobSubmission>> {
-        self.submissions.get(key)?.get(&version)
+        self.submissions.get(key)?.get(version)
     }
 
     /// Stores a job as the current version. Indexes on the document are the caller's.
     pub(crate) fn put_job(&mut self, job: Arc<Job>) {
         let key = self.key_of(&job);
-        self.job_versions.entry(key.clone()).or_default().insert(job.version, Arc::clone(&job));
+        self.job_versions.get_or_default(&key).insert(job.version, Arc::clone(&job));
         let parent = parent_of(&key, &job);
         let known = self.jobs.get(&key).and_then(|known| parent_of(&key, known));
         if let Some(known) = known.filter(|known| parent.as_ref() != Some(known)) {
@@ -117,7 +117,7 @@ impl State {
 
     /// Stores a version that is kept beside the current one.
     pub(crate) fn put_job_version(&mut self, key: JobKey, job: Arc<Job>) {
-        self.job_versions.entry(key).or_default().insert(job.version, job);
+        self.job_versions.get_or_default(&key).insert(job.version, job);
         self.indexes.set(Table::Jobs, self.index);
     }
 
@@ -137,10 +137,10 @@ impl State {
     /// Forgets a kept version with its submission.
     pub(crate) fn remove_job_version(&mut self, key: &JobKey, version: u64) {
         if let Some(versions) = self.job_versions.get_mut(key) {
-            versions.remove(&version);
+            versions.remove(version);
         }
         if let Some(submissions) = self.submissions.get_mut(key) {
-            submissions.remove(&version);
+            submissions.remove(version);
         }
     }
 }

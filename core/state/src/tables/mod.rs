@@ -19,6 +19,7 @@ mod root_key;
 mod service;
 mod summary;
 mod variable;
+mod versions;
 mod volume;
 
 pub(crate) use self::alloc::fails_in;
@@ -34,3 +35,4 @@ pub use job_work::JobWork;
 pub(crate) use links::JobLinks;
 pub(crate) use service::NameKey;
 pub use summary::JobSummary;
+pub(crate) use versions::Versions;
