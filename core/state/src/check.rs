@@ -137,11 +137,13 @@ impl State {
         for key in self.job_records.keys().filter(|key| !self.jobs.contains_key(*key)) {
             found.require(false, key, "something is remembered of a job that is forgotten");
         }
-        for ((parent, token), child) in &self.dispatch_tokens {
-            let same = self.job(child).is_some_and(|child| {
-                child.parent_id == *parent.id && child.dispatch_idempotency_token == **token
-            });
-            found.require(same, child, "token is listed of another child than the one that has it");
+        for (parent, tokens) in self.dispatch_tokens.iter() {
+            for (token, child) in tokens.iter() {
+                let same = self.job(child).is_some_and(|child| {
+                    child.parent_id == *parent.id && child.dispatch_idempotency_token == **token
+                });
+                found.require(same, child, "token is listed of another child than the one that has it");
+            }
         }
         let system = self.jobs.iter().filter(|(_, job)| job.kind().is_system()).map(|(key, _)| key);
         found.require(system.eq(self.system_jobs.iter()), "system jobs", "index differs from the jobs");

@@ -57,7 +57,7 @@ pub struct State {
     pub(crate) job_children: AnyMap<JobKey, OrdSet<JobKey>>,
     pub(crate) job_records: AnyMap<JobKey, Arc<JobRecord>>,
     /// Children by parent and idempotency token.
-    pub(crate) dispatch_tokens: OrdMap<(JobKey, Name), JobKey>,
+    pub(crate) dispatch_tokens: AnyMap<JobKey, AnyMap<Name, JobKey>>,
     pub(crate) job_summaries: OrdMap<JobKey, Arc<JobSummary>>,
     pub(crate) submissions: AnyMap<JobKey, Versions<JobSubmission>>,
     pub(crate) evals: OrdMap<EvalId, Arc<Eval>>,
@@ -169,7 +169,7 @@ impl State {
             job_versions: AnyMap::default(),
             job_children: AnyMap::default(),
             job_records: AnyMap::default(),
-            dispatch_tokens: OrdMap::new(),
+            dispatch_tokens: AnyMap::default(),
             job_summaries: OrdMap::new(),
             submissions: AnyMap::default(),
             evals: OrdMap::new(),

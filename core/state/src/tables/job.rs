@@ -62,7 +62,10 @@ impl State {
         }
         if let Some(parent) = parent {
             if let Some(token) = token_of(&job) {
-                self.dispatch_tokens.entry((parent.clone(), token)).or_insert_with(|| key.clone());
+                let tokens = self.dispatch_tokens.get_or_default(&parent);
+                if !tokens.contains_key(token) {
+                    tokens.insert(Name::from(token), key.clone());
+                }
             }
             self.job_children.get_or_default(&parent).insert(key.clone());
         }
@@ -85,7 +88,7 @@ impl State {
         self.job_records.remove(key);
         if let Some(parent) = parent_of(key, &removed) {
             if let Some(token) = token_of(&removed) {
-                self.forget_token(&(parent.clone(), token), key);
+                self.forget_token(&parent, token, key);
             }
             self.remove_child(&parent, key);
         }
@@ -94,9 +97,13 @@ impl State {
         Some(removed)
     }
 
-    fn forget_token(&mut self, token: &(JobKey, Name), child: &JobKey) {
-        if self.dispatch_tokens.get(token) == Some(child) {
-            self.dispatch_tokens.remove(token);
+    fn forget_token(&mut self, parent: &JobKey, token: &str, child: &JobKey) {
+        let Some(tokens) = self.dispatch_tokens.get_mut(parent) else { return };
+        if tokens.get(token) == Some(child) {
+            tokens.remove(token);
+        }
+        if tokens.is_empty() {
+            self.dispatch_tokens.remove(parent);
         }
     }
 
@@ -146,9 +153,9 @@ impl State {
 }
 
 /// The idempotency token of a dispatched child.
-fn token_of(job: &Job) -> Option<Name> {
+fn token_of(job: &Job) -> Option<&str> {
     let token = job.dispatch_idempotency_token.as_str();
-    (!token.is_empty()).then(|| Name::from(token))
+    (!token.is_empty()).then_some(token)
 }
 
 /// The parent of a job; a job is never its own.

@@ -61,7 +61,7 @@ impl State {
     /// The child that was dispatched with an idempotency token.
     #[must_use]
     pub fn dispatched_with(&self, parent: &JobKey, token: &str) -> Option<&JobKey> {
-        self.dispatch_tokens.get(&(parent.clone(), Name::from(token)))
+        self.dispatch_tokens.get(parent)?.get(token)
     }
 
     pub(crate) fn change_record(&mut self, key: &JobKey, change: impl FnOnce(&mut JobRecord)) {
