@@ -31,10 +31,10 @@ macro_rules! document {
             fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
                 use serde::ser::SerializeStruct;
                 let set = [ $( !$crate::document::is_default(&self.$field), )* ];
-                let count = set.iter().filter(|&&is_set| is_set).count();
+                let count = $crate::document::count_set(&set);
                 let mut fields = serializer.serialize_struct(stringify!($name), count)?;
-                let mut set = set.into_iter();
-                $( $crate::document::write_field(&mut fields, $go, &self.$field, set.next() == Some(true))?; )*
+                let mut set = set.iter();
+                $( $crate::document::write_field(&mut fields, $go, &self.$field, &mut set)?; )*
                 fields.end()
             }
         }
@@ -229,7 +229,7 @@ pub fn read_json<T: Field>(
     Ok(())
 }
 
-/// Adds a field to the compact form if it is set.
+/// Writes a field of the compact form, if the next of `set` says so.
 ///
 /// # Errors
 /// Those of the serializer.
@@ -238,9 +238,15 @@ pub fn write_field<T: Serialize, S: SerializeStruct>(
     fields: &mut S,
     key: &'static str,
     field: &T,
-    is_set: bool,
+    set: &mut std::slice::Iter<'_, bool>,
 ) -> Result<(), S::Error> {
-    if is_set { fields.serialize_field(key, field) } else { fields.skip_field(key) }
+    if matches!(set.next(), Some(true)) { fields.serialize_field(key, field) } else { fields.skip_field(key) }
+}
+
+/// Counts the fields that are set. Within the macro this would be compiled once for each document.
+#[must_use]
+pub fn count_set(set: &[bool]) -> usize {
+    set.iter().filter(|&&is_set| is_set).count()
 }
 
 /// Reads the next value of the compact form into a field.

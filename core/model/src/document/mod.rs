@@ -20,7 +20,7 @@ mod scalar;
 mod shared;
 
 pub use compact::Compact;
-pub use declare::{is_default, put_draft_json, put_json, read_into, read_json, write_field};
+pub use declare::{count_set, is_default, put_draft_json, put_json, read_into, read_json, write_field};
 pub use decode::{DecodeError, JsonPath, MAX_DEPTH, MAX_DRAFT_BYTES};
 pub use field::{Document, Field, FieldDef, Form, Kind, Leaf, SECRET};
 pub use scalar::{Any, GoMap};
