@@ -63,7 +63,7 @@ async fn answer<C: Cluster>(
 ) -> Result<Reply, ApiError> {
     let listing = Listing { call, tables, order: Order::of(&call.query) };
     listing
-        .answer(|state| {
+        .answer(&|state| {
             let wanted = state.quotas().filter(|one| one.spec.name.starts_with(&call.query.prefix));
             let seen = wanted.filter(|one| is_seen(call, state, one));
             let entry = |one: &Arc<Quota>| {
@@ -92,7 +92,7 @@ async fn answer_one<C: Cluster>(
     tables: &[Table],
     show: fn(&State, &Quota) -> Value,
 ) -> Result<Reply, ApiError> {
-    object(call, tables, |state| {
+    object(call, tables, &mut |state| {
         let index = state.indexes.newest(tables).max(1);
         let quota = found(call, state.quota(call.param("name")), index, "quota not found")?;
         if !is_seen(call, state, quota) {
