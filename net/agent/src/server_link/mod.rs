@@ -21,6 +21,7 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::extract::Request;
+use axum::handler::HandlerWithoutStateExt as _;
 use client::{DataAnswer, DataRequest, LinkError};
 use futures::StreamExt;
 use http::StatusCode;
@@ -385,8 +386,7 @@ impl QuicLink {
             tokio::spawn(http_api::listen::serve_quic(connection.clone(), api.clone()));
         } else if let Some(refusal) = self.refusal {
             let refuse = move || std::future::ready((StatusCode::NOT_FOUND, refusal));
-            let service: axum::Router = axum::Router::new().fallback(refuse);
-            tokio::spawn(http_api::listen::serve_quic(connection.clone(), service));
+            tokio::spawn(http_api::listen::serve_quic(connection.clone(), refuse.into_service()));
         }
         Ok(connection)
     }

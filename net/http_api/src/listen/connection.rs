@@ -16,15 +16,13 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::response::Response;
-use futures::future::BoxFuture;
 use http::{HeaderValue, Method, Request, Uri, Version, header};
 use hyper::body::{Body as _, Incoming};
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
-use tokio::io::{AsyncRead, AsyncWrite};
-use tower::{Service, ServiceExt};
 use wire::http::ListenerKind;
 
+use super::any_service::{Answer, AnyService};
 use super::direct;
 use super::rewind::Rewind;
 
@@ -34,8 +32,6 @@ const MAX_HEAD: usize = 64 << 10;
 const HEAD_LIMIT: Duration = Duration::from_secs(120);
 /// Stands for the request of a parked connection, so that hyper has something to send its response to.
 const STAND_IN: &[u8] = b"GET / HTTP/1.1\r\n\r\n";
-
-type Answer = BoxFuture<'static, Result<Response, Infallible>>;
 
 /// The values that a parked connection takes out of hyper and brings back.
 #[derive(Default)]
@@ -47,8 +43,8 @@ struct Handover {
 }
 
 /// The service as hyper sees it.
-struct Requests<S> {
-    service: S,
+struct Requests {
+    service: AnyService,
     via: ListenerKind,
     handover: Arc<Mutex<Handover>>,
 }
@@ -58,13 +54,8 @@ fn lock(handover: &Mutex<Handover>) -> MutexGuard<'_, Handover> {
 }
 
 /// Serves a connection until it ends.
-pub(super) async fn serve<S, I>(io: I, service: S, via: ListenerKind)
-where
-    S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + 'static,
-    S::Future: Send,
-    I: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-{
-    let (mut stream, handover) = (Box::new(Rewind::new(io)), Arc::<Mutex<Handover>>::default());
+pub(super) async fn serve(mut stream: Box<Rewind>, service: AnyService, via: ListenerKind) {
+    let handover = Arc::<Mutex<Handover>>::default();
     loop {
         let requests =
             Requests { service: service.clone(), via: via.clone(), handover: Arc::clone(&handover) };
@@ -90,15 +81,7 @@ where
 }
 
 /// Returns the stream with the answer that it waits for; nothing when the connection has ended.
-async fn serve_until_parked<S, I>(
-    stream: Box<Rewind<I>>,
-    requests: Requests<S>,
-) -> Option<(Box<Rewind<I>>, Answer)>
-where
-    S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + 'static,
-    S::Future: Send,
-    I: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-{
+async fn serve_until_parked(stream: Box<Rewind>, requests: Requests) -> Option<(Box<Rewind>, Answer)> {
     let (handover, is_writing) = (Arc::clone(&requests.handover), Arc::clone(&stream.is_writing));
     let mut connection = http1::Builder::new()
         .max_buf_size(MAX_HEAD)
@@ -125,11 +108,7 @@ where
     Some((stream, answer))
 }
 
-impl<S> hyper::service::Service<Request<Incoming>> for Requests<S>
-where
-    S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + 'static,
-    S::Future: Send,
-{
+impl hyper::service::Service<Request<Incoming>> for Requests {
     type Response = Response;
     type Error = Infallible;
     type Future = Answer;
@@ -147,7 +126,7 @@ where
         }
         let parks = waits && is_like_stand_in(&request);
         let in_chunks = request.headers().contains_key(header::TRANSFER_ENCODING);
-        let answer: Answer = Box::pin(self.service.clone().oneshot(request));
+        let answer = self.service.answer(request);
         if in_chunks {
             return Box::pin(closing(answer));
         }
@@ -219,7 +198,7 @@ mod tests {
             requests.send((request.uri().path().to_owned(), sender)).unwrap();
             async move { Ok::<_, Infallible>(Response::new(Body::from(body.await.unwrap()))) }
         });
-        tokio::spawn(serve(server, service, ListenerKind::Unix));
+        tokio::spawn(serve(Rewind::boxed(server), AnyService::new(service), ListenerKind::Unix));
         (client, received)
     }
 
@@ -270,7 +249,7 @@ mod tests {
             tokio::task::yield_now().await;
             Ok::<_, Infallible>(response())
         });
-        tokio::spawn(serve(server, service, ListenerKind::Unix));
+        tokio::spawn(serve(Rewind::boxed(server), AnyService::new(service), ListenerKind::Unix));
         let request = format!("GET {target} HTTP/1.1\r\n\r\n");
         client.write_all(format!("{request}{request}{LAST}").as_bytes()).await.unwrap();
         let mut all = String::new();
@@ -328,8 +307,9 @@ mod tests {
         client.write_all(b"GET /v1/jobs?index=1 HTTP/1.1\r\n\r\n").await.unwrap();
         let service =
             tower::service_fn(|_: Request<Body>| std::future::pending::<Result<Response, Infallible>>());
-        let requests = Requests { service, via: ListenerKind::Unix, handover: Arc::default() };
-        assert!(serve_until_parked(Box::new(Rewind::new(server)), requests).await.is_some());
+        let requests =
+            Requests { service: AnyService::new(service), via: ListenerKind::Unix, handover: Arc::default() };
+        assert!(serve_until_parked(Rewind::boxed(server), requests).await.is_some());
     }
 
     #[test]

@@ -5,6 +5,7 @@
 //! Limits: connections are capped in total and per address; a request's head has 64 KiB and 120 s, which is also
 //! how long an idle connection is kept. A listener ends, with all its connections, when its future is dropped.
 
+mod any_service;
 mod connection;
 mod direct;
 mod quic;

@@ -12,12 +12,14 @@ use tower::Service;
 use wire::Connection;
 use wire::http::{CarriesHttp, accept_loop};
 
+use super::any_service::AnyService;
+
 /// Serves a connection until it ends.
 pub async fn serve_quic<P, S>(connection: Connection<P>, service: S)
 where
     P: CarriesHttp,
-    S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + 'static,
+    S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
     S::Future: Send,
 {
-    accept_loop(connection, service).await;
+    accept_loop(connection, AnyService::new(service)).await;
 }

@@ -16,17 +16,22 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 /// Most bytes that are read to learn whether there are any: a usual request, so that it takes one read.
 const AHEAD: usize = 2 << 10;
 
-pub(super) struct Rewind<I> {
-    io: I,
+/// A byte stream of any kind, so that hyper's server is compiled once for all of them.
+trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
+
+impl<I: AsyncRead + AsyncWrite + Unpin + Send> Stream for I {}
+
+pub(super) struct Rewind {
+    io: Box<dyn Stream>,
     /// Is read before anything else.
     unread: Bytes,
     /// Whether a write was tried since the last complete flush.
     pub(super) is_writing: Arc<AtomicBool>,
 }
 
-impl<I: AsyncRead + Unpin> Rewind<I> {
-    pub(super) fn new(io: I) -> Self {
-        Self { io, unread: Bytes::new(), is_writing: Arc::default() }
+impl Rewind {
+    pub(super) fn boxed(io: impl AsyncRead + AsyncWrite + Unpin + Send + 'static) -> Box<Self> {
+        Box::new(Self { io: Box::new(io), unread: Bytes::new(), is_writing: Arc::default() })
     }
 
     /// Has a copy of these bytes read next.
@@ -58,7 +63,7 @@ impl<I: AsyncRead + Unpin> Rewind<I> {
     }
 }
 
-impl<I: AsyncRead + Unpin> AsyncRead for Rewind<I> {
+impl AsyncRead for Rewind {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, into: &mut ReadBuf<'_>) -> Poll<Result<()>> {
         if self.unread.is_empty() {
             return Pin::new(&mut self.io).poll_read(cx, into);
@@ -69,7 +74,7 @@ impl<I: AsyncRead + Unpin> AsyncRead for Rewind<I> {
     }
 }
 
-impl<I: AsyncWrite + Unpin> AsyncWrite for Rewind<I> {
+impl AsyncWrite for Rewind {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<Result<usize>> {
         self.is_writing.store(true, Relaxed);
         Pin::new(&mut self.io).poll_write(cx, bytes)

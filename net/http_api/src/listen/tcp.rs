@@ -21,7 +21,9 @@ use tower::Service;
 use wire::http::ListenerKind;
 use wire::limit::{Counter, Limits, Permit};
 
+use super::any_service::AnyService;
 use super::connection;
+use super::rewind::Rewind;
 
 /// Pause after `accept` failed, typically for want of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
@@ -42,9 +44,10 @@ pub struct TcpConfig {
 /// Serves a TCP listener for ever.
 pub async fn serve_tcp<S>(listener: TcpListener, config: TcpConfig, service: S)
 where
-    S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + 'static,
+    S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
     S::Future: Send,
 {
+    let service = AnyService::new(service);
     let counter = Counter::default();
     let mut connections = JoinSet::new();
     loop {
@@ -67,16 +70,13 @@ where
     }
 }
 
-async fn converse<S>(
+async fn converse(
     mut stream: TcpStream,
     permit: Option<Permit>,
     (acceptor, limit): (Option<TlsAcceptor>, Duration),
     via: ListenerKind,
-    service: S,
-) where
-    S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + 'static,
-    S::Future: Send,
-{
+    service: AnyService,
+) {
     let Some(_permit) = permit else {
         // The client is told if it listens; if not, the closed connection says the same.
         let _ = tokio::time::timeout(limit, stream.write_all(TOO_MANY)).await;
@@ -84,11 +84,13 @@ async fn converse<S>(
     };
     // Only costs latency where it fails.
     let _ = stream.set_nodelay(true);
-    let Some(acceptor) = acceptor else { return connection::serve(stream, service, via).await };
+    let Some(acceptor) = acceptor else {
+        return connection::serve(Rewind::boxed(stream), service, via).await;
+    };
     // On the heap, or every plain connection would have room for the state of TLS.
     let secured = Box::pin(async move {
         match tokio::time::timeout(limit, handshake(&acceptor, stream)).await {
-            Ok(Ok(stream)) => connection::serve(stream, service, via).await,
+            Ok(Ok(stream)) => connection::serve(Rewind::boxed(stream), service, via).await,
             Ok(Err(error)) => tracing::debug!(%error, peer = ?peer_of(&via), "a TLS handshake failed"),
             Err(_) => tracing::debug!(peer = ?peer_of(&via), "a TLS handshake took too long"),
         }

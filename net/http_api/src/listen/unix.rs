@@ -18,7 +18,9 @@ use tokio::task::JoinSet;
 use tower::Service;
 use wire::http::ListenerKind;
 
+use super::any_service::AnyService;
 use super::connection;
+use super::rewind::Rewind;
 
 /// Connections served at a time; further ones wait in the kernel's queue.
 const MAX_CONNECTIONS: usize = 1024;
@@ -63,9 +65,13 @@ pub fn bind_unix(path: &Path) -> Result<UnixListener, UnixError> {
 /// Serves a unix socket for ever.
 pub async fn serve_unix<S>(listener: UnixListener, service: S)
 where
-    S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + 'static,
+    S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
     S::Future: Send,
 {
+    accept(listener, AnyService::new(service)).await;
+}
+
+async fn accept(listener: UnixListener, service: AnyService) {
     let slots = Arc::new(Semaphore::new(MAX_CONNECTIONS));
     let mut connections = JoinSet::new();
     loop {
@@ -74,7 +80,7 @@ where
             accepted = listener.accept() => if let Ok((stream, _)) = accepted {
                 let service = service.clone();
                 connections.spawn(async move {
-                    connection::serve(stream, service, ListenerKind::Unix).await;
+                    connection::serve(Rewind::boxed(stream), service, ListenerKind::Unix).await;
                     drop(slot);
                 });
             },
