@@ -22,6 +22,7 @@ mod policy;
 mod question;
 mod reader;
 mod shell;
+pub mod sort;
 mod terminal;
 mod why;
 

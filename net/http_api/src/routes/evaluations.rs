@@ -7,6 +7,7 @@ use model::{Alloc, AllocId, Eval, EvalId};
 use serde_json::{Value, json};
 use state::watch::WatchKey;
 use state::{ApplyError, Command, Snapshot, Table};
+use web::sort;
 
 use super::body::field;
 use super::errors::not_applied;
@@ -66,7 +67,7 @@ async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
                 .filter(|eval| job.is_empty() || *eval.job.id == *job)
                 .collect();
             if !by_prefix {
-                evals.sort_by_key(|eval| (eval.create_index, eval.id));
+                sort::by_key(&mut evals, |eval| (eval.create_index, eval.id));
             }
             let entry = |eval: &&Arc<Eval>| Entry {
                 namespace: Some(eval.job.namespace.to_string()),

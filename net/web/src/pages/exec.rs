@@ -8,6 +8,7 @@ use serde_json::json;
 use state::State;
 
 use crate::look::{List, alloc_link, encode, job_api, task_path};
+use crate::sort;
 use crate::{Question, Reader};
 
 const MAX_SESSIONS: usize = 20;
@@ -54,7 +55,7 @@ fn targets<'a>(state: &'a State, reader: &Reader<'_>, job: &Job) -> Vec<(&'a All
             tasks.filter(|task| is_possible(state, reader, alloc, task)).map(|task| (&**alloc, task)),
         );
     }
-    targets.sort_by_key(|(alloc, _)| (alloc.group.clone(), alloc.index));
+    sort::by_key(&mut targets, |(alloc, _)| (alloc.group.clone(), alloc.index));
     targets
 }
 

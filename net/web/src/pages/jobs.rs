@@ -11,6 +11,7 @@ use crate::condition::{checked_services, condition, counts, sentence};
 use crate::frame::{Section, page};
 use crate::job_index::{JobIndex, Pick, Row};
 use crate::look::{List, Mark, bar, heading, job_link, status};
+use crate::sort;
 use crate::{Page, Question, Reader, Record, Right};
 
 /// The list of jobs. Launched jobs appear only when it is filtered by text.
@@ -47,7 +48,7 @@ pub(super) fn children(state: &State, reader: &Reader<'_>, question: &Question, 
         let (mark, word) = condition(state, job, reader.now);
         rows.push(Row { job, mark, word, weight: 1 });
     }
-    rows.sort_by_key(|row| std::cmp::Reverse(row.job.create_index));
+    sort::by_key(&mut rows, |row| std::cmp::Reverse(row.job.create_index));
     list(state, reader, question, &rows)
 }
 

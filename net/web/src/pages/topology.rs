@@ -14,6 +14,7 @@ use state::State;
 use super::clients::Totals;
 use crate::frame::{Section, page};
 use crate::look::{Mark, encode, field, heading, many, natural, of_node, shape, table};
+use crate::sort;
 use crate::{Page, Question, Reader, Right};
 
 const CELLS: usize = 1_000;
@@ -86,7 +87,7 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons
         groups.entry(group_of(node, by)).or_default().push(place);
     }
     let mut groups = Vec::from_iter(groups);
-    groups.sort_by(|one, other| natural(one.0, other.0));
+    sort::by(&mut groups, |one, other| natural(one.0, other.0));
     let total = state.node_count();
     let each = total.div_ceil(CELLS).max(1);
     let main = html! {
@@ -186,7 +187,7 @@ fn most_common(reasons: &Reasons) -> Vec<&str> {
         *counts.entry(reason.trim()).or_default() += 1;
     }
     let mut counts: Vec<_> = counts.into_iter().collect();
-    counts.sort_by_key(|(_, count)| Reverse(*count));
+    sort::by_key(&mut counts, |(_, count)| Reverse(*count));
     counts.into_iter().take(LETTERS.len()).map(|(reason, _)| reason).collect()
 }
 
@@ -260,7 +261,7 @@ fn group(
 ) -> Markup {
     let kind = |place: &NodeCell<'_>| (of_node(place.node), Reverse(place.shade), place.has);
     if each == 1 {
-        places.sort_by(|a, b| natural(&a.node.name, &b.node.name));
+        sort::by(places, |a, b| natural(&a.node.name, &b.node.name));
     } else {
         places.sort_by_cached_key(kind);
     }
