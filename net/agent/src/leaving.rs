@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use gossip::{Gossip, Member, Status};
 use http_api::Listed;
 use tokio::task::JoinSet;
@@ -22,7 +23,7 @@ impl Leaving {
     /// Starts the window of a server, or starts it again.
     pub(crate) fn expect(&self, gossip: Gossip, id: u64, listed: Listed) {
         let mut task = JoinSet::new();
-        task.spawn(async move {
+        let wait = async move {
             let has_failed = |members: &Arc<[Member]>| {
                 members.iter().any(|one| one.profile.id == id && one.status == Status::Failed)
             };
@@ -32,7 +33,8 @@ impl Leaving {
             if stopped {
                 announce(&gossip, id, listed).await;
             }
-        });
+        };
+        task.spawn(wait.boxed());
         self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(id, task);
     }
 

@@ -5,6 +5,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use futures::FutureExt as _;
 use http_api::Api;
 use http_api::listen::{self, TcpConfig};
 use tokio::net::{TcpListener, UnixListener};
@@ -37,7 +38,7 @@ pub(crate) async fn accept(mut listener: Listener, backend: Arc<AgentBackend>, a
                 tracing::warn!("too many HTTP connections over QUIC: this one is closed");
             }
             Some(Accepted::Http(connection)) => {
-                http.spawn(listen::serve_quic(connection, api.clone()));
+                http.spawn(listen::serve_quic(connection, api.clone()).boxed());
             }
             Some(Accepted::Gossip(connection)) if gossip.is_some() => {
                 if let Some(gossip) = gossip {
@@ -45,7 +46,7 @@ pub(crate) async fn accept(mut listener: Listener, backend: Arc<AgentBackend>, a
                 }
             }
             Some(Accepted::Newcomer(newcomer)) if newcomers.len() < MAX_NEWCOMERS => {
-                newcomers.spawn(receive(Arc::clone(&backend), newcomer));
+                newcomers.spawn(receive(Arc::clone(&backend), newcomer).boxed());
             }
             Some(other) => tracing::debug!(?other, "nobody here speaks this protocol"),
             None => {}

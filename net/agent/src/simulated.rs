@@ -10,6 +10,7 @@ use std::sync::Arc;
 use client::{
     BoxFuture, Client, Config, LinkError, Registered, Registration, ServerLink, ShutdownMode, SimNode,
 };
+use futures::FutureExt as _;
 use model::link::AllocPush;
 use model::lookup::{Findings, LookUp};
 use model::{AllocUpdate, Nanos, Node, NodeEvent, NodeId};
@@ -179,7 +180,7 @@ impl Fleet {
     pub async fn shutdown(self) {
         let mut stopping = JoinSet::new();
         for member in self.nodes {
-            stopping.spawn(async move { member.client.shutdown(ShutdownMode::Leave).await });
+            stopping.spawn(async move { member.client.shutdown(ShutdownMode::Leave).await }.boxed());
         }
         stopping.join_all().await;
     }
@@ -226,7 +227,7 @@ impl ServerLink for Idle {
     fn watch(&self) -> mpsc::Receiver<AllocPush> {
         let (pushes, receiver) = mpsc::channel(1);
         // Open for as long as the client listens, and nothing ever comes.
-        tokio::spawn(async move { pushes.closed().await });
+        tokio::spawn(async move { pushes.closed().await }.boxed());
         receiver
     }
 }

@@ -13,6 +13,7 @@
 
 pub mod answer;
 mod api;
+mod aside;
 pub mod audit;
 pub mod authorize;
 mod backend;

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use client::{DockerSettings, NetworkSettings, PodmanSettings, RawExecSettings, ShutdownMode};
+use futures::FutureExt as _;
 use model::{JobKind, Nanos};
 use server::WorkerSettings;
 use tokio::net::TcpListener;
@@ -75,7 +76,7 @@ impl Actor {
     pub(super) fn kill(&mut self) -> bool {
         let Some(agent) = self.agent.take() else { return false };
         self.faults.silence();
-        self.ending = Some(tokio::spawn(agent.stop(ShutdownMode::Leave)));
+        self.ending = Some(tokio::spawn(agent.stop(ShutdownMode::Leave).boxed()));
         true
     }
 

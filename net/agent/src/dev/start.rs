@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use client::{Roots, ShutdownMode, sweep_leftovers};
+use futures::FutureExt as _;
 use futures::future::LocalBoxFuture;
 use gossip::Gossip;
 use model::NodeStatus;
@@ -133,7 +134,7 @@ impl DevCluster {
         let socket = record.socket();
         let opened = control::open(&socket);
         let listener = opened.map_err(|source| AgentError::File { path: socket, source })?;
-        tasks.spawn(control::listen(listener, given));
+        tasks.spawn(control::listen(listener, given).boxed());
         Ok(Self { stage: None, actors: Vec::new(), simulated: None, record, report, orders, tasks })
     }
 
@@ -273,15 +274,16 @@ impl DevCluster {
         for group in [clients, servers] {
             let mut stopping = JoinSet::new();
             for mut actor in group {
-                stopping.spawn(async move {
+                let stop = async move {
                     actor.ended().await;
                     if let Some(agent) = actor.agent.take() {
                         agent.stop(ShutdownMode::Leave).await;
                     }
-                });
+                };
+                stopping.spawn(stop.boxed());
             }
             if let Some(fleet) = simulated.take() {
-                stopping.spawn(fleet.shutdown());
+                stopping.spawn(fleet.shutdown().boxed());
             }
             stopping.join_all().await;
         }

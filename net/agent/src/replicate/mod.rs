@@ -14,7 +14,7 @@ use std::time::Duration;
 use axum::body::{Body, to_bytes};
 use axum::extract::Request;
 use bytes::Bytes;
-use futures::{StreamExt, TryStreamExt};
+use futures::{FutureExt as _, StreamExt, TryStreamExt};
 use http::StatusCode;
 use http::response::Parts;
 use http_api::cluster::Cluster as _;
@@ -44,7 +44,7 @@ pub(crate) async fn run(backend: Arc<AgentBackend>) {
     let mut following = JoinSet::new();
     let acls = kind::ACLS.into_iter().filter(|_| backend.config.acl.enabled);
     for kind in [kind::QUOTAS, kind::NAMESPACES, kind::NODE_POOLS].into_iter().chain(acls) {
-        following.spawn(follow(Arc::clone(&backend), kind));
+        following.spawn(follow(Arc::clone(&backend), kind).boxed());
     }
     while following.join_next().await.is_some() {}
 }

@@ -6,6 +6,7 @@ use std::os::fd::OwnedFd;
 use std::sync::Arc;
 
 use client::{BoxFuture, DataAnswer, DataRequest, LinkError, Registered, ServerLink};
+use futures::FutureExt as _;
 use model::link::{AllocPush, ClientMessage, LINK_VERSION, OLDEST_LINK_VERSION, ServerMessage};
 use model::lookup::{Findings, LookUp};
 use model::{AllocId, AllocUpdate, CsiClaim, IdentityName, Name, Nanos, Node, NodeEvent, SignedIdentity};
@@ -121,11 +122,12 @@ impl ServerLink for Link {
     fn watch(&self) -> mpsc::Receiver<AllocPush> {
         let (pushes, receiver) = mpsc::channel(PUSHES);
         let link = Arc::clone(&self.0);
-        tokio::spawn(async move {
+        let watch = async move {
             if let Err(error) = link.watch(pushes).await {
                 tracing::debug!(%error, "cannot watch allocations");
             }
-        });
+        };
+        tokio::spawn(watch.boxed());
         receiver
     }
 }

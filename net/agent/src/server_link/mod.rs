@@ -23,7 +23,7 @@ use axum::body::Body;
 use axum::extract::Request;
 use axum::handler::HandlerWithoutStateExt as _;
 use client::{DataAnswer, DataRequest, LinkError};
-use futures::StreamExt;
+use futures::{FutureExt as _, StreamExt};
 use http::StatusCode;
 use http_api::Api;
 use http_api::routes::{HEIR, heir_proof};
@@ -383,10 +383,10 @@ impl QuicLink {
         };
         tokio::spawn(connection.clone().close_when_silent());
         if let Some(api) = self.api.get() {
-            tokio::spawn(http_api::listen::serve_quic(connection.clone(), api.clone()));
+            tokio::spawn(http_api::listen::serve_quic(connection.clone(), api.clone()).boxed());
         } else if let Some(refusal) = self.refusal {
             let refuse = move || std::future::ready((StatusCode::NOT_FOUND, refusal));
-            tokio::spawn(http_api::listen::serve_quic(connection.clone(), refuse.into_service()));
+            tokio::spawn(http_api::listen::serve_quic(connection.clone(), refuse.into_service()).boxed());
         }
         Ok(connection)
     }

@@ -11,6 +11,7 @@ use super::body::field;
 use super::job_writes::{self, any_job_draft, job_draft, join_warnings};
 use super::reading::{Entry, Listing, in_namespace};
 use crate::Order;
+use crate::aside::aside;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
@@ -115,7 +116,7 @@ async fn parse<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let (variables, random) = (text("Variables"), call.backend.random_id());
     let is_large = source.len() + variables.len() > Limits::default().source_bytes;
     let _turn = if is_large { LARGE.acquire().await.ok() } else { None };
-    let parsed = tokio::task::spawn_blocking(move || parse_text(source, variables, random)).await;
+    let parsed = aside(move || parse_text(source, variables, random)).await;
     let mut draft = parsed.map_err(|error| ApiError::internal(error.to_string()))??;
     if canonicalize {
         draft.canonicalise();
