@@ -2,7 +2,6 @@
 //!
 //! `nomadctl help production` lists them with the limits to alarm on.
 
-use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime};
 
 use model::{DeploymentStatus, NodeStatus};
@@ -28,8 +27,12 @@ pub(crate) fn of_server(server: &Server, all: &mut Gauges) {
         all.count("nomad.nomad.autopilot.failure_tolerance", health.failure_tolerance);
     }
     let state = server.snapshot();
-    let mut nodes: BTreeMap<NodeStatus, u32> = NodeStatus::ALL.iter().map(|status| (*status, 0)).collect();
-    state.nodes().for_each(|node| *nodes.entry(node.status).or_default() += 1);
+    let mut nodes: Vec<(NodeStatus, u32)> = NodeStatus::ALL.iter().map(|status| (*status, 0)).collect();
+    for node in state.nodes() {
+        if let Some((_, count)) = nodes.iter_mut().find(|(status, _)| *status == node.status) {
+            *count += 1;
+        }
+    }
     for (status, count) in nodes {
         all.add_of("nomad.nomad.nodes", &[("status", status.as_str())], f64::from(count));
     }

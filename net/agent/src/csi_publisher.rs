@@ -3,7 +3,7 @@
 //! Limits: [`MAX_RUNNING`] steps at a time, one for each volume. A failed step is retried for as long as the state calls
 //! for it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, HashSet};
 use std::mem::{Discriminant, discriminant};
 use std::sync::Arc;
 use std::time::Duration;
@@ -40,7 +40,7 @@ struct Tried {
 struct Publisher {
     /// Each returns its volume, its node and whether it succeeded.
     running: JoinSet<(CsiKey, NodeId, bool)>,
-    busy: BTreeSet<CsiKey>,
+    busy: HashSet<CsiKey>,
     tried: BTreeMap<(CsiKey, NodeId), Tried>,
 }
 

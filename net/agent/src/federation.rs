@@ -7,7 +7,7 @@
 //!
 //! Limits: an address is tried until it has answered once, at most every [`FIRST_PAUSE`], later every `retry_interval`.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -154,7 +154,7 @@ async fn introduce(gossip: Gossip, region: String, neighbours: watch::Sender<Vec
 /// Gets to know the members of the group that gossip has never met: a restarted server remembers them, and its
 /// configuration may name none. One that cannot be met has a vote and is not in the list of servers, so it is named.
 async fn meet_the_group(gossip: Gossip, server: Server, trust: Option<Arc<Trust>>) {
-    let mut strangers: BTreeMap<raft::ServerId, Instant> = BTreeMap::new();
+    let mut strangers: HashMap<raft::ServerId, Instant> = HashMap::new();
     loop {
         tokio::time::sleep(LOOK).await;
         let known = gossip.members();

@@ -3,7 +3,7 @@
 //! One that stops within [`WINDOW`] has left, not failed, and is taken out of the group at once. One that keeps running stays.
 //! Limits: only the server that took the order knows of it; there is one task for each leaving server.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ const WINDOW: Duration = Duration::from_secs(60);
 
 /// The tasks that wait for leaving servers to stop, by server id.
 #[derive(Default)]
-pub(crate) struct Leaving(Mutex<BTreeMap<u64, JoinSet<()>>>);
+pub(crate) struct Leaving(Mutex<HashMap<u64, JoinSet<()>>>);
 
 impl Leaving {
     /// Starts the window of a server, or starts it again.

@@ -3,14 +3,14 @@
 //! Every server writes them, since the one that is gone cannot. Limits: it knows what gossip knows, which notices a silent server
 //! within seconds.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 
 use gossip::{Gossip, Member, Status};
 
 /// Writes a line for each change until gossip ends. `own` is this server's id.
 pub(crate) async fn run(gossip: Gossip, own: u64) {
     let mut members = gossip.watch();
-    let mut known = BTreeMap::new();
+    let mut known = HashMap::new();
     loop {
         let present: Vec<Member> = members.borrow_and_update().to_vec();
         for line in lines(&mut known, &present, own) {
@@ -31,7 +31,7 @@ enum Line {
     Warning(String),
 }
 
-fn lines(known: &mut BTreeMap<u64, Status>, members: &[Member], own: u64) -> Vec<Line> {
+fn lines(known: &mut HashMap<u64, Status>, members: &[Member], own: u64) -> Vec<Line> {
     known.retain(|id, _| members.iter().any(|one| one.profile.id == *id));
     let others = members.iter().filter(|one| one.profile.id != own);
     let changed = others.filter_map(|one| {
@@ -78,7 +78,7 @@ mod tests {
 
     #[test]
     fn each_change_of_another_server_is_one_line() {
-        let mut known = BTreeMap::new();
+        let mut known = HashMap::new();
         let mut told = |members: &[Member]| lines(&mut known, members, 1);
         let both = [member(1, Status::Alive), member(2, Status::Alive)];
         assert_eq!(told(&both), [Line::Info("server s2.global (10.0.0.2:4647) has joined".to_owned())]);

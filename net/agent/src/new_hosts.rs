@@ -8,7 +8,7 @@
 //! Limits: at most [`MAX_TOKENS`] tokens wait; each signs one certificate, and none survives a restart of the server that
 //! made it. Whoever guesses wrong [`MAX_TRIES`] times has spent the token.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::fs;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
@@ -35,7 +35,7 @@ pub(crate) struct NewHosts {
     /// The address at which tokens are redeemed, with its scheme.
     address: String,
     source: Source,
-    waiting: Mutex<BTreeMap<String, Waiting>>,
+    waiting: Mutex<HashMap<String, Waiting>>,
 }
 
 /// The location of the signing authority.

@@ -2,7 +2,7 @@
 //!
 //! Limits: at most [`MAX_KNOWN`] answers; a refusal is not remembered.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -35,7 +35,7 @@ pub(crate) struct Tokens {
     remembered_for: Duration,
     /// By which an operator allows another first token.
     pub(crate) reset: ResetFile,
-    known: Mutex<BTreeMap<SecretHash, (Instant, Access)>>,
+    known: Mutex<HashMap<SecretHash, (Instant, Access)>>,
 }
 
 impl Tokens {

@@ -4,7 +4,7 @@
 //! list's menus form a class, which knows its size and its first jobs in each order.
 //! Limits: an update looks only at the jobs that changed. A condition that ends by the clock is up to [`REVIEW`] late.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use model::{Job, JobKey, Name, Nanos, Timestamp};
@@ -64,7 +64,7 @@ pub struct JobIndex {
     /// The class of each job, and when it was submitted.
     places: HashMap<JobKey, (Arc<Class>, i64)>,
     /// Jobs that may stop failing with no change of the state.
-    restarted: BTreeSet<JobKey>,
+    restarted: HashSet<JobKey>,
     /// The time of their last review.
     reviewed: Timestamp,
 }
@@ -89,13 +89,13 @@ impl JobIndex {
     }
 
     /// The jobs whose condition may have changed. That of a periodic job follows its last launch.
-    fn outdated(&mut self, before: &State, state: &State, now: Timestamp) -> BTreeSet<JobKey> {
+    fn outdated(&mut self, before: &State, state: &State, now: Timestamp) -> HashSet<JobKey> {
         let mut open = Vec::from_iter(state.jobs_that_differ(before));
         if !(self.reviewed..self.reviewed + REVIEW).contains(&now) {
             self.reviewed = now;
             open.extend(self.restarted.iter().cloned());
         }
-        let mut keys = BTreeSet::new();
+        let mut keys = HashSet::new();
         while let Some(key) = open.pop() {
             if keys.insert(key.clone()) {
                 let versions = before.job(&key).into_iter().chain(state.job(&key));

@@ -5,7 +5,7 @@
 //! of one search serve the next: thousands of handshakes each time would load servers that are in trouble already.
 //! Limits: a search takes at most [`SEARCH`]; one connection to each other server, until there is a leader or the watch ends.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::time::Duration;
 
 use futures::StreamExt;
@@ -92,7 +92,7 @@ impl QuicLink {
 
 /// Connections to the other servers that had no leader at the last search, by address.
 #[derive(Default)]
-pub(super) struct Candidates(BTreeMap<String, Candidate>);
+pub(super) struct Candidates(HashMap<String, Candidate>);
 
 /// A connection that is closed unless it is taken: the task that serves it would keep it open.
 struct Candidate(Option<Connection<Client>>);

@@ -8,8 +8,8 @@
 //! Limits: only members that the state knows get anything. A look every [`LOOK`], every [`BUSY`] while the region moves to another
 //! authority; [`AT_ONCE`] clients at a time.
 
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
@@ -44,7 +44,7 @@ struct ClientCertificate {
 
 /// Keeps the certificates of members current for as long as the agent runs.
 pub(crate) async fn run(trust: Arc<Trust>, server: Server) {
-    let mut given = BTreeMap::new();
+    let mut given = HashMap::new();
     let mut news = server.authority_news();
     loop {
         news.mark_unchanged();
@@ -101,13 +101,13 @@ impl Trust {
         &self,
         server: &Server,
         authority: &Authority,
-        given: &mut BTreeMap<NodeId, ClientCertificate>,
+        given: &mut HashMap<NodeId, ClientCertificate>,
     ) -> bool {
         let authorities = authority.authorities();
         let is_moving = authorities.other.is_some();
         let follows = self.tend_itself(server, authority, &authorities);
         let clients = server.connected_clients();
-        let numbers: BTreeMap<NodeId, u64> = clients.iter().map(|one| (one.node, one.number)).collect();
+        let numbers: HashMap<NodeId, u64> = clients.iter().map(|one| (one.node, one.number)).collect();
         given.retain(|node, one| numbers.get(node) == Some(&one.number));
         let mut standing =
             RotationProgress { revision: authority.revision, follows, ..RotationProgress::default() };

@@ -1,6 +1,6 @@
 //! Locks that allow one operation on a volume at a time, as the CSI specification asks.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use state::tables::CsiKey;
@@ -8,7 +8,7 @@ use tokio::sync::{Mutex, OwnedMutexGuard};
 
 /// A lock for each volume that somebody works on or waits for.
 #[derive(Debug, Default)]
-pub struct VolumeLocks(Mutex<BTreeMap<CsiKey, Arc<Mutex<()>>>>);
+pub struct VolumeLocks(Mutex<HashMap<CsiKey, Arc<Mutex<()>>>>);
 
 impl VolumeLocks {
     /// Waits until earlier operations on a volume have ended.

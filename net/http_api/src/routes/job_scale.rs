@@ -1,6 +1,6 @@
 //! `/v1/job/:id/scale`: the count of a group, and what was said about it.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 
 use control::request::{self, RequestError, ScaleJob};
 use model::document::Any;
@@ -46,7 +46,7 @@ async fn status<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         let job = found(&call, state.job(&key), table, "job not found")?;
         let allocs = state.allocs_of_job(&key).map(|alloc| alloc.modify_index).max().unwrap_or(0);
         let scaled = state.job_record(&key).map_or(0, |record| record.scaling_index);
-        let mut by_group: BTreeMap<&str, Vec<&Alloc>> = BTreeMap::new();
+        let mut by_group: HashMap<&str, Vec<&Alloc>> = HashMap::new();
         for alloc in state.allocs_of_job(&key) {
             by_group.entry(&alloc.group).or_default().push(alloc);
         }

@@ -3,7 +3,7 @@
 //! An allocation remembers the evaluation that changed it last; clients look for the one that placed it. That one was
 //! stored by the same entry of the log. Limits: an evaluation that is forgotten is not found, and the last one is shown.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 
 use model::{Alloc, DesiredStatus, EvalId, JobKey};
 use serde_json::Value;
@@ -13,12 +13,12 @@ use state::State;
 pub(crate) struct Placing<'a> {
     state: &'a State,
     /// Evaluations that are over, by the index that stored them.
-    over: BTreeMap<JobKey, BTreeMap<u64, EvalId>>,
+    over: HashMap<JobKey, HashMap<u64, EvalId>>,
 }
 
 impl<'a> Placing<'a> {
-    pub(crate) const fn new(state: &'a State) -> Self {
-        Self { state, over: BTreeMap::new() }
+    pub(crate) fn new(state: &'a State) -> Self {
+        Self { state, over: HashMap::new() }
     }
 
     /// The evaluation that placed an allocation, or changed it in place since.

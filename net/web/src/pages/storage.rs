@@ -1,6 +1,6 @@
 //! Storage: CSI volumes, host volumes and CSI plugins, with their health and the allocations that use them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 
 use api::words::ibytes;
 use maud::{Markup, Render, html};
@@ -75,7 +75,7 @@ fn health(nodes: &[(&Node, &CsiNodePlugin)]) -> (Mark, &'static str) {
 
 fn volumes<'a>(state: &'a State, reader: &Reader<'_>, plugins: &Plugins<'_>) -> Vec<Volume<'a>> {
     let may = |capability, namespace: &str| reader.shows(namespace) && reader.can(capability, namespace);
-    let healths: BTreeMap<&str, _> = plugins.iter().map(|(id, nodes)| (*id, health(nodes))).collect();
+    let healths: HashMap<&str, _> = plugins.iter().map(|(id, nodes)| (*id, health(nodes))).collect();
     let csi = state.csi().volumes().filter(|one| may("csi-list-volume", &one.namespace)).map(|one| Volume {
         kind: "csi",
         id: &one.id,

@@ -4,7 +4,7 @@
 //! and as many reasons as there are [`LETTERS`].
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use maud::{Markup, html};
@@ -31,7 +31,7 @@ pub struct Reasons {
     /// The name of the group.
     pub group: String,
     /// Every client that the scheduler looks at, with its reason; none if it would take it.
-    pub nodes: BTreeMap<NodeId, Option<String>>,
+    pub nodes: HashMap<NodeId, Option<String>>,
 }
 
 /// An entry of the legend: how cells look, and what that means.
@@ -172,8 +172,8 @@ fn jobs_named(state: &State, job: &str, shown: &str, may: &dyn Fn(Right<'_>) -> 
 }
 
 /// The clients that run a job of the namespaces that are shown.
-fn running(state: &State, reader: &Reader<'_>, job: &str) -> BTreeSet<NodeId> {
-    let mut nodes = BTreeSet::new();
+fn running(state: &State, reader: &Reader<'_>, job: &str) -> HashSet<NodeId> {
+    let mut nodes = HashSet::new();
     for key in jobs_named(state, job, reader.namespace, reader.may) {
         nodes.extend(state.allocs_of_job(&key).filter(|alloc| !alloc.is_terminal()).map(|alloc| alloc.node));
     }
