@@ -3,7 +3,7 @@
 //! Limits: a region is given up after [`TRIES`] servers that do not answer within [`DIAL`] each, so the loss of one never
 //! holds up requests for long. A request is sent once: only dials are tried again.
 
-use std::collections::BTreeMap;
+use std::collections::HashMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
@@ -27,7 +27,7 @@ impl AgentBackend {
     pub(crate) fn known_regions(&self) -> Vec<String> {
         let members = self.gossip.as_ref().map(Gossip::members).unwrap_or_default();
         let there = members.iter().filter(|one| one.status != Status::Left);
-        let mut spelled = BTreeMap::from([(self.region.as_str(), self.config.region.as_str())]);
+        let mut spelled = HashMap::from([(self.region.as_str(), self.config.region.as_str())]);
         for one in there {
             // Capitals come first, so a server of an earlier release, which tells no spelling, does not hide it.
             let known = spelled.entry(&*one.profile.region).or_insert(&*one.profile.region);

@@ -1,9 +1,8 @@
 //! `/v1/evaluations` and `/v1/evaluation/:id`.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, Eval, EvalId};
+use model::{Alloc, Eval, EvalId};
 use serde_json::{Value, json};
 use state::watch::WatchKey;
 use state::{ApplyError, Command, Snapshot, Table};
@@ -223,9 +222,10 @@ async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         // What the evaluation placed may have been stopped by another one since.
         let job = state.eval(id).map(|eval| &eval.job);
         let of_job = job.into_iter().flat_map(|job| state.allocs_of_job(job));
-        let candidates: BTreeMap<AllocId, &Arc<Alloc>> =
-            of_job.chain(state.allocs_of_eval(id)).map(|alloc| (alloc.id, alloc)).collect();
-        for alloc in candidates.into_values() {
+        let mut candidates: Vec<&Arc<Alloc>> = of_job.chain(state.allocs_of_eval(id)).collect();
+        sort::by_key(&mut candidates, |alloc| alloc.id);
+        candidates.dedup_by_key(|alloc| alloc.id);
+        for alloc in candidates {
             if placing.eval_of(alloc) != id {
                 continue;
             }

@@ -1,7 +1,5 @@
 //! `/v1/search`
 
-use std::collections::BTreeMap;
-
 use serde_json::{Map, Value, json};
 use state::{Snapshot, Table};
 
@@ -157,7 +155,7 @@ fn find<C: Cluster>(call: &Call<C>, state: &Snapshot, context: &str, prefix: &st
     let most = call.backend.search_limits().query;
     let prefix = if BY_UUID.contains(&context) { as_id(prefix) } else { prefix.to_owned() };
     let wanted = PrefixQuery { prefix: &prefix, most: most + 1 };
-    let ids: BTreeMap<String, ()> = match context {
+    let mut ids = match context {
         "jobs" => wanted.take(state.jobs().filter(|job| readable(&job.namespace)).map(|job| job.id.clone())),
         "allocs" => wanted.take(
             state.allocs().filter(|alloc| readable(&alloc.job.namespace)).map(|alloc| alloc.id.to_string()),
@@ -205,9 +203,11 @@ fn find<C: Cluster>(call: &Call<C>, state: &Snapshot, context: &str, prefix: &st
             wanted.take(state.csi().volumes().filter(|one| may_see(&one.namespace)).map(|one| one.id.clone()))
         }
         "plugins" => wanted.take(views::csi_plugins(state).into_keys().map(str::to_owned)),
-        _ => BTreeMap::new(),
+        _ => Vec::new(),
     };
-    ids.into_keys().collect()
+    ids.sort();
+    ids.dedup();
+    ids
 }
 
 /// The prefix that ids must have, and the maximum number of matches.
@@ -217,7 +217,12 @@ struct PrefixQuery<'a> {
 }
 
 impl PrefixQuery<'_> {
-    fn take(&self, ids: impl Iterator<Item = String>) -> BTreeMap<String, ()> {
-        ids.filter(|id| id.starts_with(self.prefix)).take(self.most).map(|id| (id, ())).collect()
+    /// A plain loop, since `collect` is much code for each type of iterator.
+    fn take(&self, ids: impl Iterator<Item = String>) -> Vec<String> {
+        let mut found = Vec::new();
+        for id in ids.filter(|id| id.starts_with(self.prefix)).take(self.most) {
+            found.push(id);
+        }
+        found
     }
 }

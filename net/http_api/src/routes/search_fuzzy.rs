@@ -129,7 +129,7 @@ fn matching<C: Cluster>(
     state: &Snapshot,
     text: &str,
     asks: impl Fn(&str) -> bool,
-) -> BTreeMap<&'static str, Vec<Named>> {
+) -> Vec<(&'static str, Vec<Named>)> {
     let readable = |namespace: &str| {
         let read_job = Capability::Namespace("read-job");
         in_namespace(call, namespace) && call.authorized.allows(read_job, On::Namespace(namespace))

@@ -151,12 +151,14 @@ impl Choice {
         let mut weights: Vec<(u64, usize)> =
             entries.iter().enumerate().map(|(position, entry)| (weight(entry), position)).collect();
         weights.sort_unstable_by(|a, b| b.cmp(a));
-        let kept: BTreeSet<usize> =
-            weights.into_iter().take(self.count).map(|(_, position)| position).collect();
+        let mut kept = vec![false; entries.len()];
+        for (_, position) in weights.into_iter().take(self.count) {
+            kept[position] = true;
+        }
         let mut position = 0;
         entries.retain(|_| {
             position += 1;
-            kept.contains(&(position - 1))
+            kept[position - 1]
         });
     }
 }

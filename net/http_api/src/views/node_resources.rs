@@ -10,7 +10,9 @@ pub(super) fn resources(node: &Node) -> Value {
     let has = &node.resources;
     let reservable: Vec<Value> = has.cores.iter().map(|core| Value::from(core.id)).collect();
     let cores: Vec<Value> = has.cores.iter().map(core).collect();
-    let numa: std::collections::BTreeSet<u8> = has.cores.iter().map(|core| core.numa).collect();
+    let mut numa: Vec<u8> = has.cores.iter().map(|core| core.numa).collect();
+    web::sort::by(&mut numa, u8::cmp);
+    numa.dedup();
     json!({
         "Cpu": { "CpuShares": has.cpu_mhz, "ReservableCpuCores": list(reservable), "TotalCpuCores": has.cores.len() },
         "Devices": list(has.devices.iter().map(device).collect()),
@@ -21,7 +23,7 @@ pub(super) fn resources(node: &Node) -> Value {
         "Networks": list(has.networks.iter().map(network).collect()),
         "NodeNetworks": list(has.networks.iter().map(node_network).collect()),
         "Processors": { "Topology": {
-            "Cores": list(cores), "Distances": null, "Nodes": numa.into_iter().collect::<Vec<_>>(),
+            "Cores": list(cores), "Distances": null, "Nodes": numa,
             "OverrideTotalCompute": 0, "OverrideWitholdCompute": 0,
         } },
     })
