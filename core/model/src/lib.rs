@@ -26,6 +26,7 @@ mod duration;
 mod eval;
 mod id;
 mod job;
+pub mod lean;
 pub mod link;
 pub mod lookup;
 mod node;
