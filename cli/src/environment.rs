@@ -5,6 +5,8 @@
 
 use std::collections::BTreeMap;
 
+use model::lean::LeanCollect as _;
+
 /// The variables of a process.
 #[derive(Clone, Debug, Default)]
 pub struct Environment {
@@ -17,7 +19,7 @@ impl Environment {
     pub fn from_process() -> Environment {
         let known = std::env::vars_os()
             .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
-        Environment { variables: known.collect() }
+        Environment { variables: known.collect_map() }
     }
 
     /// Makes an environment of the given variables.
@@ -28,7 +30,7 @@ impl Environment {
         V: Into<String>,
     {
         let owned = variables.into_iter().map(|(name, value)| (name.into(), value.into()));
-        Environment { variables: owned.collect() }
+        Environment { variables: owned.collect_map() }
     }
 
     /// Returns a variable that is set and not empty.

@@ -4,6 +4,7 @@
 //! Limits: 100 columns, whatever the terminal has, so that help is the same everywhere.
 
 use clap::{Arg, ArgAction, Args as _, Command};
+use model::lean::LeanSort as _;
 
 use crate::global::GlobalArgs;
 use crate::manual;
@@ -104,7 +105,7 @@ fn about(command: &Command) -> String {
 fn command_list(commands: &[&Command]) -> String {
     let mut commands = commands.to_vec();
     let place = |name: &str| COMMON.iter().position(|common| *common == name).unwrap_or(COMMON.len());
-    commands.sort_by_key(|command| (place(command.get_name()), command.get_name().to_owned()));
+    commands.lean_sort_by_key(|command| (place(command.get_name()), command.get_name().to_owned()));
     let width = commands.iter().map(|command| command.get_name().len()).max().unwrap_or(0);
     let line = |command: &&Command| {
         let about = command.get_about().map(|text| text.to_string()).unwrap_or_default();

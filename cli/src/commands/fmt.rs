@@ -6,6 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use jobspec::{Format, Limits, RenderStyle, Source, format_text};
+use model::lean::LeanSort as _;
 
 use crate::context::Context;
 use crate::global::GlobalArgs;
@@ -95,7 +96,7 @@ impl FmtArgs {
         for entry in std::fs::read_dir(directory).map_err(failed)? {
             names.push(entry.map_err(failed)?.file_name());
         }
-        names.sort();
+        names.lean_sort_by(Ord::cmp);
         for name in names.iter().filter(|name| !name.to_string_lossy().starts_with('.')) {
             let path = if directory == Path::new(".") { PathBuf::from(name) } else { directory.join(name) };
             if path.is_dir() {

@@ -6,6 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use jobspec::{FileAccess, FileAccessError};
+use model::lean::LeanSort as _;
 
 use crate::Environment;
 
@@ -49,7 +50,7 @@ impl FileAccess for LocalFiles {
     fn list(&self, directory: &str) -> Result<Vec<String>, FileAccessError> {
         let mut found = Vec::new();
         list_below(Path::new(directory), Path::new(directory), 0, &mut found)?;
-        found.sort();
+        found.lean_sort_by(Ord::cmp);
         Ok(found)
     }
 

@@ -2,13 +2,15 @@
 //!
 //! Limits: a value is found as it is and as `{:?}` quotes it, not in parts or in other encodings.
 
+use model::lean::LeanSort as _;
+
 /// Shorter values are not replaced: they would match parts of ordinary words.
 const SHORTEST: usize = 4;
 
 /// Replaces each secret by the text beside it; long ones first, since they may contain shorter ones.
 pub(crate) fn replace_secrets(text: String, mut secrets: Vec<(&str, String)>) -> String {
     secrets.retain(|(secret, _)| secret.len() >= SHORTEST);
-    secrets.sort_by_key(|(secret, _)| std::cmp::Reverse(secret.len()));
+    secrets.lean_sort_by_key(|(secret, _)| std::cmp::Reverse(secret.len()));
     secrets.into_iter().fold(text, |text, (secret, shown)| {
         let quoted = format!("{secret:?}");
         let escaped = &quoted[1..quoted.len() - 1];

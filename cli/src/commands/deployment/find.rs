@@ -2,6 +2,7 @@
 
 use api::view::DeploymentView;
 use api::{Client, Query};
+use model::lean::LeanSort as _;
 
 use crate::CommandError;
 use crate::commands::alloc::even_prefix;
@@ -17,7 +18,7 @@ pub(super) async fn find_deployment(
     let query = Query::prefix(even_prefix(wanted)?);
     let asked = client.deployments().list(query).await;
     let mut found = asked.map_err(|error| CommandError::request("retrieving deployment", &error))?.value;
-    found.sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
+    found.lean_sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
     match found.len() {
         0 => Err(CommandError::failed(format!(
             "Error retrieving deployment: Deployment ID {wanted:?} matched no deployments"

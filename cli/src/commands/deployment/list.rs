@@ -1,6 +1,7 @@
 //! `deployment list`.
 
 use api::Query;
+use model::lean::LeanSort as _;
 
 use crate::commands::show;
 use crate::context::Context;
@@ -37,7 +38,7 @@ impl ListArgs {
             context.ui.print(&text);
             return Ok(Exit::OK);
         }
-        reply.value.sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
+        reply.value.lean_sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
         context.ui.print(&show::deployment_list(&reply.value, Length::verbose(self.verbose)));
         Ok(Exit::OK)
     }

@@ -2,6 +2,8 @@
 
 use std::fmt::Write as _;
 
+use model::lean::LeanSort as _;
+
 use super::item::{Item, Kind, Step};
 
 /// The note on data that no cluster exposes over its public API, or that only has a meaning in the other cluster.
@@ -13,7 +15,7 @@ secrets of storage volumes; Sentinel policies. 'nomadctl help moving' says what 
 /// Returns the plan: a paragraph a kind, without a final line break. What is equal is only counted unless `all` is set.
 pub(super) fn plan(items: &[Item], all: bool) -> String {
     let mut kinds: Vec<Kind> = items.iter().map(|item| item.kind).collect();
-    kinds.sort();
+    kinds.lean_sort_by(Ord::cmp);
     kinds.dedup();
     let paragraph = |kind: &Kind| {
         let items: Vec<&Item> = items.iter().filter(|item| item.kind == *kind).collect();

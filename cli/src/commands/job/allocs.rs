@@ -1,6 +1,7 @@
 //! `job allocs`.
 
 use api::JobQuery;
+use model::lean::LeanSort as _;
 
 use super::find::{find_job, in_namespace};
 use crate::commands::show;
@@ -47,7 +48,7 @@ impl AllocsArgs {
             return Ok(Exit::OK);
         }
         let mut allocs = reply.value;
-        allocs.sort_by_key(|alloc| std::cmp::Reverse(alloc.create_index));
+        allocs.lean_sort_by_key(|alloc| std::cmp::Reverse(alloc.create_index));
         context.ui.print(&show::alloc_table(&allocs, context.clock, Length::verbose(self.verbose)));
         Ok(Exit::OK)
     }

@@ -1,6 +1,7 @@
 //! `job start`.
 
 use api::{Query, RegisterRequest, Submission};
+use model::lean::LeanCollect as _;
 use serde_json::Value;
 
 use super::find::{find_job_where, in_namespace};
@@ -78,7 +79,7 @@ pub(crate) fn submission_of(answer: &Value) -> Submission {
     Submission {
         source: text("Source"),
         format: text("Format"),
-        variable_flags: flags.map(flag).collect(),
+        variable_flags: flags.map(flag).collect_map(),
         variables: text("Variables"),
     }
 }

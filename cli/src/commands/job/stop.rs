@@ -2,6 +2,7 @@
 
 use api::view::JobStub;
 use api::{Client, Query, StopQuery};
+use model::lean::LeanSort as _;
 use serde_json::json;
 
 use super::find::{find_job, in_namespace};
@@ -150,7 +151,7 @@ impl StopArgs {
             });
         }
         // Waiting jobs go first, or they would start in the room that the running ones leave.
-        jobs.sort_by_key(|job| job.status != "pending");
+        jobs.lean_sort_by_key(|job| job.status != "pending");
         Ok(jobs)
     }
 

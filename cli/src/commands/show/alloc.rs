@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::view::{AllocStub, AllocView, CheckStatus, Metric, NetworkView, ResourceUsage};
+use model::lean::LeanSort as _;
 
 use super::alloc_tasks::{short_tasks, task_sections};
 use crate::format::{Clock, KeyValue, Length, Table, go_duration, metric_lines};
@@ -154,7 +155,7 @@ pub(super) fn ports(network: &NetworkView, lead: &str) -> Vec<[String; 3]> {
 
 fn checks(checks: &BTreeMap<String, CheckStatus>) -> Option<String> {
     let mut sorted: Vec<&CheckStatus> = checks.values().collect();
-    sorted.sort_by_key(|check| (&check.service, &check.task, &check.check));
+    sorted.lean_sort_by_key(|check| (&check.service, &check.task, &check.check));
     let mut table = Table::new(&["Service", "Task", "Name", "Mode", "Status"]);
     for check in sorted {
         let task = if check.task.is_empty() { "(group)" } else { &check.task };

@@ -1,6 +1,7 @@
 //! The tasks of an allocation.
 
 use api::view::{AllocView, LifecycleView, TaskResourcesView, TaskStateView, TaskUsage};
+use model::lean::LeanSort as _;
 
 use super::AllocPage;
 use super::alloc::ports;
@@ -59,7 +60,7 @@ fn in_order(alloc: &AllocView) -> Vec<(&str, &TaskStateView)> {
             found.sidecar,
         ),
     };
-    tasks.sort_by_key(|(name, _)| (rank(name), *name));
+    tasks.lean_sort_by_key(|(name, _)| (rank(name), *name));
     tasks
 }
 

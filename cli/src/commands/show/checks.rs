@@ -1,6 +1,7 @@
 //! `alloc checks`.
 
 use api::view::CheckStatus;
+use model::lean::LeanSort as _;
 
 use crate::format::Clock;
 
@@ -10,7 +11,7 @@ pub fn alloc_checks(mut checks: Vec<CheckStatus>, clock: &Clock) -> String {
     if checks.is_empty() {
         return "No checks found".to_owned();
     }
-    checks.sort_by(|one, other| {
+    checks.lean_sort_by(|one, other| {
         (&one.service, &one.task, &one.check).cmp(&(&other.service, &other.task, &other.check))
     });
     let blocks: Vec<String> = checks.iter().map(|check| block(check, clock)).collect();

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::view::{Member, Members, RaftConfiguration};
+use model::lean::LeanSort as _;
 
 use crate::format::Table;
 
@@ -21,7 +22,7 @@ pub fn members(members: &Members, leaders: &BTreeMap<String, String>, verbose: b
         header.push("Revision");
     }
     let mut sorted: Vec<&Member> = members.members.iter().collect();
-    sorted.sort_by(|left, right| left.name.cmp(&right.name));
+    sorted.lean_sort_by(|left, right| left.name.cmp(&right.name));
     let mut table = Table::new(&header);
     for member in sorted {
         let mut row = vec![

@@ -1,6 +1,7 @@
 //! Services that are registered natively.
 
 use api::view::{NamespaceServicesView, ServiceView};
+use model::lean::LeanSort as _;
 
 use crate::format::{KeyValue, Length, Table};
 
@@ -18,7 +19,7 @@ pub fn service_list(namespaces: &[NamespaceServicesView], of_all: bool) -> Strin
     if rows.is_empty() {
         return "No service registrations found".to_owned();
     }
-    rows.sort();
+    rows.lean_sort_by(Ord::cmp);
     let mut table =
         Table::new(if of_all { &["Service Name", "Namespace", "Tags"] } else { &["Service Name", "Tags"] });
     for (name, namespace, tags) in rows {

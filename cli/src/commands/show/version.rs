@@ -1,6 +1,7 @@
 //! Versions of a job, and what was said about its counts.
 
 use api::view::{JobDiff, JobView, ScaleStatusView};
+use model::lean::LeanSort as _;
 use serde_json::Value;
 
 use crate::format::{Clock, Detail, KeyValue, NONE, Table, canonical_json, colour_diff, job_diff};
@@ -48,7 +49,7 @@ pub fn scaling_events(found: &ScaleStatusView, clock: &Clock, verbose: bool) -> 
     if events.is_empty() {
         return "No events found".to_owned();
     }
-    events.sort_by_key(|(_, event)| std::cmp::Reverse(event.time));
+    events.lean_sort_by_key(|(_, event)| std::cmp::Reverse(event.time));
     let mut table = if verbose {
         Table::new(&["Task Group", "Count", "PrevCount", "Error", "Message", "Eval ID", "Date"])
     } else {

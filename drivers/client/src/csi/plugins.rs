@@ -3,6 +3,7 @@
 use std::sync::PoisonError;
 
 use model::document::GoMap;
+use model::lean::{LeanCollect as _, LeanSort as _};
 use model::{CsiPlugin, MountOptions, Name};
 
 use super::endpoint::{CALL_TIMEOUT, Endpoint};
@@ -27,10 +28,10 @@ impl Plugin {
 pub(super) fn change(shared: &Shared, change: impl FnOnce(&mut Vec<Plugin>)) {
     let mut plugins = shared.csi_plugins.0.lock().unwrap_or_else(PoisonError::into_inner);
     change(&mut plugins);
-    plugins.sort_by_key(|plugin| (plugin.info.healthy, plugin.created));
+    plugins.lean_sort_by_key(|plugin| (plugin.info.healthy, plugin.created));
     let announced = |service: fn(&CsiPlugin) -> bool| {
         let serving = plugins.iter().filter(|plugin| service(&plugin.config));
-        serving.map(|plugin| (Name::from(plugin.config.id.as_str()), plugin.info.clone())).collect()
+        serving.map(|plugin| (Name::from(plugin.config.id.as_str()), plugin.info.clone())).collect_map()
     };
     let (nodes, controllers) = (announced(CsiPlugin::is_node), announced(CsiPlugin::is_controller));
     let before = shared.node.current();

@@ -7,6 +7,7 @@ use lifecycle::AllocMachine;
 use lifecycle::alloc::{AllocRules, Event};
 use lifecycle::reattach::Recorded;
 use lifecycle::reconcile::{Step, reconcile};
+use model::lean::LeanCollect as _;
 use model::link::{AllocPush, Assignment};
 use model::{AllocId, AllocUpdate, Job, Name, Nanos, Node, TaskEventKind};
 
@@ -215,7 +216,7 @@ impl Engine {
 
     /// Ends executors of tasks that nobody wants any more, beside the loop: killing may take seconds.
     fn sweep(&mut self) {
-        let known: BTreeSet<AllocId> = self.runners.keys().copied().collect();
+        let known: BTreeSet<AllocId> = self.runners.keys().copied().collect_set();
         let shared = Arc::clone(&self.shared);
         self.operations.spawn(async move {
             // What is assigned while this goes on is shown before its first task is started.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use fingerprint::{Fingerprint, Interface, Options};
+use model::lean::LeanCollect as _;
 use model::{Core, DriverInfo, Name, Node, NodeNetwork, NodeResources};
 
 use super::host_networks;
@@ -64,7 +65,7 @@ pub(crate) fn node(
         .configured
         .iter()
         .map(|(name, volume)| (Name::from(name.as_str()), volume.clone()))
-        .collect();
+        .collect_map();
     node
 }
 
@@ -93,7 +94,7 @@ pub(super) fn described(config: &Config, mut node: Node) -> Node {
 
 /// Returns a map of shared texts.
 pub(crate) fn names(map: &BTreeMap<String, String>) -> BTreeMap<Name, Name> {
-    map.iter().map(|(key, value)| (Name::from(key.as_str()), Name::from(value.as_str()))).collect()
+    map.iter().map(|(key, value)| (Name::from(key.as_str()), Name::from(value.as_str()))).collect_map()
 }
 
 fn resources(settings: &ResourceSettings, found: &Fingerprint) -> NodeResources {

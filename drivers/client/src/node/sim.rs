@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use model::lean::LeanCollect as _;
 use model::{
     Core, CsiNodePlugin, DeviceInstance, DriverInfo, Name, Node, NodeDevice, NodeNetwork, NodeResources,
     PortRange, TypedValue,
@@ -122,7 +123,7 @@ fn storage_plugin(node: &Node) -> CsiNodePlugin {
             .get("rack")
             .map(|rack| (Name::from("rack"), Name::clone(rack)))
             .into_iter()
-            .collect(),
+            .collect_map(),
     }
 }
 
@@ -142,7 +143,7 @@ fn gpus(sim: SimNode) -> NodeDevice {
         vendor: Name::from("nvidia"),
         device_type: Name::from("gpu"),
         name: Name::from("H200"),
-        attributes: attributes.map(|(key, value)| (Name::from(key), value)).into(),
+        attributes: attributes.into_iter().map(|(key, value)| (Name::from(key), value)).collect_map(),
         instances: (0..2).map(instance).collect(),
     }
 }

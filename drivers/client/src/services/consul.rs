@@ -14,6 +14,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
+use model::lean::LeanCollect as _;
 use model::{AllocId, AllocUpdate, Name, RunState, SERVICE_ID_PREFIX, ServiceInstance};
 use serde_json::{Value, json};
 use text::percent_encode;
@@ -117,7 +118,7 @@ pub(crate) async fn sync(shared: &Shared) -> Result<Vec<Said>, RemoteError> {
             let alloc = *alloc;
             own.clone().into_iter().map(move |one| (Name::clone(&one.instance.id), (alloc, one)))
         };
-        all.iter().flat_map(of_alloc).collect()
+        all.iter().flat_map(of_alloc).collect_map()
     };
     let mut said = Vec::new();
     let tokens = &shared.consul.tokens;
@@ -276,7 +277,8 @@ async fn look(
         }
     }
     let mut before = std::mem::take(&mut told.services);
-    told.services = found.into_iter().map(|id| (Name::clone(&id), before.remove(&id).flatten())).collect();
+    told.services =
+        found.into_iter().map(|id| (Name::clone(&id), before.remove(&id).flatten())).collect_map();
     told.looked = Some(Instant::now());
     if !shared.config.fingerprints.allows("consul") {
         return Ok(());

@@ -6,6 +6,7 @@ use std::net::{IpAddr, SocketAddr};
 use driver::DriverNetwork;
 use lifecycle::offer::{CheckRestartRules, CheckRules, Offer};
 use model::document::GoMap;
+use model::lean::LeanCollect as _;
 use model::{
     AssignedPort, Check, CheckRestart, IdentityName, MAX_SERVICES, Name, Nanos, NetworkStatus, Node,
     SERVICE_ID_PREFIX, Service, ServiceInstance, Task, TaskGroup,
@@ -99,7 +100,7 @@ pub(crate) fn notes(place: &ServiceContext<'_>) -> BTreeMap<Name, String> {
     });
     let addresses = contained
         .map(|task| (Name::from(task.name.as_str()), DriverNetwork::at(IpAddr::from([0, 0, 0, 0]))))
-        .collect();
+        .collect_map();
     each(&ServiceContext { network, addresses, ..*place }, |owned| {
         let name = &owned.service.name;
         let mut said = match owned.instance() {
@@ -201,7 +202,7 @@ impl Owned<'_> {
     fn of_consul(&self, instance: &ServiceInstance) -> OfConsul {
         let service = self.service;
         let texts = |map: &GoMap| -> BTreeMap<String, String> {
-            map.iter().map(|(key, value)| (self.scope.text(key), self.scope.text(value))).collect()
+            map.iter().map(|(key, value)| (self.scope.text(key), self.scope.text(value))).collect_map()
         };
         let canary = self.place.canary && !service.canary_meta.is_empty();
         // With a port of its own, or that of the service.
@@ -216,7 +217,7 @@ impl Owned<'_> {
             addresses: texts(&service.tagged_addresses)
                 .into_iter()
                 .map(|(name, address)| (name, reached(address)))
-                .collect(),
+                .collect_map(),
             weights: service.weights.as_ref().map(|weights| (weights.passing, weights.warning)),
             enable_tag_override: service.enable_tag_override,
             kind: service.kind.clone(),

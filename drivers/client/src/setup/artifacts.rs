@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use artifact::{Artifact, Getter, Mode, Owner, Target};
 use executor::chain;
+use model::lean::LeanCollect as _;
 use model::{Name, TaskEventKind};
 
 use crate::alloc_dir::inside;
@@ -39,7 +40,7 @@ pub(super) async fn fetch(
         let destination =
             inside(paths, task, &scope.text(&wanted.destination)).map_err(|error| failed(&error, false))?;
         let texts = |map: &model::document::GoMap| {
-            map.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect()
+            map.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect_map()
         };
         let artifact = Artifact {
             source: scope.text(&wanted.source),

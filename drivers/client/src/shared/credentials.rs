@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use model::lean::LeanCollect as _;
 use model::{AllocId, Identity, Name, Task};
 use tokio::task::JoinHandle;
 
@@ -115,7 +116,7 @@ impl TaskCredentials {
             let held = self.identity(&task.name, &identity.name)?;
             Some((variable(&identity.name), held.signed.token.reveal().to_owned()))
         });
-        let mut env: BTreeMap<String, String> = tokens.collect();
+        let mut env: BTreeMap<String, String> = tokens.collect_map();
         if !env.is_empty() {
             env.insert("NOMAD_UNIX_ADDR".to_owned(), format!("unix://{}", secrets.join(SOCKET).display()));
         }

@@ -21,7 +21,7 @@ pub(super) type Entries = BTreeMap<String, Vec<u8>>;
 #[derive(Debug)]
 pub(super) enum Writes {
     /// New values; none removes a key.
-    Changes(BTreeMap<String, Option<Vec<u8>>>),
+    Changes(Vec<(String, Option<Vec<u8>>)>),
     /// All there is, into a new file.
     Everything(Entries),
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use driver::TaskHandle;
 use lifecycle::restart::RestartWindow;
+use model::lean::LeanCollect as _;
 use model::link::Assignment;
 use model::{AllocId, Job, Name, TaskStates, Timestamp};
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition};
@@ -81,10 +82,10 @@ pub(super) fn recorded(entries: &BTreeMap<String, Vec<u8>>) -> Vec<Recorded> {
         let tasks = entries.get(&format!("tasks/{id}")).and_then(|value| msgpack::from_slice(value).ok());
         let handles = below(entries, &format!("handle/{id}/"))
             .filter_map(|(task, value)| Some((Name::from(task), serde_json::from_slice(value).ok()?)))
-            .collect();
+            .collect_map();
         let identities = below(entries, &format!("identities/{id}/"))
             .filter_map(|(task, value)| Some((Name::from(task), msgpack::from_slice(value).ok()?)))
-            .collect();
+            .collect_map();
         allocs.push(Recorded {
             assignment: stored.assignment,
             job,
@@ -118,19 +119,19 @@ pub(super) fn volumes(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<String, N
             None
         }
     };
-    below(entries, "volume/").filter_map(volume).collect()
+    below(entries, "volume/").filter_map(volume).collect_map()
 }
 
 /// Returns the networks among `entries`, by allocation.
 pub(super) fn networks(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<AllocId, Network> {
     let network = |(id, value): (&str, &[u8])| Some((id.parse().ok()?, msgpack::from_slice(value).ok()?));
-    below(entries, "network/").filter_map(network).collect()
+    below(entries, "network/").filter_map(network).collect_map()
 }
 
 /// Returns the mounts of CSI volumes among `entries`, by target.
 pub(super) fn csi_mounts(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<String, MountRecord> {
     let record = |(target, value): (&str, &[u8])| Some((target.to_owned(), msgpack::from_slice(value).ok()?));
-    below(entries, "csi/").filter_map(record).collect()
+    below(entries, "csi/").filter_map(record).collect_map()
 }
 
 /// Returns the restarts that were recorded of an allocation's tasks.
@@ -139,7 +140,7 @@ fn restarts(entries: &BTreeMap<String, Vec<u8>>, alloc: AllocId) -> BTreeMap<Nam
     let stored: Vec<StoredRestarts> =
         stored.and_then(|value| msgpack::from_slice(value).ok()).unwrap_or_default();
     let window = |(task, count, since)| (task, RestartWindow { count, since });
-    stored.into_iter().map(window).collect()
+    stored.into_iter().map(window).collect_map()
 }
 
 /// Returns the entries whose key begins with `prefix`, by the rest of the key.

@@ -5,6 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use driver::{MemoryStats, ProcessStats, TaskId, TaskStats};
 use fingerprint::gpu::GpuUsage;
+use model::lean::LeanCollect as _;
 use model::{AllocId, Name, RunState, Timestamp};
 
 use super::host::{CoreTimes, passed};
@@ -174,7 +175,7 @@ fn by_process(now: &TaskStats, before: Option<&TaskStats>, mhz: f64) -> BTreeMap
     let usage = |process: &ProcessStats| {
         (process.pid, usage(&alone(process, now.at_ns), earlier(process.pid).as_ref(), mhz))
     };
-    now.processes.iter().map(usage).collect()
+    now.processes.iter().map(usage).collect_map()
 }
 
 fn add(total: &mut TaskUsage, usage: &TaskUsage) {

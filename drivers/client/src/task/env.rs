@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use driver::{FsIsolation, Resources, TaskDirs};
+use model::lean::LeanCollect as _;
 use model::{AssignedPort, NetworkStatus, Node, Task, TaskGroup};
 
 use super::AllocContext;
@@ -76,7 +77,8 @@ pub(super) fn environment(inputs: &Inputs<'_>) -> Env {
     env.extend(devices.clone());
     let secrets = inputs.alloc.given.secrets(&inputs.task.name);
     let scope = Scope { node: inputs.node, region: inputs.region, env: &env, secrets: &secrets };
-    let own: Env = inputs.task.env.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect();
+    let own: Env =
+        inputs.task.env.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect_map();
     env.extend(own);
     // A job does not choose devices that others hold.
     env.extend(devices);
@@ -98,7 +100,7 @@ pub(crate) fn service_environment(
     add_ports(alloc, group, task, None, &mut env);
     metadata(alloc, group, task, (node, region), &mut env);
     let scope = Scope { node, region, env: &env, secrets: &NO_SECRETS };
-    let own: Env = task.env.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect();
+    let own: Env = task.env.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect_map();
     env.extend(own);
     env
 }
@@ -227,7 +229,7 @@ fn address(ip: &str, port: u16) -> String {
 fn metadata(alloc: &AllocContext, group: &TaskGroup, task: &Task, place: (&Node, &str), env: &mut Env) {
     let job = &alloc.job;
     let optional = job.parameterized.iter().flat_map(|rules| &rules.meta_optional);
-    let mut merged: BTreeMap<&str, &str> = optional.map(|key| (key.as_str(), "")).collect();
+    let mut merged: BTreeMap<&str, &str> = optional.map(|key| (key.as_str(), "")).collect_map();
     for meta in [&job.meta, &group.meta, &task.meta] {
         merged.extend(meta.iter().map(|(key, value)| (key.as_str(), value.as_str())));
     }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use driver::{
     Device, Driver, FsIsolation, LogConfig, Mount, Propagation, Resources, TaskConfig, TaskDirs, TaskPort,
 };
+use model::lean::LeanCollect as _;
 use model::{AssignedPort, Node, Task, VolumeMount};
 
 use super::env::{Inputs, environment};
@@ -211,7 +212,7 @@ fn labels(node: &Node, alloc: &AllocContext, task: &str) -> BTreeMap<String, Str
         ("task_group_name", &alloc.group),
         ("task_name", task),
     ];
-    rows.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
+    rows.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect_map()
 }
 
 /// The volumes that a task mounts, with their paths on this node.
@@ -279,7 +280,7 @@ fn host_env(config: &Config) -> BTreeMap<String, String> {
     std::env::vars_os()
         .filter_map(|(key, value)| Some((key.into_string().ok()?, value.into_string().ok()?)))
         .filter(|(key, _)| !denied.contains(key))
-        .collect()
+        .collect_map()
 }
 
 fn resources(task: &Task, alloc: &AllocContext, node: &Node) -> Resources {

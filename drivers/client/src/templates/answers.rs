@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::lean::LeanCollect as _;
 use model::lookup::{Finding, FoundService, LookUp, Question};
 use model::{Name, SERVICE_ID_PREFIX};
 use render::{Instance, NamespacedName, Need, NeedValue, ServiceName, VariableName};
@@ -88,7 +89,7 @@ impl TemplateData {
     ) -> Result<(), TemplateError> {
         let unchanged = || {
             let own = self.answers.iter().filter(|(need, _)| !is_watched(need) && needs.contains(need));
-            (own.map(|(need, answer)| (need.clone(), answer.clone())).collect(), self.index)
+            (own.map(|(need, answer)| (need.clone(), answer.clone())).collect_map(), self.index)
         };
         // News from Consul and Vault must not wait for our own servers.
         let has_own = needs.iter().all(|need| is_watched(need) || self.answers.contains_key(need));
@@ -139,7 +140,7 @@ impl TemplateData {
         }
         let read =
             move |need: Need| plan.rendered(certificate_file(&need)?.as_ref()).map(|text| (need, text));
-        shared.block(move || new.into_iter().filter_map(read).collect()).await.unwrap_or_default()
+        shared.block(move || new.into_iter().filter_map(read).collect_map()).await.unwrap_or_default()
     }
 
     /// Returns the answers of our own servers and of this host, with the servers' index.

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use executor::chain;
+use model::lean::LeanCollect as _;
 use model::{Name, Nanos, TaskEventKind};
 use render::{Need, Rendered};
 
@@ -62,7 +63,8 @@ async fn render_until_complete(
     loop {
         adopt_token(shared, context, &mut plan, known)?;
         let rendered = render_known(shared, context, &plan, known).await?;
-        let missing: BTreeSet<Need> = rendered.iter().flat_map(|one| one.missing.iter().cloned()).collect();
+        let missing: BTreeSet<Need> =
+            rendered.iter().flat_map(|one| one.missing.iter().cloned()).collect_set();
         let pairs = plan.templates.iter().zip(&rendered).zip(&mut written);
         let new =
             pairs.filter(|((_, one), before)| one.missing.is_empty() && before.as_ref() != Some(&one.text));
@@ -131,7 +133,7 @@ pub(super) async fn render_known(
 
 /// Everything that templates read.
 pub(super) fn needs_of(rendered: &[Rendered]) -> BTreeSet<Need> {
-    rendered.iter().flat_map(|one| one.needs.iter().cloned()).collect()
+    rendered.iter().flat_map(|one| one.needs.iter().cloned()).collect_set()
 }
 
 /// Writes rendered templates to their places.

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::lean::LeanCollect as _;
 use model::{Nanos, Template};
 use render::{Need, Rendered, render};
 use sandbox::beneath::{Links, Root};
@@ -66,7 +67,7 @@ impl Plan {
             name.contains("_TOKEN") || context.given.redact(task, (*value).clone()) != **value
         };
         Ok(Some(Self {
-            secret_variables: scene.env.iter().filter(is_secret).map(|(name, _)| name.clone()).collect(),
+            secret_variables: scene.env.iter().filter(is_secret).map(|(name, _)| name.clone()).collect_set(),
             templates: spec.templates.iter().map(planned).collect::<Result<_, Outside>>()?,
             paths: paths.clone(),
             task: task.to_owned(),

@@ -3,6 +3,7 @@
 //! Limits: nothing is asked and nothing is printed here.
 
 use api::view::AllocStub;
+use model::lean::LeanSort as _;
 
 use crate::CommandError;
 
@@ -56,7 +57,7 @@ impl Choice<'_> {
     /// Keeps what is restarted, oldest first.
     pub(super) fn keep(&self, mut allocs: Vec<AllocStub>) -> Vec<AllocStub> {
         allocs.retain(|alloc| self.wants(alloc));
-        allocs.sort_by(|a, b| (a.create_index, &a.name).cmp(&(b.create_index, &b.name)));
+        allocs.lean_sort_by(|a, b| (a.create_index, &a.name).cmp(&(b.create_index, &b.name)));
         allocs
     }
 
