@@ -17,6 +17,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 
 use crate::alloc_dir::{self, FileEntry};
+use crate::background::spawn_blocking;
 use crate::lock::Lock;
 use crate::message::{ControlError, Message};
 use crate::migrate;
@@ -425,7 +426,7 @@ impl Client {
     async fn clean_up(&self) {
         let roots = Roots::of(&self.shared.config);
         let ephemeral = self.shared.config.ephemeral;
-        let swept = tokio::task::spawn_blocking(move || {
+        let swept = spawn_blocking(move || {
             if ephemeral {
                 return sweep_leftovers(&roots);
             }

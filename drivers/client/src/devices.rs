@@ -13,6 +13,7 @@ use model::{Assigned, AssignedDevice, Name, Node, NodeDevice};
 use plugin::{DeviceStats, Plugins};
 
 use crate::DeviceSettings;
+use crate::background::spawn_blocking;
 use crate::drivers::Drivers;
 
 /// A device that a task was given and cannot use.
@@ -71,7 +72,7 @@ impl Devices {
     /// Looks at what is there. Takes milliseconds, and some seconds where a driver sleeps.
     pub(crate) async fn find(&self) -> Option<Vec<Gpu>> {
         let gpus = Arc::clone(&self.gpus);
-        tokio::task::spawn_blocking(move || gpus.find()).await.ok()
+        spawn_blocking(move || gpus.find()).await.ok()
     }
 
     /// Describes the devices of a node that is being set up.
@@ -128,7 +129,7 @@ impl Devices {
             return Vec::new();
         }
         let gpus = Arc::clone(&self.gpus);
-        tokio::task::spawn_blocking(move || gpus.usage(&own)).await.unwrap_or_default()
+        spawn_blocking(move || gpus.usage(&own)).await.unwrap_or_default()
     }
 
     fn lock(&self) -> std::sync::MutexGuard<'_, Vec<Gpu>> {

@@ -13,6 +13,8 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
+use crate::background::spawn_blocking;
+
 /// The TLS settings for a connection: the expected peer, and the identity to present.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Tls {
@@ -48,7 +50,7 @@ pub(crate) async fn connect(address: &str, tls: &Tls, protocol: &str) -> io::Res
     let name = ServerName::try_from(tls.name.clone()).map_err(io::Error::other)?;
     let (tls, protocol) = (tls.clone(), protocol.as_bytes().to_vec());
     // Reading a bundle of authorities takes milliseconds.
-    let config = tokio::task::spawn_blocking(move || config(&tls, protocol)).await??;
+    let config = spawn_blocking(move || config(&tls, protocol)).await??;
     let stream = TcpStream::connect(address).await?;
     TlsConnector::from(Arc::new(config)).connect(name, stream).await
 }

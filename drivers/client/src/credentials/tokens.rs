@@ -66,7 +66,7 @@ pub(crate) fn resume(shared: &Arc<Shared>, context: &Arc<AllocContext>, notes: &
     if block.is_some_and(|block| !block.allow_token_expiration) {
         let access = context.access(&shared.db, notes.task());
         let work = keep_valid(Arc::clone(shared), Arc::clone(context), notes.clone(), Arc::clone(&access));
-        access.renewer().get_or_insert_with(|| Background(tokio::spawn(work)));
+        access.renewer().get_or_insert_with(|| Background::spawn(Box::pin(work)));
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use driver::BoxFuture;
 use futures::FutureExt as _;
 use lifecycle::alloc::{Action, Event};
 use lifecycle::task;
@@ -84,11 +85,12 @@ impl Engine {
         let slot = runner.slot(task);
         slot.run = slot.run.wrapping_add(1);
         let (run, name, sender) = (slot.run, Name::clone(task), self.sender.clone());
-        slot.watcher = Some(self.operations.spawn(async move {
+        let watching = async move {
             let exit = operate::wait(&*driver, &task_id).await;
             // The engine is gone only when the client is.
             let _ = sender.send(Message::Exited { id, task: name, run, exit }).await;
-        }));
+        };
+        slot.watcher = Some(self.operations.spawn(watching.boxed()));
         let context = Arc::clone(&runner.context);
         let Some(spec) = context.task(task).filter(|_| context.paths.is_some()) else { return };
         let notes = Notes::new(self.sender.clone(), id, task);
@@ -299,9 +301,12 @@ impl Engine {
         before: Vec<Ended>,
         operation: impl Future<Output = ()> + Send + 'static,
     ) -> Ended {
-        let (done, ended) = oneshot::channel();
         // On the heap: it has kilobytes, and would be copied several times on its way into a task.
-        let operation = Box::pin(operation);
+        self.chain_boxed(before, operation.boxed())
+    }
+
+    fn chain_boxed(&mut self, before: Vec<Ended>, operation: BoxFuture<'static, ()>) -> Ended {
+        let (done, ended) = oneshot::channel();
         self.operations.spawn(async move {
             for before in before {
                 // Ended either way.

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures::FutureExt as _;
 use model::{AllocId, Name};
 
 use super::run::Engine;
@@ -26,7 +27,7 @@ impl Engine {
             }
             let mut watch = Watch::new(Arc::clone(&self.shared), id, spec.clone());
             let (sender, check) = (self.sender.clone(), Name::clone(&spec.id));
-            let looping = self.operations.spawn(async move {
+            let repeat = async move {
                 loop {
                     let event = watch.make().await;
                     if sender.send(Message::Alloc { id, event }).await.is_err() {
@@ -34,7 +35,8 @@ impl Engine {
                     }
                     watch.rest().await;
                 }
-            });
+            };
+            let looping = self.operations.spawn(repeat.boxed());
             runner.checks.insert(check, looping);
         }
     }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures::FutureExt as _;
 use lifecycle::gc::{DiskUse, Ended, collect};
 use model::AllocId;
 use tokio::sync::{mpsc, oneshot};
@@ -57,11 +58,12 @@ impl Engine {
             }
         }
         drop(gone);
-        self.operations.spawn(async move {
+        let answering = async move {
             while all_gone.recv().await.is_some() {}
             // Who asked may have gone away.
             let _ = reply.send(answer);
-        });
+        };
+        self.operations.spawn(answering.boxed());
     }
 
     /// Deletes the directory of an allocation after everything else that goes on for it, then does `after`.

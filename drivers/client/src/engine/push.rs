@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use futures::FutureExt as _;
 use lifecycle::AllocMachine;
 use lifecycle::alloc::{AllocRules, Event};
 use lifecycle::reattach::Recorded;
@@ -218,7 +219,7 @@ impl Engine {
     fn sweep(&mut self) {
         let known: BTreeSet<AllocId> = self.runners.keys().copied().collect_set();
         let shared = Arc::clone(&self.shared);
-        self.operations.spawn(async move {
+        let sweeping = async move {
             // What is assigned while this goes on is shown before its first task is started.
             let later = Arc::clone(&shared);
             let keep = move |alloc: AllocId| known.contains(&alloc) || later.allocs.seen(alloc).is_some();
@@ -228,7 +229,8 @@ impl Engine {
             for alloc in orphans {
                 network::release(&shared, alloc).await;
             }
-        });
+        };
+        self.operations.spawn(sweeping.boxed());
     }
 }
 

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use lifecycle::alloc::{Action, Event};
 use model::{AllocId, Name, Timestamp};
 use tokio::sync::{mpsc, oneshot};
@@ -178,11 +179,12 @@ impl Engine {
     /// Keeps a storage plugin running until it has unmounted the volumes of the other allocations.
     fn tell_after_unmounts(&mut self, id: AllocId, event: Event) {
         let (shared, sender) = (Arc::clone(&self.shared), self.sender.clone());
-        self.operations.spawn(async move {
+        let telling = async move {
             let _ =
                 tokio::time::timeout(shared.config.max_kill_timeout, shared.csi_mounts.all_released()).await;
             let _ = sender.send(Message::Alloc { id, event }).await;
-        });
+        };
+        self.operations.spawn(telling.boxed());
     }
 
     fn tick(&mut self) {

@@ -30,6 +30,7 @@ use self::csi_plugins::Plugins;
 use self::networks::Networks;
 use self::throttles::Throttles;
 use crate::alloc_dir::AllocPaths;
+use crate::background::spawn_blocking;
 use crate::devices::Devices;
 use crate::drivers::Drivers;
 use crate::node_record::NodeRecord;
@@ -124,6 +125,6 @@ impl Shared {
             return Some(work());
         }
         let _permit = self.throttles.blocking.acquire().await.ok()?;
-        tokio::task::spawn_blocking(work).await.ok()
+        spawn_blocking(work).await.ok()
     }
 }

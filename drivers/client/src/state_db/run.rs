@@ -14,6 +14,7 @@ use tokio::time::Instant;
 
 use super::file::Writes;
 use super::write::{Inner, NotRecorded, StateDb, Waiting};
+use crate::background::spawn_blocking;
 
 /// The longest delay for writes that nobody waits for.
 const LAZY: Duration = Duration::from_millis(50);
@@ -52,9 +53,8 @@ impl Inner {
     /// Writes where that may block, and notes whether it is possible.
     async fn write(&self, writes: Writes) -> Result<(), NotRecorded> {
         let file = Arc::clone(&self.file);
-        let written = tokio::task::spawn_blocking(move || {
-            file.lock().unwrap_or_else(PoisonError::into_inner).write(&writes)
-        });
+        let written =
+            spawn_blocking(move || file.lock().unwrap_or_else(PoisonError::into_inner).write(&writes));
         let problem = match written.await {
             Ok(written) => written.err().map(|error| error.to_string()),
             Err(error) => Some(error.to_string()),

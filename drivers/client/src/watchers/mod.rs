@@ -62,7 +62,7 @@ pub(crate) async fn observe(
             let existing = rendered.get(need).filter(is_first).cloned();
             let watcher =
                 Watcher { shared: Arc::clone(shared), access: Arc::clone(access), need: need.clone() };
-            let watcher = Background(tokio::spawn(watcher.run(existing)));
+            let watcher = Background::spawn(Box::pin(watcher.run(existing)));
             table.entries.insert(need.clone(), Entry { answer: None, problem: None, watcher });
         }
         false
