@@ -1,6 +1,6 @@
 //! Pushes from the servers: new allocations, changed ones, stopped ones, forgotten ones.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use futures::FutureExt as _;
@@ -185,7 +185,7 @@ impl Engine {
             specs: prepared.specs,
             of_consul: prepared.of_consul,
             canary: is_canary(assignment),
-            checks: BTreeMap::new(),
+            checks: HashMap::new(),
             context,
             tasks: BTreeMap::new(),
             last: None,

@@ -1,6 +1,6 @@
 //! The engine's record of one allocation beside its machine.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use lifecycle::AllocMachine;
@@ -33,7 +33,7 @@ pub(super) struct Runner {
     /// Whether it is a canary of its deployment.
     pub(super) canary: bool,
     /// The checks that run.
-    pub(super) checks: BTreeMap<Name, AbortHandle>,
+    pub(super) checks: HashMap<Name, AbortHandle>,
     /// Its last operation.
     pub(super) last: Option<Ended>,
     /// The next wake-up time of its machine.

@@ -2,7 +2,7 @@
 //!
 //! Bounded by the checks that run.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Mutex, PoisonError};
 
 use model::{AllocId, Name, Timestamp};
@@ -59,7 +59,7 @@ pub struct CheckResult {
 
 /// The last results of all checks.
 #[derive(Debug, Default)]
-pub(crate) struct Results(Mutex<BTreeMap<AllocId, BTreeMap<Name, CheckResult>>>);
+pub(crate) struct Results(Mutex<HashMap<AllocId, BTreeMap<Name, CheckResult>>>);
 
 impl Results {
     /// Forgets the results of an allocation but for these checks.
@@ -77,7 +77,7 @@ impl Results {
         self.lock().get(&alloc).map(|results| results.values().cloned().collect()).unwrap_or_default()
     }
 
-    pub(crate) fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<AllocId, BTreeMap<Name, CheckResult>>> {
+    pub(crate) fn lock(&self) -> std::sync::MutexGuard<'_, HashMap<AllocId, BTreeMap<Name, CheckResult>>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

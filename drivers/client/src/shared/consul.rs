@@ -1,6 +1,6 @@
 //! The services that the Consul agent of this host is to have, and those that it was told of.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -13,7 +13,7 @@ use crate::state_db::StateDb;
 /// The services that the Consul agent should have, and those already registered with it.
 #[derive(Debug, Default)]
 pub(crate) struct Consul {
-    wanted: Mutex<BTreeMap<AllocId, Vec<ConsulService>>>,
+    wanted: Mutex<HashMap<AllocId, Vec<ConsulService>>>,
     pub(crate) changed: Notify,
     pub(crate) tokens: ConsulTokens,
     pub(crate) told: tokio::sync::Mutex<RegisteredState>,
@@ -70,8 +70,8 @@ pub(crate) struct Refusal {
 pub(crate) struct RegisteredState {
     /// By the ids of services; none of what an earlier client registered.
     pub(crate) services: BTreeMap<Name, Option<ConsulService>>,
-    pub(crate) refused: BTreeMap<Name, Refusal>,
-    pub(crate) checks: BTreeMap<Name, (&'static str, Instant)>,
+    pub(crate) refused: HashMap<Name, Refusal>,
+    pub(crate) checks: HashMap<Name, (&'static str, Instant)>,
     pub(crate) looked: Option<Instant>,
 }
 
@@ -81,7 +81,7 @@ impl Consul {
         Self { tokens: ConsulTokens::load(db), ..Self::default() }
     }
 
-    pub(crate) fn lock(&self) -> MutexGuard<'_, BTreeMap<AllocId, Vec<ConsulService>>> {
+    pub(crate) fn lock(&self) -> MutexGuard<'_, HashMap<AllocId, Vec<ConsulService>>> {
         self.wanted.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

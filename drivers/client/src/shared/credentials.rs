@@ -1,6 +1,6 @@
 //! The agent's store of the credentials that were issued to the tasks of an allocation.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -25,7 +25,7 @@ pub(crate) fn wanted(task: &Task) -> impl Iterator<Item = &Identity> {
 
 /// The credentials issued to the tasks of an allocation. Clones share it.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct TaskCredentials(Arc<Mutex<BTreeMap<Name, OfTask>>>);
+pub(crate) struct TaskCredentials(Arc<Mutex<HashMap<Name, OfTask>>>);
 
 #[derive(Debug, Default)]
 struct OfTask {
@@ -37,7 +37,7 @@ struct OfTask {
 }
 
 impl TaskCredentials {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<Name, OfTask>> {
+    fn lock(&self) -> MutexGuard<'_, HashMap<Name, OfTask>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

@@ -1,6 +1,6 @@
 //! Records of the volumes that are or may be mounted on this node. They outlive their allocations until the unmount.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use model::Name;
@@ -14,7 +14,7 @@ type VolumeLock = tokio::sync::Mutex<()>;
 pub(crate) struct Mounts {
     db: StateDb,
     pub(crate) records: watch::Sender<BTreeMap<String, MountRecord>>,
-    locks: Mutex<BTreeMap<(Name, Name), Weak<VolumeLock>>>,
+    locks: Mutex<HashMap<(Name, Name), Weak<VolumeLock>>>,
 }
 
 impl Mounts {

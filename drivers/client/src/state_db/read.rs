@@ -1,6 +1,6 @@
 //! Reading the records of an earlier agent.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use driver::TaskHandle;
@@ -60,7 +60,7 @@ pub(super) fn entries(database: &Database) -> Result<BTreeMap<String, Vec<u8>>, 
 
 /// Returns the allocations among `entries`. One that cannot be read is left out, and said.
 pub(super) fn recorded(entries: &BTreeMap<String, Vec<u8>>) -> Vec<Recorded> {
-    let mut jobs: BTreeMap<&str, Arc<Job>> = BTreeMap::new();
+    let mut jobs: HashMap<&str, Arc<Job>> = HashMap::new();
     let mut allocs = Vec::new();
     for (key, value) in below(entries, "alloc/") {
         let Ok(stored) = msgpack::from_slice::<StoredAlloc>(value) else {

@@ -1,6 +1,6 @@
 //! Resource usage of an allocation's tasks. CPU is the mean since the last time somebody asked.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Mutex, PoisonError};
 
 use driver::{MemoryStats, ProcessStats, TaskId, TaskStats};
@@ -75,7 +75,7 @@ pub struct TaskUsage {
 /// The last readings.
 #[derive(Debug, Default)]
 pub(crate) struct Samples {
-    tasks: Mutex<BTreeMap<TaskId, TaskStats>>,
+    tasks: Mutex<HashMap<TaskId, TaskStats>>,
     cores: Mutex<CoreTimes>,
 }
 
