@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io;
 use std::os::fd::AsRawFd;
 use std::path::Path;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,6 +16,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpStream, UnixStream};
 use tokio::task::JoinHandle;
 
+use crate::stream::decode;
 use crate::{Code, Receiver, Sender, Status};
 
 /// Longest path that fits into the address of a Unix socket.
@@ -25,6 +27,12 @@ const MAX_HEADERS: u32 = 64 << 10;
 const CONNECTION_WINDOW: u32 = 16 << 20;
 /// Largest value of the header `grpc-timeout`.
 const MAX_TIMEOUT_MILLIS: u128 = 99_999_999;
+
+trait Socket: AsyncRead + AsyncWrite + Unpin + Send {}
+
+impl<S: AsyncRead + AsyncWrite + Unpin + Send> Socket for S {}
+
+type Handshake = Pin<Box<dyn Future<Output = Result<Channel, Status>> + Send>>;
 
 /// One connection that carries any number of calls. It closes when its last clone and its last call are dropped.
 ///
@@ -74,14 +82,21 @@ impl Channel {
     where
         S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
-        let (requests, connection) = h2::client::Builder::new()
-            .enable_push(false)
-            .max_header_list_size(MAX_HEADERS)
-            .initial_connection_window_size(CONNECTION_WINDOW)
-            .handshake(stream)
-            .await?;
-        let connection = Arc::new(Connection(tokio::spawn(connection)));
-        Ok(Channel { requests, origin: origin.into(), connection })
+        Channel::handshake(Box::new(stream), origin.into()).await
+    }
+
+    /// Stream and future are boxed, so that HTTP/2 is compiled once, and in this crate.
+    fn handshake(stream: Box<dyn Socket>, origin: Arc<str>) -> Handshake {
+        Box::pin(async move {
+            let (requests, connection) = h2::client::Builder::new()
+                .enable_push(false)
+                .max_header_list_size(MAX_HEADERS)
+                .initial_connection_window_size(CONNECTION_WINDOW)
+                .handshake(stream)
+                .await?;
+            let connection = Arc::new(Connection(tokio::spawn(connection)));
+            Ok(Channel { requests, origin, connection })
+        })
     }
 
     /// Whether the connection has ended, so that every further call fails.
@@ -99,10 +114,15 @@ impl Channel {
         request: &Q,
         timeout: Duration,
     ) -> Result<R, Status> {
+        decode(self.exchange(method, &request.encode_to_vec(), timeout).await?)
+    }
+
+    /// The part of [`Channel::unary`] that is the same for all types of messages.
+    async fn exchange(&self, method: &str, request: &[u8], timeout: Duration) -> Result<Bytes, Status> {
         let call = async {
-            let (sender, mut receiver) = self.open(method, Some(timeout)).await?;
+            let (sender, mut receiver) = self.open::<(), ()>(method, Some(timeout)).await?;
             sender.send_only(request).await;
-            match (receiver.next().await?, receiver.next().await?) {
+            match (receiver.next_encoded().await?, receiver.next_encoded().await?) {
                 (Some(response), None) => Ok(response),
                 _ => Err(Status::new(Code::Internal, "expected exactly one response")),
             }
@@ -120,8 +140,8 @@ impl Channel {
         method: &str,
         request: &Q,
     ) -> Result<Receiver<R>, Status> {
-        let (sender, receiver) = self.open(method, None).await?;
-        sender.send_only(request).await;
+        let (sender, receiver) = self.open::<(), R>(method, None).await?;
+        sender.send_only(&request.encode_to_vec()).await;
         Ok(receiver)
     }
 

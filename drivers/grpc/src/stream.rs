@@ -40,10 +40,10 @@ impl<M: Message> Sender<M> {
         write(&mut self.body, &message.encode_to_vec()).await
     }
 
-    /// Sends the only request of a call.
-    pub(crate) async fn send_only(mut self, message: &M) {
+    /// Sends the only request of a call, which is encoded already.
+    pub(crate) async fn send_only(mut self, message: &[u8]) {
         // A server may refuse a call before it has read the request. The receiver then has the better error.
-        let _ = self.send(message).await;
+        let _ = write(&mut self.body, message).await;
     }
 }
 
@@ -87,9 +87,17 @@ impl<M: Message + Default> Receiver<M> {
     /// # Errors
     /// The server's status, or one for a broken connection or a malformed message.
     pub async fn next(&mut self) -> Result<Option<M>, Status> {
-        let message = self.frames.next().await?.map(M::decode).transpose();
-        message.map_err(|error| Status::new(Code::Internal, error.to_string()))
+        self.frames.next().await?.map(decode).transpose()
     }
+
+    /// Returns the next message as it was sent.
+    pub(crate) async fn next_encoded(&mut self) -> Result<Option<Bytes>, Status> {
+        self.frames.next().await
+    }
+}
+
+pub(crate) fn decode<M: Message + Default>(message: Bytes) -> Result<M, Status> {
+    M::decode(message).map_err(|error| Status::new(Code::Internal, error.to_string()))
 }
 
 /// The messages of a response before they are decoded.
