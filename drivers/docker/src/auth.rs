@@ -9,9 +9,9 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
-use bollard::auth::DockerCredentials;
+use base64::engine::general_purpose::{STANDARD, URL_SAFE};
 use serde::Deserialize;
+use serde_json::json;
 use tokio::io::AsyncWriteExt;
 
 use crate::config::Config;
@@ -25,6 +25,27 @@ const HUB: &str = "https://index.docker.io/v1/";
 const HUB_NAMES: [&str; 3] = ["index.docker.io", "docker.io", "registry-1.docker.io"];
 /// Name by which a helper says that its secret is a token.
 const TOKEN: &str = "<token>";
+
+/// What a registry is told.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Credentials {
+    pub(crate) username: Option<String>,
+    pub(crate) password: Option<String>,
+    pub(crate) identitytoken: Option<String>,
+    email: Option<String>,
+    serveraddress: Option<String>,
+}
+
+impl Credentials {
+    /// Returns the value of `X-Registry-Auth`. It is written as in addresses; a daemon takes one that it cannot read for none.
+    pub(crate) fn header(&self) -> String {
+        let login = json!({
+            "username": self.username, "password": self.password, "identitytoken": self.identitytoken,
+            "email": self.email, "serveraddress": self.serveraddress,
+        });
+        URL_SAFE.encode(login.to_string())
+    }
+}
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -57,18 +78,18 @@ struct HelperCredentials {
 pub(crate) async fn credentials(
     settings: &DockerSettings,
     config: &Config,
-) -> Result<Option<DockerCredentials>, String> {
+) -> Result<Option<Credentials>, String> {
     if let Some(auth) = config.block("auth")
         // Podman's block may only say whether to verify TLS.
         && (auth.bool("tls_verify").is_none() || auth.text("username").is_some())
     {
         let own = |key: &str| auth.text(key).filter(|text| !text.is_empty());
-        return Ok(Some(DockerCredentials {
+        return Ok(Some(Credentials {
             username: own("username"),
             password: own("password"),
             email: own("email"),
             serveraddress: own("server_address"),
-            ..DockerCredentials::default()
+            ..Credentials::default()
         }));
     }
     let server = server_of(&config.image);
@@ -92,7 +113,7 @@ pub(crate) fn server_of(image: &str) -> &str {
     }
 }
 
-async fn from_file(path: &Path, server: &str) -> Result<Option<DockerCredentials>, String> {
+async fn from_file(path: &Path, server: &str) -> Result<Option<Credentials>, String> {
     let failed = |error: &dyn std::fmt::Display| format!("cannot read {}: {error}", path.display());
     let size = tokio::fs::metadata(path).await.map_err(|error| failed(&error))?.len();
     if size > MAX_BYTES {
@@ -119,23 +140,23 @@ fn plain(server: &str) -> &str {
     if HUB_NAMES.contains(&name) { HUB_NAMES[0] } else { name }
 }
 
-fn of_entry(entry: &Entry, server: &str) -> Option<DockerCredentials> {
+fn of_entry(entry: &Entry, server: &str) -> Option<Credentials> {
     let decoded = STANDARD.decode(&entry.auth).ok().and_then(|bytes| String::from_utf8(bytes).ok());
     let pair = decoded.as_deref().and_then(|pair| pair.split_once(':'));
     let (username, password) = pair.unwrap_or((&entry.username, &entry.password));
     let some = |text: &str| Some(text.trim_end_matches('\0').to_owned()).filter(|text| !text.is_empty());
     let token = some(&entry.identitytoken);
-    (token.is_some() || !username.is_empty()).then(|| DockerCredentials {
+    (token.is_some() || !username.is_empty()).then(|| Credentials {
         username: some(username),
         password: some(password),
         identitytoken: token,
         serveraddress: Some(server.to_owned()),
-        ..DockerCredentials::default()
+        ..Credentials::default()
     })
 }
 
 /// Asks `docker-credential-<helper>`; a registry that it does not know is none of its business.
-async fn from_helper(helper: &str, server: &str) -> Result<Option<DockerCredentials>, String> {
+async fn from_helper(helper: &str, server: &str) -> Result<Option<Credentials>, String> {
     let program = format!("docker-credential-{helper}");
     let failed = |error: &dyn std::fmt::Display| format!("{program}: {error}");
     let mut command = tokio::process::Command::new(&program);
@@ -154,18 +175,24 @@ async fn from_helper(helper: &str, server: &str) -> Result<Option<DockerCredenti
     let answer: HelperCredentials = serde_json::from_str(&text).map_err(|error| failed(&error))?;
     let is_token = answer.username == TOKEN;
     let (token, password) = if is_token { (Some(answer.secret), None) } else { (None, Some(answer.secret)) };
-    Ok(Some(DockerCredentials {
+    Ok(Some(Credentials {
         username: Some(answer.username).filter(|_| !is_token),
         password,
         identitytoken: token,
         serveraddress: Some(server.to_owned()),
-        ..DockerCredentials::default()
+        ..Credentials::default()
     }))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn credentials_have_no_character_that_addresses_lack() {
+        let header = Credentials { password: Some("~~~???".to_owned()), ..Credentials::default() }.header();
+        assert!(header.contains(['-', '_']) && !header.contains(['+', '/']), "{header}");
+    }
 
     #[tokio::test]
     async fn docker_hub_has_several_names() {

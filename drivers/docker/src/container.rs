@@ -1,9 +1,9 @@
 //! From a task and its block to what the daemon is asked to make.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 
-use bollard::models::{ContainerCreateBody, HealthConfig, HostConfig, HostConfigLogConfig};
 use driver::{StartError, TaskConfig, TaskId};
+use serde_json::{Value, json};
 use text::matches_wildcard;
 
 use crate::config::Config;
@@ -47,48 +47,61 @@ pub(crate) fn name(id: &TaskId) -> String {
 ///
 /// # Errors
 /// [`StartError::Fatal`] for what this node does not have or does not allow.
-pub(crate) fn body(parts: &Parts<'_>) -> Result<ContainerCreateBody, StartError> {
+pub(crate) fn body(parts: &Parts<'_>) -> Result<Value, StartError> {
     let Parts { settings, config, task, connection, .. } = parts;
-    let mut host = HostConfig {
-        init: config.bool("init"),
-        readonly_rootfs: config.bool("readonly_rootfs"),
-        group_add: config.list("group_add"),
-        security_opt: config.list("security_opt"),
-        storage_opt: config.text_map("storage_opt").map(|map| map.into_iter().collect()),
-        sysctls: config.text_map("sysctl").map(|map| map.into_iter().collect()),
-        volume_driver: config.filled("volume_driver"),
-        cgroup_parent: cgroup_parent(task, connection),
-        binds: Some(mounts::binds(settings, config, task)?),
-        mounts: Some(mounts::mounts(settings, config, task)?),
-        shm_size: config.int("shm_size").filter(|size| *size > 0),
-        devices: Some(limits::devices(config, task)),
-        log_config: Some(log_config(settings, config)),
-        ..HostConfig::default()
-    };
-    host.cgroupns_mode = config.filled("cgroupns").and_then(|mode| mode.parse().ok());
+    let mut host = json!({
+        "Init": config.bool("init"),
+        "ReadonlyRootfs": config.bool("readonly_rootfs"),
+        "GroupAdd": config.list("group_add"),
+        "SecurityOpt": config.list("security_opt"),
+        "StorageOpt": config.text_map("storage_opt"),
+        "Sysctls": config.text_map("sysctl"),
+        "VolumeDriver": config.filled("volume_driver"),
+        "CgroupParent": cgroup_parent(task, connection),
+        "CgroupnsMode": config.filled("cgroupns"),
+        "Binds": mounts::binds(settings, config, task)?,
+        "Mounts": mounts::mounts(settings, config, task)?,
+        "ShmSize": config.int("shm_size").filter(|size| *size > 0),
+        "Devices": limits::devices(config, task),
+        "LogConfig": log_config(settings, config),
+    });
     limits::set(&mut host, settings, config, task)?;
     limits::allow(&mut host, settings, config, task, connection)?;
     let (exposed, networking_config) = network::set(&mut host, config, task)?;
     let unchecked = config.block("healthchecks").and_then(|checks| checks.bool("disable")) == Some(true);
-    let none = HealthConfig { test: Some(vec!["NONE".to_owned()]), ..HealthConfig::default() };
-    Ok(ContainerCreateBody {
-        image: Some(parts.image.to_owned()),
-        hostname: config.filled("hostname"),
-        user: task.user.clone(),
-        tty: config.bool("tty"),
-        open_stdin: config.bool("interactive"),
-        env: Some(task.env.iter().map(|(key, value)| format!("{key}={value}")).collect()),
-        entrypoint: config.list("entrypoint"),
-        cmd: command(config),
-        working_dir: config.filled("work_dir"),
-        healthcheck: unchecked.then_some(none),
-        exposed_ports: Some(exposed),
-        labels: Some(labels(parts)),
-        stop_signal: task.kill_signal.map(|signal| signal.to_string()),
-        host_config: Some(host),
-        networking_config,
-        ..ContainerCreateBody::default()
-    })
+    let env: Vec<String> = task.env.iter().map(|(key, value)| format!("{key}={value}")).collect();
+    let mut body = json!({
+        "Image": parts.image,
+        "Hostname": config.filled("hostname"),
+        "User": task.user,
+        "Tty": config.bool("tty"),
+        "OpenStdin": config.bool("interactive"),
+        "Env": env,
+        "Entrypoint": config.list("entrypoint"),
+        "Cmd": command(config),
+        "WorkingDir": config.filled("work_dir"),
+        "Healthcheck": unchecked.then(|| json!({ "Test": ["NONE"] })),
+        "ExposedPorts": exposed,
+        "Labels": labels(parts),
+        "StopSignal": task.kill_signal.map(|signal| signal.to_string()),
+        "HostConfig": host,
+        "NetworkingConfig": networking_config,
+        "MacAddress": config.filled("mac_address").filter(|_| !connection.finds_address_of_network()),
+    });
+    remove_nulls(&mut body);
+    Ok(body)
+}
+
+/// Leaves what is not given to the daemon.
+fn remove_nulls(value: &mut Value) {
+    if let Value::Object(fields) = value {
+        fields.retain(|_, field| {
+            remove_nulls(field);
+            !field.is_null()
+        });
+    } else if let Value::Array(items) = value {
+        items.iter_mut().for_each(remove_nulls);
+    }
 }
 
 /// Returns what runs; `None` leaves it to the image.
@@ -100,7 +113,7 @@ pub(crate) fn command(config: &Config) -> Option<Vec<String>> {
 /// Returns the control group below which the daemon makes the container's.
 pub(crate) fn cgroup_parent(task: &TaskConfig, connection: &Connection) -> Option<String> {
     let parent = task.cgroup_parent.as_ref()?;
-    if connection.uses_systemd() {
+    if connection.info.uses_systemd {
         return own_slice(parent);
     }
     // Without systemd the parent is a path, and Podman refuses one that ends like a slice.
@@ -117,21 +130,21 @@ pub(crate) fn own_slice(parent: &str) -> Option<String> {
     Some(format!("{name}_containers.slice"))
 }
 
-fn log_config(settings: &DockerSettings, config: &Config) -> HostConfigLogConfig {
+fn log_config(settings: &DockerSettings, config: &Config) -> Value {
     let logging = match config.block("logging") {
         Some(block) => Logging::of(&block, &settings.logging),
         None => settings.logging.clone(),
     };
-    HostConfigLogConfig { typ: Some(logging.kind), config: Some(logging.config.into_iter().collect()) }
+    json!({ "Type": logging.kind, "Config": logging.config })
 }
 
-pub(crate) fn labels(parts: &Parts<'_>) -> HashMap<String, String> {
+pub(crate) fn labels(parts: &Parts<'_>) -> BTreeMap<String, String> {
     let task = parts.task;
     let wanted =
         |name: &str| parts.settings.extra_labels.iter().any(|pattern| matches_wildcard(pattern, name));
     let extra = task.labels.iter().filter(|(name, _)| wanted(name));
-    let mut labels: HashMap<String, String> =
-        extra.map(|(name, value)| (format!("{LABELS}{name}"), value.clone())).collect();
+    let mut labels = BTreeMap::new();
+    labels.extend(extra.map(|(name, value)| (format!("{LABELS}{name}"), value.clone())));
     labels.extend(parts.config.text_map("labels").unwrap_or_default());
     labels.insert(ALLOC_LABEL.to_owned(), task.id.alloc.clone());
     labels.insert(AGENT_LABEL.to_owned(), parts.agent.to_owned());

@@ -3,12 +3,13 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use bollard::errors::Error;
-use bollard::models::{ContainerState, SystemInfo};
-use bollard::{ClientVersion, Docker};
 use executor::chain;
+use serde_json::Value;
+use text::percent_encode;
 
-use crate::dialect::translate;
+use crate::answer::{id, text};
+use crate::api::{Api, Call, Error};
+use crate::exit::ContainerState;
 use crate::podman::Libpod;
 
 /// The timeout for the daemon to begin a response.
@@ -19,7 +20,9 @@ const HELLO: Duration = Duration::from_secs(5);
 const PODMAN_HELLO: Duration = Duration::from_secs(20);
 const SOCKET: &str = "unix:///var/run/docker.sock";
 /// The first version in which a request to stop can name its signal.
-const STOP_SIGNAL: ClientVersion = ClientVersion { major_version: 1, minor_version: 42 };
+const STOP_SIGNAL: (u32, u32) = (1, 42);
+/// The first version that finds the hardware address of a container with its networks.
+const ADDRESS_OF_NETWORK: (u32, u32) = (1, 44);
 
 /// The daemon cannot be talked to.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -48,11 +51,45 @@ enum Engine {
 #[derive(Clone, Debug)]
 pub(crate) struct Connection {
     /// Its API.
-    pub(crate) api: Docker,
+    pub(crate) api: Api,
     /// The system information from its first response.
-    pub(crate) info: Arc<SystemInfo>,
+    pub(crate) info: Arc<Info>,
     /// Podman's own API; `None` for Docker.
     pub(crate) libpod: Option<Libpod>,
+}
+
+/// What a daemon says of itself.
+#[derive(Debug, Default)]
+pub(crate) struct Info {
+    /// The version of Docker's API that it speaks.
+    pub(crate) api_version: (u32, u32),
+    pub(crate) server_version: Option<String>,
+    pub(crate) os_type: Option<String>,
+    /// Whether systemd makes the control groups, which then have to be slices.
+    pub(crate) uses_systemd: bool,
+    /// The names of its runtimes, in order.
+    pub(crate) runtimes: Vec<String>,
+}
+
+impl Info {
+    async fn of_docker(api: &Api) -> Result<Self, Error> {
+        let version = api.get("/version").await?;
+        let numbers = version["ApiVersion"].as_str().and_then(|version| version.split_once('.'));
+        let api_version = numbers
+            .and_then(|(major, minor)| major.parse::<u32>().ok().zip(minor.parse::<u32>().ok()))
+            .ok_or_else(|| std::io::Error::other("its answer has no version of the API"))?;
+        let found = api.get("/info").await?;
+        let mut runtimes: Vec<String> =
+            found["Runtimes"].as_object().map(|all| all.keys().cloned().collect()).unwrap_or_default();
+        runtimes.sort_unstable();
+        Ok(Self {
+            api_version,
+            server_version: text(&found["ServerVersion"]),
+            os_type: text(&found["OSType"]),
+            uses_systemd: found["CgroupDriver"] == "systemd",
+            runtimes,
+        })
+    }
 }
 
 impl Daemon {
@@ -101,11 +138,8 @@ impl Daemon {
             if let Engine::Podman { timeout } = self.engine {
                 return Libpod::connect(&self.endpoint, timeout).await;
             }
-            let api =
-                Docker::connect_with_host(&self.endpoint)?.with_timeout(ANSWER).negotiate_version().await?;
-            let version = api.client_version();
-            let api = api.with_request_modifier(move |request| translate(request, version));
-            let info = Arc::new(api.info().await?);
+            let api = Api::new(&self.endpoint, ANSWER);
+            let info = Arc::new(Info::of_docker(&api).await?);
             Ok::<_, Error>(Connection { api, info, libpod: None })
         };
         let unreachable = |reason| Unreachable { daemon, endpoint: self.endpoint.clone(), reason };
@@ -129,34 +163,47 @@ impl Connection {
     pub(crate) async fn state(&self, container: &str) -> Result<ContainerState, Error> {
         match &self.libpod {
             Some(libpod) => libpod.state(container).await,
-            None => Ok(self.api.inspect_container(container, None).await?.state.unwrap_or_default()),
+            None => Ok(ContainerState::of(&self.inspect(container).await?["State"])),
         }
+    }
+
+    /// Returns all that the daemon knows of a container.
+    pub(crate) async fn inspect(&self, container: &str) -> Result<Value, Error> {
+        self.api.get(&format!("/containers/{container}/json")).await
+    }
+
+    /// Creates a container and returns its id.
+    pub(crate) async fn create(&self, name: &str, body: &Value) -> Result<String, Error> {
+        let path = format!("/containers/create?name={}", percent_encode(name));
+        id(&self.api.json(Call::new("POST", &path).json(body)).await?)
+    }
+
+    /// Starts a container; one that runs is fine.
+    pub(crate) async fn start(&self, container: &str) -> Result<(), Error> {
+        self.api.order("POST", &format!("/containers/{container}/start")).await
+    }
+
+    /// Returns the id of a local image.
+    pub(crate) async fn image_id(&self, name: &str) -> Result<String, Error> {
+        let name = percent_encode(name).replace("%2F", "/").replace("%3A", ":").replace("%40", "@");
+        id(&self.api.get(&format!("/images/{name}/json")).await?)
     }
 
     /// Whether a request to stop can say by which signal.
     pub(crate) fn stops_by_signal(&self) -> bool {
-        self.api.client_version() >= STOP_SIGNAL
+        self.info.api_version >= STOP_SIGNAL
     }
 
-    /// Whether systemd makes the control groups, which then have to be slices.
-    pub(crate) fn uses_systemd(&self) -> bool {
-        self.info.cgroup_driver.as_ref().is_some_and(|driver| driver.to_string() == "systemd")
-    }
-
-    /// Returns the names of the runtimes that the daemon has.
-    pub(crate) fn runtimes(&self) -> Vec<String> {
-        let mut names: Vec<String> =
-            self.info.runtimes.iter().flatten().map(|(name, _)| name.clone()).collect();
-        names.sort();
-        names
+    /// Whether the hardware address of a container is read from its network, and not from the top of the request.
+    pub(crate) fn finds_address_of_network(&self) -> bool {
+        self.info.api_version >= ADDRESS_OF_NETWORK
     }
 }
 
 /// Returns what went wrong: the daemon's own words where it has answered.
 pub(crate) fn reason(error: &Error) -> String {
     match error {
-        Error::DockerResponseServerError { message, .. } => message.trim().to_owned(),
-        Error::DockerStreamError { error } => error.trim().to_owned(),
+        Error::Refused { message, .. } | Error::Reported(message) => message.trim().to_owned(),
         other => chain(other),
     }
 }
@@ -170,13 +217,13 @@ pub(crate) fn is_missing(error: &Error) -> bool {
 pub(crate) fn status(error: &Error) -> Option<u16> {
     match error {
         // Podman reports conflicts as internal errors.
-        Error::DockerResponseServerError { status_code: 500, message }
+        Error::Refused { status: 500, message }
             if message.ends_with("container state improper")
                 || message.contains("that name is already in use") =>
         {
             Some(409)
         }
-        Error::DockerResponseServerError { status_code, .. } => Some(*status_code),
+        Error::Refused { status, .. } => Some(*status),
         _ => None,
     }
 }

@@ -4,22 +4,19 @@
 //! a remote daemon's command goes on until it notices that nobody listens.
 
 use std::os::fd::OwnedFd;
-use std::pin::Pin;
 use std::time::Duration;
 
-use bollard::container::LogOutput;
-use bollard::errors::Error;
-use bollard::exec::{ResizeExecOptions, StartExecOptions, StartExecResults};
-use bollard::models::{ExecConfig, ExecInspectResponse};
 use driver::{ExecExit, ExecRequest, ExecSession, TaskError, TaskId, TerminalSize, exit_code};
-use futures::{Stream, StreamExt};
 use sandbox::pidfd::PidFd;
 use sandbox::relay::Relay;
 use sandbox::streams::Streams;
-use tokio::io::{AsyncWrite, AsyncWriteExt};
+use serde_json::json;
+use tokio::io::AsyncWriteExt;
 use tokio::net::unix::pipe;
 use tokio::task::JoinSet;
 
+use crate::answer::{Answer, Cut, id};
+use crate::api::{Call, Input};
 use crate::daemon::{Connection, reason};
 use crate::exit::code_and_signal;
 
@@ -31,9 +28,6 @@ const TOGETHER: usize = 100;
 /// The interval at which the size of a terminal is checked.
 const RESIZED: Duration = Duration::from_millis(200);
 const BUFFER: usize = 16 << 10;
-
-type Output = Pin<Box<dyn Stream<Item = Result<LogOutput, Error>> + Send>>;
-type Input = Pin<Box<dyn AsyncWrite + Send>>;
 
 /// The container in which a command runs.
 pub(crate) struct ExecTarget {
@@ -56,25 +50,21 @@ pub(crate) async fn start(place: ExecTarget, request: ExecRequest) -> Result<Exe
     };
     let Streams { of_command, input, output, errors } = made.map_err(|error| failed(error.to_string()))?;
     let api = &place.connection.api;
-    let config = ExecConfig {
-        attach_stdin: Some(true),
-        attach_stdout: Some(true),
-        attach_stderr: Some(true),
-        tty: Some(request.terminal.is_some()),
-        cmd: Some(request.command),
-        ..ExecConfig::default()
-    };
-    let created = api.create_exec(&place.container, config).await.map_err(|error| failed(reason(&error)))?;
-    let options = StartExecOptions { tty: request.terminal.is_some(), ..StartExecOptions::default() };
-    let started = api.start_exec(&created.id, Some(options)).await.map_err(|error| failed(reason(&error)))?;
-    let StartExecResults::Attached { output: mut from, input: to } = started else {
-        return Err(failed("the daemon did not attach the command".to_owned()));
-    };
-    let pid = match running(&place.connection, &created.id).await {
+    let tty = request.terminal.is_some();
+    let config = json!({
+        "AttachStdin": true, "AttachStdout": true, "AttachStderr": true, "Tty": tty, "Cmd": request.command,
+    });
+    let create = Call::new("POST", &format!("/containers/{}/exec", place.container)).json(&config);
+    let exec =
+        api.json(create).await.and_then(|created| id(&created)).map_err(|error| failed(reason(&error)))?;
+    let attach =
+        Call::new("POST", &format!("/exec/{exec}/start")).json(&json!({ "Detach": false, "Tty": tty }));
+    let (mut from, to) = api.attach(attach).await.map_err(|error| failed(reason(&error)))?;
+    let pid = match running(&place.connection, &exec).await {
         Ok(pid) => pid,
         Err(Some(reason)) => return Err(failed(reason)),
         Err(None) if place.connection.libpod.is_some() => {
-            from = unless_refused(from).await.map_err(failed)?;
+            unless_refused(&mut from).await.map_err(failed)?;
             0
         }
         Err(None) => return Err(failed(first_words(&mut from).await)),
@@ -85,7 +75,7 @@ pub(crate) async fn start(place: ExecTarget, request: ExecRequest) -> Result<Exe
         Some(size) => {
             let [terminal, ..] = of_command;
             let terminal = Relay::new(terminal).map_err(|error| failed(error.to_string()))?;
-            let (connection, exec) = (place.connection.clone(), created.id.clone());
+            let (connection, exec) = (place.connection.clone(), exec.clone());
             copies.spawn(async move {
                 let inputs = async {
                     tokio::join!(type_in(&terminal, to), resize(connection, &exec, &terminal, size))
@@ -102,7 +92,7 @@ pub(crate) async fn start(place: ExecTarget, request: ExecRequest) -> Result<Exe
         let mut killer = killer;
         // The daemon ends the output when the command has ended.
         copies.join_next().await;
-        let exit = exit(&place, &created.id).await;
+        let exit = exit(&place, &exec).await;
         killer.0 = None;
         exit
     });
@@ -123,51 +113,45 @@ async fn until<T>(output: impl Future<Output = ()>, input: impl Future<Output = 
 
 /// Waits until a command runs or has run; returns its pid. `None` when it could not be started: its output says why.
 async fn running(connection: &Connection, exec: &str) -> Result<i32, Option<String>> {
+    let path = format!("/exec/{exec}/json");
     for _ in 0..STARTS {
-        let found = connection.api.inspect_exec(exec).await.map_err(|error| Some(reason(&error)))?;
-        match found {
-            ExecInspectResponse { pid: Some(pid), .. } if pid > 0 => {
-                return Ok(i32::try_from(pid).unwrap_or(0));
-            }
-            // Podman shows an exit code of 0 before the start.
-            ExecInspectResponse { can_remove: Some(false), .. } if connection.libpod.is_some() => {
-                tokio::time::sleep(SOON).await;
-            }
-            ExecInspectResponse { running: Some(false), exit_code: Some(_), .. } => return Err(None),
-            _ => tokio::time::sleep(SOON).await,
+        let found = connection.api.get(&path).await.map_err(|error| Some(reason(&error)))?;
+        if let Some(pid) = found["Pid"].as_i64().filter(|pid| *pid > 0) {
+            return Ok(i32::try_from(pid).unwrap_or(0));
         }
+        // Podman shows an exit code of 0 before the start.
+        let is_early = connection.libpod.is_some() && found["CanRemove"] == false;
+        if !is_early && found["Running"] == false && found["ExitCode"].is_i64() {
+            return Err(None);
+        }
+        tokio::time::sleep(SOON).await;
     }
     Err(Some("the daemon does not start the command".to_owned()))
 }
 
 /// Podman forgets the pid of a command that has ended, so only the output tells a short one from one that never started.
-async fn unless_refused(mut output: Output) -> Result<Output, String> {
-    let Ok(first) = tokio::time::timeout(Duration::from_secs(10), output.next()).await else {
-        return Ok(output);
-    };
-    let Some(Ok(first)) = first else { return Ok(Box::pin(futures::stream::empty())) };
-    match first.to_string().strip_prefix("Error: ") {
+async fn unless_refused(output: &mut Answer) -> Result<(), String> {
+    let first = tokio::time::timeout(Duration::from_secs(10), output.next_words()).await.unwrap_or_default();
+    match first.strip_prefix("Error: ") {
         Some(reason) if reason.contains("OCI ") => Err(reason.trim().to_owned()),
-        _ => Ok(Box::pin(futures::stream::iter([Ok(first)]).chain(output))),
+        _ => Ok(()),
     }
 }
 
-async fn first_words(output: &mut Output) -> String {
-    let words = tokio::time::timeout(Duration::from_secs(1), output.next()).await;
-    match words {
-        Ok(Some(Ok(message))) => message.to_string().trim().to_owned(),
+async fn first_words(output: &mut Answer) -> String {
+    match tokio::time::timeout(Duration::from_secs(1), output.next_words()).await {
+        Ok(words) if !words.is_empty() => words.trim().to_owned(),
         _ => "the daemon cannot start the command".to_owned(),
     }
 }
 
 async fn exit(place: &ExecTarget, exec: &str) -> Result<ExecExit, TaskError> {
     let api = &place.connection.api;
+    let path = format!("/exec/{exec}/json");
     let mut code = None;
     for _ in 0..TOGETHER {
-        match api.inspect_exec(exec).await {
-            Ok(ExecInspectResponse { running: Some(false), exit_code: Some(found), .. }) => {
-                code = Some(found)
-            }
+        match api.get(&path).await {
+            Ok(found) if found["Running"] == false => code = found["ExitCode"].as_i64().or(code),
             Ok(_) => {}
             Err(_) => return Err(TaskError::NotRunning(place.task.clone())),
         }
@@ -178,7 +162,7 @@ async fn exit(place: &ExecTarget, exec: &str) -> Result<ExecExit, TaskError> {
         }
         // Whoever was killed may have been killed with everything else.
         let found = place.connection.state(&place.container).await;
-        let runs = found.is_ok_and(|state| state.running == Some(true));
+        let runs = found.is_ok_and(|state| state.running);
         if !runs {
             return Err(TaskError::NotRunning(place.task.clone()));
         }
@@ -223,16 +207,16 @@ async fn feed(from: OwnedFd, mut to: Input) {
 }
 
 /// From the command to the pipes of the one who asked.
-async fn hand_on(mut from: Output, stdout: OwnedFd, stderr: OwnedFd) {
+async fn hand_on(mut from: Answer, stdout: OwnedFd, stderr: OwnedFd) {
     let (Ok(mut stdout), Ok(mut stderr)) =
         (pipe::Sender::from_owned_fd(stdout), pipe::Sender::from_owned_fd(stderr))
     else {
         return;
     };
-    while let Some(Ok(message)) = from.next().await {
-        let to = if matches!(message, LogOutput::StdErr { .. }) { &mut stderr } else { &mut stdout };
+    while let Ok(Some(message)) = from.message(Cut::AsItComes).await {
+        let to = if message.of_errors { &mut stderr } else { &mut stdout };
         // A reader that has gone does not end the command.
-        let _ = to.write_all(&message.into_bytes()).await;
+        let _ = to.write_all(&message.bytes).await;
     }
 }
 
@@ -245,9 +229,9 @@ async fn type_in(terminal: &Relay, mut to: Input) {
     {}
 }
 
-async fn print(terminal: &Relay, mut from: Output) {
-    while let Some(Ok(message)) = from.next().await {
-        let _ = terminal.write_all(&message.into_bytes()).await;
+async fn print(terminal: &Relay, mut from: Answer) {
+    while let Ok(Some(message)) = from.message(Cut::AsItComes).await {
+        let _ = terminal.write_all(&message.bytes).await;
     }
 }
 
@@ -257,8 +241,8 @@ async fn resize(connection: Connection, exec: &str, terminal: &Relay, first: Ter
     let mut told = None;
     loop {
         if told != Some(wanted) {
-            let options = ResizeExecOptions { height: wanted.0, width: wanted.1 };
-            let resized = connection.api.resize_exec(exec, options).await;
+            let path = format!("/exec/{exec}/resize?h={}&w={}", wanted.0, wanted.1);
+            let resized = connection.api.order("POST", &path).await;
             told = resized.is_ok().then_some(wanted);
         }
         tokio::time::sleep(RESIZED).await;

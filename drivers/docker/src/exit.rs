@@ -1,13 +1,40 @@
 //! Exit results of containers, as the daemon reports them.
 
-use bollard::models::ContainerState;
 use driver::ExitResult;
 use jiff::Timestamp;
+use serde_json::Value;
+
+use crate::answer::text;
 
 /// Codes above this one mean a signal, as shells have it. A program can end with such a code by itself, and the daemon
 /// does not tell the two apart.
 const SIGNALS: i64 = 128;
 const LAST_SIGNAL: i64 = 31;
+
+/// The state of a container.
+#[derive(Debug, Default)]
+pub(crate) struct ContainerState {
+    pub(crate) running: bool,
+    pub(crate) oom_killed: bool,
+    pub(crate) exit_code: i64,
+    pub(crate) error: Option<String>,
+    pub(crate) started_at: Option<String>,
+    pub(crate) finished_at: Option<String>,
+}
+
+impl ContainerState {
+    /// Reads the `State` of a container.
+    pub(crate) fn of(state: &Value) -> Self {
+        Self {
+            running: state["Running"] == true,
+            oom_killed: state["OOMKilled"] == true,
+            exit_code: state["ExitCode"].as_i64().unwrap_or(0),
+            error: text(&state["Error"]),
+            started_at: text(&state["StartedAt"]),
+            finished_at: text(&state["FinishedAt"]),
+        }
+    }
+}
 
 /// Returns code and signal of a process that ended with `code`.
 pub(crate) fn code_and_signal(code: i64) -> (i32, i32) {
@@ -18,8 +45,7 @@ pub(crate) fn code_and_signal(code: i64) -> (i32, i32) {
 /// Returns the end of a container that does not run any more. `signalled` tells whether this driver sent it a signal:
 /// without one, and with enough memory, its code is taken for its own.
 pub(crate) fn exit_result(state: &ContainerState, signalled: bool, now_ns: u64) -> ExitResult {
-    let code = state.exit_code.unwrap_or(0);
-    let oom_killed = state.oom_killed.unwrap_or(false);
+    let (code, oom_killed) = (state.exit_code, state.oom_killed);
     let (exit_code, signal) = match signalled || oom_killed {
         true => code_and_signal(code),
         false => (i32::try_from(code).unwrap_or(i32::MAX), 0),
@@ -28,7 +54,7 @@ pub(crate) fn exit_result(state: &ContainerState, signalled: bool, now_ns: u64) 
         exit_code,
         signal,
         oom_killed,
-        err: state.error.clone().filter(|error| !error.is_empty()),
+        err: state.error.clone(),
         finished_ns: state.finished_at.as_deref().and_then(nanoseconds).unwrap_or(now_ns),
     }
 }

@@ -2,6 +2,7 @@
 
 use driver::{Fingerprint, Health};
 
+use crate::answer::text;
 use crate::daemon::{Connection, Daemon};
 use crate::settings::DockerSettings;
 
@@ -27,7 +28,7 @@ async fn healthy(name: &str, connection: &Connection, settings: &DockerSettings)
     let rows = [
         ("version", info.server_version.clone()),
         ("os_type", info.os_type.clone()),
-        ("runtimes", Some(connection.runtimes().join(","))),
+        ("runtimes", Some(info.runtimes.join(","))),
         ("bridge_ip", bridge_ip(connection).await),
         ("volumes.enabled", settings.volumes.then(|| "true".to_owned())),
         ("privileged.enabled", settings.allow_privileged.then(|| "true".to_owned())),
@@ -42,6 +43,6 @@ async fn healthy(name: &str, connection: &Connection, settings: &DockerSettings)
 
 /// Returns the host's address on the daemon's default bridge; `None` without one.
 async fn bridge_ip(connection: &Connection) -> Option<String> {
-    let bridge = connection.api.inspect_network("bridge", None).await.ok()?;
-    bridge.ipam?.config?.into_iter().find_map(|config| config.gateway)
+    let bridge = connection.api.get("/networks/bridge").await.ok()?;
+    bridge["IPAM"]["Config"].as_array()?.iter().find_map(|config| text(&config["Gateway"]))
 }

@@ -130,12 +130,10 @@ impl TestDaemon {
         let archive = image();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("runtime");
         runtime.block_on(async {
-            use futures::TryStreamExt;
             let daemon = crate::daemon::Daemon::new(Some(&self.endpoint()));
             let connection = daemon.connect().await.expect("daemon");
-            let options = bollard::query_parameters::ImportImageOptions::default();
-            let news = connection.api.import_image(options, bollard::body_full(archive.into()), None);
-            news.try_collect::<Vec<_>>().await.expect("image");
+            let call = crate::api::Call::new("POST", "/images/load").bytes(archive);
+            connection.api.open(call).await.expect("answer").last_words().await.expect("image");
         });
     }
 }

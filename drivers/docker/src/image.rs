@@ -7,13 +7,14 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use bollard::query_parameters::{ImportImageOptions, RemoveImageOptions};
+use bytes::Bytes;
 use driver::{StartError, TaskConfig, TaskId};
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::{StreamExt, stream};
 use sandbox::beneath::{Links, Root};
 use tokio::io::AsyncReadExt;
 use tokio::task::{AbortHandle, JoinSet};
 
+use crate::api::Call;
 use crate::auth;
 use crate::config::Config;
 use crate::daemon::{Connection, Daemon, is_missing, reason};
@@ -78,8 +79,8 @@ impl Images {
     }
 
     async fn find(&self, connection: &Connection, config: &Config) -> Result<Option<String>, StartError> {
-        match connection.api.inspect_image(&config.image).await {
-            Ok(image) => Ok(image.id),
+        match connection.image_id(&config.image).await {
+            Ok(id) => Ok(Some(id)),
             Err(error) if is_missing(&error) => Ok(None),
             Err(error) => Err(StartError::Recoverable(reason(&error))),
         }
@@ -152,8 +153,8 @@ async fn remove_later(daemon: Arc<Daemon>, used: Arc<Mutex<Used>>, image: String
         return;
     }
     let Ok(connection) = daemon.connect().await else { return };
-    match connection.api.remove_image(&image, None::<RemoveImageOptions>, None).await {
-        Ok(_) => tracing::debug!(image, "removed an image that no task uses"),
+    match connection.api.order("DELETE", &format!("/images/{image}")).await {
+        Ok(()) => tracing::debug!(image, "removed an image that no task uses"),
         // Somebody else uses it, or it has several names.
         Err(error) => tracing::debug!(image, reason = reason(&error), "an unused image stays"),
     }
@@ -168,10 +169,9 @@ pub(crate) async fn load(connection: &Connection, local: &Path, archive: &str) -
     let chunks = stream::try_unfold(file, |mut file| async move {
         let mut chunk = Vec::with_capacity(CHUNK);
         let read = (&mut file).take(CHUNK as u64).read_to_end(&mut chunk).await?;
-        Ok::<_, std::io::Error>((read > 0).then(|| (chunk.into(), file)))
+        Ok::<_, std::io::Error>((read > 0).then(|| (Bytes::from(chunk), file)))
     });
-    let options = ImportImageOptions { quiet: true, ..ImportImageOptions::default() };
-    let news = connection.api.import_image_stream(options, chunks.boxed(), None);
-    let last = news.try_fold(String::new(), |last, news| async { Ok(news.stream.unwrap_or(last)) });
-    last.await.map_err(|error| failed(reason(&error)))
+    let call = Call::new("POST", "/images/load?quiet=true").chunks(chunks.boxed());
+    let news = connection.api.open(call).await.map_err(|error| failed(reason(&error)))?;
+    news.last_words().await.map_err(|error| failed(reason(&error)))
 }

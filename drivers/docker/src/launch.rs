@@ -1,12 +1,11 @@
 //! Creating and starting a container. Its record is written first, and nothing is left if a step fails.
 
-use bollard::errors::Error;
-use bollard::models::ContainerCreateBody;
-use bollard::query_parameters::CreateContainerOptions;
 use driver::signal::Signal;
 use driver::{StartError, TaskHandle};
 use executor::{Collector, chain};
+use serde_json::Value;
 
+use crate::api::Error;
 use crate::container::{self, Parts, TASK_LABEL};
 use crate::daemon::{Connection, reason, status};
 use crate::exit::now_ns;
@@ -17,8 +16,8 @@ use crate::tasks::{AGAIN, Tasks, remove, remove_container};
 
 /// The request that creates a container.
 pub(crate) enum Blueprint<'a> {
-    Docker(&'a ContainerCreateBody),
-    Podman(&'a Libpod, serde_json::Value),
+    Docker(&'a Value),
+    Podman(&'a Libpod, Value),
 }
 
 /// A container to start, and the route of its output.
@@ -59,12 +58,7 @@ impl Tasks {
             record.container = create(connection, &record, &blueprint, attempts).await?;
             self.records.put(&record).map_err(on_disk)?;
             let started_ns = now_ns();
-            let options = None::<bollard::query_parameters::StartContainerOptions>;
-            connection
-                .api
-                .start_container(&record.container, options)
-                .await
-                .map_err(|error| start_error(&error))?;
+            connection.start(&record.container).await.map_err(|error| start_error(&error))?;
             TaskHandle::new(self.name, task.id.clone(), started_ns, &record)
                 .map_err(|error| StartError::Fatal(error.to_string()))
         };
@@ -116,22 +110,17 @@ async fn create(
 ) -> Result<String, StartError> {
     let name = &record.container;
     for left in (0..=attempts).rev() {
-        let options =
-            CreateContainerOptions { name: Some(name.clone()), ..CreateContainerOptions::default() };
         let created = match blueprint {
-            Blueprint::Docker(body) => connection
-                .api
-                .create_container(Some(options), (*body).clone())
-                .await
-                .map(|created| created.id),
+            Blueprint::Docker(body) => connection.create(name, body).await,
             Blueprint::Podman(libpod, spec) => libpod.create(spec).await,
         };
         match created {
             Ok(id) => return Ok(id),
             Err(error) if status(&error) == Some(409) && left > 0 => {
-                if let Ok(found) = connection.api.inspect_container(name, None).await {
-                    let labels = found.config.and_then(|config| config.labels).unwrap_or_default();
-                    if labels.get(TASK_LABEL) != Some(&record.task.to_string()) {
+                if let Ok(found) = connection.inspect(name).await {
+                    if found["Config"]["Labels"][TASK_LABEL].as_str()
+                        != Some(record.task.to_string().as_str())
+                    {
                         return Err(StartError::Fatal(format!("another container is called {name}")));
                     }
                     remove_container(connection, name).await.map_err(StartError::Recoverable)?;

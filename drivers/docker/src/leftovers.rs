@@ -2,13 +2,12 @@
 //!
 //! Only those that carry the label of this very agent are looked at: several agents may share a daemon.
 
-use std::collections::HashMap;
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use bollard::models::ContainerSummary;
-use bollard::query_parameters::ListContainersOptions;
+use serde_json::{Value, json};
+use text::percent_encode;
 
 use crate::container::{AGENT_LABEL, TASK_LABEL};
 use crate::daemon::{Connection, Daemon, reason};
@@ -40,12 +39,11 @@ impl Reaper {
         }
         let newest =
             now_ns().saturating_sub(u64::try_from(rules.creation_grace.as_nanos()).unwrap_or(u64::MAX));
-        let is_old = |container: &ContainerSummary| {
-            let created =
-                container.created.and_then(|seconds| u64::try_from(seconds).ok()).unwrap_or(u64::MAX);
+        let is_old = |container: &Value| {
+            let created = container["Created"].as_u64().unwrap_or(u64::MAX);
             created.saturating_mul(1_000_000_000) < newest
         };
-        if let Err(reason) = reap(daemon, tasks, rules.dry_run, is_old).await {
+        if let Err(reason) = reap(daemon, tasks, rules.dry_run, &is_old).await {
             tracing::debug!(reason, "cannot look for dangling containers");
         }
     }
@@ -57,35 +55,35 @@ impl Reaper {
         tasks: &Tasks,
         keep: impl Fn(&str) -> bool + Send + Sync,
     ) -> Result<Vec<String>, String> {
-        reap(daemon, tasks, false, |container| {
+        let is_unknown = |container: &Value| {
             let alloc = task_of(container).and_then(|task| task.split_once('/')).map(|(alloc, _)| alloc);
             alloc.is_some_and(|alloc| !keep(alloc))
-        })
-        .await
+        };
+        reap(daemon, tasks, false, &is_unknown).await
     }
 }
 
-fn task_of(container: &ContainerSummary) -> Option<&str> {
-    container.labels.as_ref()?.get(TASK_LABEL).map(String::as_str)
+fn task_of(container: &Value) -> Option<&str> {
+    container["Labels"][TASK_LABEL].as_str()
 }
 
 async fn reap(
     daemon: &Daemon,
     tasks: &Tasks,
     dry_run: bool,
-    unwanted: impl Fn(&ContainerSummary) -> bool + Send,
+    unwanted: &(dyn Fn(&Value) -> bool + Sync),
 ) -> Result<Vec<String>, String> {
     let connection = daemon.connect().await.map_err(|error| error.to_string())?;
     let ours = format!("{AGENT_LABEL}={}", tasks.agent());
-    let options = ListContainersOptions {
-        all: true,
-        filters: Some(HashMap::from([("label".to_owned(), vec![ours])])),
-        ..ListContainersOptions::default()
-    };
-    let found = connection.api.list_containers(Some(options)).await.map_err(|error| reason(&error))?;
+    let filters = percent_encode(&json!({ "label": [ours] }).to_string());
+    let path = format!("/containers/json?all=true&filters={filters}");
+    let found = connection.api.get(&path).await.map_err(|error| reason(&error))?;
     let mut removed = Vec::new();
-    for container in found.iter().filter(|container| unwanted(container)) {
-        let (Some(id), Some(task)) = (&container.id, task_of(container)) else { continue };
+    for container in found.as_array().map_or(&[][..], Vec::as_slice) {
+        if !unwanted(container) {
+            continue;
+        }
+        let (Some(id), Some(task)) = (container["Id"].as_str(), task_of(container)) else { continue };
         // A container is made before it is held: the record comes first, but only holding counts.
         if tasks.holds(task) {
             continue;

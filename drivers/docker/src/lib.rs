@@ -10,11 +10,12 @@
 
 #![forbid(unsafe_code)]
 
+mod answer;
+mod api;
 mod auth;
 mod config;
 mod container;
 mod daemon;
-mod dialect;
 mod driver;
 mod etc_files;
 mod exec;

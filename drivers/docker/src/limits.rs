@@ -1,8 +1,8 @@
 //! Limits and rights of a container, from what the task asks for and the agent allows.
 
-use bollard::models::{DeviceMapping, HostConfig, ResourcesUlimits};
 use driver::{Resources, StartError, TaskConfig};
 use sandbox::isolate::CapabilitySet;
+use serde_json::{Value, json};
 
 use crate::config::Config;
 use crate::daemon::Connection;
@@ -22,15 +22,15 @@ const GPUS: &str = "NVIDIA_VISIBLE_DEVICES";
 /// # Errors
 /// [`StartError::Fatal`] for a limit that cannot be worked out here.
 pub(crate) fn set(
-    host: &mut HostConfig,
+    host: &mut Value,
     settings: &DockerSettings,
     config: &Config,
     task: &TaskConfig,
 ) -> Result<(), StartError> {
     let resources = &task.resources;
     memory(host, config, resources);
-    host.cpu_shares = signed(resources.cpu_mhz.clamp(LEAST_SHARES, MOST_SHARES));
-    host.cpuset_cpus = resources.cores.clone().or_else(|| config.filled("cpuset_cpus"));
+    host["CpuShares"] = signed(resources.cpu_mhz.clamp(LEAST_SHARES, MOST_SHARES)).into();
+    host["CpusetCpus"] = resources.cores.clone().or_else(|| config.filled("cpuset_cpus")).into();
     if config.on("cpu_hard_limit") {
         let period = config.int("cpu_cfs_period").unwrap_or(PERIOD);
         if resources.core_mhz == 0 {
@@ -38,52 +38,50 @@ pub(crate) fn set(
             return Err(StartError::Fatal(text.to_owned()));
         }
         let share = resources.cpu_mhz as f64 / resources.core_mhz as f64;
-        host.cpu_period = Some(period);
-        host.cpu_quota = Some(((period as f64 * share) as i64).max(LEAST_QUOTA));
+        host["CpuPeriod"] = period.into();
+        host["CpuQuota"] = ((period as f64 * share) as i64).max(LEAST_QUOTA).into();
     }
     let positive = |number: i64| Some(number).filter(|number| *number > 0);
-    host.pids_limit = config.int("pids_limit").and_then(positive).or_else(|| positive(settings.pids_limit));
-    host.oom_score_adj = config.int("oom_score_adj").or(Some(settings.oom_score_adj));
-    let ulimit = |(name, (soft, hard)): (&String, &(i64, i64))| ResourcesUlimits {
-        name: Some(name.clone()),
-        soft: Some(*soft),
-        hard: Some(*hard),
-    };
-    host.ulimits = Some(config.ulimits.iter().map(ulimit).collect());
+    host["PidsLimit"] =
+        config.int("pids_limit").and_then(positive).or_else(|| positive(settings.pids_limit)).into();
+    host["OomScoreAdj"] = config.int("oom_score_adj").or(Some(settings.oom_score_adj)).into();
+    let ulimit =
+        |(name, (soft, hard)): (&String, &(i64, i64))| json!({ "Name": name, "Soft": soft, "Hard": hard });
+    host["Ulimits"] = config.ulimits.iter().map(ulimit).collect();
     Ok(())
 }
 
 /// Returns the devices that a task asks for, and those reserved for it.
-pub(crate) fn devices(config: &Config, task: &TaskConfig) -> Vec<DeviceMapping> {
+pub(crate) fn devices(config: &Config, task: &TaskConfig) -> Vec<Value> {
     let device = |device: driver::config::Decoded| {
         let path = device.text("host_path");
         let given = |key: &str| device.text(key).filter(|text| !text.is_empty());
-        DeviceMapping {
-            path_in_container: given("container_path").or_else(|| path.clone()),
-            path_on_host: path,
-            cgroup_permissions: given("cgroup_permissions").or_else(|| Some("rwm".to_owned())),
-        }
+        let inner = given("container_path").or_else(|| path.clone());
+        mapping(path.as_deref(), inner.as_deref(), given("cgroup_permissions").as_deref().unwrap_or("rwm"))
     };
-    let own = task.devices.iter().map(|file| DeviceMapping {
-        path_in_container: Some(file.task_path.clone()),
-        path_on_host: Some(file.host_path.clone()),
-        cgroup_permissions: Some(file.permissions.clone()),
-    });
+    let own = task
+        .devices
+        .iter()
+        .map(|file| mapping(Some(&file.host_path), Some(&file.task_path), &file.permissions));
     let asked = config.blocks("devices").unwrap_or_default().into_iter().map(device);
     asked.chain(own).collect()
 }
 
+fn mapping(on_host: Option<&str>, in_container: Option<&str>, permissions: &str) -> Value {
+    json!({ "PathOnHost": on_host, "PathInContainer": in_container, "CgroupPermissions": permissions })
+}
+
 /// Sets the memory limits: the task's request is reserved for it, and its maximum is the hard limit. It never swaps.
-fn memory(host: &mut HostConfig, config: &Config, resources: &Resources) {
+fn memory(host: &mut Value, config: &Config, resources: &Resources) {
     let own_limit = config.int("memory_hard_limit").and_then(|mb| u64::try_from(mb).ok()).unwrap_or(0);
     let most = resources.memory_max_mb.unwrap_or(0).max(own_limit).max(resources.memory_mb);
     if most == 0 {
         return;
     }
-    host.memory = signed(most << 20);
-    host.memory_swap = host.memory;
+    host["Memory"] = signed(most << 20).into();
+    host["MemorySwap"] = signed(most << 20).into();
     if most > resources.memory_mb {
-        host.memory_reservation = signed(resources.memory_mb << 20);
+        host["MemoryReservation"] = signed(resources.memory_mb << 20).into();
     }
 }
 
@@ -92,7 +90,7 @@ fn memory(host: &mut HostConfig, config: &Config, resources: &Resources) {
 /// # Errors
 /// [`StartError::Fatal`] naming what the agent does not allow.
 pub(crate) fn allow(
-    host: &mut HostConfig,
+    host: &mut Value,
     settings: &DockerSettings,
     config: &Config,
     task: &TaskConfig,
@@ -103,16 +101,19 @@ pub(crate) fn allow(
     if privileged && !settings.allow_privileged {
         return fatal("privileged containers are not allowed on this node (allow_privileged)".to_owned());
     }
-    host.privileged = Some(privileged);
+    host["Privileged"] = privileged.into();
     if !privileged {
         let granted = capabilities(settings, config)?;
-        host.cap_drop = Some(vec!["ALL".to_owned()]);
+        host["CapDrop"] = json!(["ALL"]);
         let names = granted.to_string().to_ascii_uppercase();
-        host.cap_add = Some(names.split(", ").filter(|name| !name.is_empty()).map(str::to_owned).collect());
+        host["CapAdd"] = names.split(", ").filter(|name| !name.is_empty()).collect();
     }
-    for (key, kind) in
-        [("pid_mode", "pid"), ("ipc_mode", "ipc"), ("userns_mode", "userns"), ("uts_mode", "uts")]
-    {
+    for (key, kind, field) in [
+        ("pid_mode", "pid", "PidMode"),
+        ("ipc_mode", "ipc", "IpcMode"),
+        ("userns_mode", "userns", "UsernsMode"),
+        ("uts_mode", "uts", "UTSMode"),
+    ] {
         let Some(mode) = config.filled(key) else { continue };
         let listed = settings.allowed_modes.get(kind).is_some_and(|modes| modes.contains(&mode));
         if mode == "host" && !listed && !settings.allow_privileged {
@@ -120,12 +121,7 @@ pub(crate) fn allow(
                 "{key} \"host\" is not allowed on this node (allowed_modes, allow_privileged)"
             ));
         }
-        match kind {
-            "pid" => host.pid_mode = Some(mode),
-            "ipc" => host.ipc_mode = Some(mode),
-            "userns" => host.userns_mode = Some(mode),
-            _ => host.uts_mode = Some(mode),
-        }
+        host[field] = mode.into();
     }
     let gpus = task.env.get(GPUS).is_some_and(|ids| !matches!(ids.as_str(), "" | "none" | "void"));
     let wanted = config.filled("runtime").or_else(|| gpus.then(|| settings.nvidia_runtime.clone()));
@@ -133,13 +129,13 @@ pub(crate) fn allow(
         if !settings.allow_runtimes.contains(runtime) {
             return fatal(format!("runtime {runtime:?} is not allowed on this node (allow_runtimes)"));
         }
-        let known = connection.runtimes();
+        let known = &connection.info.runtimes;
         if !known.contains(runtime) {
             let text = format!("the Docker daemon has no runtime {runtime:?}, only {}", known.join(", "));
             return fatal(text);
         }
     }
-    host.runtime = wanted;
+    host["Runtime"] = wanted.into();
     Ok(())
 }
 

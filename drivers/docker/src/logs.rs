@@ -8,13 +8,12 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bollard::container::LogOutput;
-use bollard::query_parameters::LogsOptions;
 use executor::{RotatingFiles, chain};
-use futures::StreamExt;
 use jiff::Timestamp;
 use tokio::sync::watch;
 
+use crate::answer::Cut;
+use crate::api::{Call, Error};
 use crate::daemon::{Daemon, reason, status};
 use crate::position::{Position, Positions, Reader};
 use crate::record::{LogFiles, Record, Records};
@@ -132,22 +131,17 @@ impl Copier {
             stream.reader = Reader::new(stream.reader.position());
             stream.written = stream.files.position().saturating_sub(stream.reader.position().bytes);
         }
-        let options = LogsOptions {
-            follow,
-            stdout: true,
-            stderr: true,
-            timestamps: true,
-            since: positions.since(),
-            ..LogsOptions::default()
-        };
+        let path = format!(
+            "/containers/{}/logs?follow={follow}&stdout=true&stderr=true&timestamps=true&tail=all&since={}",
+            self.record.container,
+            positions.since()
+        );
+        let failed = |error: Error| CopyError { reason: reason(&error), is_final: status(&error).is_some() };
         let later = |reason| CopyError { reason, is_final: false };
         let connection = self.daemon.connect().await.map_err(|error| later(error.to_string()))?;
-        let mut log = Box::pin(connection.api.logs(&self.record.container, Some(options)));
-        while let Some(message) = log.next().await {
-            let message = message
-                .map_err(|error| CopyError { reason: reason(&error), is_final: status(&error).is_some() })?;
-            let of_errors = matches!(message, LogOutput::StdErr { .. });
-            self.add(of_errors, &message.into_bytes());
+        let mut log = connection.api.open(Call::new("GET", &path)).await.map_err(failed)?;
+        while let Some(message) = log.message(Cut::Lines).await.map_err(failed)? {
+            self.add(message.of_errors, &message.bytes);
         }
         Ok(())
     }

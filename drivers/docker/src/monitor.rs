@@ -7,12 +7,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use bollard::query_parameters::WaitContainerOptions;
 use driver::ExitResult;
 use executor::Collector;
-use futures::StreamExt;
 use tokio::sync::watch;
 
+use crate::api::Call;
 use crate::daemon::{Daemon, is_missing};
 use crate::exit::{exit_result, now_ns};
 use crate::logs::Copier;
@@ -66,10 +65,11 @@ async fn wait(daemon: &Daemon, kept: &Kept) -> ExitResult {
             return exit;
         }
         if let Ok(connection) = daemon.connect().await {
-            let options = WaitContainerOptions { condition: "not-running".to_owned() };
-            let mut answers = Box::pin(connection.api.wait_container(&kept.container, Some(options)));
-            // Whatever it says, a look tells more.
-            let _ = answers.next().await;
+            let path = format!("/containers/{}/wait?condition=not-running", kept.container);
+            if let Ok(mut answer) = connection.api.open(Call::new("POST", &path)).await {
+                // Whatever it says, a look tells more.
+                let _ = answer.report().await;
+            }
         }
         if let Some(exit) = look(daemon, kept).await {
             return exit;
@@ -82,7 +82,7 @@ async fn wait(daemon: &Daemon, kept: &Kept) -> ExitResult {
 async fn look(daemon: &Daemon, kept: &Kept) -> Option<ExitResult> {
     let connection = daemon.connect().await.ok()?;
     match connection.state(&kept.container).await {
-        Ok(state) => (state.running != Some(true) && state.finished_at.is_some())
+        Ok(state) => (!state.running && state.finished_at.is_some())
             .then(|| exit_result(&state, kept.signalled.load(Ordering::Relaxed), now_ns())),
         Err(error) if is_missing(&error) => Some(ExitResult {
             err: Some("somebody removed the container".to_owned()),

@@ -7,17 +7,16 @@
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
-use bollard::models::{
-    Mount, MountBindOptions, MountTmpfsOptions, MountType, MountVolumeOptions, MountVolumeOptionsDriverConfig,
-};
 use driver::config::Decoded;
 use driver::{Mount as Volume, Propagation, StartError, TaskConfig};
 use sandbox::beneath::{Links, Root};
+use serde_json::{Value, json};
 
 use crate::config::Config;
 use crate::settings::DockerSettings;
 
 pub(crate) const DISABLED: &str = "volumes are not enabled on this node";
+const PROPAGATIONS: [&str; 6] = ["private", "rprivate", "shared", "rshared", "slave", "rslave"];
 
 /// Returns the task's directories and what `volumes` says, in the daemon's short form.
 ///
@@ -71,12 +70,12 @@ pub(crate) fn mounts(
     settings: &DockerSettings,
     config: &Config,
     task: &TaskConfig,
-) -> Result<Vec<Mount>, StartError> {
+) -> Result<Vec<Value>, StartError> {
     let blocks = ["mount", "mounts"].into_iter().filter_map(|key| config.blocks(key)).flatten();
     blocks.map(|block| mount(settings, task, &block)).collect()
 }
 
-fn mount(settings: &DockerSettings, task: &TaskConfig, block: &Decoded) -> Result<Mount, StartError> {
+fn mount(settings: &DockerSettings, task: &TaskConfig, block: &Decoded) -> Result<Value, StartError> {
     let fatal = |text: String| Err(StartError::Fatal(text));
     let kind = block.text("type").filter(|kind| !kind.is_empty()).unwrap_or_else(|| "volume".to_owned());
     let target = block.text("target");
@@ -84,63 +83,47 @@ fn mount(settings: &DockerSettings, task: &TaskConfig, block: &Decoded) -> Resul
     if let Some((_, other)) = options.iter().find(|(of, key)| *of != kind && block.block(key).is_some()) {
         return fatal(format!("mount of type {kind:?} cannot have {other}"));
     }
-    let mut mount = Mount {
-        target,
-        source: block.text("source").filter(|source| !source.is_empty()),
-        read_only: block.bool("readonly"),
-        ..Mount::default()
-    };
+    let source = block.text("source").filter(|source| !source.is_empty());
+    let mut mount =
+        json!({ "Type": kind, "Target": target, "Source": source, "ReadOnly": block.bool("readonly") });
     match kind.as_str() {
         "bind" => {
-            let source = mount.source.take().unwrap_or_default();
-            mount.source = Some(host_path(settings, task, &source)?);
-            mount.typ = Some(MountType::BIND);
+            mount["Source"] = host_path(settings, task, &source.unwrap_or_default())?.into();
             let given = block.block("bind_options").and_then(|options| options.text("propagation"));
-            mount.bind_options = match given.filter(|mode| !mode.is_empty()) {
-                Some(mode) => match mode.parse() {
-                    Ok(mode) => {
-                        Some(MountBindOptions { propagation: Some(mode), ..MountBindOptions::default() })
-                    }
-                    Err(_) => return fatal(format!("mount: unknown propagation {mode:?}")),
-                },
-                None => None,
-            };
+            if let Some(mode) = given.filter(|mode| !mode.is_empty()) {
+                if !PROPAGATIONS.contains(&mode.as_str()) {
+                    return fatal(format!("mount: unknown propagation {mode:?}"));
+                }
+                mount["BindOptions"] = json!({ "Propagation": mode });
+            }
         }
         "tmpfs" => {
-            mount.typ = Some(MountType::TMPFS);
-            mount.tmpfs_options = block.block("tmpfs_options").map(|options| MountTmpfsOptions {
-                size_bytes: options.int("size"),
-                mode: options.int("mode"),
-                ..MountTmpfsOptions::default()
-            });
+            if let Some(options) = block.block("tmpfs_options") {
+                mount["TmpfsOptions"] =
+                    json!({ "SizeBytes": options.int("size"), "Mode": options.int("mode") });
+            }
         }
         "volume" => {
-            mount.typ = Some(MountType::VOLUME);
-            mount.volume_options = block
-                .block("volume_options")
-                .map(|options| volume_options(settings, &options))
-                .transpose()?;
+            if let Some(options) = block.block("volume_options") {
+                mount["VolumeOptions"] = volume_options(settings, &options)?;
+            }
         }
         other => return fatal(format!("mount: expected type bind, tmpfs or volume, found {other:?}")),
     }
     Ok(mount)
 }
 
-fn volume_options(settings: &DockerSettings, options: &Decoded) -> Result<MountVolumeOptions, StartError> {
+fn volume_options(settings: &DockerSettings, options: &Decoded) -> Result<Value, StartError> {
     let driver = options.block("driver_config");
     // A driver's options can name any path of the host.
     if driver.is_some() && !settings.volumes {
         return Err(StartError::Fatal(format!("{DISABLED}: driver_config cannot be used")));
     }
-    Ok(MountVolumeOptions {
-        no_copy: options.bool("no_copy"),
-        labels: options.text_map("labels").map(|labels| labels.into_iter().collect()),
-        driver_config: driver.map(|driver| MountVolumeOptionsDriverConfig {
-            name: driver.text("name"),
-            options: driver.text_map("options").map(|options| options.into_iter().collect()),
-        }),
-        ..MountVolumeOptions::default()
-    })
+    let driver =
+        driver.map(|driver| json!({ "Name": driver.text("name"), "Options": driver.text_map("options") }));
+    Ok(
+        json!({ "NoCopy": options.bool("no_copy"), "Labels": options.text_map("labels"), "DriverConfig": driver }),
+    )
 }
 
 /// Returns a path of the host that may be mounted; a relative one starts at the task's directory.

@@ -1,12 +1,9 @@
 //! Network and ports of a container.
 
-use std::collections::{BTreeMap, HashMap};
 use std::net::IpAddr;
 
-use bollard::models::{
-    ContainerInspectResponse, EndpointIpamConfig, EndpointSettings, HostConfig, NetworkingConfig, PortBinding,
-};
 use driver::{StartError, TaskConfig, TaskPort};
+use serde_json::{Map, Value, json};
 
 use crate::config::Config;
 use crate::container::IPV6_LABEL;
@@ -18,62 +15,64 @@ const BUILT_IN: [&str; 4] = ["", "default", "bridge", "none"];
 const DEFAULT: &str = "bridge";
 
 /// Ports of a container, as the daemon wants them: those that are open, and where each is on the host.
-type Ports = BTreeMap<String, Vec<PortBinding>>;
+type Ports = Map<String, Value>;
 
 /// Sets the network and the ports; returns the names of the open ones and what the network is to know.
 ///
 /// # Errors
 /// [`StartError::Fatal`] for a port that the group does not have, and for an address that the network cannot give.
 pub(crate) fn set(
-    host: &mut HostConfig,
+    host: &mut Value,
     config: &Config,
     task: &TaskConfig,
-) -> Result<(Vec<String>, Option<NetworkingConfig>), StartError> {
+) -> Result<(Value, Option<Value>), StartError> {
     let joined = task.network.as_ref().filter(|_| config.filled("network_mode").is_none());
     let mode = match (config.filled("network_mode"), joined.and_then(|network| network.namespace.as_ref())) {
         (Some(mode), _) => mode,
         (None, Some(_)) => format!("container:{}", pause::name(&task.id.alloc)),
         (None, None) => DEFAULT.to_owned(),
     };
-    if let Some(network) = joined {
-        host.binds.get_or_insert_default().extend(etc_files::binds(config, task, network)?);
+    if let Some(network) = joined
+        && let Some(binds) = host["Binds"].as_array_mut()
+    {
+        binds.extend(etc_files::binds(config, task, network)?.into_iter().map(Value::String));
     }
     if !joined.is_some_and(etc_files::replaces_hosts) {
-        host.extra_hosts = config.list("extra_hosts");
+        host["ExtraHosts"] = config.list("extra_hosts").into();
     }
     if !joined.is_some_and(etc_files::replaces_resolvers) {
-        host.dns = config.list("dns_servers");
-        host.dns_search = config.list("dns_search_domains");
-        host.dns_options = config.list("dns_options");
+        host["Dns"] = config.list("dns_servers").into();
+        host["DnsSearch"] = config.list("dns_search_domains").into();
+        host["DnsOptions"] = config.list("dns_options").into();
     }
     let ports = ports(config, task)?;
     // A container without a network of its own has the ports of the one that it shares.
     let own = mode != "host" && !mode.starts_with("container:");
-    let exposed = if own { ports.keys().cloned().collect() } else { Vec::new() };
+    let mut exposed = json!({});
     if own {
-        host.port_bindings = Some(ports.into_iter().map(|(port, bindings)| (port, Some(bindings))).collect());
+        for port in ports.keys() {
+            exposed[port] = json!({});
+        }
+        host["PortBindings"] = ports.into();
     }
-    let endpoint = endpoint(config, &mode)?;
-    let endpoints = endpoint.map(|endpoint| NetworkingConfig {
-        endpoints_config: Some(HashMap::from([(mode.clone(), endpoint)])),
-    });
-    host.network_mode = Some(mode);
+    let endpoints =
+        endpoint(config, &mode)?.map(|endpoint| json!({ "EndpointsConfig": { &mode: endpoint } }));
+    host["NetworkMode"] = mode.into();
     Ok((exposed, endpoints))
 }
 
 /// Returns the address of a container: the first by the names of its networks.
-pub(crate) fn address(container: &ContainerInspectResponse) -> Option<IpAddr> {
-    let labels = container.config.as_ref().and_then(|config| config.labels.as_ref());
-    let by_v6 = labels.is_some_and(|labels| labels.contains_key(IPV6_LABEL));
-    let networks = container.network_settings.as_ref()?.networks.as_ref()?;
-    let addresses = networks.iter().filter_map(|(name, endpoint)| {
-        let address = if by_v6 { &endpoint.global_ipv6_address } else { &endpoint.ip_address };
-        Some((name, address.as_ref()?.parse().ok()?))
-    });
+pub(crate) fn address(container: &Value) -> Option<IpAddr> {
+    let by_v6 = container["Config"]["Labels"].get(IPV6_LABEL).is_some();
+    let field = if by_v6 { "GlobalIPv6Address" } else { "IPAddress" };
+    let networks = container["NetworkSettings"]["Networks"].as_object()?;
+    let addresses = networks
+        .iter()
+        .filter_map(|(name, endpoint)| Some((name, endpoint[field].as_str()?.parse::<IpAddr>().ok()?)));
     addresses.min().map(|(_, address)| address)
 }
 
-fn endpoint(config: &Config, mode: &str) -> Result<Option<EndpointSettings>, StartError> {
+fn endpoint(config: &Config, mode: &str) -> Result<Option<Value>, StartError> {
     let (ipv4_address, ipv6_address) = (config.filled("ipv4_address"), config.filled("ipv6_address"));
     let (aliases, mac_address) = (config.list("network_aliases"), config.filled("mac_address"));
     let asked = [
@@ -92,14 +91,9 @@ fn endpoint(config: &Config, mode: &str) -> Result<Option<EndpointSettings>, Sta
         return Err(StartError::Fatal(format!("mac_address: network_mode {mode:?} has the host's")));
     }
     let addressed = ipv4_address.is_some() || ipv6_address.is_some();
-    let ipam = EndpointIpamConfig { ipv4_address, ipv6_address, ..EndpointIpamConfig::default() };
+    let ipam = addressed.then(|| json!({ "IPv4Address": ipv4_address, "IPv6Address": ipv6_address }));
     let any = addressed || aliases.is_some() || mac_address.is_some();
-    Ok(any.then(|| EndpointSettings {
-        ipam_config: addressed.then_some(ipam),
-        aliases,
-        mac_address,
-        ..EndpointSettings::default()
-    }))
+    Ok(any.then(|| json!({ "IPAMConfig": ipam, "Aliases": aliases, "MacAddress": mac_address })))
 }
 
 /// Returns the group's ports that lead into the container, each with its number inside.
@@ -128,10 +122,9 @@ fn ports(config: &Config, task: &TaskConfig) -> Result<Ports, StartError> {
     let mut ports = Ports::new();
     for (port, inner) in published(config, task)? {
         for protocol in ["tcp", "udp"] {
-            ports.entry(format!("{inner}/{protocol}")).or_default().push(PortBinding {
-                host_ip: Some(port.host_ip.clone()),
-                host_port: Some(port.value.to_string()),
-            });
+            if let Value::Array(bindings) = ports.entry(format!("{inner}/{protocol}")).or_insert(json!([])) {
+                bindings.push(json!({ "HostIp": port.host_ip, "HostPort": port.value.to_string() }));
+            }
         }
     }
     Ok(ports)

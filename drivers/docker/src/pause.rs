@@ -4,11 +4,10 @@
 
 use std::path::PathBuf;
 
-use bollard::models::{ContainerCreateBody, HostConfig};
-use bollard::query_parameters::{CreateContainerOptions, CreateImageOptions, StartContainerOptions};
 use driver::{StartError, TaskId};
-use futures::TryStreamExt;
+use serde_json::json;
 
+use crate::api::{Call, Error};
 use crate::container::{AGENT_LABEL, ALLOC_LABEL};
 use crate::daemon::{Connection, is_missing, reason};
 use crate::record::{Record, Records};
@@ -53,28 +52,21 @@ pub(crate) async fn make(
     records.put(&record).map_err(|error| failed(error.to_string()))?;
     remove_container(connection, &record.container).await.map_err(failed)?;
     let started = async {
-        let api = &connection.api;
         load(connection).await?;
         let agent = records.dir().to_string_lossy().into_owned();
-        let labels = [(ALLOC_LABEL.to_owned(), alloc.to_owned()), (AGENT_LABEL.to_owned(), agent)];
-        let body = ContainerCreateBody {
-            image: Some(record.image.clone()),
-            hostname: hostname.map(str::to_owned),
-            entrypoint: Some(vec![format!("/{PROGRAM}")]),
-            labels: Some(labels.into()),
-            host_config: Some(HostConfig { network_mode: Some("none".to_owned()), ..HostConfig::default() }),
-            ..ContainerCreateBody::default()
-        };
-        let options = CreateContainerOptions {
-            name: Some(record.container.clone()),
-            ..CreateContainerOptions::default()
-        };
-        api.create_container(Some(options), body).await?;
-        api.start_container(&record.container, None::<StartContainerOptions>).await?;
-        api.inspect_container(&record.container, None).await
+        let body = json!({
+            "Image": record.image,
+            "Hostname": hostname.unwrap_or_default(),
+            "Entrypoint": [format!("/{PROGRAM}")],
+            "Labels": { ALLOC_LABEL: alloc, AGENT_LABEL: agent },
+            "HostConfig": { "NetworkMode": "none" },
+        });
+        connection.create(&record.container, &body).await?;
+        connection.start(&record.container).await?;
+        connection.inspect(&record.container).await
     };
     let found = started.await.map_err(|error| failed(reason(&error)))?;
-    match found.state.and_then(|state| state.pid).filter(|pid| *pid > 0) {
+    match found["State"]["Pid"].as_i64().filter(|pid| *pid > 0) {
         Some(pid) => Ok(PathBuf::from(format!("/proc/{pid}/ns/net"))),
         None => Err(failed("it does not run".to_owned())),
     }
@@ -115,19 +107,14 @@ fn record(endpoint: &str, alloc: &str) -> Record {
     }
 }
 
-async fn load(connection: &Connection) -> Result<(), bollard::errors::Error> {
-    match connection.api.inspect_image(&format!("{IMAGE}:{TAG}")).await {
+async fn load(connection: &Connection) -> Result<(), Error> {
+    match connection.image_id(&format!("{IMAGE}:{TAG}")).await {
         Err(error) if is_missing(&error) => {}
         other => return other.map(drop),
     }
-    let options = CreateImageOptions {
-        from_src: Some("-".to_owned()),
-        repo: Some(IMAGE.to_owned()),
-        tag: Some(TAG.to_owned()),
-        ..CreateImageOptions::default()
-    };
-    let body = bollard::body_full(files()?.into());
-    connection.api.create_image(Some(options), Some(body), None).try_collect::<Vec<_>>().await.map(drop)
+    let path = format!("/images/create?fromSrc=-&repo={IMAGE}&tag={TAG}");
+    let call = Call::new("POST", &path).bytes(files()?);
+    connection.api.open(call).await?.last_words().await.map(drop)
 }
 
 /// The files of the image, as an archive.

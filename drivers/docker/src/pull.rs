@@ -3,11 +3,11 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use bollard::auth::DockerCredentials;
-use bollard::query_parameters::CreateImageOptions;
-use futures::StreamExt;
 use futures::future::{BoxFuture, FutureExt, Shared};
+use text::percent_encode;
 
+use crate::api::Call;
+use crate::auth::Credentials;
 use crate::daemon::{Connection, reason, status};
 
 /// An error from pulling an image.
@@ -25,7 +25,7 @@ pub(crate) struct PullError {
 pub(crate) struct Pull {
     pub(crate) image: String,
     /// Part of what is the same: nobody gets an image by the password of another.
-    pub(crate) credentials: Option<DockerCredentials>,
+    pub(crate) credentials: Option<Credentials>,
     /// Further query parameters, for Podman.
     pub(crate) parameters: Vec<(&'static str, String)>,
     pub(crate) timeout: Duration,
@@ -74,15 +74,18 @@ async fn fetch(connection: Connection, pull: Pull) -> Result<(), PullError> {
     if let Some(libpod) = &connection.libpod {
         return libpod.pull(&pull).await.map_err(refused);
     }
-    let options = CreateImageOptions { from_image: Some(image.clone()), ..CreateImageOptions::default() };
-    let mut news = Box::pin(connection.api.create_image(Some(options), None, credentials));
+    let mut call = Call::new("POST", &format!("/images/create?fromImage={}", percent_encode(&image)));
+    if let Some(credentials) = credentials {
+        call = call.header("X-Registry-Auth", &credentials.header());
+    }
     let all = async {
+        let silent = |_| failed(format!("no progress for {}s", activity.as_secs()), false);
+        let opened = tokio::time::timeout(activity, connection.api.open(call)).await;
+        let mut news = opened.map_err(silent)?.map_err(refused)?;
         loop {
-            match tokio::time::timeout(activity, news.next()).await {
-                Ok(None) => return Ok(()),
-                Ok(Some(Ok(_))) => {}
-                Ok(Some(Err(error))) => return Err(refused(error)),
-                Err(_) => return Err(failed(format!("no progress for {}s", activity.as_secs()), false)),
+            let report = tokio::time::timeout(activity, news.report()).await.map_err(silent)?;
+            if report.map_err(refused)?.is_none() {
+                return Ok::<_, PullError>(());
             }
         }
     };

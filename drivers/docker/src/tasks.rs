@@ -6,10 +6,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use bollard::errors::Error;
-use bollard::query_parameters::{
-    KillContainerOptions, RemoveContainerOptions, StatsOptions, StopContainerOptions,
-};
 use driver::signal::Signal;
 use driver::{
     ExecRequest, ExecSession, ExitResult, RecoverError, StartError, StopRequest, TaskConfig, TaskError,
@@ -17,10 +13,11 @@ use driver::{
 };
 use executor::chain;
 use executor::link::Program;
-use futures::StreamExt;
+use text::percent_encode;
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 
+use crate::api::{Call, Error};
 use crate::config::Config;
 use crate::container::{self, Parts};
 use crate::daemon::{Connection, Daemon, is_missing, reason, status};
@@ -231,19 +228,19 @@ impl Tasks {
     pub(crate) async fn address(&self, id: &TaskId) -> Option<IpAddr> {
         let held = self.running(id).ok()?;
         let connection = self.connection(id).await.ok()?;
-        network::address(&connection.api.inspect_container(&held.record.container, None).await.ok()?)
+        network::address(&connection.inspect(&held.record.container).await.ok()?)
     }
 
     /// Returns what a task uses.
     pub(crate) async fn stats(&self, id: &TaskId) -> Result<TaskStats, TaskError> {
         let held = self.running(id)?;
         let connection = self.connection(id).await?;
-        let once = StatsOptions { stream: false, one_shot: true };
-        let mut answers = Box::pin(connection.api.stats(&held.record.container, Some(once)));
-        match answers.next().await {
-            Some(Ok(found)) => Ok(stats::task_stats(&found, now_ns())),
-            Some(Err(error)) => Err(self.said(id, &error)),
-            None => Err(TaskError::NotRunning(id.clone())),
+        let path = format!("/containers/{}/stats?stream=false&one-shot=true", held.record.container);
+        let first = async { connection.api.open(Call::new("GET", &path)).await?.report().await };
+        match first.await {
+            Ok(Some(found)) => Ok(stats::task_stats(&found, now_ns())),
+            Ok(None) => Err(TaskError::NotRunning(id.clone())),
+            Err(error) => Err(self.said(id, &error)),
         }
     }
 
@@ -332,10 +329,11 @@ pub(crate) async fn remove(connection: &Connection, record: &Record) -> Result<(
 /// As [`remove`], by id or name.
 pub(crate) async fn remove_container(connection: &Connection, container: &str) -> Result<(), String> {
     for _ in 0..20 {
-        let options = RemoveContainerOptions { force: true, v: true, ..RemoveContainerOptions::default() };
         let removed = match &connection.libpod {
             Some(libpod) => libpod.remove(container).await,
-            None => connection.api.remove_container(container, Some(options)).await,
+            None => {
+                connection.api.order("DELETE", &format!("/containers/{container}?force=true&v=true")).await
+            }
         };
         match removed {
             Ok(()) => return Ok(()),
@@ -349,8 +347,8 @@ pub(crate) async fn remove_container(connection: &Connection, container: &str) -
 }
 
 async fn kill(connection: &Connection, container: &str, signal: Signal) -> Result<(), Error> {
-    let options = KillContainerOptions { signal: signal.to_string() };
-    connection.api.kill_container(container, Some(options)).await
+    let signal = percent_encode(&signal.to_string());
+    connection.api.order("POST", &format!("/containers/{container}/kill?signal={signal}")).await
 }
 
 async fn stop(connection: Connection, record: Record, request: StopRequest) -> Result<(), Error> {
@@ -361,13 +359,14 @@ async fn stop(connection: Connection, record: Record, request: StopRequest) -> R
     // Whole seconds, rounded up: nobody gets less time than promised.
     let seconds = timeout.as_secs() + u64::from(timeout.subsec_nanos() > 0);
     let other = signal.filter(|signal| Some(signal.number()) != record.stop_signal);
-    let mut options = StopContainerOptions { t: i32::try_from(seconds).ok(), signal: None };
+    let mut path = format!("/containers/{}/stop?t={seconds}", record.container);
     match other {
-        Some(signal) if connection.stops_by_signal() => options.signal = Some(signal.to_string()),
+        Some(signal) if connection.stops_by_signal() => {
+            path = format!("{path}&signal={}", percent_encode(&signal.to_string()));
+        }
         // An older daemon adds the container's own signal.
         Some(signal) => kill(&connection, &record.container, signal).await?,
         None => {}
     }
-    let patient = connection.api.clone().with_timeout(timeout + MARGIN);
-    patient.stop_container(&record.container, Some(options)).await
+    connection.api.with_timeout(timeout + MARGIN).order("POST", &path).await
 }

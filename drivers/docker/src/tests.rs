@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use bollard::models::SystemInfo;
 use driver::{
     ConfigMap, LogConfig, Mount, Propagation, Resources, StartError, TaskConfig, TaskDirs, TaskId,
     TaskNetwork, TaskPort,
@@ -12,9 +11,10 @@ use driver::{
 use serde_json::{Value, json};
 
 use crate::DockerSettings;
+use crate::api::Api;
 use crate::config::Config;
 use crate::container::{Parts, body, name, own_slice};
-use crate::daemon::Connection;
+use crate::daemon::{Connection, Info};
 
 pub(crate) fn block(value: Value) -> ConfigMap {
     match value {
@@ -77,12 +77,8 @@ fn made_in(network: Option<TaskNetwork>, settings: Value, config: Value) -> Resu
     let settings = DockerSettings::decode(&block(settings)).map_err(|errors| errors.to_string())?;
     let task = TaskConfig { network, ..task(dir.path(), config) };
     let config = Config::decode(&task.config).map_err(|errors| errors.to_string())?;
-    let api = bollard::Docker::connect_with_host("tcp://127.0.0.1:1").expect("an address");
-    let info = SystemInfo {
-        runtimes: Some([("runc".to_owned(), Default::default())].into()),
-        ..SystemInfo::default()
-    };
-    let connection = Connection { api, info: Arc::new(info), libpod: None };
+    let info = Info { runtimes: vec!["runc".to_owned()], ..Info::default() };
+    let connection = Connection { api: Api::default(), info: Arc::new(info), libpod: None };
     let parts = Parts {
         settings: &settings,
         config: &config,
@@ -177,6 +173,14 @@ fn what_a_job_asks_for_is_handed_on() {
         (&json!("j"), &json!("b"))
     );
     assert!(made["Labels"].get("com.hashicorp.nomad.node_id").is_none());
+}
+
+#[test]
+fn an_old_daemon_finds_the_hardware_address_at_the_top() {
+    let address = "02:00:00:00:00:07";
+    let made = made(json!({}), json!({ "image": "x", "mac_address": address })).expect("a container");
+    assert_eq!(made["MacAddress"], address);
+    assert_eq!(made["NetworkingConfig"]["EndpointsConfig"]["bridge"], json!({ "MacAddress": address }));
 }
 
 #[test]
@@ -294,7 +298,7 @@ fn a_code_above_128_is_a_signal() {
     let ends = [0, 1, 128, 130, 137, 159, 160, 255].map(crate::exit::code_and_signal);
     assert_eq!(ends, [(0, 0), (1, 0), (128, 0), (130, 2), (137, 9), (159, 31), (160, 0), (255, 0)]);
     // Of a container it is one only where there was one.
-    let state = bollard::models::ContainerState { exit_code: Some(137), ..Default::default() };
+    let state = crate::exit::ContainerState { exit_code: 137, ..Default::default() };
     let of = |signalled| crate::exit::exit_result(&state, signalled, 0);
     assert_eq!([of(true), of(false)].map(|exit| (exit.exit_code, exit.signal)), [(137, 9), (137, 0)]);
 }

@@ -1,6 +1,5 @@
 //! The spec of a container, in the form that Podman's create call takes.
 
-use bollard::models::HostConfig;
 use driver::StartError;
 use driver::signal::Signal;
 use serde_json::{Value, json};
@@ -71,19 +70,22 @@ fn mount(kind: &str, text: &str) -> Value {
 
 fn resources(parts: &Parts<'_>, libpod: &Libpod) -> Result<Value, StartError> {
     let config = parts.config;
-    let mut host = HostConfig::default();
+    let mut host = json!({});
     limits::set(&mut host, parts.settings, config, parts.task)?;
     Ok(json!({
         "cpu": {
-            "shares": host.cpu_shares, "cpus": host.cpuset_cpus, "period": host.cpu_period, "quota": host.cpu_quota,
+            "shares": host["CpuShares"],
+            "cpus": host["CpusetCpus"],
+            "period": host["CpuPeriod"],
+            "quota": host["CpuQuota"],
         },
         "memory": {
-            "limit": host.memory,
-            "reservation": size(config, "memory_reservation").or(host.memory_reservation),
-            "swap": size(config, "memory_swap").or(host.memory_swap),
+            "limit": host["Memory"],
+            "reservation": size(config, "memory_reservation").or(host["MemoryReservation"].as_i64()),
+            "swap": size(config, "memory_swap").or(host["MemorySwap"].as_i64()),
             "swappiness": config.int("memory_swappiness").filter(|_| !libpod.cgroup_v2),
         },
-        "pids": host.pids_limit.map(|limit| json!({ "limit": limit })),
+        "pids": host["PidsLimit"].as_i64().map(|limit| json!({ "limit": limit })),
     }))
 }
 

@@ -20,11 +20,8 @@ fn spec_of(podman: &PodmanSettings, libpod: &Libpod, mut config: Value) -> Resul
     config["image"] = "app".into();
     let task = &task(dir.path(), config);
     let config = &config::decode(&task.config).map_err(|errors| errors.to_string())?;
-    // No request is made.
-    let api =
-        bollard::Docker::connect_with_unix(&dir.path().to_string_lossy(), 1, bollard::API_DEFAULT_VERSION);
     let connection =
-        &Connection { api: api.expect("client"), info: Arc::default(), libpod: Some(libpod.clone()) };
+        &Connection { api: libpod.api.clone(), info: Arc::default(), libpod: Some(libpod.clone()) };
     let parts = Parts { settings: &podman.containers, config, task, connection, image: "id", agent: "a" };
     spec::spec(&parts, podman, libpod).map_err(|error| error.to_string())
 }
