@@ -15,6 +15,7 @@ use crate::limits::{Budget, Limits};
 use crate::source::{Format, Source, SourceMap, without_mark};
 use crate::span::FileId;
 use crate::syntax::{Body, read_body};
+use crate::values::Value;
 use crate::variables::{
     InputTexts, Inputs, SuppliedVariables, assign_variables, declare_variables, resolve_locals,
     validate_variables,
@@ -114,7 +115,7 @@ impl Parse<'_> {
         };
         let given = assigned.given;
         environment.variables =
-            assigned.values.into_iter().map(|(name, assignment)| (name, assignment.value)).collect();
+            Value::by_name(assigned.values.into_iter().map(|(name, assignment)| (name, assignment.value)));
         environment.files = self.files;
         let evaluator = Evaluator { environment: &environment, report: &self.report, budget: &self.budget };
         resolve_locals(&blocks.locals, &evaluator);

@@ -64,7 +64,7 @@ impl Reader<'_> {
         block.kind_span = dynamic.labels.first().map_or(dynamic.kind_span, |label| label.span);
         let block = Rc::new(block);
         for (key, value) in entries {
-            let each = Value::object([(Rc::from("key"), key), (Rc::from("value"), value)].into());
+            let each = Value::object(Value::by_name([(Rc::from("key"), key), (Rc::from("value"), value)]));
             let scope = self.scope.with(iterator.clone(), each);
             let labels = self.labels(dynamic, labels, &scope)?;
             self.decoder.evaluator.budget.block().map_err(|error| {

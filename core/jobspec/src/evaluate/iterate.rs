@@ -72,7 +72,7 @@ impl Evaluator<'_> {
             let value = if looped.grouping { Some(Value::tuple(values)) } else { values.pop() };
             value.map(|value| (name, value))
         });
-        Ok(Value::object(entries.collect()))
+        Ok(Value::object(Value::by_name(entries)))
     }
 
     fn keyed(

@@ -2,7 +2,6 @@
 //!
 //! Limits: serde_json bounds the nesting of what is read; numbers keep 512 bits when written.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use super::context::FunctionContext;
@@ -36,7 +35,7 @@ fn json_to_value(json: &serde_json::Value) -> Value {
         serde_json::Value::Array(items) => Value::tuple(items.iter().map(json_to_value).collect()),
         serde_json::Value::Object(entries) => {
             let entries = entries.iter().map(|(name, value)| (Rc::from(name.as_str()), json_to_value(value)));
-            Value::object(entries.collect::<BTreeMap<_, _>>())
+            Value::object(Value::by_name(entries))
         }
     }
 }

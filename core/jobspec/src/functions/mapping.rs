@@ -64,7 +64,7 @@ pub(super) fn zipmap(_: &FunctionContext<'_>, args: &[Value]) -> FunctionResult 
         return Err(FunctionError::failed(message));
     }
     let pairs = keys.iter().zip(values).filter_map(|(key, value)| Some((key.to_text()?, value.clone())));
-    let zipped: BTreeMap<Rc<str>, Value> = pairs.collect();
+    let zipped = Value::by_name(pairs);
     // The values of a list have one type, those of a tuple keep their own.
     let of_list = matches!(args[1], Value::Sequence(SequenceKind::List | SequenceKind::Set, _));
     Ok(if of_list { Value::map(zipped) } else { Value::object(zipped) })

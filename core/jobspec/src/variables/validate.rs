@@ -47,7 +47,7 @@ fn check(
     let report = evaluator.report;
     only_itself(name, &validation.condition, evaluator)?;
     let own = Environment {
-        variables: BTreeMap::from([(name.clone(), assignment.value.clone())]),
+        variables: Value::by_name([(name.clone(), assignment.value.clone())]),
         locals: RefCell::default(),
         broken: RefCell::default(),
         files: None,
