@@ -13,7 +13,7 @@ use control::notice::notices;
 use control::{
     Action, CallError, CallId, Delivery, Event, Fate, LeaderCall, PlanError, Proposal, ServerStats, Start,
 };
-use futures::StreamExt as _;
+use futures::{FutureExt as _, StreamExt as _};
 use model::{Nanos, NodeId, PlanResult, Timestamp};
 use raft::{Consensus, Encoded, Leadership, Turn, Turns};
 use rayon::iter::{IntoParallelIterator as _, ParallelIterator as _};
@@ -188,7 +188,7 @@ impl Running {
             Action::Propose(run) => self.propose(run),
             Action::CatchUp { term, pause } => {
                 let (consensus, reports) = (self.shell.consensus.clone(), self.reports.clone());
-                self.tasks.spawn(async move { catch_up(&consensus, &reports, term, pause).await });
+                self.tasks.spawn(async move { catch_up(&consensus, &reports, term, pause).await }.boxed());
             }
             Action::Leads { term, leads } => self.announce(term, leads),
             Action::AnswerDequeue { call, result } => {
@@ -272,7 +272,7 @@ impl Running {
         if leads {
             tracing::info!(term, "this server leads");
             let consensus = self.shell.consensus.clone();
-            self.tasks.spawn(async move { consensus.finish_change(term).await });
+            self.tasks.spawn(async move { consensus.finish_change(term).await }.boxed());
         } else {
             tracing::info!(term, "this server does not lead any more");
         }
@@ -327,7 +327,7 @@ impl Running {
             (self.shell.consensus.clone(), Arc::clone(&self.shell.store), self.reports.clone());
         let levels = self.shell.levels.clone();
         let turn = self.turns.take();
-        self.tasks.spawn(async move {
+        let commit = async move {
             let ids: Vec<u64> = run.iter().map(|proposal| proposal.id).collect();
             let applied = propose(&consensus, &levels, turn, run).await;
             for (id, applied) in ids.into_iter().zip(applied) {
@@ -335,7 +335,8 @@ impl Running {
                 // The loop ends with the server; nobody waits then.
                 let _ = reports.send(Report::Proposed { id, fate }).await;
             }
-        });
+        };
+        self.tasks.spawn(commit.boxed());
     }
 }
 
