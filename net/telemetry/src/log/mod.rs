@@ -11,12 +11,12 @@
 
 mod file;
 mod follow;
-mod layer;
 mod level;
 mod line;
 mod repeats;
 mod settings;
 mod start;
+mod subscriber;
 mod syslog;
 
 pub use file::{FileSettings, LogFile};

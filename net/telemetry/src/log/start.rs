@@ -3,11 +3,8 @@
 use std::path::PathBuf;
 use std::sync::Mutex;
 
-use tracing_subscriber::layer::SubscriberExt as _;
-use tracing_subscriber::util::SubscriberInitExt as _;
-
 use super::file::LogFile;
-use super::layer::{OWN, Sinks};
+use super::subscriber::{OWN, Sinks};
 use super::syslog::Syslog;
 use super::{Level, Settings};
 
@@ -44,7 +41,7 @@ pub fn start(settings: &Settings) -> Result<(), StartError> {
     let repeats = Mutex::default();
     let sinks = Sinks { json: settings.json, place: settings.place, file, syslog, repeats };
     // It fails when the log was started before, which is what a second dev cluster in one process does.
-    let _ = tracing_subscriber::registry().with(sinks).try_init();
+    let _ = tracing::subscriber::set_global_default(sinks);
     Ok(())
 }
 

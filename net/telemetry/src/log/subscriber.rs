@@ -4,10 +4,9 @@ use std::io::Write as _;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use tracing::level_filters::LevelFilter;
+use tracing::span::{Attributes, Id, Record};
 use tracing::subscriber::Interest;
 use tracing::{Event, Metadata, Subscriber};
-use tracing_subscriber::Layer;
-use tracing_subscriber::layer::Context;
 
 use super::file::LogFile;
 use super::follow;
@@ -34,12 +33,12 @@ fn wants(metadata: &Metadata<'_>) -> bool {
     metadata.is_event() && most.shows(metadata.level().into(), metadata.target())
 }
 
-impl<S: Subscriber> Layer<S> for Sinks {
+impl Subscriber for Sinks {
     fn register_callsite(&self, metadata: &'static Metadata<'static>) -> Interest {
         if wants(metadata) { Interest::always() } else { Interest::never() }
     }
 
-    fn enabled(&self, metadata: &Metadata<'_>, _: Context<'_, S>) -> bool {
+    fn enabled(&self, metadata: &Metadata<'_>) -> bool {
         wants(metadata)
     }
 
@@ -54,13 +53,26 @@ impl<S: Subscriber> Layer<S> for Sinks {
         })
     }
 
-    fn on_event(&self, event: &Event<'_>, _: Context<'_, S>) {
+    fn event(&self, event: &Event<'_>) {
         let Some(line) = self.new_to_readers(Line::of(event)) else { return };
         if OWN.get().shows(line.level, line.target) {
             self.write(&line);
         }
         follow::tell(Arc::new(line));
     }
+
+    // No span is ever enabled, so there is nothing to keep about them.
+    fn new_span(&self, _: &Attributes<'_>) -> Id {
+        Id::from_u64(1)
+    }
+
+    fn record(&self, _: &Id, _: &Record<'_>) {}
+
+    fn record_follows_from(&self, _: &Id, _: &Id) {}
+
+    fn enter(&self, _: &Id) {}
+
+    fn exit(&self, _: &Id) {}
 }
 
 impl Sinks {
