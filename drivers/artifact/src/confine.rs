@@ -85,8 +85,8 @@ fn show_staging(extra: &[PathBuf]) -> Result<(), FetchError> {
     let none: Option<&Path> = None;
     let private = mount(none, Path::new("/"), none, MsFlags::MS_REC | MsFlags::MS_PRIVATE, none);
     let shown = private.and_then(|()| mount(Some(Path::new(".")), place, none, MsFlags::MS_BIND, none));
-    let shown = shown.and_then(|()| nix::unistd::chdir(place));
-    shown.map_err(|error| FetchError::io("cannot show the staging directory")(error.into()))
+    let shown = shown.map_err(std::io::Error::from).and_then(|()| std::env::set_current_dir(place));
+    shown.map_err(FetchError::io("cannot show the staging directory"))
 }
 
 fn restrict(extra: &[PathBuf]) -> Result<(), landlock::RulesetError> {
