@@ -15,7 +15,7 @@ pub(crate) fn encode(spec: Option<&Spec>, config: &ConfigMap) -> Result<Vec<u8>,
         return Err(errors);
     }
     value.sort_all_objects();
-    rmp_serde::to_vec(&value).map_err(|error| ConfigError::new("config", error.to_string()).into())
+    msgpack::to_vec(&value).map_err(|error| ConfigError::new("config", error.to_string()).into())
 }
 
 fn decode(spec: Option<&Spec>, config: &ConfigMap, path: &str, errors: &mut Vec<ConfigError>) -> Value {
