@@ -19,6 +19,8 @@ use crate::run::{cargo, stage, target_dir};
 const RUNS: usize = 5;
 /// The time that a cluster idles before its memory is read.
 const IDLE: Duration = Duration::from_secs(10);
+/// The time that a cluster gets to finish its own start, which makes a key and asks Java and QEMU for their versions.
+const SETTLE: Duration = Duration::from_secs(2);
 /// Tasks of the job.
 const TASKS: usize = 100;
 /// Name of the job and of its group and task.
@@ -121,6 +123,7 @@ fn idle(binary: &Path, args: &[&str], rows: &mut [Row]) -> Result<()> {
 fn tasks(binary: &Path, rows: &mut [Row]) -> Result<()> {
     for _ in 0..RUNS {
         let cluster = Cluster::start(binary, SMALL)?;
+        sleep(SETTLE);
         let time = run_tasks(&cluster, TASKS)?;
         let executors = process::executors(cluster.pid())?;
         if executors.len() != TASKS {
