@@ -184,8 +184,8 @@ impl Connection<Client> {
     /// QUIC's own timeout comes first.
     pub async fn close_when_silent(self) {
         let (mut counted, mut silent) = (self.signs_of_life(), 0);
-        while !self.is_closed() {
-            tokio::time::sleep(LOOK + self.task.delay()).await;
+        // Not a mere sleep: this clone would keep the socket of a stopped agent, and so its port, until the next look.
+        while tokio::time::timeout(LOOK + self.task.delay(), self.quic.closed()).await.is_err() {
             let before = std::mem::replace(&mut counted, self.signs_of_life());
             silent = if counted == before { silent + 1 } else { 0 };
             if silent >= SILENT_LOOKS {

@@ -68,3 +68,16 @@ async fn a_client_hangs_up_on_a_silent_server_long_before_quic_would() {
     dialled.close_when_silent().await;
     assert!((5..12).contains(&started.elapsed().as_secs()), "{:?}", started.elapsed());
 }
+
+#[tokio::test]
+async fn the_watch_for_silence_ends_with_its_connection() {
+    let cluster = Cluster::new();
+    let mut server = cluster.agent(Role::Server, "global");
+    let client = cluster.agent(Role::Client, "global");
+    let (dialled, _accepted) = connect::<Client>(&client.endpoint, &mut server).await;
+    dialled.ping_every(Duration::from_secs(10));
+    let watch = tokio::spawn(dialled.clone().close_when_silent());
+    tokio::task::yield_now().await;
+    dialled.close("the client stops");
+    assert!(tokio::time::timeout(Duration::from_secs(5), watch).await.is_ok());
+}
