@@ -29,7 +29,7 @@ pub fn computed_class(node: &Node) -> u64 {
     hash.0.max(1)
 }
 
-/// Returns a hash of a node's offer beyond its class: drivers and whether they work, networks and how many ports they have,
+/// Returns a hash of a node's offer beyond its class: drivers and whether they work, networks and which ports they have,
 /// host volumes, storage plugins and device instances. Nodes of one class and one offer pass the same filters, unless those
 /// look at something unique.
 #[must_use]
@@ -48,6 +48,9 @@ pub fn offer_class(node: &Node) -> u64 {
     let (range, host_networks) = (node.resources.dynamic_ports, &node.resources.host_networks);
     hash.number(u64::from(range.min) << 16 | u64::from(range.max));
     hash.number(node.reserved.ports.len() as u64);
+    for port in &node.reserved.ports {
+        hash.number(u64::from(*port));
+    }
     hash.number(u64::from(host_networks.iter().all(|network| network.reserved_ports.is_empty())));
     for (name, volume) in &node.host_volumes {
         hash.text(name);

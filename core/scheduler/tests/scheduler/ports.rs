@@ -76,6 +76,26 @@ fn nodes_that_differ_only_in_their_ports_are_told_apart() {
 }
 
 #[test]
+fn nodes_that_keep_as_many_ports_but_other_ones_are_told_apart() {
+    let twin = |number: u128| {
+        let mut twin = Node { id: NodeId(number), ..node(0) };
+        let min = twin.resources.dynamic_ports.min;
+        twin.resources.dynamic_ports.max = min + 9;
+        let first = if number == 1 { min + 10 } else { min };
+        twin.reserved.ports = (first..first + 9).collect();
+        twin
+    };
+    let groups = json!([{
+        "Name": "g", "Count": 4, "Networks": [{"Mode": "host", "DynamicPorts": [{"Label": "a"}, {"Label": "b"}]}],
+        "Tasks": [{"Name": "t", "Driver": "exec", "Resources": {"CPU": 10, "MemoryMB": 10}}],
+    }]);
+    let job = job("service", 1, &json!({"TaskGroups": groups}));
+    let outcome = register(&with_job(&cluster_of((1..=8).map(twin), "pack"), &job), &job);
+    let placements = outcome.plan.placements.iter().flat_map(|run| &run.placements);
+    assert_eq!(placements.map(|placement| placement.node).collect::<Vec<_>>(), [NodeId(1); 4]);
+}
+
+#[test]
 fn only_placements_whose_port_was_taken_meanwhile_are_rejected() {
     let (first, second) = (listening(0, 12), listening(1, 12));
     let before = with_job(&with_job(&with_ports(20), &first), &second);
