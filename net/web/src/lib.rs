@@ -22,7 +22,6 @@ mod policy;
 mod question;
 mod reader;
 mod shell;
-pub mod sort;
 mod terminal;
 mod why;
 

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use control::request::{self, StopAlloc};
+use model::lean::LeanSort as _;
 use model::{Alloc, AllocId};
 use serde_json::{Value, json};
 use state::Table;
-use web::sort;
 
 use super::errors::{not_applied, refused};
 use super::reading::{self, Entry, Listing, found, in_namespace, object, uuid_prefix};
@@ -65,7 +65,7 @@ async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
                 .filter(|alloc| !by_prefix || alloc.id.to_string().starts_with(&call.query.prefix))
                 .collect();
             if !by_prefix {
-                sort::by_key(&mut allocs, |alloc| (alloc.create_index, alloc.id));
+                allocs.lean_sort_by_key(|alloc| (alloc.create_index, alloc.id));
             }
             let mut placing = views::Placing::new(state);
             let entry = |alloc: &&Arc<Alloc>| Entry {

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use control::request;
+use model::lean::LeanSort as _;
 use model::{AllocId, Deployment, DeploymentId, Name};
 use serde_json::{Value, json};
 use state::{Command, Table};
-use web::sort;
 
 use super::body::field;
 use super::errors::{not_applied, refused};
@@ -74,7 +74,7 @@ async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
                 .filter(|one| !by_prefix || one.id.to_string().starts_with(&call.query.prefix))
                 .collect();
             if !by_prefix {
-                sort::by_key(&mut deployments, |one| (one.create_index, one.id));
+                deployments.lean_sort_by_key(|one| (one.create_index, one.id));
             }
             let entry = |one: &&Arc<Deployment>| Entry {
                 namespace: Some(one.job.namespace.to_string()),

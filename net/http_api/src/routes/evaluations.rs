@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use model::lean::LeanSort as _;
 use model::{Alloc, Eval, EvalId};
 use serde_json::{Value, json};
 use state::watch::WatchKey;
 use state::{ApplyError, Command, Snapshot, Table};
-use web::sort;
 
 use super::body::field;
 use super::errors::not_applied;
@@ -66,7 +66,7 @@ async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
                 .filter(|eval| job.is_empty() || *eval.job.id == *job)
                 .collect();
             if !by_prefix {
-                sort::by_key(&mut evals, |eval| (eval.create_index, eval.id));
+                evals.lean_sort_by_key(|eval| (eval.create_index, eval.id));
             }
             let entry = |eval: &&Arc<Eval>| Entry {
                 namespace: Some(eval.job.namespace.to_string()),
@@ -223,7 +223,7 @@ async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         let job = state.eval(id).map(|eval| &eval.job);
         let of_job = job.into_iter().flat_map(|job| state.allocs_of_job(job));
         let mut candidates: Vec<&Arc<Alloc>> = of_job.chain(state.allocs_of_eval(id)).collect();
-        sort::by_key(&mut candidates, |alloc| alloc.id);
+        candidates.lean_sort_by_key(|alloc| alloc.id);
         candidates.dedup_by_key(|alloc| alloc.id);
         for alloc in candidates {
             if placing.eval_of(alloc) != id {

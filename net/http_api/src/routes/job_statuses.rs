@@ -4,10 +4,10 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use model::lean::LeanSort as _;
 use model::{Job, JobKey};
 use serde_json::{Value, json};
 use state::{Snapshot, Table};
-use web::sort;
 
 use super::body::field;
 use super::reading::{in_namespace, job_key};
@@ -94,7 +94,7 @@ async fn statuses<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let found = blocking(&*call.backend, &call.query, &tables, |state| {
         let jobs = state.jobs().filter(|job| in_namespace(&call, &job.namespace) && wanted.has(job));
         let mut jobs: Vec<Arc<Job>> = jobs.cloned().collect();
-        sort::by_key(&mut jobs, |job| (Reverse(job.modify_index), job.key()));
+        jobs.lean_sort_by_key(|job| (Reverse(job.modify_index), job.key()));
         if order == Order::Rising {
             jobs.reverse();
         }

@@ -3,8 +3,8 @@
 use gossip::{KeyOrder, KeyReport, Member};
 use http::StatusCode;
 use model::errors_occurred;
+use model::lean::LeanSort as _;
 use serde_json::{Value, json};
-use web::sort;
 
 use super::body::field;
 use super::locate::request;
@@ -41,7 +41,7 @@ async fn members<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let agent = call.backend.agent();
     let known = call.backend.members();
     let mut members: Vec<&Member> = known.iter().collect();
-    sort::by_key(&mut members, |one| (&one.profile.region, &one.profile.name, one.profile.id));
+    members.lean_sort_by_key(|one| (&one.profile.region, &one.profile.name, one.profile.id));
     let show = |one: &Member| {
         let mut shown = member(one, agent.version);
         if one.status == gossip::Status::Alive && call.backend.is_leaving(one.profile.id) {

@@ -4,11 +4,11 @@
 use std::sync::Arc;
 
 use model::document::GoMap;
+use model::lean::LeanSort as _;
 use model::{Job, Scaling};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use state::{Snapshot, Table};
-use web::sort;
 
 use super::reading::{Entry, Listing, in_namespace, object};
 use crate::Order;
@@ -93,7 +93,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
                     stub: json!(stub(policy)),
                 })
                 .collect();
-            sort::by(&mut entries, |a, b| a.stub["ID"].as_str().cmp(&b.stub["ID"].as_str()));
+            entries.lean_sort_by(|a, b| a.stub["ID"].as_str().cmp(&b.stub["ID"].as_str()));
             Ok(entries)
         })
         .await

@@ -5,10 +5,10 @@
 
 use std::collections::BTreeMap;
 
+use model::lean::LeanSort as _;
 use model::{Job, Task};
 use serde_json::{Map, Value, json};
 use state::Snapshot;
-use web::sort;
 
 use super::body::field;
 use super::reading::in_namespace;
@@ -168,7 +168,7 @@ fn matching<C: Cluster>(
         }
     }
     let ordered = |mut matches: Vec<(usize, Named)>| {
-        sort::by(&mut matches, |(a, one), (b, other)| {
+        matches.lean_sort_by(|(a, one), (b, other)| {
             let key =
                 |at: usize, named: &Named| (at, named.name.len(), named.name.clone(), named.scope.clone());
             key(*a, one).cmp(&key(*b, other))

@@ -4,11 +4,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::lean::LeanSort as _;
 use model::{Alloc, AllocId, JobKey, Name, ServiceRegistration};
 use serde_json::{Value, json};
 use state::apply::ServiceChange;
 use state::{Command, Snapshot, Table};
-use web::sort;
 
 use super::errors::not_applied;
 use super::reading::{self, Entry, Listing, found, in_namespace, job_key, object};
@@ -98,7 +98,7 @@ async fn named<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
                 .flat_map(|namespace| state.services_named(namespace, call.param("name")))
                 .filter_map(|(alloc, service)| Some((state.alloc(alloc)?, service)))
                 .collect();
-            sort::by(&mut services, |(a, one), (b, other)| {
+            services.lean_sort_by(|(a, one), (b, other)| {
                 (&a.job.namespace, &one.instance.id).cmp(&(&b.job.namespace, &other.instance.id))
             });
             if let Some(choice) = &choice {

@@ -6,11 +6,11 @@
 use std::sync::Arc;
 
 use control::request::place_volume;
+use model::lean::LeanSort as _;
 use model::{DynamicVolume, DynamicVolumeDraft, Name, VolumeClaim};
 use serde_json::{Value, json};
 use state::apply::VolumeCommand;
 use state::{ApplyError, Command, Snapshot, Table};
-use web::sort;
 
 use super::body::field;
 use super::csi;
@@ -100,7 +100,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     listing
         .answer(&|state| {
             let mut volumes: Vec<&Arc<DynamicVolume>> = state.volumes().filter(wanted).collect();
-            sort::by_key(&mut volumes, |volume| (&volume.namespace, &volume.id));
+            volumes.lean_sort_by_key(|volume| (&volume.namespace, &volume.id));
             let entry = |volume: &Arc<DynamicVolume>| Entry {
                 namespace: Some(volume.namespace.clone()),
                 key: PageKey::Namespaced { namespace: volume.namespace.clone(), id: volume.id.clone() },
@@ -262,7 +262,7 @@ async fn claims<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     listing
         .answer(&|state| {
             let mut claims: Vec<&Arc<VolumeClaim>> = state.volume_claims().filter(wanted).collect();
-            sort::by_key(&mut claims, |claim| (&claim.namespace, &claim.id));
+            claims.lean_sort_by_key(|claim| (&claim.namespace, &claim.id));
             let entry = |claim: &Arc<VolumeClaim>| Entry {
                 namespace: Some(claim.namespace.clone()),
                 key: PageKey::Namespaced { namespace: claim.namespace.clone(), id: claim.id.clone() },

@@ -6,6 +6,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
+use model::lean::LeanSort as _;
 use model::{Alloc, ClientStatus, Deployment, Job, Node, NodeEvent, Timestamp};
 use state::State;
 
@@ -13,7 +14,6 @@ use super::versions::author;
 use crate::condition::trouble;
 use crate::frame::{Section, page};
 use crate::look::{List, Mark, heading, job_path, many, of_deployment, shape, table, when};
-use crate::sort;
 use crate::{Page, Question, Reader, Right};
 
 const MAX_CHANGES: usize = 1_000;
@@ -96,7 +96,7 @@ fn newest(state: &State, reader: &Reader<'_>, limit: usize) -> Vec<Row> {
     for node in state.nodes().filter(|_| reader.may(Right::ReadNodes)) {
         changes.extend(node.events.iter().map(|event| (event.time, Change::Client(node, event))));
     }
-    sort::by_key(&mut changes, |(time, _)| Reverse(*time));
+    changes.lean_sort_by_key(|(time, _)| Reverse(*time));
     changes.iter().take(limit).map(|(time, change)| describe(state, reader, *time, change)).collect()
 }
 

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use maud::{Markup, html};
+use model::lean::LeanSort as _;
 use model::{Alloc, ClientStatus, Deployment, DeploymentGroup, DeploymentStatus, Job};
 use serde_json::json;
 use state::State;
@@ -15,7 +16,6 @@ use crate::look::{
     Action, Mark, Of, alloc_table, bar, clock, job_path, newest_first, of_alloc, of_deployment, shape,
     status, table, when,
 };
-use crate::sort;
 use crate::{Question, ROWS, Reader};
 
 const MAX_MARKS: usize = 60;
@@ -24,7 +24,7 @@ const MAX_FAILURES: usize = 2;
 /// The deployment that the address names, or the newest one, and the history.
 pub(super) fn deployments(state: &State, reader: &Reader<'_>, question: &Question, job: &Job) -> Markup {
     let mut all: Vec<&Arc<Deployment>> = state.deployments_of_job(&job.key()).collect();
-    sort::by_key(&mut all, |one| std::cmp::Reverse((one.create_index, one.id)));
+    all.lean_sort_by_key(|one| std::cmp::Reverse((one.create_index, one.id)));
     let Some(shown) = all.iter().find(|one| one.id.to_string() == question.text("id")).or(all.first()) else {
         return html! { p .none { "The job has no deployments: only jobs with an update strategy have them." } };
     };

@@ -3,12 +3,12 @@
 //! Limits: an action runs on at most [`MAX_SESSIONS`] allocations at once. Nothing starts before a button is pressed.
 
 use maud::{Markup, Render, html};
+use model::lean::LeanSort as _;
 use model::{Alloc, DriverInfo, Job, RunState, Task};
 use serde_json::json;
 use state::State;
 
 use crate::look::{List, alloc_link, encode, job_api, task_path};
-use crate::sort;
 use crate::{Question, Reader};
 
 const MAX_SESSIONS: usize = 20;
@@ -55,7 +55,7 @@ fn targets<'a>(state: &'a State, reader: &Reader<'_>, job: &Job) -> Vec<(&'a All
             tasks.filter(|task| is_possible(state, reader, alloc, task)).map(|task| (&**alloc, task)),
         );
     }
-    sort::by_key(&mut targets, |(alloc, _)| (alloc.group.clone(), alloc.index));
+    targets.lean_sort_by_key(|(alloc, _)| (alloc.group.clone(), alloc.index));
     targets
 }
 

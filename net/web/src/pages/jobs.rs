@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use maud::{Markup, Render, html};
+use model::lean::LeanSort as _;
 use model::{ClientStatus, Job, JobKey, Timestamp};
 use state::State;
 
@@ -11,7 +12,6 @@ use crate::condition::{checked_services, condition, counts, sentence};
 use crate::frame::{Section, page};
 use crate::job_index::{JobIndex, Pick, Row};
 use crate::look::{List, Mark, bar, heading, job_link, status};
-use crate::sort;
 use crate::{Page, Question, Reader, Record, Right};
 
 /// The list of jobs. Launched jobs appear only when it is filtered by text.
@@ -48,7 +48,7 @@ pub(super) fn children(state: &State, reader: &Reader<'_>, question: &Question, 
         let (mark, word) = condition(state, job, reader.now);
         rows.push(Row { job, mark, word, weight: 1 });
     }
-    sort::by_key(&mut rows, |row| std::cmp::Reverse(row.job.create_index));
+    rows.lean_sort_by_key(|row| std::cmp::Reverse(row.job.create_index));
     list(state, reader, question, &rows)
 }
 

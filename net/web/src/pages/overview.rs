@@ -3,6 +3,7 @@
 //! Limits: [`MAX_PROBLEMS`] jobs and as many clients are named.
 
 use maud::{Markup, html};
+use model::lean::LeanSort as _;
 use state::State;
 
 use super::activity;
@@ -11,7 +12,6 @@ use super::jobs;
 use crate::frame::{Section, page};
 use crate::job_index::{Pick, Row};
 use crate::look::{Mark, bar, encode, figure, heading, node_link, of_node, shape, status, table};
-use crate::sort;
 use crate::{Page, Reader, Right};
 
 const MAX_PROBLEMS: usize = 10;
@@ -24,7 +24,7 @@ pub fn overview(state: &State, reader: &Reader<'_>) -> Page {
     let troubled = &jobs[..jobs.partition_point(|row| row.mark < Mark::Ok)];
     let sees_nodes = reader.may(Right::ReadNodes);
     let mut nodes: Vec<_> = state.nodes().filter(|node| sees_nodes && of_node(node).0 != Mark::Ok).collect();
-    sort::by(&mut nodes, |one, other| by_status_and_name(one, other));
+    nodes.lean_sort_by(|one, other| by_status_and_name(one, other));
     let main = html! {
         (heading("Overview", html! { span .muted { "region " (reader.region) } }, jobs::run_button(state, reader)))
         div .figures.excerpt { (job_figure(&jobs)) @if sees_nodes { (client_figures(state)) } }

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use maud::{Markup, html};
+use model::lean::LeanSort as _;
 use model::{Job, JobKey, JobSubmission, Timestamp};
 use serde_json::json;
 use state::State;
 
 use super::job_actions::revert;
 use crate::look::{Action, changes, cut, encode, field, job_api, job_name, job_path, pager, when};
-use crate::sort;
 use crate::{Question, Reader, Right};
 
 /// Longest text of a job that is shown, in bytes.
@@ -18,7 +18,7 @@ const MAX_TEXT: usize = 256 << 10;
 /// The newest version first, each compared with the one before it or with the one that the address names.
 pub(super) fn versions(state: &State, reader: &Reader<'_>, question: &Question, key: &JobKey) -> Markup {
     let mut all: Vec<&Arc<Job>> = state.job_versions(key).collect();
-    sort::by_key(&mut all, |job| std::cmp::Reverse(job.version));
+    all.lean_sort_by_key(|job| std::cmp::Reverse(job.version));
     let newest = all.first().map_or(0, |job| job.version);
     let named = |name: &str| all.iter().find(|job| job.version.to_string() == question.text(name));
     // The dialog of a revert asks for what it would change.

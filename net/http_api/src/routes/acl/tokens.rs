@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use control::request::acl::{NewToken, admit_token};
 use http::StatusCode;
+use model::lean::LeanSort as _;
 use model::{AclToken, AclTokenDraft, Name, Secret};
 use serde_json::{Value, json};
 use state::apply::AclCommand;
 use state::{State, Table};
-use web::sort;
 
 use super::document::{
     change, check_path, hash, lifetimes, new_id, propose, read_durations, refused, show_durations, stored,
@@ -125,7 +125,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
             let mut tokens: Vec<&Arc<AclToken>> =
                 state.acl_tokens().filter(|token| token.accessor_id.starts_with(&prefix)).collect();
             if !by_prefix {
-                sort::by_key(&mut tokens, |token| (token.create_index, &token.accessor_id));
+                tokens.lean_sort_by_key(|token| (token.create_index, &token.accessor_id));
             }
             let entry = |token: &&Arc<AclToken>| {
                 let document = stub(&view(state, token), &STUB);

@@ -2,13 +2,13 @@
 
 use maud::{Markup, Render, html};
 use model::AclRole;
+use model::lean::LeanSort as _;
 use serde_json::json;
 use state::State;
 
 use super::{Editor, Kind, link, names_field, policies};
 use crate::Question;
 use crate::look::{Action, List, field};
-use crate::sort;
 
 pub(super) const KIND: Kind = Kind { path: "roles", title: "Roles", noun: "role", list, editor };
 
@@ -18,7 +18,7 @@ fn policy_names(role: &AclRole) -> String {
 
 fn list(state: &State, question: &Question) -> Markup {
     let mut rows: Vec<_> = state.acl_roles().collect();
-    sort::by_key(&mut rows, |role| role.name.as_str());
+    rows.lean_sort_by_key(|role| role.name.as_str());
     List::new(question, "roles", &rows, |role| role.id.clone())
         .column("Role", |role| &role.name, |role| link(KIND.path, &role.id, &role.name))
         .column("Policies", |role| policy_names(role), |role| policy_names(role).render())

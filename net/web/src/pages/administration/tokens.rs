@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use maud::{Markup, Render, html};
 use model::AclToken;
+use model::lean::LeanSort as _;
 use serde_json::json;
 use state::State;
 
 use super::{Editor, Kind, link, names_field, policies};
 use crate::Question;
 use crate::look::{Action, List, field, when};
-use crate::sort;
 
 pub(super) const KIND: Kind = Kind { path: "tokens", title: "Tokens", noun: "token", list, editor };
 
@@ -29,7 +29,7 @@ fn expiry(token: &AclToken) -> Markup {
 
 fn list(state: &State, question: &Question) -> Markup {
     let mut rows: Vec<_> = state.acl_tokens().collect();
-    sort::by_key(&mut rows, |token| std::cmp::Reverse(token.create_index));
+    rows.lean_sort_by_key(|token| std::cmp::Reverse(token.create_index));
     List::new(question, "tokens", &rows, |token| token.accessor_id.clone())
         .column("Token", |token| name(token), |token| link(KIND.path, &token.accessor_id, name(token)))
         .text("Type", |token| &token.token_type)
