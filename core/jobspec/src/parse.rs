@@ -6,6 +6,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
 use model::JobDraft;
+use model::lean::LeanCollect as _;
 
 use crate::decode::{BlockRef, Decoder, FileBlocks, Instance, job, split_file};
 use crate::diagnostic::{Diagnostic, Diagnostics, Report, Severity, Stage};
@@ -15,7 +16,6 @@ use crate::limits::{Budget, Limits};
 use crate::source::{Format, Source, SourceMap, without_mark};
 use crate::span::FileId;
 use crate::syntax::{Body, read_body};
-use crate::values::Value;
 use crate::variables::{
     InputTexts, Inputs, SuppliedVariables, assign_variables, declare_variables, resolve_locals,
     validate_variables,
@@ -115,7 +115,7 @@ impl Parse<'_> {
         };
         let given = assigned.given;
         environment.variables =
-            Value::by_name(assigned.values.into_iter().map(|(name, assignment)| (name, assignment.value)));
+            assigned.values.into_iter().map(|(name, assignment)| (name, assignment.value)).collect_map();
         environment.files = self.files;
         let evaluator = Evaluator { environment: &environment, report: &self.report, budget: &self.budget };
         resolve_locals(&blocks.locals, &evaluator);

@@ -4,6 +4,8 @@
 
 use std::rc::Rc;
 
+use model::lean::LeanCollect as _;
+
 use super::instance::{BlockRef, Instance};
 use super::reader::Reader;
 use crate::diagnostic::{Diagnostic, Failed};
@@ -64,7 +66,8 @@ impl Reader<'_> {
         block.kind_span = dynamic.labels.first().map_or(dynamic.kind_span, |label| label.span);
         let block = Rc::new(block);
         for (key, value) in entries {
-            let each = Value::object(Value::by_name([(Rc::from("key"), key), (Rc::from("value"), value)]));
+            let each =
+                Value::object([(Rc::from("key"), key), (Rc::from("value"), value)].into_iter().collect_map());
             let scope = self.scope.with(iterator.clone(), each);
             let labels = self.labels(dynamic, labels, &scope)?;
             self.decoder.evaluator.budget.block().map_err(|error| {

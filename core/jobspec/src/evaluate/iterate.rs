@@ -5,6 +5,8 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use model::lean::LeanCollect as _;
+
 use crate::diagnostic::{Diagnostic, Failed};
 use crate::evaluate::{Evaluator, Scope};
 use crate::span::Span;
@@ -72,7 +74,7 @@ impl Evaluator<'_> {
             let value = if looped.grouping { Some(Value::tuple(values)) } else { values.pop() };
             value.map(|value| (name, value))
         });
-        Ok(Value::object(Value::by_name(entries)))
+        Ok(Value::object(entries.collect_map()))
     }
 
     fn keyed(

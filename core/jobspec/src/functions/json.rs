@@ -4,6 +4,8 @@
 
 use std::rc::Rc;
 
+use model::lean::LeanCollect as _;
+
 use super::context::FunctionContext;
 use super::signature::{FunctionError, FunctionResult, text};
 use crate::values::{Number, Value};
@@ -35,7 +37,7 @@ fn json_to_value(json: &serde_json::Value) -> Value {
         serde_json::Value::Array(items) => Value::tuple(items.iter().map(json_to_value).collect()),
         serde_json::Value::Object(entries) => {
             let entries = entries.iter().map(|(name, value)| (Rc::from(name.as_str()), json_to_value(value)));
-            Value::object(Value::by_name(entries))
+            Value::object(entries.collect_map())
         }
     }
 }

@@ -60,16 +60,6 @@ impl Value {
         Value::Sequence(SequenceKind::Set, Shared::items(items))
     }
 
-    /// Returns the entries of an object or a map; of equal names the last stays. Unlike `collect`, which compiles a sort for
-    /// each caller, it inserts.
-    pub(crate) fn by_name(pairs: impl IntoIterator<Item = (Rc<str>, Value)>) -> BTreeMap<Rc<str>, Value> {
-        let mut entries = BTreeMap::new();
-        for (name, value) in pairs {
-            entries.insert(name, value);
-        }
-        entries
-    }
-
     pub(crate) fn object(entries: BTreeMap<Rc<str>, Value>) -> Value {
         Value::Mapping(MappingKind::Object, Shared::entries(entries))
     }

@@ -6,6 +6,8 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use model::lean::LeanCollect as _;
+
 use crate::diagnostic::{Diagnostic, Failed};
 use crate::evaluate::{Environment, Evaluator, Scope};
 use crate::source::SourceMap;
@@ -47,7 +49,7 @@ fn check(
     let report = evaluator.report;
     only_itself(name, &validation.condition, evaluator)?;
     let own = Environment {
-        variables: Value::by_name([(name.clone(), assignment.value.clone())]),
+        variables: std::iter::once((name.clone(), assignment.value.clone())).collect_map(),
         locals: RefCell::default(),
         broken: RefCell::default(),
         files: None,
