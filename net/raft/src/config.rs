@@ -27,7 +27,7 @@ pub struct Config {
     pub replication_bytes: usize,
     /// A snapshot is made after this many entries.
     pub snapshot_entries: u64,
-    /// A snapshot is made after this many bytes of log as well; earlier while the state is smaller than that.
+    /// A snapshot is made after this many bytes of log as well; earlier while the state is small.
     pub snapshot_bytes: u64,
     /// So many entries behind the snapshot stay in the log, for followers that are a little late.
     pub keep_entries: u64,
