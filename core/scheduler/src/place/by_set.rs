@@ -25,6 +25,8 @@ pub(super) struct BySet {
     singles: Vec<Vec<u32>>,
     /// The best row of every set with the spread's term, apart from sets that changed since.
     heads: Tournament,
+    /// The best of those heads in order, as long as selections ask for more than one row.
+    leaders: Front,
     /// Sets that changed.
     stale: Vec<u32>,
     /// The spreads' epoch when the heads were last compared; none before the first comparison.
@@ -47,6 +49,7 @@ impl BySet {
             more: vec![Vec::new(); count],
             singles: vec![Vec::new(); count],
             heads: Tournament::new(count),
+            leaders: Front::new(0),
             stale: Vec::new(),
             epoch: None,
             sets: Arc::clone(sets),
@@ -91,6 +94,8 @@ impl BySet {
     pub(super) fn top(&mut self, spreads: &Spreads, count: usize, supply: &mut Supply<'_>) -> Vec<Ranked> {
         self.compare(spreads, supply);
         if count <= 1 {
+            // An empty front costs nothing to keep up.
+            self.leaders = Front::new(0);
             return self.heads.best().map(Ranked::of).into_iter().collect();
         }
         self.top_of(spreads, count, supply)
@@ -106,12 +111,19 @@ impl BySet {
         if self.epoch == Some(spreads.epoch()) {
             while let Some(set) = self.stale.pop() {
                 let head = self.head(set as usize, spreads, supply);
+                if let Some(old) = self.heads.keys()[set as usize] {
+                    self.leaders.remove(old.row);
+                }
+                if let Some(head) = head {
+                    self.leaders.insert(head);
+                }
                 self.heads.set(set as usize, head);
             }
             return;
         }
         self.epoch = Some(spreads.epoch());
         self.stale.clear();
+        self.leaders = Front::new(0);
         for set in 0..self.sets.sets.len() {
             self.heads.keys_mut()[set] = self.head(set, spreads, supply);
         }
@@ -138,39 +150,48 @@ impl BySet {
 
     /// The best rows of those sets whose heads are best: no other set can have one of so many.
     fn top_of(&mut self, spreads: &Spreads, count: usize, supply: &mut Supply<'_>) -> Vec<Ranked> {
-        let mut best: Vec<(Key, usize)> = Vec::with_capacity(count + 1);
-        for (set, head) in self.heads.keys().iter().enumerate() {
-            if let Some(head) = head {
-                keep_best(&mut best, count, *head, set);
+        let heads = self.heads.keys();
+        let leaders = self.leaders.best(count, |sieve| {
+            for head in heads.iter().flatten() {
+                sieve.offer(*head);
             }
-        }
-        let worst = best.last().map(|head| head.0).filter(|_| best.len() == count);
-        let mut all: Vec<(Key, usize)> = Vec::with_capacity(count + 1);
-        for (_, set) in best {
+        });
+        let leaders = &leaders[leaders.len().saturating_sub(count)..];
+        let worst = leaders.first().copied().filter(|_| leaders.len() == count);
+        let mut top = Vec::with_capacity(count);
+        top.extend(leaders.iter().rev().copied().map(Ranked::of));
+        for head in leaders.iter().rev() {
+            let set = self.sets.of_row[head.row as usize] as usize;
             let (values, seats) = &self.sets.sets[set];
             let boost = spreads.boost(values);
             for lane in std::iter::once(set).chain(self.more[set].iter().map(|lane| *lane as usize)) {
                 let shift = Shift { boost, terms: self.lanes[lane].terms };
                 let seats = if lane == set { &seats[..] } else { &[] };
                 let keys = self.lanes[lane].best(count, seats, &self.singles[set], supply);
-                let shifted = keys.iter().rev().take(count).map(|key| shift.apply(*key));
+                let others = keys.iter().rev().take(count).filter(|key| key.row != head.row);
+                let shifted = others.map(|key| shift.apply(*key));
                 for key in shifted.take_while(|key| worst.is_none_or(|worst| !worst.beats(key))) {
-                    keep_best(&mut all, count, key, set);
+                    keep_best(&mut top, count, key);
                 }
             }
         }
-        all.iter().map(|(key, _)| Ranked::of(*key)).collect()
+        top
     }
 }
 
-/// Puts the key of a set where it belongs among the best ones, of which there are at most `count`, best first.
-fn keep_best(heads: &mut Vec<(Key, usize)>, count: usize, key: Key, set: usize) {
-    if heads.len() >= count && heads.last().is_none_or(|worst| !key.beats(&worst.0)) {
+/// Puts a key where it belongs among the best ones, of which there are at most `count`, best first.
+fn keep_best(top: &mut Vec<Ranked>, count: usize, key: Key) {
+    if top.len() < count {
+        top.push(Ranked::of(key));
+    } else if top.last().is_none_or(|worst| !key.beats(&worst.key)) {
         return;
     }
-    let at = heads.partition_point(|known| known.0.beats(&key));
-    heads.insert(at, (key, set));
-    heads.truncate(count);
+    let mut at = top.len() - 1;
+    while at > 0 && key.beats(&top[at - 1].key) {
+        top[at] = top[at - 1];
+        at -= 1;
+    }
+    top[at] = Ranked::of(key);
 }
 
 impl Lane {
