@@ -103,6 +103,14 @@ pub trait DiskFile: Send + Sync + 'static {
     /// Makes everything written so far durable, the length included.
     fn sync(&self) -> Done<'_>;
 
+    /// Blocks until the disk has what was written, so that a later sync has little to do. Promises no durability.
+    ///
+    /// # Errors
+    /// Fails when the disk does; a later sync would not tell again.
+    fn write_back(&self) -> io::Result<()> {
+        Ok(())
+    }
+
     /// Has what is read next come from the disk itself: after a failed sync, memory may hold what the disk does not.
     fn forget_cached(&self) {}
 }

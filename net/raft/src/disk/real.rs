@@ -194,6 +194,10 @@ impl DiskFile for RealFile {
         })
     }
 
+    fn write_back(&self) -> io::Result<()> {
+        self.notes.heed(self.file.sync_data())
+    }
+
     fn forget_cached(&self) {
         // What is still to be written stays, and its sync will tell. Without an answer the cache is as good as ever.
         let _ = fadvise(&self.file, 0, None, Advice::DontNeed);

@@ -1,12 +1,14 @@
 //! Reading and writing the body of a snapshot as a stream.
 //!
-//! Limits: writes are collected in pieces of 256 KiB.
+//! Limits: writes are collected in pieces of 256 KiB, and go to the disk every 4 MiB.
 
 use std::io::{self, Read, Write};
 
 use crate::disk::DiskFile;
 
 const PIECE: usize = 256 << 10;
+/// Bytes that go to the disk at once. Syncs of the log wait behind them, and with those every commit.
+const BURST: u64 = 4 << 20;
 
 /// Reads a part of a file.
 pub(super) struct Content<'a> {
@@ -65,8 +67,58 @@ impl Write for Output<'_> {
 
     fn flush(&mut self) -> io::Result<()> {
         self.file.write_at(&self.piece, self.at)?;
+        let bursts = self.at / BURST;
         self.at += self.piece.len() as u64;
         self.piece.clear();
-        Ok(())
+        if self.at / BURST > bursts { self.file.write_back() } else { Ok(()) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicU64, Ordering};
+
+    use super::*;
+    use crate::disk::Done;
+
+    /// A file that only counts the bytes that the disk does not have.
+    struct Waiting(AtomicU64);
+
+    impl DiskFile for Waiting {
+        fn len(&self) -> io::Result<u64> {
+            Ok(0)
+        }
+
+        fn read_at(&self, _: &mut [u8], _: u64) -> io::Result<usize> {
+            Ok(0)
+        }
+
+        fn write_at(&self, bytes: &[u8], _: u64) -> io::Result<()> {
+            self.0.fetch_add(bytes.len() as u64, Ordering::Relaxed);
+            Ok(())
+        }
+
+        fn truncate(&self, _: u64) -> io::Result<()> {
+            Ok(())
+        }
+
+        fn sync(&self) -> Done<'_> {
+            Box::pin(async { Ok(()) })
+        }
+
+        fn write_back(&self) -> io::Result<()> {
+            self.0.store(0, Ordering::Relaxed);
+            Ok(())
+        }
+    }
+
+    #[test]
+    fn a_large_snapshot_reaches_the_disk_in_bursts() {
+        let file = Waiting(AtomicU64::new(0));
+        let (mut output, piece) = (Output::new(&file, 0), vec![0; PIECE]);
+        for pieces in 1..=40 {
+            output.write_all(&piece).unwrap();
+            assert_eq!(file.0.load(Ordering::Relaxed), pieces * PIECE as u64 % BURST);
+        }
     }
 }
