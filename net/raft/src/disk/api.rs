@@ -51,6 +51,9 @@ pub trait Disk: Send + Sync + 'static {
     /// Runs `job` where it may block: a thread of its own, or a task in the simulation.
     fn spawn(&self, name: &'static str, job: BoxFuture<'static, ()>);
 
+    /// Lets other threads go first for the rest of the calling job, which [`Disk::spawn`] must have started.
+    fn give_way(&self) {}
+
     /// Gives the directory free for another process; nothing is written after that.
     fn release(&self);
 

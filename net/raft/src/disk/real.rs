@@ -18,6 +18,9 @@ use crate::OpenError;
 
 /// The file that is allocated to test for free space; the next start treats it as an unfinished log file.
 const ROOM: &str = "wal-room.tmp";
+/// What a thread that gives way adds to its nice value. It keeps a third of the weight of others, so on a busy host a
+/// snapshot takes at most three times as long, and the log grows at most three times as much meanwhile.
+const NICER: i32 = 5;
 
 /// A directory of the file system, locked for this process.
 #[derive(Debug)]
@@ -135,6 +138,13 @@ impl Disk for RealDisk {
         }
     }
 
+    fn give_way(&self) {
+        // Only Linux has a priority for each thread. Where it is refused, the job is done all the same.
+        if cfg!(target_os = "linux") {
+            let _ = rustix::process::nice(NICER);
+        }
+    }
+
     fn release(&self) {
         self.lock.lock().unwrap_or_else(PoisonError::into_inner).take();
     }
@@ -201,5 +211,26 @@ impl DiskFile for RealFile {
     fn forget_cached(&self) {
         // What is still to be written stays, and its sync will tell. Without an answer the cache is as good as ever.
         let _ = fadvise(&self.file, 0, None, Advice::DontNeed);
+    }
+}
+
+#[cfg(test)]
+#[cfg(target_os = "linux")]
+mod tests {
+    use super::*;
+    use crate::disk::run_on;
+
+    #[test]
+    fn a_job_that_gives_way_lowers_no_priority_but_its_own() {
+        let nice = || rustix::process::getpriority_process(None).unwrap();
+        let dir = tempfile::tempdir().unwrap();
+        let disk: Arc<dyn Disk> = Arc::new(RealDisk::open(dir.path()).unwrap());
+        let (before, same) = (nice(), Arc::clone(&disk));
+        let job = run_on(&disk, "test", async move {
+            same.give_way();
+            nice()
+        });
+        assert_eq!(futures::executor::block_on(job).unwrap(), (before + NICER).min(19));
+        assert_eq!(nice(), before);
     }
 }

@@ -128,6 +128,7 @@ impl Snapshots {
     ) -> io::Result<Stored> {
         let this = self.clone();
         run_on(&self.disk, "raft-snapshot", async move {
+            this.disk.give_way();
             let (name, file) = this.create()?;
             let written = write(&meta, file.as_ref(), state);
             let (body, len) = written.inspect_err(|_| this.discard(&name))?;
