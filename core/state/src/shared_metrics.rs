@@ -3,15 +3,20 @@
 //! Most allocations have one score, that of their own node. It is kept without the node's id, so that the thousands
 //! that are placed alike share it.
 
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
+#![expect(clippy::disallowed_types, reason = "the map is only looked up, so its order shows nowhere")]
+
+use std::borrow::Cow;
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
+use std::hash::{BuildHasherDefault, DefaultHasher};
+use std::hint::black_box;
 use std::sync::Arc;
 
 use model::{AllocMetric, NodeId, NodeScore};
 
 /// Metrics that allocations share, by the number of their pass and by their score.
 #[derive(Debug, Default)]
-pub(crate) struct SharedMetrics(BTreeMap<(u32, u64), Arc<AllocMetric>>);
+pub(crate) struct SharedMetrics(HashMap<(u32, u64), Arc<AllocMetric>, BuildHasherDefault<DefaultHasher>>);
 
 impl SharedMetrics {
     /// The metrics of an allocation on `node`. `pass` are those without scores, which are number `number`.
@@ -19,21 +24,40 @@ impl SharedMetrics {
         &mut self,
         (number, pass): (u32, &Arc<AllocMetric>),
         node: NodeId,
-        scores: &[NodeScore],
+        scores: Cow<'_, [NodeScore]>,
     ) -> Arc<AllocMetric> {
         let fresh = |scores: Vec<NodeScore>| {
             Arc::new(AllocMetric { pass: Arc::clone(&pass.pass), scores, coalesced_failures: 0 })
         };
-        let own = match scores {
-            [] => return Arc::clone(pass),
-            [own] if own.node == node || own.node.is_none() => own,
-            _ => return fresh(scores.to_vec()),
+        if scores.is_empty() {
+            return Arc::clone(pass);
+        }
+        if scores.len() > 1 || (scores[0].node != node && !scores[0].node.is_none()) {
+            return fresh(scores.into_owned());
+        }
+        let anywhere = |mut own: Vec<NodeScore>| {
+            own[0].node = NodeId::NONE;
+            fresh(own)
         };
-        let anywhere = || fresh(vec![NodeScore { node: NodeId::NONE, ..own.clone() }]);
-        match self.0.entry((number, own.score.to_bits())) {
-            Entry::Vacant(place) => Arc::clone(place.insert(anywhere())),
-            Entry::Occupied(kept) if kept.get().scores[0].parts == own.parts => Arc::clone(kept.get()),
-            Entry::Occupied(_) => anywhere(),
+        match self.0.entry((number, scores[0].score.to_bits())) {
+            Entry::Vacant(place) => Arc::clone(place.insert(anywhere(scores.into_owned()))),
+            Entry::Occupied(kept) if kept.get().scores[0].parts == scores[0].parts => Arc::clone(kept.get()),
+            Entry::Occupied(_) => anywhere(scores.into_owned()),
+        }
+    }
+
+    /// Reads what [`Self::metrics`] will compare for these own scores, each with the number of its pass. One at a time
+    /// it waits for four misses of the processor's cache in a row; in short loops the waits overlap.
+    pub(crate) fn prefetch(&self, owns: &[(u32, &NodeScore)]) {
+        for (_, own) in owns {
+            black_box(own.parts.first().copied());
+        }
+        let mut known: Vec<&Arc<AllocMetric>> = Vec::with_capacity(owns.len());
+        for (number, own) in owns {
+            known.extend(self.0.get(&(*number, own.score.to_bits())));
+        }
+        for kept in known {
+            black_box(kept.scores[0].parts.first().copied());
         }
     }
 }
@@ -52,7 +76,8 @@ mod tests {
             parts: [(ScorePart::Pack, fill)].into(),
             score: 0.5,
         };
-        let mut metrics = |node, scores: &[NodeScore]| known.metrics((0, &pass), NodeId(node), scores);
+        let mut metrics =
+            |node, scores: &[NodeScore]| known.metrics((0, &pass), NodeId(node), Cow::Borrowed(scores));
         let first = metrics(1, &[score(1, 0.5)]);
         assert_eq!(first.scores, [score(0, 0.5)]);
         assert!(Arc::ptr_eq(&first, &metrics(2, &[score(2, 0.5)])));

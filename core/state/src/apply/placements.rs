@@ -2,6 +2,7 @@
 //!
 //! What the allocations of a run have in common is shared: job, group, pass metrics, empty texts.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -47,7 +48,11 @@ impl Txn<'_> {
             let alloc = Arc::new(shared.alloc(
                 self.state,
                 placement,
-                own_scores.metrics((0, &shared.metrics), placement.node, &placement.scores),
+                own_scores.metrics(
+                    (0, &shared.metrics),
+                    placement.node,
+                    Cow::Borrowed(placement.scores.as_slice()),
+                ),
             ));
             self.changes.push(Change::Alloc { alloc: Arc::clone(&alloc), by_client: false });
             allocs.push(alloc);

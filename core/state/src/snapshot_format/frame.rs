@@ -233,6 +233,14 @@ impl Frame {
         Ok(Self { kind: self.kind, rows: Rows::Decoded(Box::new(rows)) })
     }
 
+    /// The rows that were decoded ahead as this type; none if they were not.
+    pub(super) fn ahead<T: 'static>(&self) -> &[T] {
+        match &self.rows {
+            Rows::Decoded(rows) => rows.downcast_ref::<Vec<T>>().map_or(&[][..], Vec::as_slice),
+            Rows::Bytes { .. } => &[],
+        }
+    }
+
     /// As [`Frame::each`], for rows that can always be taken.
     pub(super) fn every<T: DeserializeOwned + 'static, R>(
         self,

@@ -1,5 +1,6 @@
 //! Reading a state.
 
+use std::borrow::Cow;
 use std::io::Read;
 use std::sync::Arc;
 
@@ -151,7 +152,7 @@ impl Reader {
             Kind::Passes => frame.every(|pass: PassMetrics| {
                 self.passes.push(Arc::new(AllocMetric { pass: Arc::new(pass), ..AllocMetric::default() }))
             }),
-            Kind::Allocs => frame.each(|row| self.take_alloc(row)),
+            Kind::Allocs => self.take_allocs(frame),
             Kind::Services => frame.each(|row| take_services(state, row)),
             Kind::Acl => frame.every(|row| state.take_acl_row(row)),
             Kind::Variables => frame.every(|row: Variable| state.put_variable(Arc::new(row))),
@@ -163,13 +164,21 @@ impl Reader {
         }
     }
 
-    fn take_alloc(&mut self, row: AllocRow) -> Result<(), ReadError> {
+    fn take_allocs(&mut self, frame: Frame) -> Result<(), ReadError> {
+        let with_one = frame.ahead::<AllocRow>().iter().filter(|row| row.scores.len() == 1);
+        let owns: Vec<_> = with_one.map(|row| (row.pass, &row.scores[0])).collect();
+        self.own_scores.prefetch(&owns);
+        frame.each(|row| self.take_alloc(row))
+    }
+
+    fn take_alloc(&mut self, mut row: AllocRow) -> Result<(), ReadError> {
         let missing = |what| ReadError::Dangling { alloc: row.id, what };
         let position = row.job as usize;
         let job = self.jobs.get(position).map(|(_, job)| Arc::clone(job));
         let job = job.ok_or_else(|| missing("job version"))?;
         let pass = self.passes.get(row.pass as usize).ok_or_else(|| missing("pass"))?;
-        let mut metrics = self.own_scores.metrics((row.pass, pass), row.node, &row.scores);
+        let scores = Cow::Owned(std::mem::take(&mut row.scores));
+        let mut metrics = self.own_scores.metrics((row.pass, pass), row.node, scores);
         if row.coalesced_failures > 0 {
             Arc::make_mut(&mut metrics).coalesced_failures = row.coalesced_failures;
         }
