@@ -1,16 +1,38 @@
 //! Clients' reports about allocations.
 
+use std::hint::black_box;
 use std::sync::Arc;
 
 use model::{Alloc, AllocUpdate};
 
 use crate::txn::Txn;
 
+/// Reports whose allocations are prefetched at once.
+const AHEAD: usize = 32;
+
 impl Txn<'_> {
     /// Records reports; those of allocations that are forgotten are ignored.
     pub(super) fn update_allocs(&mut self, updates: &[AllocUpdate]) {
-        for update in updates {
-            self.update_alloc(update);
+        for some in updates.chunks(AHEAD) {
+            self.prefetch_reported(some);
+            for update in some {
+                self.update_alloc(update);
+            }
+        }
+    }
+
+    /// Reads what recording these reports copies and frees. It is rarely in the processor's caches, and in short loops
+    /// the waits for it overlap.
+    fn prefetch_reported(&self, updates: &[AllocUpdate]) {
+        let known: Vec<_> = updates.iter().filter_map(|update| self.state.alloc(update.id)).collect();
+        for alloc in &known {
+            black_box((Arc::strong_count(alloc), alloc.id, alloc.node, alloc.modify_index, alloc.client));
+            black_box((Arc::strong_count(&alloc.node_name), Arc::strong_count(&alloc.metrics)));
+        }
+        for alloc in &known {
+            for task in alloc.tasks.values() {
+                black_box(task.events.last().map(|event| event.time));
+            }
         }
     }
 
