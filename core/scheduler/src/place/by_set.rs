@@ -73,8 +73,13 @@ impl BySet {
             let lane = self.lane(set, score.terms);
             self.lanes[lane as usize].front.insert(score.sum_key(now.row));
         }
+        self.touch(now.row as usize);
+    }
+
+    /// Notes that the best row or the spread's term of a row's set may be another.
+    pub(super) fn touch(&mut self, row: usize) {
         if self.epoch.is_some() {
-            self.stale.push(set);
+            self.stale.push(self.sets.of_row[row]);
         }
     }
 

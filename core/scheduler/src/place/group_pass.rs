@@ -295,6 +295,8 @@ impl GroupPass {
         if self.feasible.verdicts[row] == Verdict::Open {
             let looked = self.look(cluster, row);
             self.settle(cluster, row, looked);
+        } else if let Some(ranking) = &mut self.ranking {
+            ranking.touch(row);
         }
     }
 

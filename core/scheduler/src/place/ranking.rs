@@ -94,6 +94,14 @@ impl Ranking {
         }
     }
 
+    /// Follows a change on a row that is not ranked: its allocations count for spreads all the same.
+    pub(super) fn touch(&mut self, row: usize) {
+        match &mut self.order {
+            Order::Plain(_) => {}
+            Order::Spread(by_set) => by_set.touch(row),
+        }
+    }
+
     /// Counts a selection. Once in [`AHEAD`] times, guesses the rows that the next ones choose or name as runners-up.
     pub(super) fn upcoming(&mut self) -> Option<Vec<usize>> {
         self.selections += 1;

@@ -73,3 +73,25 @@ fn each_of_many_groups_sees_the_room_that_those_before_it_took() {
     // The room that a plan takes is not taken for the next evaluation.
     assert_eq!(register(&snapshot, &many).plan, outcome.plan);
 }
+
+#[test]
+fn the_best_nodes_of_a_spread_are_in_order_while_allocations_leave_filtered_nodes() {
+    let targets: Vec<_> = (0..20).map(|rack| json!({"Value": format!("r{rack}"), "Percent": 5})).collect();
+    let mut rules =
+        json!({"Spreads": [{"Attribute": "${meta.rack}", "Weight": 50, "SpreadTarget": targets}]});
+    let first = job("batch", 100, &rules);
+    let empty = cluster(300, &first, "pack");
+    let outcome = register(&empty, &first);
+    let mut runs = outcome.plan.placements.clone();
+    // Every rack has nodes in both datacenters.
+    rules["Constraints"] = json!([{"LTarget": "${node.datacenter}", "Operand": "=", "RTarget": "dc1"}]);
+    let second = Job { version: 1, job_modify_index: 2_000, ..job("batch", 100, &rules) };
+    let moved = register(&with_job(&committed(&empty, outcome), &second), &second);
+    assert!(placed(&moved) > 0);
+    runs.extend(moved.plan.placements);
+    for placement in runs.iter().flat_map(|run| &run.placements) {
+        let scores = &placement.scores;
+        assert_eq!(scores.len(), 5);
+        assert!(scores.is_sorted_by(|one, next| one.score >= next.score - 1e-9), "{scores:?}");
+    }
+}
