@@ -25,6 +25,7 @@ mod spec;
 mod start;
 mod state_file;
 mod supervise;
+mod template;
 mod usage;
 
 use std::ffi::OsString;
@@ -41,6 +42,8 @@ pub use usage::{ProcessUsage, Usage};
 
 /// Name of the subcommand, as the first argument of the binary.
 pub const SUBCOMMAND: &str = "executor";
+/// Name of the program in the command line of an executor.
+const NAME: &str = "nomadctl";
 
 /// Returns whether these arguments (with the program's name first) ask for an executor.
 ///
@@ -57,6 +60,7 @@ pub fn main(args: impl Iterator<Item = OsString>) -> i32 {
     let rest: Vec<OsString> = args.skip(2).collect();
     match rest.as_slice() {
         [state_dir] => start::run(&PathBuf::from(state_dir)),
+        [mode, _room] if mode == template::MODE => template::serve().map_or(1, |dir| start::run(&dir)),
         [mode, args @ ..] if mode == collector::MODE => collector::run(args).map_or(2, |()| 0),
         _ => 2,
     }

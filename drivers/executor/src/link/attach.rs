@@ -2,10 +2,12 @@
 
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use sandbox::pidfd::{self, PidFd};
 
+use super::fork::Place;
 use super::{LinkError, RunningCommand, command, leftovers, request};
 use crate::protocol::{Command, Request, Response};
 use crate::state_file::{self, Phase, ProcessId, State, TaskExit};
@@ -44,6 +46,8 @@ pub struct Executor {
     pidfd: Option<PidFd>,
     task: Option<ProcessId>,
     started_ns: u64,
+    /// Keeps the template that it came from for the starts that follow.
+    _template: Option<Arc<Place>>,
 }
 
 /// Looks into `state_dir` after a restart of the agent.
@@ -88,7 +92,12 @@ impl Executor {
             }
             Phase::Starting => (None, 0),
         };
-        Self { state_dir: state_dir.to_path_buf(), pidfd: None, task, started_ns }
+        Self { state_dir: state_dir.to_path_buf(), pidfd: None, task, started_ns, _template: None }
+    }
+
+    /// Returns it with the template that it came from.
+    pub(super) fn keeping(self, template: Option<Arc<Place>>) -> Self {
+        Self { _template: template, ..self }
     }
 
     /// Returns the descriptor to wait on; `None` when the executor has ended already.

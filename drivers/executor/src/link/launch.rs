@@ -2,26 +2,21 @@
 
 use std::ffi::OsString;
 use std::fs;
-use std::io::{self, Read};
-use std::os::fd::AsFd;
 use std::os::unix::fs::DirBuilderExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::process::{Command, Stdio};
 
-use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use sandbox::cgroup::Hierarchies;
 
 use super::attach::Executor;
+use super::fork::fork;
+use super::process::Process;
 use super::{LaunchError, LinkError, leftovers};
 use crate::envelope;
 use crate::protocol::{self, ProtocolError};
 use crate::spec::LaunchSpec;
 use crate::start::Reply;
-
-/// The timeout for an executor's first report: it creates a cgroup and starts one program.
-const REPORT: Duration = Duration::from_secs(20);
 
 /// The program that is an executor: in production this very binary with [`crate::SUBCOMMAND`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,6 +38,13 @@ impl Program {
     #[must_use]
     pub fn current() -> Self {
         Self::subcommand_of(PathBuf::from("/proc/self/exe"))
+    }
+
+    /// Returns the command, still without its last arguments, its input and its output.
+    pub(super) fn command(&self) -> Command {
+        let mut command = Command::new(&self.path);
+        command.arg0(crate::NAME).args(&self.args).env_clear().stderr(Stdio::null());
+        command
     }
 }
 
@@ -75,65 +77,37 @@ fn create_state_dir(path: &Path) -> Result<(), LaunchError> {
 
 fn start(program: &Program, state_dir: &Path, spec: &LaunchSpec) -> Result<Executor, LaunchError> {
     let failed = |source| LaunchError::Executor { program: program.path.clone(), source };
-    let mut child = Command::new(&program.path)
-        .arg0("nomadctl")
-        .args(&program.args)
-        .arg(state_dir)
-        .env_clear()
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null())
-        .spawn()
-        .map_err(failed)?;
-    let state = match exchange(&mut child, spec) {
+    let (mut process, template) = match fork(program, state_dir) {
+        Some((process, template)) => (process, Some(template)),
+        None => (Process::execute(program, state_dir).map_err(failed)?, None),
+    };
+    let state = match exchange(&mut process, spec) {
         Ok(Ok(state)) => state,
         Ok(Err(failure)) => {
-            let _ = child.wait();
+            process.collect();
             return Err(LaunchError::Task(failure));
         }
         Err(error) => {
             // What it may have started is found by its state file.
-            let _ = child.kill();
-            let _ = child.wait();
+            process.kill();
+            process.collect();
             return Err(LaunchError::NoReport(error));
         }
     };
-    match Executor::open(state_dir, &state) {
-        Ok(executor) => Ok(executor),
+    let executor = match Executor::open(state_dir, &state) {
+        Ok(executor) => executor,
         // A short task: its executor has recorded the end and is gone; it is still ours to collect.
         Err(LinkError::Ended) => {
-            let _ = child.wait();
-            Ok(Executor::ended(state_dir, &state))
+            process.collect();
+            Executor::ended(state_dir, &state)
         }
-        Err(error) => Err(LaunchError::Vanished(error)),
-    }
+        Err(error) => return Err(LaunchError::Vanished(error)),
+    };
+    Ok(executor.keeping(template))
 }
 
-fn exchange(child: &mut Child, spec: &LaunchSpec) -> Result<Reply, ProtocolError> {
-    let stdin = child.stdin.take().ok_or(io::Error::from(io::ErrorKind::BrokenPipe))?;
-    let stdout = child.stdout.take().ok_or(io::Error::from(io::ErrorKind::BrokenPipe))?;
+fn exchange(process: &mut Process, spec: &LaunchSpec) -> Result<Reply, ProtocolError> {
     // Without hierarchies the executor looks for itself, and reports why there are none.
-    protocol::send(stdin, &(spec, Hierarchies::recent().ok()), envelope::MAX_BYTES)?;
-    let until = Instant::now() + REPORT;
-    protocol::receive(Until { reader: stdout, until }, envelope::MAX_BYTES)
-}
-
-/// A reader that fails with `TimedOut` at a moment.
-struct Until<R> {
-    reader: R,
-    until: Instant,
-}
-
-impl<R: Read + AsFd> Read for Until<R> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let left = self.until.saturating_duration_since(Instant::now());
-        let timeout = Timespec {
-            tv_sec: i64::try_from(left.as_secs()).unwrap_or(i64::MAX),
-            tv_nsec: left.subsec_nanos().into(),
-        };
-        match poll(&mut [PollFd::new(&self.reader, PollFlags::IN)], Some(&timeout))? {
-            0 => Err(io::ErrorKind::TimedOut.into()),
-            _ => self.reader.read(buffer),
-        }
-    }
+    protocol::send(&process.input, &(spec, Hierarchies::recent().ok()), envelope::MAX_BYTES)?;
+    protocol::receive(&mut process.output, envelope::MAX_BYTES)
 }

@@ -1,0 +1,132 @@
+//! Executors that come from a template. Each test has a process of its own, since a process has one template.
+
+use std::fs;
+use std::os::unix::ffi::OsStrExt;
+use std::process::{Command, Stdio};
+
+use executor::link::{Attached, Executor, attach, launch};
+use sandbox::pidfd::PidFd;
+use sandbox::{descendants, proc_stat};
+
+use super::{DEADLINE, Host, Test, ended, eventually, lives};
+
+/// First argument of this binary as the process of one case, whose name follows.
+pub(crate) const MODE: &str = "forked";
+
+pub(crate) const TESTS: &[Test] = &[
+    ("a_forked_executor_is_like_an_executed_one", || alone("alike")),
+    ("executors_outlive_a_killed_template_and_another_takes_its_place", || alone("killed")),
+    ("a_path_too_long_for_the_template_still_starts", || alone("long")),
+    ("the_template_ends_with_its_agent_and_executors_do_not", ends_with_its_agent),
+];
+
+fn case(name: &str) -> Command {
+    let mut command = Command::new("/proc/self/exe");
+    command.args([MODE, name]);
+    command
+}
+
+fn alone(name: &str) {
+    assert!(case(name).status().expect("a process").success());
+}
+
+/// Runs a case, and checks that neither a template nor a zombie is left.
+pub(crate) fn run(name: &str) {
+    match name {
+        "alike" => alike(),
+        "killed" => killed(),
+        "long" => long(),
+        _ => dying_agent(),
+    }
+    assert_eq!(descendants::of(own()), []);
+}
+
+fn own() -> i32 {
+    i32::try_from(std::process::id()).expect("pid")
+}
+
+fn words(pid: i32) -> Vec<Vec<u8>> {
+    let line = fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
+    line.split(|byte| *byte == 0).filter(|word| !word.is_empty()).map(<[u8]>::to_vec).collect()
+}
+
+fn template() -> Option<i32> {
+    descendants::of(own()).into_iter().find(|pid| words(*pid) == [&b"nomadctl"[..], b"executor-template"])
+}
+
+/// Starts a task that sleeps.
+fn sleeper() -> (Host, Executor) {
+    let host = Host::new();
+    let executor = host.launch(&host.shell("exec sleep 60"));
+    (host, executor)
+}
+
+/// Starts tasks until one comes from a template.
+fn forked() -> (Host, Executor) {
+    let mut last = None;
+    eventually("a template", || {
+        last = Some(sleeper());
+        template().is_some()
+    });
+    last.expect("a task")
+}
+
+fn alike() {
+    let executed = sleeper();
+    assert_eq!(template(), None, "one start is not worth a template");
+    let forked = forked();
+    let seen = |(host, executor): &(Host, Executor)| {
+        let (pid, state_dir) = (executor.pid().expect("pid"), host.state_dir());
+        assert_eq!(words(pid), [b"nomadctl", b"executor", state_dir.as_os_str().as_bytes()]);
+        let stat = proc_stat::read(pid).expect("stat");
+        assert_eq!((stat.parent, stat.session), (own(), pid));
+        assert!(matches!(attach(&state_dir), Ok(Attached::Running(_))));
+        // It has let go of the agent's pipes once it answers.
+        executor.status().expect("status");
+        let status = fs::read_to_string(format!("/proc/{pid}/status")).expect("status");
+        let inherited = ["SigBlk", "SigIgn", "Umask", "Cap", "Uid"];
+        let lines = status.lines().filter(|line| inherited.iter().any(|name| line.starts_with(name)));
+        let stdin = fs::read_link(format!("/proc/{pid}/fd/0")).expect("standard input");
+        (lines.collect::<String>(), stdin)
+    };
+    assert_eq!(seen(&forked), seen(&executed));
+}
+
+fn killed() {
+    let (_host, executor) = forked();
+    let first = PidFd::open(template().expect("template")).expect("pidfd");
+    first.signal(9).expect("kill");
+    assert!(first.wait_ended(DEADLINE).expect("wait"));
+    let _next = forked();
+    executor.stop(15, DEADLINE).expect("stop");
+    assert_eq!(ended(&executor).signal, 15);
+}
+
+fn long() {
+    let (host, _executor) = forked();
+    let state_dir = host.path(&vec!["x".repeat(200); 3].join("/"));
+    let spec = executor::LaunchSpec { cgroup: executor::CgroupPlan::None, ..host.shell("exit 4") };
+    assert_eq!(ended(&launch(&host.program, &state_dir, &spec).expect("launch")).code, 4);
+}
+
+#[expect(clippy::print_stdout, reason = "the test reads it")]
+fn dying_agent() {
+    let (host, executor) = forked();
+    let (template, executor) = (template().expect("template"), executor.pid().expect("pid"));
+    println!("{template} {executor} {}", host.dir.path().display());
+    PidFd::open(own()).expect("pidfd").signal(9).expect("kill");
+}
+
+fn ends_with_its_agent() {
+    let output = case("dying").stderr(Stdio::inherit()).output().expect("a process");
+    let text = String::from_utf8(output.stdout).expect("text");
+    let [template, executor, dir] = text.trim().splitn(3, ' ').collect::<Vec<_>>()[..] else {
+        panic!("{text}")
+    };
+    eventually("the end of the template", || !lives(template.parse().expect("pid")));
+    let state_dir = std::path::Path::new(dir).join("state");
+    let Ok(Attached::Running(found)) = attach(&state_dir) else { panic!("the executor is gone") };
+    assert_eq!(found.pid(), executor.parse().ok());
+    found.destroy().expect("destroy");
+    fs::remove_dir_all(dir).expect("removed");
+}
