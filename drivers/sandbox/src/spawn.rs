@@ -50,7 +50,7 @@ pub struct Spawn<'a> {
     pub streams: [Option<OwnedFd>; 3],
     /// Whether standard input is a terminal, to be the one of the new session.
     pub terminal: bool,
-    /// `cgroup.procs` files of the groups to join.
+    /// Files of the groups to join, which take a `0`.
     pub join: Vec<File>,
     /// The user to switch to; `None` keeps the user of this process.
     pub identity: Option<Identity>,

@@ -35,8 +35,8 @@ pub(super) fn write(dir: &Path, file: &str, value: &str) -> Result<(), CgroupErr
 }
 
 /// Opens the file through which a process joins the group by writing `0`.
-pub(super) fn join_file(dir: &Path) -> Result<fs::File, CgroupError> {
-    let path = dir.join("cgroup.procs");
+pub(super) fn join_file(dir: &Path, file: &str) -> Result<fs::File, CgroupError> {
+    let path = dir.join(file);
     fs::OpenOptions::new().write(true).open(&path).map_err(|source| CgroupError::io("open", path, source))
 }
 

@@ -69,7 +69,7 @@ impl Group {
         limits::apply(|controller| self.dir(controller), limits)
     }
 
-    /// Returns one open file per hierarchy; a process joins by writing `0` to each.
+    /// Returns one open file per hierarchy; a process of one thread joins by writing `0` to each.
     ///
     /// # Errors
     /// A file that cannot be opened.
@@ -77,7 +77,8 @@ impl Group {
         let mut dirs: Vec<&PathBuf> = self.dirs.iter().map(|(_, dir)| dir).collect();
         dirs.sort();
         dirs.dedup();
-        dirs.into_iter().map(|dir| tree::join_file(dir)).collect()
+        // Not `cgroup.procs`: to move a whole process the kernel stops every fork and exit of the host.
+        dirs.into_iter().map(|dir| tree::join_file(dir, "tasks")).collect()
     }
 
     /// Returns the processes of the group and of those below it.

@@ -62,7 +62,7 @@ impl Group {
     /// # Errors
     /// When it cannot be opened.
     pub fn join_files(&self) -> Result<Vec<File>, CgroupError> {
-        Ok(vec![tree::join_file(&self.dir)?])
+        Ok(vec![tree::join_file(&self.dir, "cgroup.procs")?])
     }
 
     /// Returns the processes of the group and of those below it.
