@@ -1,7 +1,10 @@
 //! `/proc/PID/stat`: parent, session, state and start time of a process.
 
 use std::fs;
-use std::io;
+use std::io::{self, Read};
+
+/// Bytes that are read: more than the name and the fields up to the start time can take.
+const MAX_LINE: usize = 1_024;
 
 /// The fields of a process that identify it and its family.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,8 +40,10 @@ impl ProcStat {
 /// # Errors
 /// `NotFound` when there is none, `InvalidData` when the kernel's text is not understood.
 pub fn read(pid: i32) -> io::Result<ProcStat> {
-    let text = fs::read(format!("/proc/{pid}/stat"))?;
-    parse(&text).ok_or_else(|| io::ErrorKind::InvalidData.into())
+    // The kernel gives the whole line at once; `fs::read` takes seven calls for a file that tells no size.
+    let mut text = [0; MAX_LINE];
+    let length = fs::File::open(format!("/proc/{pid}/stat"))?.read(&mut text)?;
+    parse(&text[..length]).ok_or_else(|| io::ErrorKind::InvalidData.into())
 }
 
 /// Returns the resident memory of a process in pages; `stat` only has an estimate that can be zero.
@@ -70,7 +75,7 @@ fn parse(text: &[u8]) -> Option<ProcStat> {
     let open = text.iter().position(|b| *b == b'(')?;
     let pid = std::str::from_utf8(text.get(..open)?).ok()?.trim().parse().ok()?;
     let rest = std::str::from_utf8(text.get(close + 1..)?).ok()?;
-    let fields: Vec<&str> = rest.split_whitespace().collect();
+    let fields: Vec<&str> = rest.split_ascii_whitespace().take(20).collect();
     let number = |index: usize| fields.get(index)?.parse::<i32>().ok();
     let long = |index: usize| fields.get(index)?.parse::<u64>().ok();
     Some(ProcStat {
