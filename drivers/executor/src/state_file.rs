@@ -4,7 +4,7 @@
 //! its processes are gone too, and the boot id says so.
 
 use std::fs;
-use std::io::{self, Write as _};
+use std::io::{self, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
 use rustix::fs::{CWD, RenameFlags, renameat_with};
@@ -149,7 +149,9 @@ pub(crate) fn keep_room(state_dir: &Path) {
 fn overwrite(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let mut file = fs::OpenOptions::new().create(true).truncate(false).write(true).open(path)?;
     file.write_all(bytes)?;
-    file.set_len(bytes.len() as u64)
+    // A new file has its length already, and to cut it costs as much as to write it.
+    let length = bytes.len() as u64;
+    if file.seek(SeekFrom::End(0))? > length { file.set_len(length) } else { Ok(()) }
 }
 
 #[cfg(test)]
