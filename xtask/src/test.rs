@@ -1,13 +1,14 @@
 //! Every test of the project, with what the tests need installed on request.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::process::{Command, ExitCode};
 
 use anyhow::{Context, Result};
 use serde_json::Value;
 
 use crate::lanes::{at_low_priority, side_by_side};
-use crate::run::{cargo, stage, workspace_tests};
+use crate::run::{root, stage, workspace_tests};
 use crate::{python, secrets, sim, verify};
 
 /// Whether missing packages may be installed.
@@ -42,13 +43,13 @@ const NEEDED: [(&str, &str); 16] = [
 /// Arguments of the simulation. A night has more seeds, and longer ones.
 const SIMULATION: [&str; 4] = ["--seeds", "1..100", "--for", "3m"];
 
-/// The tests of the real binary, which take as long as all others together.
+/// The tests of the real binary, which take longer than all others together.
 const BINARY: &str = "binary";
 
 /// Exit code when something is missing and may not be installed.
 const MISSING: u8 = 3;
 
-/// Runs every test: the real binary, beside it unit and property tests, and beside both a hundred simulations and lints.
+/// Runs every test in three lanes: the real binary; unit and property tests, then drills; a hundred simulations and lints.
 pub(crate) fn test(install: Install) -> Result<ExitCode> {
     let missing: Vec<&str> =
         NEEDED.iter().filter(|(program, _)| !is_installed(program)).map(|(_, package)| *package).collect();
@@ -68,35 +69,48 @@ pub(crate) fn test(install: Install) -> Result<ExitCode> {
     verify::check_text()?;
     let python = python::environment()?.join("bin/python");
     let secret_servers = secrets::openbao()?;
-    let others = build()?;
-    let tests = |targets: &[&str]| {
-        let mut command = workspace_tests(&["--no-fail-fast"]);
-        command.args(targets).env(secrets::VARIABLE, &secret_servers).env("NOMADCTL_PYTHON", &python);
+    let mut programs = build()?;
+    let binary = programs.remove(BINARY).context("cargo has not built the tests of the binary")?;
+    let with_tools = |mut command: Command| {
+        command.env(secrets::VARIABLE, &secret_servers).env("NOMADCTL_PYTHON", &python);
         command
     };
-    let others = others.iter().flat_map(|name| ["--test", name]);
-    let others: Vec<&str> = ["--lib", "--bins"].into_iter().chain(others).collect();
+    // Without cargo, which would wait while clippy locks the folder that it builds into.
+    let of_binary = |part: &str| {
+        let mut command = Command::new(&binary);
+        command.arg(part).current_dir(root().join("cli"));
+        with_tools(command)
+    };
+    let mut of_crates = workspace_tests(&["--no-fail-fast", "--lib", "--bins"]);
+    of_crates.args(programs.keys().flat_map(|name| ["--test", name]));
     side_by_side(vec![
-        vec![("tests of the binary", tests(&["--test", BINARY]))],
-        vec![("tests of the crates", tests(&others)), ("tests in docs", tests(&["--doc"]))],
-        // Clippy locks the folder that cargo builds into, so it comes when the tests have begun.
+        vec![("tests of the binary", of_binary("--skip-drills"))],
+        vec![("tests of the crates", with_tools(of_crates)), ("drills", of_binary("--only-drills"))],
+        // Clippy comes when cargo has begun the tests of the crates.
         vec![
             ("simulation", at_low_priority(&sim::as_tested(&SIMULATION)?)),
             ("clippy", at_low_priority(&verify::clippy())),
+            ("tests in docs", at_low_priority(&workspace_tests(&["--no-fail-fast", "--doc"]))),
         ],
     ])?;
     Ok(ExitCode::SUCCESS)
 }
 
-/// Builds all tests; returns the names of the integration tests other than [`BINARY`].
-fn build() -> Result<BTreeSet<String>> {
+/// Builds all tests; returns the programs of the integration tests by their names.
+fn build() -> Result<BTreeMap<String, PathBuf>> {
     stage("build", &mut workspace_tests(&["--no-run", "--quiet"]))?;
-    let metadata = cargo(&["metadata", "--no-deps", "--format-version", "1"]).output()?;
-    let metadata: Value = serde_json::from_slice(&metadata.stdout).context("cargo lists no packages")?;
-    let packages = metadata["packages"].as_array().into_iter().flatten();
-    let targets = packages.flat_map(|package| package["targets"].as_array()).flatten();
-    let names = targets.filter(|target| target["kind"][0] == "test").filter_map(|test| test["name"].as_str());
-    Ok(names.filter(|name| *name != BINARY).map(str::to_owned).collect())
+    let messages = workspace_tests(&["--no-run", "--message-format", "json"]).output()?;
+    let mut programs = BTreeMap::new();
+    for message in serde_json::Deserializer::from_slice(&messages.stdout).into_iter::<Value>() {
+        let message = message.context("cargo does not list what it has built")?;
+        let target = &message["target"];
+        if let (Some(name), Some(program)) = (target["name"].as_str(), message["executable"].as_str())
+            && target["kind"][0] == "test"
+        {
+            programs.insert(name.to_owned(), PathBuf::from(program));
+        }
+    }
+    Ok(programs)
 }
 
 fn is_installed(program: &str) -> bool {

@@ -183,12 +183,18 @@ pub(crate) fn is_alive(pid: u32) -> bool {
     stat.rsplit_once(") ").is_some_and(|(_, rest)| !rest.starts_with('Z'))
 }
 
+/// Whether this process runs the drills alone, while another one may run the other tests.
+pub(crate) fn runs_only_drills() -> bool {
+    std::env::args().any(|arg| arg == "--only-drills")
+}
+
 /// A port that is free for TCP and UDP and was not given out before. It lies below those that tasks and outgoing connections
-/// get, which could take it before its agent starts, or while that is away.
+/// get, which could take it before its agent starts, or while that is away. For the same reason the drills have ports of their own.
 pub(crate) fn free_port() -> u16 {
     static NEXT: AtomicU32 = AtomicU32::new(0);
+    let first = if runs_only_drills() { 15_000 } else { 10_000 };
     let candidate =
-        || 10_000 + (std::process::id().wrapping_mul(613) + NEXT.fetch_add(1, Ordering::Relaxed)) % 10_000;
+        || first + (std::process::id().wrapping_mul(613) + NEXT.fetch_add(1, Ordering::Relaxed)) % 5_000;
     let is_free = |port: &u16| {
         TcpListener::bind(("0.0.0.0", *port)).is_ok() && UdpSocket::bind(("0.0.0.0", *port)).is_ok()
     };
