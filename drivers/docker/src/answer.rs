@@ -1,4 +1,4 @@
-//! What a daemon sends: a whole body, reports in JSON one after the other, or the output of a container.
+//! Answers of a daemon: a whole body, reports in JSON one after the other, or the output of a container.
 //!
 //! Limits: 64 MiB for a body, a report or a message.
 
