@@ -3,6 +3,7 @@
 pub(crate) mod access;
 mod allocs;
 pub(crate) mod checks;
+mod chores;
 pub(crate) mod consul;
 pub(crate) mod consul_tokens;
 mod contact;
@@ -30,7 +31,6 @@ use self::csi_plugins::Plugins;
 use self::networks::Networks;
 use self::throttles::Throttles;
 use crate::alloc_dir::AllocPaths;
-use crate::background::spawn_blocking;
 use crate::devices::Devices;
 use crate::drivers::Drivers;
 use crate::node_record::NodeRecord;
@@ -125,6 +125,6 @@ impl Shared {
             return Some(work());
         }
         let _permit = self.throttles.blocking.acquire().await.ok()?;
-        spawn_blocking(work).await.ok()
+        self.throttles.chores.run(work).await
     }
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use tokio::sync::Semaphore;
 
+use super::chores::Chores;
 use crate::remote::Pacer;
 
 /// Directories and lookups that block a thread at the same time.
@@ -23,6 +24,7 @@ pub(crate) struct Throttles {
     /// Allocations whose data is being packed.
     pub(crate) packing: Arc<Semaphore>,
     pub(super) blocking: Semaphore,
+    pub(super) chores: Chores,
 }
 
 impl Default for Throttles {
@@ -33,6 +35,7 @@ impl Default for Throttles {
             vault_reads: Semaphore::new(VAULT_READS),
             packing: Arc::new(Semaphore::new(PACKING)),
             blocking: Semaphore::new(BLOCKING),
+            chores: Chores::default(),
         }
     }
 }
