@@ -1,11 +1,14 @@
 //! Verifying a plan against a newer state, node by node, with repair through runners-up.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::hint::black_box;
+use std::sync::Arc;
 
 use model::{
     Alloc, AllocId, AllocStop, Assigned, GroupAsk, Job, Node, NodeId, Placement, Plan, StopReason, TaskGroup,
 };
 use state::State;
+use state::columns::CHUNK;
 use state::tables::CsiTable;
 
 use crate::cluster::{asks_exclusive, asks_own_volume};
@@ -13,6 +16,9 @@ use crate::feasible::{DistinctHosts, DistinctProperty, GroupFilter, Mounts, in_s
 use crate::lazy_use::LazyUse;
 use crate::quota::QuotaLedger;
 use crate::usage::Claim;
+
+/// Placements whose nodes are prefetched at once.
+const AHEAD: usize = 32;
 
 /// The part of a plan that may be committed.
 #[derive(Debug, Clone, PartialEq)]
@@ -77,7 +83,10 @@ impl Round {
         for run in &plan.placements {
             let job = state.job_version(&plan.job, run.job_version);
             let asked = job.and_then(|job| Some((job, job.group(&run.group)?)));
-            for placement in &run.placements {
+            for (at, placement) in run.placements.iter().enumerate() {
+                if at.is_multiple_of(AHEAD) {
+                    prefetch(state, &run.placements[at..]);
+                }
                 let ruling =
                     asked.map_or(Ruling::Rejected, |(job, group)| verifier.rule(job, group, placement));
                 if matches!(ruling, Ruling::Rejected) {
@@ -128,6 +137,34 @@ impl Round {
         plan.preemptions.retain(|preemption| !self.dropped.contains(&preemption.by));
         plan.stops.retain(|stop| !(is_for_replacement(stop) && self.going_on.contains(&stop.id)));
         Verified { plan, rejected, repaired }
+    }
+}
+
+/// Reads what the rulings on the first of these placements will. Nodes are rarely in the processor's caches, and in short
+/// loops the waits for them overlap. Each loop follows the pointers that one before it has fetched.
+fn prefetch(state: &State, placements: &[Placement]) {
+    let next = &placements[..placements.len().min(AHEAD)];
+    if next.len() < 2 {
+        return;
+    }
+    let columns = state.columns();
+    let slots: Vec<u32> = next.iter().filter_map(|placement| columns.slot(placement.node)).collect();
+    let nodes: Vec<_> = next.iter().filter_map(|placement| state.node(placement.node)).collect();
+    for slot in slots {
+        let (chunk, row) = (&columns.chunks()[slot as usize / CHUNK], slot as usize % CHUNK);
+        black_box((chunk.used.at(row), chunk.allocs[row]));
+    }
+    for node in &nodes {
+        let (has, kept) = (&node.resources, &node.reserved);
+        black_box((node.status, node.eligible, node.drain.is_none(), has.cpu_mhz, has.max_allocs));
+        black_box((has.networks.len(), has.host_networks.len(), kept.cpu_mhz, kept.ports.len()));
+    }
+    for node in &nodes {
+        black_box(node.resources.networks.first().map(|network| network.mbits));
+        black_box(node.resources.host_networks.first().map(|host| host.reserved_ports.len()));
+    }
+    for placement in next {
+        black_box(placement.assigned.ports.first().map(|port| Arc::strong_count(&port.host_ip)));
     }
 }
 
