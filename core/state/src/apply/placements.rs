@@ -4,6 +4,7 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
+use std::hint::black_box;
 use std::sync::Arc;
 
 use model::{
@@ -41,13 +42,14 @@ impl Txn<'_> {
         let mut canaries = Vec::new();
         let mut seen = BTreeSet::new();
         let mut allocs = Vec::with_capacity(run.placements.len());
-        for placement in &run.placements {
+        let names = node_names(self.state, &run.placements, &shared.nothing);
+        for (placement, node_name) in run.placements.iter().zip(names) {
             if self.state.alloc(placement.id).is_some() || !seen.insert(placement.id) {
                 continue;
             }
             let alloc = Arc::new(shared.alloc(
-                self.state,
                 placement,
+                node_name,
                 own_scores.metrics(
                     (0, &shared.metrics),
                     placement.node,
@@ -102,6 +104,16 @@ impl Txn<'_> {
     }
 }
 
+/// The name of each placement's node. Nodes and names are rarely in the processor's caches: in short loops the waits for
+/// them overlap, which they do not where a reference is counted.
+fn node_names(state: &State, placements: &[Placement], unknown: &Name) -> Vec<Name> {
+    let nodes: Vec<_> = placements.iter().map(|placement| state.node(placement.node)).collect();
+    for node in nodes.iter().flatten() {
+        black_box(Arc::strong_count(&node.name));
+    }
+    nodes.iter().map(|node| Name::clone(node.map_or(unknown, |node| &node.name))).collect()
+}
+
 /// Whether allocations of a group go where the volumes of earlier ones are.
 fn group_is_sticky(job: &Job, group: &str) -> bool {
     job.group(group).is_some_and(|group| group.volumes.values().any(|volume| volume.sticky))
@@ -136,8 +148,7 @@ impl Shared {
         }
     }
 
-    fn alloc(&self, state: &State, placement: &Placement, metrics: Arc<AllocMetric>) -> Alloc {
-        let node = state.node(placement.node);
+    fn alloc(&self, placement: &Placement, node_name: Name, metrics: Arc<AllocMetric>) -> Alloc {
         let canary =
             placement.canary.then(|| DeploymentHealth { canary: true, ..DeploymentHealth::default() });
         let rare = placement.rare.as_deref();
@@ -145,7 +156,7 @@ impl Shared {
             id: placement.id,
             eval: self.eval,
             node: placement.node,
-            node_name: node.map_or_else(|| Name::clone(&self.nothing), |node| Name::clone(&node.name)),
+            node_name,
             job: Arc::clone(&self.job),
             group: Name::clone(&self.group),
             index: placement.index,
