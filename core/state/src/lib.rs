@@ -4,7 +4,8 @@
 //! maps that share what did not change, so a clone is a snapshot for ever ([`Snapshot`]). The only writer is
 //! [`State::apply`], a function of its inputs: time, ids and random choices travel inside the [`Entry`].
 //!
-//! Must never do: I/O, read a clock, draw random numbers, leave a thread running, panic on any command.
+//! Must never do: I/O, read a clock, draw random numbers, leave a thread running, panic on any command. Rayon
+//! shares the work of a large plan, and nothing else.
 
 #![forbid(unsafe_code)]
 #![warn(clippy::wildcard_enum_match_arm)]

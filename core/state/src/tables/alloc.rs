@@ -112,28 +112,28 @@ impl State {
             return;
         }
         allocs.sort_unstable_by_key(|alloc| alloc.id);
+        self.enter_by_node(allocs, |state, allocs| state.enter_by_id(key, allocs));
+        self.indexes.set(Table::Allocs, self.index);
+    }
+
+    /// Enters new allocations, which are sorted by id, everywhere but in the columns and the index by node.
+    fn enter_by_id(&mut self, key: &JobKey, allocs: &[Arc<Alloc>]) {
         let live = allocs.iter().filter(|alloc| !alloc.is_terminal()).count();
         let links = self.links_mut(key);
-        for alloc in filling(&allocs) {
+        for alloc in filling(allocs) {
             links.allocs.insert(alloc.id);
         }
         links.live += u32::try_from(live).unwrap_or(u32::MAX);
-        for alloc in filling(&allocs) {
+        for alloc in filling(allocs) {
             self.allocs_by_eval.insert(alloc.eval, alloc.id);
             relink(&mut self.allocs_by_deployment, DeploymentId::NONE, alloc.deployment, alloc.id);
         }
-        for alloc in filling(&allocs) {
-            self.follow_alloc(None, Some(alloc));
+        for alloc in filling(allocs) {
             self.follow_quota(None, Some(alloc));
             self.follow_csi(None, Some(alloc));
             self.follow_failure(None, Some(alloc));
             self.allocs.insert(alloc.id, Arc::clone(alloc));
         }
-        allocs.sort_unstable_by_key(|alloc| (alloc.node, alloc.id));
-        for alloc in filling(&allocs) {
-            self.allocs_by_node.insert(alloc.node, alloc.id);
-        }
-        self.indexes.set(Table::Allocs, self.index);
     }
 
     /// Forgets an allocation.

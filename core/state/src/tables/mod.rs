@@ -3,6 +3,7 @@
 mod acl;
 mod alloc;
 mod alloc_loader;
+mod by_node;
 mod cluster;
 mod csi;
 mod csi_queue;

@@ -1,0 +1,92 @@
+//! What the state keeps of new allocations by their nodes: the columns and the index.
+//!
+//! For a large plan that is half of the work, and it needs no other table, so a thread of rayon does it meanwhile.
+//! Limits: nobody waits for a thread to become free. What none has begun in time, the caller does itself.
+
+use std::mem::take;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use model::{Alloc, NodeId};
+
+use super::alloc::filling;
+use crate::State;
+use crate::columns::{NodeColumns, Room};
+use crate::id_set::AllocIndex;
+
+/// Below this many allocations waking a thread would cost more than it saves.
+const PARALLEL_FROM: usize = 128;
+
+/// The tables that are taken out of the state, and the allocations that they still lack.
+#[derive(Default)]
+struct Lent {
+    columns: NodeColumns,
+    index: AllocIndex<NodeId>,
+    lacking: Vec<Arc<Alloc>>,
+}
+
+impl State {
+    /// Enters new allocations by their nodes, and has `rest` enter them elsewhere. `rest` must neither read nor change
+    /// the columns or the index by node.
+    pub(super) fn enter_by_node(
+        &mut self,
+        allocs: Vec<Arc<Alloc>>,
+        rest: impl FnOnce(&mut Self, &[Arc<Alloc>]),
+    ) {
+        if allocs.len() < PARALLEL_FROM {
+            rest(self, &allocs);
+            enter(&mut self.columns, &mut self.allocs_by_node, allocs);
+            return;
+        }
+        let (columns, index) = (take(&mut self.columns), take(&mut self.allocs_by_node));
+        let lent = Arc::new(Mutex::new(Lent { columns, index, lacking: allocs.clone() }));
+        let theirs = Arc::clone(&lent);
+        rayon::spawn(move || drop(complete(&theirs)));
+        rest(self, &allocs);
+        let Lent { columns, index, .. } = take(&mut *complete(&lent));
+        (self.columns, self.allocs_by_node) = (columns, index);
+    }
+}
+
+/// Enters what is lacking. Whoever comes second finds nothing to do.
+fn complete(lent: &Mutex<Lent>) -> MutexGuard<'_, Lent> {
+    let mut guard = lent.lock().unwrap_or_else(PoisonError::into_inner);
+    let Lent { columns, index, lacking } = &mut *guard;
+    enter(columns, index, take(lacking));
+    guard
+}
+
+fn enter(columns: &mut NodeColumns, index: &mut AllocIndex<NodeId>, mut allocs: Vec<Arc<Alloc>>) {
+    allocs.sort_unstable_by_key(|alloc| (alloc.node, alloc.id));
+    for alloc in filling(&allocs) {
+        index.insert(alloc.node, alloc.id);
+        if !alloc.client_terminal() {
+            columns.hold(alloc, Room::of_alloc(alloc));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Builder;
+
+    #[test]
+    fn few_and_many_allocations_are_entered_as_they_are_one_by_one() {
+        let job = Arc::new(testkit::job("web"));
+        let nodes: Vec<_> = (0..7).map(testkit::node).collect();
+        let empty = Builder::new().nodes(nodes.clone()).job(Arc::clone(&job)).build();
+        for count in [PARALLEL_FROM - 1, PARALLEL_FROM] {
+            let places = (0..).zip(nodes.iter().cycle().take(count));
+            let allocs: Vec<_> =
+                places.map(|(number, node)| Arc::new(testkit::alloc(&job, number, node))).collect();
+            let (mut singly, mut at_once) = (empty.clone(), empty.clone());
+            for alloc in &allocs {
+                singly.put_alloc(&job.key(), Arc::clone(alloc));
+            }
+            at_once.put_new_allocs(&job.key(), allocs);
+            assert_eq!(at_once.alloc_count(), count);
+            assert_eq!(at_once.allocs_by_node, singly.allocs_by_node);
+            assert!(at_once.columns().in_order().eq(singly.columns().in_order()));
+        }
+    }
+}
