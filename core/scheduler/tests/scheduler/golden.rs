@@ -1,4 +1,4 @@
-//! Every recorded case is replayed; cases that differ are listed here, and the list may only shrink.
+//! Every case in `testdata/scheduler/golden` is replayed; one may differ only on purpose, and is then listed here.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use crate::check;
 use crate::load;
 
-/// Cases that still differ from the recording, with the reason. One that passes must leave the list.
+/// Cases that differ from the recording on purpose, with the reason. One that passes must leave the list.
 const KNOWN_FAILURES: &[(&str, &str)] = &[];
 
 #[test]
