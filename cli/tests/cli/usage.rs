@@ -109,7 +109,7 @@ fn the_version_is_printed_by_flag_and_command() {
     }
 }
 
-/// Every command that does something, by the words that reach it.
+/// The commands whose help is checked, by the words that reach them. Kept by hand: one that is not listed is skipped.
 const COMMANDS: [&str; 58] = [
     "explain job",
     "explain alloc",
