@@ -85,7 +85,7 @@ impl ProcessKind for ExampleKind {
         Capabilities { send_signals: true, exec: true, fs_isolation: FsIsolation::None }
     }
 
-    /// `Fingerprint::undetected("why")` keeps tasks off this node; `crate::program::find` tells whether a program is installed.
+    /// `Fingerprint::undetected("why")` keeps tasks off this node; `crate::program::find` returns `None` for a program that is not installed.
     fn fingerprint(&self) -> BoxFuture<'_, Fingerprint> {
         Box::pin(async { Fingerprint::healthy(KEYS.driver) })
     }
@@ -128,6 +128,7 @@ fn launch_spec(
     let program = host_command::resolve(shell.as_deref().unwrap_or("/bin/sh"), task)
         .map_err(|error| StartError::Fatal(error.to_string()))?;
     let user = task.user.as_deref().filter(|user| !user.is_empty());
+    // This denies nobody, not even root. `raw_exec` shows how to deny ids; only `exec` and `java` heed `user.denylist` (`exec/rights.rs`).
     let identity = process::check_user(&DeniedIds::default(), user)?;
     Ok(LaunchSpec {
         program: process::text(&program),
@@ -137,7 +138,7 @@ fn launch_spec(
         // Without one the task runs as the agent's user.
         identity: user.is_some().then_some(identity),
         oom_score_adj: 0,
-        // The job's limits of CPU and memory, where the node has cgroups.
+        // The job's limits of CPU and memory, where the node has cgroups. `false`: they are not required, so the task also runs without.
         cgroup: process::own_group(task, process::limits(task), false).unwrap_or(CgroupPlan::None),
         logs: process::logs(task),
         network: process::network(task),

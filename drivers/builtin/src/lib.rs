@@ -1,8 +1,8 @@
 //! The drivers that ship inside the binary.
 //!
-//! Each is a folder with the same files: `config.rs` (the job's block), `driver.rs` (the trait
+//! Each that agents offer is a folder with the same files: `config.rs` (the job's block), `driver.rs` (the trait
 //! `Driver`, or `ProcessKind` for a [`ProcessDriver`]), `fingerprint.rs`, `tests.rs`.
-//! [`example`] has all that a driver needs in one file.
+//! A small driver can be one file, as [`example`] is.
 //! None of them decides about restarts or allocations.
 
 #![forbid(unsafe_code)]

@@ -42,6 +42,7 @@ impl Fixture for ExampleFixture {
         Some(self.0.config(block))
     }
 
+    /// Whether tasks outlive the driver, as those under an executor do; the suite then checks that a new driver finds them again.
     fn survives(&self) -> bool {
         true
     }
