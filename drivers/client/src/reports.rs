@@ -2,7 +2,7 @@
 //!
 //! A batch is sent when the last pending allocation has started, after [`QUIET`] without new reports, and at the latest
 //! after [`TICK`]. Bounded by the number of allocations, for each of which only the last report counts, and by one batch
-//! in [`LEAST`].
+//! in [`LEAST`]: one that ends a start may come early, and then the next waits so much longer.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
@@ -19,7 +19,7 @@ use crate::{LinkError, ServerLink};
 const QUIET: Duration = Duration::from_millis(10);
 /// The interval between batches when reports keep arriving.
 const TICK: Duration = Duration::from_millis(100);
-/// The shortest time between two batches.
+/// The shortest time between two batches, on average.
 const LEAST: Duration = Duration::from_millis(25);
 /// The delay before a retry after a failure.
 const RETRY: Duration = Duration::from_millis(250);
@@ -86,20 +86,32 @@ impl Reports {
 
     /// Sends reports for as long as the client is registered; to be dropped when it is not.
     pub(crate) async fn send(&self, link: &dyn ServerLink) {
-        let mut not_before = Instant::now();
+        let (mut not_before, mut may_hurry) = (Instant::now(), true);
         loop {
             if self.lock().reports.is_empty() {
                 self.added.notified().await;
             }
-            tokio::time::sleep_until(not_before).await;
+            self.pause(not_before, may_hurry).await;
             self.settle(not_before + TICK).await;
-            not_before = match self.flush(link).await {
-                Ok(()) => Instant::now() + LEAST,
+            let is_early = Instant::now() < not_before;
+            (not_before, may_hurry) = match self.flush(link).await {
+                Ok(()) => (not_before.max(Instant::now()) + LEAST, !is_early),
                 Err(error) => {
                     tracing::debug!(%error, "reports were not taken");
-                    Instant::now() + RETRY
+                    (Instant::now() + RETRY, false)
                 }
             };
+        }
+    }
+
+    /// Waits until `end`; with `may_hurry` only until all have started.
+    async fn pause(&self, end: Instant, may_hurry: bool) {
+        if !may_hurry {
+            return tokio::time::sleep_until(end).await;
+        }
+        while Instant::now() < end && !self.lock().all_started {
+            // Either way it is time to look again.
+            let _ = tokio::time::timeout_at(end, self.added.notified()).await;
         }
     }
 
@@ -139,6 +151,26 @@ mod tests {
             let began = Instant::now();
             reports.settle(began + TICK).await;
             assert_eq!(began.elapsed() >= QUIET, waits, "{alloc} is {status:?}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_start_of_the_last_pending_allocation_ends_a_pause_that_may_be_cut_short() {
+        let cases = [
+            (ClientStatus::Running, true, false),
+            (ClientStatus::Running, false, true),
+            (ClientStatus::Pending, true, true),
+        ];
+        for (status, may_hurry, waits) in cases {
+            let (reports, end) = (Reports::default(), Instant::now() + LEAST);
+            reports.lock().note(AllocId(1), ClientStatus::Pending);
+            let report = async {
+                tokio::time::sleep(QUIET).await;
+                reports.lock().note(AllocId(1), status);
+                reports.added.notify_one();
+            };
+            tokio::join!(reports.pause(end, may_hurry), report);
+            assert_eq!(Instant::now() >= end, waits, "{status:?}, {may_hurry}");
         }
     }
 }
