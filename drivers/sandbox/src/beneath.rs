@@ -106,20 +106,24 @@ impl Root {
     /// # Errors
     /// As [`Root::open_file`].
     pub fn create_dir(&self, path: &Path, mode: u32) -> io::Result<Self> {
-        let mut current = Self { dir: self.dir.try_clone()? };
+        let mut deepest: Option<Self> = None;
         for component in path.components() {
             let name = match component {
                 std::path::Component::Normal(name) => name,
                 std::path::Component::CurDir => continue,
                 _ => return Err(io::Error::from_raw_os_error(libc::EXDEV)),
             };
-            match mkdirat(&current.dir, name, Mode::from_raw_mode(mode)) {
+            let parent = deepest.as_ref().unwrap_or(self);
+            match mkdirat(&parent.dir, name, Mode::from_raw_mode(mode)) {
                 Ok(()) | Err(rustix::io::Errno::EXIST) => {}
                 Err(error) => return Err(error.into()),
             }
-            current = current.open_dir(Path::new(name), Links::Refused)?;
+            deepest = Some(parent.open_dir(Path::new(name), Links::Refused)?);
         }
-        Ok(current)
+        match deepest {
+            Some(made) => Ok(made),
+            None => Ok(Self { dir: self.dir.try_clone()? }),
+        }
     }
 
     /// Returns the names in the root itself, without `.` and `..`; at most `limit` of them.
