@@ -21,5 +21,5 @@ pub(crate) use identities::fetch as fetch_identities;
 pub(crate) use plugins::describe as describe_providers;
 pub(crate) use renew::{follow, is_followed};
 pub(crate) use secrets::fetch as fetch_secrets;
-pub(crate) use socket::open as open_socket;
+pub(crate) use socket::{bind as bind_socket, serve as serve_socket};
 pub(crate) use tokens::{fetch as fetch_tokens, release as release_tokens, resume as resume_tokens};

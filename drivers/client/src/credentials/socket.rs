@@ -1,27 +1,41 @@
 //! `secrets/api.sock`: the API, for the task whose directory it is in.
 
 use std::io;
+use std::os::unix::net::UnixListener;
 use std::path::Path;
 use std::sync::Arc;
 
 use sandbox::beneath::{Links, Root};
-use tokio::net::UnixListener;
 
 use crate::shared::Shared;
 use crate::shared::credentials::SOCKET;
 use crate::task::AllocContext;
 
 /// Opens the socket of a task, in the place of one that an earlier agent or run left, and has the API served there.
-pub(crate) async fn open(shared: &Arc<Shared>, context: &AllocContext, task: &str) -> io::Result<()> {
+pub(super) async fn open(shared: &Arc<Shared>, context: &AllocContext, task: &str) -> io::Result<()> {
     let Some(paths) = &context.paths else { return Ok(()) };
-    let (root, place) = (paths.root.clone(), Path::new(task).join("secrets"));
-    let bound = shared.block(move || {
-        let listener = Root::open(&root)?.open_dir(&place, Links::Refused)?.bind_socket(SOCKET)?;
-        listener.set_nonblocking(true)?;
-        Ok::<_, io::Error>(listener)
-    });
-    let listener = bound.await.unwrap_or_else(|| Err(io::ErrorKind::Interrupted.into()))?;
-    let serving = tokio::spawn(shared.link.serve_api(UnixListener::from_std(listener)?));
+    let (root, name) = (paths.root.clone(), task.to_owned());
+    let bound = shared.block(move || bind(&root, &name)).await;
+    let listener = bound.unwrap_or_else(|| Err(io::ErrorKind::Interrupted.into()))?;
+    serve(shared, context, task, listener)
+}
+
+/// Makes the socket of a task below the directory of its allocation. Blocks.
+pub(crate) fn bind(root: &Path, task: &str) -> io::Result<UnixListener> {
+    let place = Path::new(task).join("secrets");
+    let listener = Root::open(root)?.open_dir(&place, Links::Refused)?.bind_socket(SOCKET)?;
+    listener.set_nonblocking(true)?;
+    Ok(listener)
+}
+
+/// Has the API served at what [`bind`] returned.
+pub(crate) fn serve(
+    shared: &Shared,
+    context: &AllocContext,
+    task: &str,
+    listener: UnixListener,
+) -> io::Result<()> {
+    let serving = tokio::spawn(shared.link.serve_api(tokio::net::UnixListener::from_std(listener)?));
     context.given.serve(task, serving);
     Ok(())
 }

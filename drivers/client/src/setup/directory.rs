@@ -1,12 +1,13 @@
 //! The directories of a task, and the check that its job asks for nothing that is not obeyed.
 
+use std::os::unix::net::UnixListener;
 use std::sync::Arc;
 
 use driver::FsIsolation;
 use model::Task;
 
 use crate::alloc_dir::{CreateError, create_task, open_inside};
-use crate::credentials::open_socket;
+use crate::credentials::{bind_socket, serve_socket};
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::{AllocContext, unsupported_in_task};
@@ -48,15 +49,20 @@ pub(super) async fn make(
     };
     let (own, name) = (Arc::clone(context), task.to_owned());
     let made = shared.block(move || make_now(&own, &name, users)).await;
-    made.ok_or_else(SetupError::shutting_down)?.map_err(|error| {
+    let listener = made.ok_or_else(SetupError::shutting_down)?.map_err(|error| {
         // Only what is about the host may pass: a user can still be added.
         SetupError::new(
             &error,
-            matches!(error, DirectoryError::Create(CreateError::Io { .. } | CreateError::User(_))),
+            matches!(
+                error,
+                DirectoryError::Create(CreateError::Io { .. } | CreateError::User(_))
+                    | DirectoryError::Socket(_)
+            ),
         )
     })?;
-    let opened = open_socket(shared, context, task).await;
-    opened.map_err(|source| SetupError::new(&DirectoryError::Socket(source), true))
+    let Some(listener) = listener else { return Ok(()) };
+    let served = serve_socket(shared, context, task, listener);
+    served.map_err(|source| SetupError::new(&DirectoryError::Socket(source), true))
 }
 
 /// The user database in which a task's user is looked up.
@@ -68,7 +74,8 @@ enum Users {
     OfImage,
 }
 
-fn make_now(alloc: &AllocContext, name: &str, users: Users) -> Result<(), DirectoryError> {
+/// Returns the socket of the task's API; a simulated node has none.
+fn make_now(alloc: &AllocContext, name: &str, users: Users) -> Result<Option<UnixListener>, DirectoryError> {
     let no_such_task = || DirectoryError::NoSuchTask {
         job: alloc.job.id.clone(),
         group: alloc.group.to_string(),
@@ -78,17 +85,18 @@ fn make_now(alloc: &AllocContext, name: &str, users: Users) -> Result<(), Direct
     if let Some(text) = unsupported_in_task(task) {
         return Err(DirectoryError::Unsupported(text));
     }
-    let Some(paths) = &alloc.paths else { return Ok(()) };
+    let Some(paths) = &alloc.paths else { return Ok(None) };
     match users {
         Users::OfHost { default } => {
             let user = Some(task.user.as_str()).filter(|user| !user.is_empty()).or(default);
-            Ok(create_task(paths, name, user, secrets_mb(task))?)
+            create_task(paths, name, user, secrets_mb(task))?;
         }
         Users::OfImage => {
             create_task(paths, name, None, secrets_mb(task))?;
-            Ok(open_inside(paths, name)?)
+            open_inside(paths, name)?;
         }
     }
+    bind_socket(&paths.root, name).map(Some).map_err(DirectoryError::Socket)
 }
 
 fn secrets_mb(task: &Task) -> u32 {
