@@ -51,16 +51,14 @@ pub(super) struct Inputs<'a> {
     pub(super) resources: &'a Resources,
     pub(super) dirs: &'a TaskDirs,
     pub(super) isolation: FsIsolation,
-    /// The agent's own environment.
-    pub(super) host: &'a Env,
     /// The endpoint that it must listen on, if it is a storage plugin.
     pub(super) csi_endpoint: Option<String>,
     /// Its network, if it has one of its own.
     pub(super) network: Option<&'a NetworkStatus>,
 }
 
-/// Returns the whole environment of a task.
-pub(super) fn environment(inputs: &Inputs<'_>) -> Env {
+/// Returns the whole environment of a task; `host` is what it may inherit of the agent's own.
+pub(super) fn environment(inputs: &Inputs<'_>, host: Vec<(String, String)>) -> Env {
     let mut env = Env::new();
     names(inputs, &mut env);
     limits(inputs, &mut env);
@@ -68,9 +66,11 @@ pub(super) fn environment(inputs: &Inputs<'_>) -> Env {
     add_ports(inputs.alloc, inputs.group, inputs.task, inputs.network, &mut env);
     metadata(inputs.alloc, inputs.group, inputs.task, (inputs.node, inputs.region), &mut env);
     if inputs.isolation != FsIsolation::Image {
-        for (key, value) in inputs.host.iter().filter(|(key, _)| !DENIED_ENVIRONMENT.contains(&key.as_str()))
-        {
-            env.entry(key.clone()).or_insert_with(|| value.clone());
+        // Of two with one name the last counts.
+        for (key, value) in host.into_iter().rev() {
+            if !DENIED_ENVIRONMENT.contains(&key.as_str()) {
+                env.entry(key).or_insert(value);
+            }
         }
     }
     let devices = variables(&inputs.alloc.assigned, &inputs.task.name);

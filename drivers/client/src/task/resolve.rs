@@ -97,12 +97,9 @@ fn job_environment(
     let no_such_task = || ResolveError::NoSuchTask(name.to_owned());
     let group = alloc.task_group().ok_or_else(no_such_task)?;
     let task = group.task(name).ok_or_else(no_such_task)?;
-    let host = if alloc.paths.is_some() && isolation != FsIsolation::Image {
-        host_env(config)
-    } else {
-        BTreeMap::new()
-    };
-    Ok(environment(&Inputs {
+    let host =
+        if alloc.paths.is_some() && isolation != FsIsolation::Image { host_env(config) } else { Vec::new() };
+    let inputs = Inputs {
         alloc,
         group,
         task,
@@ -112,10 +109,10 @@ fn job_environment(
         resources: &resources(task, alloc, node),
         dirs: &alloc.paths.as_ref().map_or_else(nowhere, |paths| paths.task(name)),
         isolation,
-        host: &host,
         csi_endpoint: csi::endpoint_variable(&config.state_dir, alloc, task, isolation),
         network: network.and_then(|network| network.status.as_ref()),
-    }))
+    };
+    Ok(environment(&inputs, host))
 }
 
 /// Adds what templates rendered for the environment of a task.
@@ -274,13 +271,13 @@ fn nowhere() -> TaskDirs {
     TaskDirs { alloc: none(), shared: none(), task: none(), local: none(), secrets: none() }
 }
 
-fn host_env(config: &Config) -> BTreeMap<String, String> {
+fn host_env(config: &Config) -> Vec<(String, String)> {
     let denied = &config.drivers.denied_environment;
     // What is not text cannot be handed on as such.
     std::env::vars_os()
         .filter_map(|(key, value)| Some((key.into_string().ok()?, value.into_string().ok()?)))
         .filter(|(key, _)| !denied.contains(key))
-        .collect_map()
+        .collect()
 }
 
 fn resources(task: &Task, alloc: &AllocContext, node: &Node) -> Resources {
