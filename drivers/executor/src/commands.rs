@@ -92,7 +92,7 @@ fn plain(
     let started = spawn_plainly(Spawn {
         program,
         args: &args,
-        env: &env(spec, command),
+        env: &[spec.env.as_slice(), command.env.as_slice()].concat(),
         cwd: Path::new(&spec.cwd),
         streams,
         terminal: command.terminal,

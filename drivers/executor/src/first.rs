@@ -31,7 +31,7 @@ fn plain(spec: &LaunchSpec, streams: Streams, join: Vec<File>) -> Result<i32, St
     let started = spawn_plainly(Spawn {
         program: Path::new(&spec.program),
         args: &args(spec),
-        env: &env(spec),
+        env: &spec.env,
         cwd: Path::new(&spec.cwd),
         streams,
         terminal: false,

@@ -5,7 +5,7 @@
 //! executor, which has one thread, its three standard streams open, and no handlers of signals.
 
 use std::collections::BTreeMap;
-use std::ffi::{CString, OsString, c_int, c_void};
+use std::ffi::{CString, OsStr, OsString, c_int, c_void};
 use std::fs::File;
 use std::io::{self, Read};
 use std::mem::MaybeUninit;
@@ -43,7 +43,7 @@ pub struct Spawn<'a> {
     /// Arguments after the program's name.
     pub args: &'a [OsString],
     /// The whole environment; nothing is inherited.
-    pub env: &'a [(OsString, OsString)],
+    pub env: &'a [(String, String)],
     /// Working directory.
     pub cwd: &'a Path,
     /// Standard input, output and errors; `None` is `/dev/null`.
@@ -135,7 +135,7 @@ impl Child {
         }
         let mut env = BTreeMap::new();
         for (key, value) in spawn.env {
-            env.insert(key, variable(key, value)?);
+            env.insert(key, variable(OsStr::new(key), OsStr::new(value))?);
         }
         let [stdin, stdout, stderr] = spawn.streams;
         Ok(Self {
@@ -336,7 +336,7 @@ mod tests {
 
     #[test]
     fn of_two_variables_with_one_name_the_last_counts() {
-        let env = [("A", "1"), ("A", "2")].map(|(key, value)| (OsString::from(key), OsString::from(value)));
+        let env = [("A", "1"), ("A", "2")].map(|(key, value)| (key.to_owned(), value.to_owned()));
         let (mut read, write) = io::pipe().expect("pipe");
         let mut request = base(&[], Path::new("/"));
         (request.program, request.env) = (Path::new("/usr/bin/env"), env.as_slice());

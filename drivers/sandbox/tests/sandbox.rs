@@ -38,7 +38,7 @@ fn shell_in(script: &str, join: Vec<File>) -> Spawned {
     spawn(Spawn {
         program: Path::new("/bin/sh"),
         args: &args,
-        env: &[(OsString::from("PATH"), OsString::from("/usr/bin:/bin"))],
+        env: &[("PATH".to_owned(), "/usr/bin:/bin".to_owned())],
         cwd: Path::new("/"),
         streams: [None, None, None],
         terminal: false,
