@@ -2,7 +2,8 @@
 //!
 //! Bounds say which cohorts may have one of the best rows. Each of those is scored exactly, once, and of its members
 //! only the hash that breaks ties is computed. Where far more rows tie than are wanted, not even that: they are taken from
-//! the runs whose turn comes first. Singles come with their scores.
+//! the runs whose turn comes first. In the set of a spread, the hash leaves out most rows before their cohorts are looked up.
+//! Singles come with their scores.
 
 use super::cohorts::Member;
 use super::group_feasibility::Seat;
@@ -12,7 +13,7 @@ use super::score::{Last, Scored};
 use super::tally::Verdict;
 use super::ties::{RUN, Turns};
 use crate::candidate_set::index;
-use crate::rank::{Key, Reach, Sieve};
+use crate::rank::{Bounds, Key, Reach, Sieve};
 use crate::sparse::Sparse;
 
 /// Members from which on a cohort is compared with others, to find those that tie.
@@ -28,6 +29,17 @@ struct Near<'p> {
     stranded: u8,
 }
 
+/// The cohorts that tie for the best sum of terms: no row that goes with another cohort beats one of theirs.
+#[derive(Debug, Clone, Default)]
+struct BestCohorts {
+    sum: f64,
+    stranded: u8,
+    /// Whether a cohort is one of them, by its number.
+    contains: Vec<bool>,
+    /// The rows that went with them when they were found.
+    rows: usize,
+}
+
 /// Exact scores of cohorts, as far as they were needed: with spreads, many sets ask for the same.
 #[derive(Debug, Clone)]
 pub(super) struct CohortScores {
@@ -35,12 +47,14 @@ pub(super) struct CohortScores {
     places: Sparse<u32>,
     scores: Vec<Scored>,
     last: Last,
+    /// None until a set asks for them.
+    best: Option<BestCohorts>,
 }
 
 impl CohortScores {
     /// For so many cohorts.
     pub(super) fn new(cohorts: usize) -> Self {
-        Self { places: Sparse::new(cohorts), scores: Vec::new(), last: Last::default() }
+        Self { places: Sparse::new(cohorts), scores: Vec::new(), last: Last::default(), best: None }
     }
 
     #[inline]
@@ -52,6 +66,33 @@ impl CohortScores {
             *place = index(self.scores.len());
         }
         self.scores[*place as usize - 1]
+    }
+
+    /// The best cohorts. They stay the best, as rows only ever leave cohorts.
+    fn best(&mut self, pass: &GroupPass) -> &BestCohorts {
+        let best = self.best.take().unwrap_or_else(|| self.find_best(pass));
+        self.best.insert(best)
+    }
+
+    fn find_best(&mut self, pass: &GroupPass) -> BestCohorts {
+        let roster = &pass.roster;
+        let highest = roster.bounds.reach(1, |cohort| roster.left_in(cohort)).bound();
+        let numbers = roster.bounds.from((highest - 2.0 * Bounds::MARGIN).max(f32::MIN));
+        let mut near: Vec<(Key, u8, usize)> = Vec::with_capacity(numbers.len());
+        for (number, _, _) in roster.cohorts(numbers) {
+            let Scored { sum, stranded, .. } = self.of(pass, number);
+            // With the same row for all, keys differ only by what the members of a cohort share.
+            near.push((Key { score: sum, tie: pass.ties.of(0, 0, stranded), row: 0 }, stranded, number));
+        }
+        let Some(&(best, stranded, _)) = near.iter().max_by(|left, right| left.0.order(&right.0)) else {
+            return BestCohorts::default();
+        };
+        let (mut contains, mut rows) = (vec![false; roster.bounds.places()], 0);
+        for &(_, _, number) in near.iter().filter(|cohort| cohort.0 == best) {
+            contains[number] = true;
+            rows += roster.left_in(number);
+        }
+        BestCohorts { sum: best.score, stranded, contains, rows }
     }
 }
 
@@ -145,7 +186,7 @@ impl Supply<'_> {
     /// Offers the open ones of these rows that go with their cohorts, by the sum of their terms.
     pub(super) fn in_cohorts(&mut self, seats: &[Seat], sieve: &mut Sieve) {
         let (roster, ties) = (&self.pass.roster, self.pass.ties);
-        if !roster.has_cohorts() {
+        if !roster.has_cohorts() || self.in_best_cohorts(seats, sieve) {
             return;
         }
         let cohorts: Vec<usize> = seats.iter().map(|seat| roster.cohort_of(seat.slot as usize)).collect();
@@ -165,6 +206,39 @@ impl Supply<'_> {
                 });
             }
         }
+    }
+
+    /// Offers those of these rows that go with the best cohorts and win most ties, if they are more than the sieve keeps:
+    /// it then knows that worse ones are missing. Tells whether it did.
+    fn in_best_cohorts(&mut self, seats: &[Seat], sieve: &mut Sieve) -> bool {
+        let (roster, ties, wanted) = (&self.pass.roster, self.pass.ties, sieve.wanted());
+        if seats.len() <= wanted {
+            return false;
+        }
+        let best = self.scores.best(self.pass);
+        let expected = seats.len() * best.rows / roster.candidate_set().len();
+        if expected <= wanted + wanted / 4 {
+            return false;
+        }
+        // Twice as many as are wanted, so that chance seldom leaves too few.
+        let least = ties.reached_by(2 * wanted, expected, best.stranded);
+        let mut keys = Vec::with_capacity(3 * wanted);
+        for seat in seats {
+            let tie = ties.of(seat.row, seat.mixed, best.stranded);
+            if tie >= least
+                && best.contains[roster.cohort_of(seat.slot as usize)]
+                && roster.single(seat.row as usize).is_none()
+            {
+                keys.push(Key { score: best.sum, tie, row: seat.row });
+            }
+        }
+        if keys.len() <= wanted {
+            return false;
+        }
+        for key in keys {
+            sieve.offer(key);
+        }
+        true
     }
 
     /// Offers the open ones of these singles that have so many terms, by their sum.

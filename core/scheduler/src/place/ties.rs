@@ -52,6 +52,17 @@ impl Ties {
         if let Some(turns) = &self.turns {
             hash = (u64::from(!turns.of(row)) << 32) | (hash >> 32);
         }
+        self.of_hash(hash, stranded)
+    }
+
+    /// The tie-break that about `some` of `all` rows with as much stranded room reach, where there are no runs.
+    pub(super) fn reached_by(&self, some: usize, all: usize, stranded: u8) -> u64 {
+        let step = u64::MAX / all.max(1) as u64;
+        self.of_hash(step * all.saturating_sub(some) as u64, stranded)
+    }
+
+    #[inline(always)]
+    fn of_hash(&self, hash: u64, stranded: u8) -> u64 {
         if self.packs { (u64::from(255 - stranded) << 56) | (hash >> 8) } else { hash }
     }
 
@@ -88,6 +99,19 @@ impl Turns {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn about_as_many_rows_as_were_asked_for_reach_a_tie_break() {
+        for algorithm in [Algorithm::Pack, Algorithm::Spread] {
+            let ties = Ties::new(EvalId(1), algorithm, 10_000, true);
+            let reaching = |some: usize| {
+                let least = ties.reached_by(some, 10_000, 3);
+                (0..10_000_u32).filter(|row| ties.of(*row, splitmix(u64::from(*row)), 3) >= least).count()
+            };
+            assert!((800..1_200).contains(&reaching(1_000)));
+            assert_eq!([10_000, 20_000].map(reaching), [10_000; 2]);
+        }
+    }
 
     #[test]
     fn runs_hold_every_row_once_and_come_in_the_order_of_their_ties() {

@@ -95,3 +95,22 @@ fn the_best_nodes_of_a_spread_are_in_order_while_allocations_leave_filtered_node
         assert!(scores.is_sorted_by(|one, next| one.score >= next.score - 1e-9), "{scores:?}");
     }
 }
+
+#[test]
+fn a_spread_over_large_sets_chooses_the_nodes_that_a_look_at_each_does() {
+    let spreads = json!([{"Attribute": "${node.class}", "Weight": 50}]);
+    // Filters nothing, but has every row looked at alone.
+    let limit = json!([{"LTarget": "${meta.rack}", "Operand": "distinct_property", "RTarget": "1000"}]);
+    for (algorithm, kind, count) in
+        [("pack", "service", 30), ("pack", "batch", 150), ("spread", "service", 90)]
+    {
+        let nodes = |rules: serde_json::Value| -> Vec<_> {
+            let job = job(kind, count, &rules);
+            let outcome = register(&cluster(1_200, &job, algorithm), &job);
+            assert_eq!(placed(&outcome), count as usize);
+            outcome.plan.placements.iter().flat_map(|run| &run.placements).map(|one| one.node).collect()
+        };
+        let alone = nodes(json!({"Spreads": spreads, "Constraints": limit}));
+        assert_eq!(nodes(json!({"Spreads": spreads})), alone, "{algorithm} {kind}");
+    }
+}
