@@ -22,6 +22,13 @@ impl GroupPass {
         for &row in &rows {
             black_box(cluster.used(row));
         }
+        if let Some(sets) = &self.feasible.sets {
+            for term in &self.counted.spreads.terms {
+                for &row in &rows {
+                    black_box((sets.of_row[row], term.property.by_row[row]));
+                }
+            }
+        }
         if self.exclusive == Exclusive::Nothing {
             return;
         }
