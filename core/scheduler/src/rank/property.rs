@@ -22,6 +22,8 @@ pub(crate) struct Property {
     total: u32,
     /// The number of values that have each count above 0.
     values: BTreeMap<u32, u32>,
+    /// The first and the last key of `values`: every score of an even spread reads them.
+    extremes: Option<(u32, u32)>,
     /// Value of each candidate node, or [`NO_VALUE`].
     pub(crate) by_row: Arc<Vec<u32>>,
 }
@@ -37,6 +39,7 @@ impl Property {
             counts: Vec::new(),
             total: 0,
             values: BTreeMap::new(),
+            extremes: None,
             by_row: Arc::default(),
         };
         property.by_row = Arc::new(if of_class {
@@ -123,11 +126,12 @@ impl Property {
         if now > 0 {
             *self.values.entry(now).or_default() += 1;
         }
+        let ends = self.values.first_key_value().zip(self.values.last_key_value());
+        self.extremes = ends.map(|(first, last)| (*first.0, *last.0));
     }
 
     /// The smallest and the largest count above 0; none when nothing is counted.
-    pub(crate) fn extremes(&self) -> Option<(u32, u32)> {
-        let (first, last) = (self.values.first_key_value()?, self.values.last_key_value()?);
-        Some((*first.0, *last.0))
+    pub(crate) const fn extremes(&self) -> Option<(u32, u32)> {
+        self.extremes
     }
 }
