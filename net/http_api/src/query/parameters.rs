@@ -9,9 +9,14 @@ use text::percent_decode;
 use super::scalar::{ScalarError, parse_bool};
 use crate::ApiError;
 
-/// Decoded names and values.
+/// Decoded names and values. They share one text, since a blocking query frees them before its answer goes out.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Parameters(Vec<(String, String)>);
+pub struct Parameters {
+    /// All names and values, one after the other.
+    joined: String,
+    /// For each pair, the offsets of its name, its value and its end.
+    offsets: Vec<[usize; 3]>,
+}
 
 impl Parameters {
     /// Decodes a query string (without the question mark).
@@ -24,13 +29,20 @@ impl Parameters {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
             Some((percent_decode(name, true)?, percent_decode(value, true)?))
         };
-        Parameters(query.split('&').filter_map(pair).collect())
+        let (mut joined, mut offsets) = (String::with_capacity(query.len()), Vec::new());
+        for (name, value) in query.split('&').filter_map(pair) {
+            let start = joined.len();
+            joined.push_str(&name);
+            joined.push_str(&value);
+            offsets.push([start, start + name.len(), joined.len()]);
+        }
+        Parameters { joined, offsets }
     }
 
     /// Returns the first value of a name; `Some("")` when it is there without a value.
     #[must_use]
     pub fn get(&self, name: &str) -> Option<&str> {
-        self.0.iter().find(|(found, _)| found == name).map(|(_, value)| value.as_str())
+        self.pairs().find(|(found, _)| *found == name).map(|(_, value)| value)
     }
 
     /// Returns the first value of a name, or the empty text.
@@ -41,12 +53,12 @@ impl Parameters {
 
     /// Returns all values of a name.
     pub fn all<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
-        self.0.iter().filter(move |(found, _)| found == name).map(|(_, value)| value.as_str())
+        self.pairs().filter(move |(found, _)| *found == name).map(|(_, value)| value)
     }
 
     /// Returns all names with their values.
-    pub fn pairs(&self) -> impl Iterator<Item = &(String, String)> {
-        self.0.iter()
+    pub fn pairs(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.offsets.iter().map(|&[name, value, end]| (&self.joined[name..value], &self.joined[value..end]))
     }
 
     /// Tells whether a name is there at all.

@@ -230,8 +230,8 @@ fn address<C: Cluster>(call: &Call<C>, source: Source) -> Address {
         }
     };
     // The script adds region and namespace to links by itself.
-    let asked =
-        call.query.raw.pairs().filter(|(name, _)| name != "namespace" && !HOW.contains(&name.as_str()));
+    let asked = call.query.raw.pairs().filter(|(name, _)| *name != "namespace" && !HOW.contains(name));
+    let asked = asked.map(|(name, value)| (name.to_owned(), value.to_owned()));
     let (path, namespace) = (call.parts.uri.path().to_owned(), call.query.namespace.clone());
-    Address { path, namespace, question: Question::new(asked.cloned().collect()), account, rights }
+    Address { path, namespace, question: Question::new(asked.collect()), account, rights }
 }
