@@ -16,7 +16,7 @@ use futures::StreamExt;
 use futures::future::{BoxFuture, Either};
 use http::request::Parts;
 use http::uri::PathAndQuery;
-use http::{HeaderName, HeaderValue, Method, StatusCode, header};
+use http::{Extensions, HeaderName, HeaderValue, Method, StatusCode, header};
 use telemetry::metrics;
 use tower::Service;
 use wire::http::ListenerKind;
@@ -242,6 +242,11 @@ impl<B: Backend + ?Sized> Api<B> {
         }
         let token = Token::from_headers(request.headers());
         let caller = Caller { token, via, forwarded };
+        // The caller has the listener. Most requests have no other extension, and so have less to free after a wait.
+        request.extensions_mut().remove::<ListenerKind>();
+        if request.extensions().is_empty() {
+            *request.extensions_mut() = Extensions::new();
+        }
         let (parts, body) = request.into_parts();
         self.carry_out(route, MatchedRequest { caller, params, query, parts }, body).await
     }

@@ -25,7 +25,7 @@ pub struct Call<B: ?Sized> {
     pub query: Query,
     /// Proof that the caller may ask this.
     pub authorized: Authorized,
-    /// The request's head, for what needs it whole (a WebSocket upgrade, for example).
+    /// The request's head, for what needs it whole (a WebSocket upgrade, for example). Its listener is in the caller.
     pub parts: Parts,
     /// The body, unread; behind a lock only so that a call can be shared between threads.
     pub body: Mutex<Body>,

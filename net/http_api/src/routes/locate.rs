@@ -108,6 +108,7 @@ pub(super) fn request<C: Cluster>(call: &mut Call<C>) -> Request {
     *request.uri_mut() = call.parts.uri.clone();
     *request.headers_mut() = call.parts.headers.clone();
     *request.extensions_mut() = call.parts.extensions.clone();
+    request.extensions_mut().insert(call.authorized.caller().via.clone());
     if let Some(forwarded) = &call.authorized.caller().forwarded {
         request.extensions_mut().insert(forwarded.clone());
     }

@@ -169,9 +169,9 @@ async fn token<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
 
 /// `PUT /v1/tls/certificate`
 async fn certificate<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let address = match call.parts.extensions.get::<ListenerKind>() {
-        Some(ListenerKind::Tcp { peer, .. }) => Some(peer.ip()),
-        Some(ListenerKind::Unix | ListenerKind::Quic(_)) | None => None,
+    let address = match &call.authorized.caller().via {
+        ListenerKind::Tcp { peer, .. } => Some(peer.ip()),
+        ListenerKind::Unix | ListenerKind::Quic(_) => None,
     };
     let body = call.take_json().await?;
     let text = |name: &str| field(&body, name).and_then(Value::as_str).unwrap_or_default().to_owned();
