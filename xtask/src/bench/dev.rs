@@ -27,8 +27,8 @@ const TASKS: usize = 100;
 pub(super) const JOB: &str = "bench";
 /// The time for all tasks to be running before the benchmark gives up.
 const ALL_RUNNING: Duration = Duration::from_secs(120);
-/// Time between two looks at the job's summary.
-const LOOK: Duration = Duration::from_millis(5);
+/// The longest wait of one look for a change of the job's summary; less than the timeout of a request.
+const WAIT: &str = "5s";
 
 /// Arguments of the smallest cluster.
 const SMALL: &[&str] = &["-servers", "1", "-clients", "1"];
@@ -165,8 +165,11 @@ pub(super) fn run_job(
     let body = job(name, count, driver, config).to_string();
     let started = Instant::now();
     http::request(cluster.address, "PUT", "/v1/jobs", &body)?;
+    let mut index = 0;
     loop {
-        let answer = http::request(cluster.address, "GET", &format!("/v1/job/{name}/summary"), "")?;
+        // A blocking query: polling would take processor time from the tasks, and see their start late.
+        let path = format!("/v1/job/{name}/summary?index={index}&wait={WAIT}");
+        let answer = http::request(cluster.address, "GET", &path, "")?;
         let elapsed = started.elapsed();
         let group = &answer["Summary"][name];
         if group["Running"] == json!(count) {
@@ -175,7 +178,7 @@ pub(super) fn run_job(
         if elapsed > ALL_RUNNING {
             bail!("not all {count} tasks run {} s after registering: {group}", ALL_RUNNING.as_secs());
         }
-        sleep(LOOK);
+        index = answer["ModifyIndex"].as_u64().context("the summary has no index")?;
     }
 }
 
