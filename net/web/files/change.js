@@ -48,10 +48,14 @@ const procedures = {
     if (TaskGroups.length > 1) throw new Error(`"${ID}" has several groups. Scale them on its page.`);
     await call("POST", path.replace("?", "/scale?"), { Count, Target: { Group: TaskGroups[0].Name }, Message: "scaled in the web interface" });
   },
-  // All are closed first, so that nothing moves to a client whose turn is still to come.
   async drainAll(_, { Nodes, ...drain }) {
-    for (const id of Nodes) await call("POST", `/v1/node/${id}/eligibility`, { Eligibility: "ineligible" });
+    await markIneligible(Nodes);
     for (const id of Nodes) await call("POST", `/v1/node/${id}/drain`, drain);
+  },
+  async drainSelected(path, drain, form) {
+    if (!form.areRowsIneligible) await markIneligible(form.rows.map((row) => row.dataset.id));
+    form.areRowsIneligible = true;
+    await call("POST", path, drain);
   },
   // The API would overwrite what has the same name.
   async create(path, body) {
@@ -63,6 +67,11 @@ const procedures = {
   setMetadata: (path, { Key, Value }) => call("POST", path, { Meta: { [Key]: Value || null } }),
   saveTemplate: (path) => call("POST", path, { Items: { template: $("#source").value } }),
 };
+
+// Comes before the first of several drains, so that nothing moves to a client whose turn is still to come.
+async function markIneligible(ids) {
+  for (const id of ids) await call("POST", `/v1/node/${id}/eligibility`, { Eligibility: "ineligible" });
+}
 
 async function restartAndWait({ ID, Name, TaskStates }) {
   const before = Object.entries(TaskStates).filter(([, task]) => task.State === "running");

@@ -77,6 +77,18 @@ pub(super) fn drain() {
     browser.open("whatif?ask=lose&lose=meta.rack%3Dr7");
     browser.see("No allocation would change");
     browser.assert_clean(&[]);
+    all_selected_are_ineligible_before_the_first_drain(&browser);
+}
+
+/// Otherwise an allocation could move to a client that is drained next.
+fn all_selected_are_ineligible_before_the_first_drain(browser: &Browser) {
+    browser.open("clients");
+    browser.click("Select client-0");
+    browser.click("Select client-1");
+    browser.confirm("Drain");
+    let urls = browser.assert_clean(&[]);
+    let calls = urls.iter().filter_map(|url| url.split_once("/v1/node/")?.1.split(['/', '?']).nth(1));
+    assert_eq!(calls.collect::<Vec<_>>(), ["eligibility", "eligibility", "drain", "drain"]);
 }
 
 /// Waits for a version's deployment to have a status, and for the page to show the numbers of `deployment status`.

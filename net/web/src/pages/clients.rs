@@ -142,7 +142,9 @@ fn bulk_actions(reader: &Reader<'_>) -> Markup {
             (eligibility("{id}", false)
                 .confirm("Keep new allocations off the selected clients?")
                 .for_selection("node eligibility -disable {id}"))
-            (drain(reader, "{id}", "the selected clients").for_selection("node drain -enable {id}"))
+            (drain(reader, "{id}", "the selected clients")
+                .procedure("drainSelected")
+                .for_selection("node drain -enable {id}"))
         }
     }
 }
