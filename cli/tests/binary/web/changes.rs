@@ -9,13 +9,18 @@ use crate::cluster::SETTLE;
 use crate::process::eventually;
 
 pub(super) fn suggestion() {
-    let site = Site::small();
+    let site = Site::dev("-servers 1 -clients 3");
+    // The client with the most room is neither the first nor the last.
+    let elsewhere = "count = 2\nconstraint {\n distinct_hosts = true\n}\n\
+        constraint {\n attribute = \"${node.unique.name}\"\n operator = \"!=\"\n value = \"client-1\"\n}";
+    site.deploy("filler", TICKING, elsewhere, "");
     site.run(&job("render", TICKING, "", TOO_LARGE));
     site.run(&job("picky", TICKING, "constraint {\n attribute = \"${meta.rack}\"\n value = \"r9\"\n}", ""));
     let browser = Browser::start(site.address());
-    for id in ["render", "picky"] {
+    // No client is nearer than another to a rack that none is in.
+    for (id, nearest) in [("render", "client-1"), ("picky", r"client-\d")] {
         browser.open(&format!("jobs/{id}@default/placement"));
-        browser.until("$('.reasons').innerText.includes('client-0')");
+        browser.until(&format!(r"/^{nearest}$/.test($('.reasons').innerText.match(/client-\d/g))"));
         browser.click("Try");
         browser.see("All allocations would be placed.");
         assert_eq!(site.get(&format!("/v1/job/{id}"))["Version"], 0);
