@@ -22,6 +22,12 @@ pub(super) fn rows_appear() {
     site.run(&job("newcomer", TICKING, "", ""));
     timed("new row", 1_000.0, || browser.see("newcomer"));
     assert_eq!(browser.eval(position), before);
+    // With a row above the window, what is read stays in its place on the screen.
+    let top = "document.activeElement.getBoundingClientRect().top";
+    let place = browser.eval(top);
+    register_mock(site.address(), "", "above", 0);
+    browser.until("document.getElementById('row-above@default').getBoundingClientRect().bottom < 0");
+    browser.until(&format!("Math.abs({top} - {place}) < 1"));
     site.cli("job stop -purge -detach job-000029");
     browser.until("!document.body.innerText.includes('job-000029')");
     assert_eq!(browser.eval(position).as_array().unwrap()[..3], before.as_array().unwrap()[..3]);
