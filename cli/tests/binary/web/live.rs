@@ -42,9 +42,23 @@ fn connections(address: &str) -> usize {
     rows.filter(|row| row[1].ends_with(&port) && row[3] == "01").count()
 }
 
+/// Of a browser's six connections to a host, takes the five that the visible page leaves, and closes them. This ends the idle
+/// ones, which the server cannot tell from those in use, and never finishes while a hidden tab holds one.
+fn close_spare_connections(browser: &Browser) {
+    browser.eval(
+        "void (async () => { \
+            const streams = new AbortController(), options = { signal: streams.signal, cache: 'no-store' }; \
+            await Promise.all([1, 2, 3, 4, 5].map(() => fetch('/v1/event/stream', options))); \
+            streams.abort(); \
+            window.hadFiveConnections = true; })()",
+    );
+    browser.until("window.hadFiveConnections");
+}
+
 pub(super) fn many_tabs() {
     let site = Site::small();
     let alloc = site.deploy("web", TICKING, "", "");
+    let without_browser = connections(site.address());
     let browser = Browser::start(site.address());
     browser.open("jobs");
     browser.eval(
@@ -63,8 +77,9 @@ pub(super) fn many_tabs() {
         browser.open("jobs");
         browser.until("$('#rows td a').textContent === 'web' && $('#live').textContent === 'live'");
     });
-    // That of the visible page, and idle ones that the browser keeps.
-    eventually(SETTLE, || (connections(site.address()) <= 3).then_some(()));
+    close_spare_connections(&browser);
+    // Only that of the visible page is left.
+    eventually(SETTLE, || (connections(site.address()) <= without_browser + 1).then_some(()));
     register_mock(site.address(), "", "unseen", 0);
     browser.see("unseen");
     // The hidden tab has not heard of it, and catches up.
