@@ -57,7 +57,22 @@ pub(super) fn rights() {
     browser.until(
         "performance.getEntries().some((one) => /fs.logs.*follow=true/.test(one.name)) && !sessionStorage.length",
     );
+    deleted_token_leaves_the_anonymous_view(&site, &browser);
     browser.assert_clean(&["403 (Forbidden)"]);
+}
+
+fn deleted_token_leaves_the_anonymous_view(site: &Site, browser: &Browser) {
+    let rules = r#"namespace "default" { policy = "read" }"#;
+    site.post("/v1/acl/policy/anonymous", json!({ "Name": "anonymous", "Rules": rules }));
+    let manager = site.post("/v1/acl/token", json!({ "Name": "manager", "Type": "management" }));
+    browser.sign_in(&text(&manager["SecretID"]));
+    browser.open("jobs");
+    browser.until("$('.pick')");
+    site.cli(&format!("acl token delete {}", text(&manager["AccessorID"])));
+    timed("anonymous view after a deleted token", 2_000.0, || {
+        browser.until("$('#rows td a').textContent === 'web' && !$('.pick') && !sessionStorage.length");
+    });
+    browser.until("$('#live').textContent === 'live' && !document.body.innerText.includes('Sign out')");
 }
 
 pub(super) fn token_is_private() {
