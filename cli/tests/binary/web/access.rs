@@ -98,7 +98,8 @@ pub(super) fn token_is_private() {
     assert_eq!(browser.command("cookie", Value::Null), json!([]));
     // A new tab may ask once before another has given it the token.
     let urls = browser.assert_clean(&["403 (Forbidden)"]);
-    assert!(!urls.is_empty() && urls.iter().all(|url| !url.contains(&site.token)));
+    assert!(urls.iter().any(|url| url.starts_with("ws:")), "{urls:#?}");
+    assert!(urls.iter().all(|url| !url.contains(&site.token)));
     browser.click("Sign out");
     browser.command("window", first);
     browser.until("$('#token') && !sessionStorage.length && !localStorage.length");

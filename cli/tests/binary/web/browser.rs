@@ -299,15 +299,21 @@ impl Browser {
     }
 
     /// Asserts that there was no error and no foreign request since the last call, except those that contain an expected
-    /// text. Returns the addresses of all requests.
+    /// text. Returns the addresses of all requests and sockets.
     #[track_caller]
     pub(super) fn assert_clean(&self, expected: &[&str]) -> Vec<String> {
         let events =
             self.log("performance").into_iter().map(|event| serde_json::from_str::<Value>(&event).unwrap());
-        let url = |event: Value| event["message"]["params"]["request"]["url"].as_str().map(str::to_owned);
-        let urls: Vec<String> = events.filter_map(url).filter(|url| url.starts_with("http")).collect();
+        let url = |event: Value| {
+            let is_socket = event["message"]["method"] == "Network.webSocketCreated";
+            let place = if is_socket { "/message/params/url" } else { "/message/params/request/url" };
+            event.pointer(place)?.as_str().map(str::to_owned)
+        };
+        let urls: Vec<String> =
+            events.filter_map(url).filter(|url| url.starts_with("http") || url.starts_with("ws")).collect();
+        let own = [format!("{}/", self.base), format!("{}/", self.base.replacen("http", "ws", 1))];
         let mut problems = self.log("browser");
-        problems.extend(urls.iter().filter(|url| !url.starts_with(&format!("{}/", self.base))).cloned());
+        problems.extend(urls.iter().filter(|url| !own.iter().any(|base| url.starts_with(base))).cloned());
         problems.retain(|problem| !expected.iter().any(|text| problem.contains(text)));
         assert!(problems.is_empty(), "{problems:#?}");
         urls
