@@ -124,6 +124,19 @@ pub(super) fn token_is_private() {
     }
     assert!(!can_frame(&browser, &open));
     browser.assert_clean(&[&other.url, open.address(), "/v1/ui/jobs", "/v1/namespace"]);
+
+    // The token was kept all the while, until the reader signs out.
+    assert_eq!(browser.open("jobs"), "Jobs");
+    browser.click("Sign out");
+    browser.until("$('#token') && !sessionStorage.length && !localStorage.length");
+    for name in ["nomadctl", "default", "other"] {
+        let create = format!("trustedTypes.createPolicy('{name}', {{ createHTML: String }})");
+        let outcome = browser.eval(&format!(
+            "Promise.resolve().then(() => {create}).then(() => 'created', (error) => error.name)"
+        ));
+        assert_eq!(outcome, "TypeError", "{name}");
+    }
+    browser.assert_clean(&["403 (Forbidden)", "TrustedTypePolicy"]);
 }
 
 /// Tells whether the current page can show the interface in a frame.
@@ -174,6 +187,11 @@ pub(super) fn other_sign_ins() {
     browser.assert_clean(&["403 (Forbidden)", "/onetime/exchange", &provider.url]);
 }
 
+/// Notes the markup of the page and the values of its fields after every change.
+const NOTE_PAGES: &str = "(window.pages = [], new MutationObserver(() => \
+    pages.push(document.documentElement.outerHTML + $$('input, textarea').map((field) => field.value))) \
+    .observe(document, { childList: true, characterData: true, attributes: true, subtree: true }))";
+
 pub(super) fn administration() {
     let site = Site::with_acls();
     let browser = Browser::start(site.address());
@@ -189,6 +207,7 @@ pub(super) fn administration() {
         for (name, value) in fields.iter().chain(&[("Name", "team")]) {
             browser.fill(&format!("[name={name}]"), value);
         }
+        browser.eval(NOTE_PAGES);
         browser.keys(ENTER);
         browser.click("team");
         browser.click("Save");
@@ -199,6 +218,8 @@ pub(super) fn administration() {
     browser.see("Namespace team");
     browser.screenshots("token");
     let secret = String::from_utf8(browser.downloaded("team.token")).unwrap();
+    let was_shown = |text: &str| browser.eval(&format!("pages.some((page) => page.includes('{text}'))"));
+    assert_eq!([was_shown("team"), was_shown(&secret)], [true, false]);
     let list = || http("GET", &format!("{}/v1/jobs?namespace=team", site.address()), &secret, &Value::Null);
     assert_eq!(list(), Ok(json!([])));
     browser.confirm("Delete");
@@ -207,5 +228,5 @@ pub(super) fn administration() {
     browser.fill("[name=Name]", "readers");
     browser.click("Save");
     browser.see("already exists");
-    browser.assert_clean(&[]);
+    assert!(browser.assert_clean(&[]).iter().all(|url| !url.contains(&secret)));
 }
