@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::browser::Browser;
 use super::crowd::{self, Followers, Sighting};
 use super::site::{Site, register_mock, text};
-use super::{figure, is_full};
+use super::{figure, figure_at_least, is_full};
 
 /// Opens a page, and returns the milliseconds from the start of the navigation until it was painted.
 fn paint_time(browser: &Browser, path: &str) -> f64 {
@@ -253,11 +253,8 @@ pub(super) fn followers() {
     let [without, with] = medians(|round| round.processor);
     println!("    readers add {:.1} % to the processor time of the cluster", (with / without - 1.0) * 100.0);
     let [without, with] = medians(|round| round.seconds);
-    println!(
-        "    of 1,000 jobs a second, {:.0} are placed without readers, {:.0} with",
-        jobs as f64 / without,
-        jobs as f64 / with
-    );
+    figure_at_least("placed of 1,000 jobs a second, without readers", jobs as f64 / without, 950.0);
+    figure_at_least("placed of 1,000 jobs a second, with readers", jobs as f64 / with, 950.0);
     figure("placement slowed by readers, %", (with / without - 1.0) * 100.0, 5.0);
     let [without, with] = medians(|round| round.memory);
     figure("memory for each page during placement, KiB", (with - without) / count as f64, 32.0);

@@ -65,13 +65,22 @@ static MISSED_GOAL: AtomicBool = AtomicBool::new(false);
 
 /// Prints a figure that depends on the machine. In the full mode, one above its goal fails the test at its end.
 fn figure(what: &str, value: f64, goal: f64) {
-    let is_missed = is_full() && value > goal;
-    println!("    {what}: {value:.1} (goal {goal}){}", if is_missed { " MISSED" } else { "" });
+    record(&format!("{what}: {value:.1} (goal {goal})"), value <= goal);
+}
+
+/// Like [`figure`], for one that must not be below its goal.
+fn figure_at_least(what: &str, value: f64, goal: f64) {
+    record(&format!("{what}: {value:.1} (goal at least {goal})"), value >= goal);
+}
+
+fn record(line: &str, is_met: bool) {
+    let is_missed = is_full() && !is_met;
+    println!("    {line}{}", if is_missed { " MISSED" } else { "" });
     MISSED_GOAL.fetch_or(is_missed, Relaxed);
 }
 
 fn assert_goals() {
-    assert!(!MISSED_GOAL.swap(false, Relaxed) || std::thread::panicking(), "a figure is above its goal");
+    assert!(!MISSED_GOAL.swap(false, Relaxed) || std::thread::panicking(), "a figure has missed its goal");
 }
 
 fn timed(what: &str, goal_ms: f64, work: impl FnOnce()) {
