@@ -63,7 +63,7 @@ fn patience() -> Duration {
 
 static MISSED_GOAL: AtomicBool = AtomicBool::new(false);
 
-/// Prints a figure that depends on the machine. In the full mode, one above its goal fails the test at its end.
+/// Prints a figure that depends on the machine. In the full mode, one that misses its goal fails the test at its end.
 fn figure(what: &str, value: f64, goal: f64) {
     record(&format!("{what}: {value:.1} (goal {goal})"), value <= goal);
 }

@@ -66,7 +66,8 @@ pub(super) fn below_a_prefix() {
         // Otherwise the page goes on asking, and its requests would count for the next prefix.
         browser.visit("about:blank");
         let urls = browser.assert_clean(&[]);
-        assert!(urls.iter().all(|url| url.starts_with(&format!("http://{listen}{prefix}/"))), "{urls:#?}");
+        let below = format!("{listen}{prefix}/");
+        assert!(urls.iter().all(|url| url.split_once("://").unwrap().1.starts_with(&below)), "{urls:#?}");
         assert_eq!(urls.iter().any(|url| url.contains("&session=")), prefix != "/ops/nomad", "{urls:#?}");
     }
 
