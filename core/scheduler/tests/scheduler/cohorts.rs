@@ -83,8 +83,8 @@ fn the_best_nodes_of_a_spread_are_in_order_while_allocations_leave_filtered_node
     let empty = cluster(300, &first, "pack");
     let outcome = register(&empty, &first);
     let mut runs = outcome.plan.placements.clone();
-    // Every rack has nodes in both datacenters.
-    rules["Constraints"] = json!([{"LTarget": "${node.datacenter}", "Operand": "=", "RTarget": "dc1"}]);
+    // Every rack has nodes in both datacenters. The smallest ones, which were filled, are in the first.
+    rules["Constraints"] = json!([{"LTarget": "${node.datacenter}", "Operand": "=", "RTarget": "dc2"}]);
     let second = Job { version: 1, job_modify_index: 2_000, ..job("batch", 100, &rules) };
     let moved = register(&with_job(&committed(&empty, outcome), &second), &second);
     assert!(placed(&moved) > 0);
