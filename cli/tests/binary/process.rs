@@ -146,6 +146,11 @@ impl Running {
 
     /// Everything it printed so far.
     pub(crate) fn output(&mut self) -> String {
+        // The last lines of a process that has ended may still be on their way. Its children can keep its pipes open.
+        let has_ended = self.child.try_wait().is_ok_and(|status| status.is_some());
+        let until = Instant::now() + if has_ended { Duration::from_secs(2) } else { Duration::ZERO };
+        let next = || self.lines.recv_timeout(until.checked_duration_since(Instant::now())?).ok();
+        self.seen.extend(std::iter::from_fn(next));
         self.seen.extend(self.lines.try_iter());
         self.seen.join("\n")
     }
