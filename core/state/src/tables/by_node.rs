@@ -1,4 +1,4 @@
-//! What the state keeps of new allocations by their nodes: the columns and the index.
+//! Entering new allocations by their nodes: into the columns and the index.
 //!
 //! For a large plan that is half of the work, and it needs no other table, so a thread of rayon does it meanwhile.
 //! Limits: nobody waits for a thread to become free. What none has begun in time, the caller does itself.
