@@ -1,7 +1,7 @@
 //! The index of jobs that all pages of a server share.
 //!
-//! Limits: with [`MANY`] jobs or more it is kept current all the time, since building it would hold up the first page;
-//! that takes at most one part in [`FACTOR`] of the time. With fewer it is dropped when no page has used it for [`KEPT`].
+//! Limits: with [`MANY`] jobs or more it is kept current all the time, since building it would hold up the first page.
+//! With fewer it is dropped when no page has used it for [`KEPT`].
 
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -17,8 +17,7 @@ use crate::cluster::Cluster;
 
 const MANY: usize = 10_000;
 const KEPT: Duration = Duration::from_secs(60);
-const FACTOR: u32 = 20;
-/// The shortest pause between two updates in the background.
+/// The pause between two updates in the background. A longer one would save no work, and leave more of it to the next page.
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// The index of jobs of a server; [`keep_job_index`] looks after it.
@@ -67,7 +66,7 @@ pub async fn keep_job_index<C: Cluster>(cluster: Arc<C>) {
         } else {
             cluster.job_index().clear();
         }
-        sleep(PAUSE.max(start.elapsed() * FACTOR)).await;
+        sleep(PAUSE).await;
     }
 }
 
