@@ -56,10 +56,8 @@ pub(crate) fn close() {
 impl Chromium {
     fn start() -> Self {
         let (dir, port) = (WorkDir::new("browser"), free_port());
-        // A reader's browser does not queue for the processor behind the cluster and its load. Only root can arrange that.
-        let priority = if super::is_full() { "-10" } else { "0" };
-        let command = ["-n", priority, "chromedriver", &format!("--port={port}")];
-        let mut driver = Running::start_group(Path::new("nice"), dir.path(), &command);
+        let mut driver =
+            Running::start_group(Path::new("chromedriver"), dir.path(), &[&format!("--port={port}")]);
         driver.await_line("started successfully", SETTLE);
         let profile = format!("--user-data-dir={}/profile", dir.path().display());
         let as_root = rustix::process::geteuid().is_root().then_some("--no-sandbox");
