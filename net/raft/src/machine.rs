@@ -27,8 +27,8 @@ pub trait Machine: Send + Sync + 'static {
     /// Notes that `index` was an entry of consensus itself and changed nothing.
     fn applied(&self, index: u64);
 
-    /// Shows readers everything that was applied. Called after a snapshot of another server, after each run of entries and
-    /// before the proposers of the run are answered: they find their writes. At a start it is called once, when the log has
+    /// Shows readers everything that was applied. Called after a snapshot of another server, after one or more runs of entries
+    /// and before their proposers are answered: they find their writes. At a start it is called once, when the log has
     /// been replayed. A machine that shows each entry at once has nothing to do.
     fn publish(&self) {}
 

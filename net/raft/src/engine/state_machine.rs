@@ -2,8 +2,9 @@
 //!
 //! Limits: building works on a frozen state, so it never delays an apply; installing replaces the machine's state and
 //! runs between two applies; entries are taken in runs of little more than [`RUN_BYTES`], and of at most [`RUN`] where
-//! proposers may wait. Behind a command that the machine does not understand nothing is applied. Of a command in parts the
-//! machine hears only when it is whole, or will never be.
+//! proposers may wait. They wait for further runs until [`RUN`] of them do, or [`SHOWN_BYTES`] are applied. Behind a command
+//! that the machine does not understand nothing is applied. Of a command in parts the machine hears only when it is whole, or
+//! will never be.
 
 use std::io;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
@@ -26,6 +27,9 @@ use crate::{Encoded, Reply, ServerId};
 const RUN: usize = 256;
 /// Bytes of commands with which a run ends, too: one large plan is as much work as many small entries.
 const RUN_BYTES: usize = 256 << 10;
+/// Bytes of commands after which their proposers are answered although more is committed. What readers were shown has to be
+/// copied before it changes again, so the pieces of a plan are cheapest when they are shown together.
+const SHOWN_BYTES: usize = 1 << 20;
 /// Bytes of commands that are worth a thread of their own to decode them.
 const MANY_BYTES: usize = 64 << 10;
 
@@ -184,6 +188,14 @@ impl StateMachine {
     }
 }
 
+/// Returns the bytes of an entry's command.
+fn bytes_of(payload: &Payload) -> usize {
+    match payload {
+        Payload::Normal(command) => command.bytes.len(),
+        Payload::Blank | Payload::Membership(_) => 0,
+    }
+}
+
 /// Returns the next run, and whether there may be more behind it.
 async fn next_run<Rt, S>(entries: &mut S) -> (Run<Rt>, io::Result<bool>)
 where
@@ -194,9 +206,7 @@ where
     while run.len() < RUN && bytes < RUN_BYTES {
         match entries.try_next().await {
             Ok(Some(next)) => {
-                if let Payload::Normal(command) = &next.0.payload {
-                    bytes += command.bytes.len();
-                }
+                bytes += bytes_of(&next.0.payload);
                 run.push(next);
             }
             Ok(None) => return (run, Ok(false)),
@@ -219,17 +229,25 @@ impl<Rt: AsyncRuntime> RaftStateMachine<Types<Rt>> for StateMachine {
         S: Stream<Item = io::Result<EntryResponder<Types<Rt>>>> + Unpin + OptionalSend,
     {
         let (mut run, mut more) = next_run::<Rt, S>(&mut entries).await;
+        let mut waiting: Answers<Rt> = Vec::new();
+        let mut unshown = 0;
         loop {
             let mut next = Vec::new();
             if matches!(more, Ok(true)) {
                 (next, more) = next_run::<Rt, S>(&mut entries).await;
             }
-            let (answers, done) = self.apply_run::<Rt>(run, &mut next);
-            // Where nobody waits, readers are shown the whole at its end.
-            if next.is_empty() || !answers.is_empty() || done.is_err() {
-                self.machine.publish();
+            for (entry, _) in &run {
+                unshown += bytes_of(&entry.payload);
             }
-            answers.into_iter().for_each(|(responder, reply)| responder.send(reply));
+            let (answers, done) = self.apply_run::<Rt>(run, &mut next);
+            waiting.extend(answers);
+            // Where nobody waits, readers are shown the whole at its end.
+            let is_due = waiting.len() >= RUN || (!waiting.is_empty() && unshown >= SHOWN_BYTES);
+            if next.is_empty() || is_due || done.is_err() {
+                self.machine.publish();
+                waiting.drain(..).for_each(|(responder, reply)| responder.send(reply));
+                unshown = 0;
+            }
             done?;
             if next.is_empty() {
                 break;

@@ -73,3 +73,16 @@ async fn a_command_whose_leader_is_cut_off_on_the_way_is_there_as_a_whole_or_not
     assert!(there + unknown >= 8, "{there} of 8, {unknown} unknown");
     assert_eq!(commands.len(), 8 + there + 1, "there is no part of one");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn commands_that_are_committed_together_are_shown_a_megabyte_at_a_time() {
+    let rig = Rig::new();
+    let servers = rig.group(1, |_| ()).await;
+    write(&servers, "before").await;
+    let commands = (0..6).map(|number| Encoded::new(long(number, 300_000))).collect();
+    servers[0].raft.propose_many(commands).await.unwrap();
+    let mut shown = servers[0].ledger.shown();
+    shown.retain(|commands| *commands > 1);
+    shown.dedup();
+    assert_eq!(shown, [5, 7]);
+}
