@@ -7,6 +7,7 @@ use std::sync::Arc;
 use model::{
     Alloc, AllocId, AllocStop, Assigned, GroupAsk, Job, Node, NodeId, Placement, Plan, StopReason, TaskGroup,
 };
+use smallvec::SmallVec;
 use state::State;
 use state::columns::CHUNK;
 use state::tables::CsiTable;
@@ -19,6 +20,8 @@ use crate::usage::Claim;
 
 /// Placements whose nodes are prefetched at once.
 const AHEAD: usize = 32;
+/// Placements from which a plan is first looked at as a whole. For fewer it saves less than a conflict would cost.
+const MANY: usize = 64;
 
 /// The part of a plan that may be committed.
 #[derive(Debug, Clone, PartialEq)]
@@ -45,8 +48,13 @@ impl Verified {
 /// What a plan replaces and finds no room for goes on, and keeps its room: then the rest is looked at again
 /// with that room taken. Every round keeps at least one more, so there are at most as many as placements.
 #[must_use]
-pub fn verify(state: &State, plan: Plan, in_flight: &[Plan]) -> Verified {
+pub fn verify(state: &State, mut plan: Plan, in_flight: &[Plan]) -> Verified {
     let mut kept = BTreeSet::new();
+    let placements: usize = plan.placements.iter().map(|run| run.placements.len()).sum();
+    if placements >= MANY && Verifier::new(state, &plan, in_flight, &kept).takes_all(placements) {
+        plan.placements.retain(|run| !run.placements.is_empty());
+        return Verified { plan, rejected: BTreeMap::new(), repaired: 0 };
+    }
     loop {
         let round = Round::new(state, &plan, in_flight, &kept);
         let accepts_none = round.rulings.iter().all(|ruling| matches!(ruling, Ruling::Rejected));
@@ -85,7 +93,7 @@ impl Round {
             let asked = job.and_then(|job| Some((job, job.group(&run.group)?)));
             for (at, placement) in run.placements.iter().enumerate() {
                 if at.is_multiple_of(AHEAD) {
-                    prefetch(state, &run.placements[at..]);
+                    prefetch(state, run.placements[at..].iter());
                 }
                 let ruling =
                     asked.map_or(Ruling::Rejected, |(job, group)| verifier.rule(job, group, placement));
@@ -142,14 +150,18 @@ impl Round {
 
 /// Reads what the rulings on the first of these placements will. Nodes are rarely in the processor's caches, and in short
 /// loops the waits for them overlap. Each loop follows the pointers that one before it has fetched.
-fn prefetch(state: &State, placements: &[Placement]) {
-    let next = &placements[..placements.len().min(AHEAD)];
+fn prefetch<'p>(state: &State, placements: impl Iterator<Item = &'p Placement>) {
+    let next: SmallVec<[&Placement; AHEAD]> = placements.take(AHEAD).collect();
     if next.len() < 2 {
         return;
     }
     let columns = state.columns();
     let slots: Vec<u32> = next.iter().filter_map(|placement| columns.slot(placement.node)).collect();
     let nodes: Vec<_> = next.iter().filter_map(|placement| state.node(placement.node)).collect();
+    let held: Vec<_> = next.iter().filter_map(|placement| columns.held(placement.node)).collect();
+    for held in held {
+        black_box(held.ports.first().map(|held| held.port));
+    }
     for slot in slots {
         let (chunk, row) = (&columns.chunks()[slot as usize / CHUNK], slot as usize % CHUNK);
         black_box((chunk.used.at(row), chunk.allocs[row]));
@@ -221,6 +233,49 @@ impl<'a> Verifier<'a> {
             }
         }
         Self { state, plan, planned: None, leaving, incoming, used: BTreeMap::new(), own_volumes, quota, csi }
+    }
+
+    /// Whether all `count` placements are certain to be accepted where they are. What fits on a node together fits in any
+    /// order, so each node is looked at once, in the order of the tables, and nothing is kept of it.
+    fn takes_all(mut self, count: usize) -> bool {
+        let (state, plan) = (self.state, self.plan);
+        let mut placed = Vec::with_capacity(count);
+        for run in &plan.placements {
+            let Some(job) = state.job_version(&plan.job, run.job_version) else { return false };
+            let Some(group) = job.group(&run.group) else { return false };
+            // Who may mount such a volume depends on the placements on other nodes.
+            if group.csi_volumes().next().is_some() {
+                return false;
+            }
+            let ask = GroupAsk::of(group);
+            for placement in &run.placements {
+                if !self.quota.exceeded(group).is_empty() {
+                    return false;
+                }
+                self.quota.take(group);
+                placed.push(Incoming { job, group, ask, placement });
+            }
+        }
+        placed.sort_by_cached_key(|one| one.placement.node);
+        let by_node: Vec<&[Incoming<'_>]> =
+            placed.chunk_by(|one, next| one.placement.node == next.placement.node).collect();
+        by_node.chunks(AHEAD).all(|next| {
+            prefetch(state, next.iter().map(|on_node| on_node[0].placement));
+            next.iter().all(|on_node| self.has_room_for_all(on_node[0].placement.node, on_node))
+        })
+    }
+
+    /// Whether a node has room for all of these; it is forgotten afterwards.
+    fn has_room_for_all(&mut self, id: NodeId, placed: &[Incoming<'_>]) -> bool {
+        let state = self.state;
+        let Some(node) = state.node(id).filter(|node| node.is_ready()) else { return false };
+        let used = self.node_use(id);
+        for one in placed {
+            used.known.add(&one.claim());
+        }
+        let fits = used.fits(state, node);
+        self.used.remove(&id);
+        fits
     }
 
     /// Takes a placement if the quota of its namespace allows it and a node has room.
@@ -333,21 +388,28 @@ impl<'a> Verifier<'a> {
                 .into_iter()
                 .flatten()
                 .for_each(|alloc| used.all(state).remove(&Claim::of(alloc)));
-            for Incoming { group, ask, placement, .. } in incoming.get(&id).into_iter().flatten() {
-                let (id, assigned, index) = (placement.id, &placement.assigned, placement.index);
-                used.known.add(&Claim { id, ask: *ask, group: Some(group), assigned, index });
+            for one in incoming.get(&id).into_iter().flatten() {
+                used.known.add(&one.claim());
             }
             used
         })
     }
 }
 
-/// A placement of an earlier plan.
+/// A placement with what its group asks for.
 struct Incoming<'a> {
     job: &'a Job,
     group: &'a TaskGroup,
     ask: GroupAsk,
     placement: &'a Placement,
+}
+
+impl<'a> Incoming<'a> {
+    const fn claim(&self) -> Claim<'a> {
+        let placement = self.placement;
+        let (id, assigned, index) = (placement.id, &placement.assigned, placement.index);
+        Claim { id, ask: self.ask, group: Some(self.group), assigned, index }
+    }
 }
 
 /// Collects the placements of earlier plans that the state does not hold yet, by node.
@@ -362,4 +424,32 @@ fn incoming<'a>(state: &'a State, plans: &'a [Plan]) -> BTreeMap<NodeId, Vec<Inc
         }
     }
     incoming
+}
+
+#[cfg(test)]
+mod tests {
+    use model::NodeStatus;
+    use state::Builder;
+
+    use super::*;
+
+    #[test]
+    fn a_large_plan_loses_only_what_finds_no_room() {
+        let (job, other) = (testkit::job("web"), testkit::job("other"));
+        let nodes = (0..8).map(testkit::node).chain([Node { status: NodeStatus::Down, ..testkit::node(8) }]);
+        let state = Builder::new().nodes(nodes).job(job.clone()).job(other.clone()).build();
+        // Eight allocations fill a node.
+        let full: Vec<NodeId> = (0..8).map(testkit::node_id).cycle().take(MANY).collect();
+        let rejected = |more: &[NodeId], in_flight: &[Plan]| {
+            let plan = testkit::plan(&testkit::eval(1, &job), &job, &[full.as_slice(), more].concat());
+            verify(&state, plan, in_flight).rejected
+        };
+        assert!(rejected(&[], &[]).is_empty());
+        // One that is full, one that is down, and one that is unknown.
+        for node in [3, 8, 9].map(testkit::node_id) {
+            assert_eq!(rejected(&[node], &[]), BTreeMap::from([(node, 1)]));
+        }
+        let earlier = testkit::plan(&testkit::eval(2, &other), &other, &full[..1]);
+        assert_eq!(rejected(&[], &[earlier]), BTreeMap::from([(full[0], 1)]));
+    }
 }
