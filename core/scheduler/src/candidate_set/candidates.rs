@@ -12,11 +12,13 @@ use state::columns::{Memo, NodeRow, Room};
 
 use super::Recent;
 use super::stamps::Stamps;
-use crate::feasible::{Kind, Rows, in_scope};
+use crate::feasible::{Kind, Rows, in_scope, offers_alike};
 use crate::usage::Amounts;
 
 /// The row of a slot whose node is no candidate.
 const NO_ROW: u32 = u32::MAX;
+/// Different offers that a further one is compared with.
+const COMPARED: usize = 16;
 
 /// The data that cohorts need about the node of a slot, packed together so that memory is read sequentially.
 #[derive(Debug, Clone, Copy)]
@@ -88,6 +90,17 @@ pub(crate) fn amounts(room: &Room) -> Amounts {
     }
 }
 
+/// The kind in `distinct` that has the drivers and networks of a node; else the node's own, which joins them.
+fn first_alike<'n>(distinct: &mut Vec<(&'n Node, u32)>, node: &'n Node, kind: u32) -> u32 {
+    if let Some(&(_, earlier)) = distinct.iter().find(|(other, _)| offers_alike(node, other)) {
+        return earlier;
+    }
+    if distinct.len() < COMPARED {
+        distinct.push((node, kind));
+    }
+    kind
+}
+
 impl CandidateSet {
     /// The nodes on which a job may be placed now.
     pub(crate) fn of(snapshot: &State, job: &Job) -> Arc<Self> {
@@ -110,6 +123,8 @@ impl CandidateSet {
         };
         let mut known: BTreeMap<(u64, u64), Option<u32>> = BTreeMap::new();
         let mut offers: BTreeMap<u64, u32> = BTreeMap::new();
+        let mut distinct: Vec<(&Node, u32)> = Vec::new();
+        let mut computed_classes: BTreeMap<u64, u32> = BTreeMap::new();
         let mut classes: BTreeMap<Name, u32> = BTreeMap::new();
         // All three are in the order of ids and hold the same nodes.
         let places = columns.in_order().zip(columns.slots());
@@ -117,8 +132,10 @@ impl CandidateSet {
             let kind = *known.entry((read.class, read.offer)).or_insert_with(|| {
                 in_scope(job, node).then(|| {
                     let (first, kind) = (index(candidate_set.nodes.len()), index(candidate_set.kinds.len()));
-                    let same_offer = *offers.entry(read.offer).or_insert(kind);
-                    candidate_set.kinds.push(Kind { first, class: read.class, same_offer });
+                    let same_offer =
+                        *offers.entry(read.offer).or_insert_with(|| first_alike(&mut distinct, node, kind));
+                    let same_class = *computed_classes.entry(read.class).or_insert(kind);
+                    candidate_set.kinds.push(Kind { first, class: read.class, same_class, same_offer });
                     kind
                 })
             });
@@ -164,5 +181,23 @@ impl CandidateSet {
     /// The rows as filters look at them.
     pub(crate) fn view(&self) -> Rows<'_> {
         Rows { nodes: &self.nodes, kind_of: &self.kind_of, kinds: &self.kinds }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn nodes_share_an_answer_unless_drivers_networks_or_ports_differ() {
+        let mut nodes: Vec<Node> = (0..5).map(testkit::node).collect();
+        nodes[1] = testkit::with_csi_plugin(testkit::node(1));
+        nodes[2].drivers.get_mut("mock_driver").unwrap().healthy = false;
+        nodes[3].resources.networks[0].alias = Name::from("public");
+        nodes[4].resources.dynamic_ports.max -= 1;
+        let mut distinct = Vec::new();
+        let kinds: Vec<u32> =
+            (0..).zip(&nodes).map(|(kind, node)| first_alike(&mut distinct, node, kind)).collect();
+        assert_eq!(kinds, [0, 0, 2, 3, 4]);
     }
 }

@@ -13,8 +13,29 @@ pub(crate) struct Kind {
     pub(crate) first: u32,
     /// Its computed class.
     pub(crate) class: u64,
-    /// The first kind with the same offer, which may be this one.
+    /// The first kind of the same class, which may be this one.
+    pub(crate) same_class: u32,
+    /// This kind or an earlier one with the same drivers and networks ([`offers_alike`]).
     pub(crate) same_offer: u32,
+}
+
+/// Whether two nodes have the same drivers, networks and ports. All that is compared is in [`model::offer_class`]; that
+/// also has the ids of devices, which give every node with a GPU an offer of its own.
+pub(crate) fn offers_alike(one: &Node, other: &Node) -> bool {
+    let (left, right) = (&one.resources, &other.resources);
+    let keeps_none =
+        |node: &Node| node.resources.host_networks.iter().all(|host| host.reserved_ports.is_empty());
+    one.drivers.len() == other.drivers.len()
+        && one.drivers.iter().zip(&other.drivers).all(|((name, info), (other_name, other_info))| {
+            name == other_name && (info.detected, info.healthy) == (other_info.detected, other_info.healthy)
+        })
+        && left.networks.len() == right.networks.len()
+        && left.networks.iter().zip(&right.networks).all(|(left, right)| {
+            left.mode == right.mode && left.alias == right.alias && left.ip.is_empty() == right.ip.is_empty()
+        })
+        && left.dynamic_ports == right.dynamic_ports
+        && one.reserved.ports == other.reserved.ports
+        && keeps_none(one) == keeps_none(other)
 }
 
 /// The candidate nodes, and which kind each is of.
@@ -27,18 +48,22 @@ pub(crate) struct Rows<'c> {
 }
 
 impl Rows<'_> {
-    /// Asks one node of each kind, and answers for every node.
-    pub(crate) fn by_kind<T: Clone>(&self, mut ask: impl FnMut(&Node) -> T) -> Vec<T> {
-        let answers: Vec<T> = self.kinds.iter().map(|kind| ask(self.first_of(kind))).collect();
-        self.for_every_node(&answers)
+    /// Asks one node of each class, and answers for every node.
+    pub(crate) fn by_class<T: Copy>(&self, ask: impl FnMut(&Node) -> T) -> Vec<T> {
+        self.for_every_node(&self.ask_once(|kind| kind.same_class, ask))
     }
 
-    /// Asks one node of each offer, and answers for every kind. Racks and versions make thousands of kinds of a few offers,
-    /// and the record of each node that is asked has to be fetched from memory.
+    /// Asks one of the nodes that have the same drivers, networks and ports, and answers for every kind.
     pub(crate) fn by_offer<T: Copy>(&self, ask: impl Fn(&Node) -> T) -> Vec<T> {
+        self.ask_once(|kind| kind.same_offer, ask)
+    }
+
+    /// Answers for every kind, with the answer of the earlier one that `same` names where there is one. Racks, versions and
+    /// devices make thousands of kinds, and the record of each node that is asked has to be fetched from memory.
+    fn ask_once<T: Copy>(&self, same: impl Fn(&Kind) -> u32, mut ask: impl FnMut(&Node) -> T) -> Vec<T> {
         let mut answers: Vec<T> = Vec::with_capacity(self.kinds.len());
         for kind in self.kinds {
-            let known = answers.get(kind.same_offer as usize).copied();
+            let known = answers.get(same(kind) as usize).copied();
             answers.push(known.unwrap_or_else(|| ask(self.first_of(kind))));
         }
         answers

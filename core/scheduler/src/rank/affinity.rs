@@ -29,7 +29,7 @@ impl NodeAffinity {
 
     /// The terms for all nodes.
     pub(crate) fn scores(&self, rows: Rows<'_>) -> Vec<f64> {
-        if self.unique { rows.each(|node| self.score(node)) } else { rows.by_kind(|node| self.score(node)) }
+        if self.unique { rows.each(|node| self.score(node)) } else { rows.by_class(|node| self.score(node)) }
     }
 
     /// The term for a node: -1 to 1.

@@ -43,7 +43,7 @@ impl Property {
             by_row: Arc::default(),
         };
         property.by_row = Arc::new(if of_class {
-            rows.by_kind(|node| property.value_of(node))
+            rows.by_class(|node| property.value_of(node))
         } else {
             rows.nodes.iter().map(|node| property.value_of(node)).collect()
         });
