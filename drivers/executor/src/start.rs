@@ -18,7 +18,7 @@ use crate::logs::{RotatingFiles, Stream};
 use crate::protocol;
 use crate::socket::Socket;
 use crate::spec::{CgroupPlan, LaunchSpec};
-use crate::state_file::{self, Phase, ProcessId, State};
+use crate::state_file::{self, Phase, ProcessId, State, StateError};
 use crate::supervise::{self, Task};
 
 /// An error from starting a task. Serialised: the executor sends it to the agent.
@@ -128,17 +128,15 @@ fn prepare(state_dir: &Path) -> Result<Prepared, StartFailure> {
     };
     // A relative path now: the state directory is the current one, and stays right if a parent is renamed.
     let state_dir = PathBuf::from(".");
-    let prepared = Prepared { spec, state_dir, state, socket, signals, group, lock };
-    prepared.record()?;
-    Ok(prepared)
+    state_file::create(&state_dir, &state).map_err(|error| not_recorded(&error))?;
+    Ok(Prepared { spec, state_dir, state, socket, signals, group, lock })
+}
+
+fn not_recorded(error: &StateError) -> StartFailure {
+    StartFailure::Other(with_causes(error))
 }
 
 impl Prepared {
-    fn record(&self) -> Result<(), StartFailure> {
-        state_file::write(&self.state_dir, &self.state)
-            .map_err(|error| StartFailure::Other(with_causes(&error)))
-    }
-
     fn start(mut self) -> Result<Task, StartFailure> {
         let started = self.output().and_then(|output| self.spawn(output));
         let (pid, streams) = match started {
@@ -153,8 +151,7 @@ impl Prepared {
         };
         let task = process_id(pid).map_err(other("cannot read the task's start time"))?;
         self.state.phase = Phase::Running { task, started_ns: now_ns() };
-        let recorded = self.record();
-        state_file::keep_room(&self.state_dir);
+        let recorded = state_file::advance(&self.state_dir, &self.state);
         let Self { spec, state, state_dir, group, signals, socket, lock } = self;
         let task = Task { spec, task, state, state_dir, group, signals, socket, streams, _lock: lock };
         match recorded {
@@ -162,7 +159,7 @@ impl Prepared {
             Err(error) => {
                 // A task that nobody could find again must not run.
                 supervise::abandon(task);
-                Err(error)
+                Err(not_recorded(&error))
             }
         }
     }

@@ -1,13 +1,14 @@
 //! The state file: the truth about one task's processes, for agents that come later.
 //!
-//! Replaced by rename, so that a reader sees the old or the new state; not synced, because after a crash of the host
-//! its processes are gone too, and the boot id says so.
+//! One file for the whole life of a task, since to make or delete a file costs more than all that is written to it. It is
+//! filled up with zeros, which readers of every release skip: how a task ended is to be recorded on a disk that is full
+//! by then, too. Not synced, because after a crash of the host its processes are gone too, and the boot id says so.
 
 use std::fs;
-use std::io::{self, Seek as _, SeekFrom, Write as _};
+use std::io;
+use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
-use rustix::fs::{CWD, RenameFlags, renameat_with};
 use serde::{Deserialize, Serialize};
 
 use crate::envelope::{self, EnvelopeError};
@@ -39,7 +40,8 @@ pub struct State {
     pub phase: Phase,
 }
 
-/// A phase in the life of a task.
+/// A phase in the life of a task. Each begins with the fields of the one before, and is the last field of a [`State`]:
+/// that is what lets the file be changed while others read it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Phase {
     /// Not started yet, or the executor died on the way.
@@ -114,96 +116,113 @@ pub(crate) fn read(state_dir: &Path) -> Result<State, StateError> {
     }
 }
 
-/// Replaces the state in `state_dir`, by what was kept for it if there is any.
+/// Puts a state into `state_dir` by rename, so that a reader finds all of it or nothing.
 ///
 /// # Errors
 /// When the file cannot be written.
-pub(crate) fn write(state_dir: &Path, state: &State) -> Result<(), StateError> {
+pub(crate) fn create(state_dir: &Path, state: &State) -> Result<(), StateError> {
     let path = state_dir.join(FILE);
-    let bytes =
-        envelope::encode(state).map_err(|source| StateError::Envelope { path: path.clone(), source })?;
+    let mut bytes = encode(&path, state)?;
+    bytes.resize(bytes.len().max(ROOM), 0);
     let temporary = state_dir.join(TEMPORARY);
-    overwrite(&temporary, &bytes)
-        .and_then(|()| replace(&temporary, &path))
+    fs::write(&temporary, bytes)
+        .and_then(|()| fs::rename(&temporary, &path))
         .map_err(|source| StateError::Io { path, source })
 }
 
-/// Puts a file in the place of another in one step. By an exchange where possible: ext4 answers a rename over a file by
-/// writing the new one to disk at once, which nobody needs here.
-fn replace(new: &Path, old: &Path) -> io::Result<()> {
-    if renameat_with(CWD, new, CWD, old, RenameFlags::EXCHANGE).is_err() {
-        return fs::rename(new, old);
+/// Records the next phase of the state in `state_dir`; in a new file if the present one is gone or cannot be changed.
+///
+/// # Errors
+/// As [`create`].
+pub(crate) fn advance(state_dir: &Path, state: &State) -> Result<(), StateError> {
+    let path = state_dir.join(FILE);
+    change(&path, &encode(&path, state)?).or_else(|_| create(state_dir, state))
+}
+
+fn encode(path: &Path, state: &State) -> Result<Vec<u8>, StateError> {
+    envelope::encode(state).map_err(|source| StateError::Envelope { path: path.to_path_buf(), source })
+}
+
+fn change(path: &Path, new: &[u8]) -> io::Result<()> {
+    let file = fs::File::options().read(true).write(true).open(path)?;
+    let mut old = vec![0; new.len()];
+    file.read_exact_at(&mut old, 0)?;
+    for (at, bytes) in writes(&old, new).into_iter().flatten() {
+        file.write_all_at(bytes, at as u64)?;
     }
-    // A reader may have the old state open, so it is never written over. The new one is in place either way.
-    let _ = fs::remove_file(new);
     Ok(())
 }
 
-/// Keeps room for the next state: how a task ended is to be recorded on a disk that is full by then, too.
-pub(crate) fn keep_room(state_dir: &Path) {
-    // Without it the next state needs a disk with room, as this one did.
-    let _ = overwrite(&state_dir.join(TEMPORARY), &[0; ROOM]);
-}
-
-/// Writes a file where it is: what it has of the disk stays its own until it is cut to its length.
-fn overwrite(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let mut file = fs::OpenOptions::new().create(true).truncate(false).write(true).open(path)?;
-    file.write_all(bytes)?;
-    // A new file has its length already, and to cut it costs as much as to write it.
-    let length = bytes.len() as u64;
-    if file.seek(SeekFrom::End(0))? > length { file.set_len(length) } else { Ok(()) }
+/// Returns the writes that turn a state into its next, in order and with their offsets; none for the same state.
+///
+/// The first byte that differs is the number of the phase, and goes last. Until then a reader, or whoever comes after a
+/// crash, finds the old state, and skips the new fields behind it.
+fn writes<'a>(old: &[u8], new: &'a [u8]) -> Option<[(usize, &'a [u8]); 2]> {
+    let phase = old.iter().zip(new).position(|(old, new)| old != new)?;
+    let fields = phase + 1;
+    Some([(fields, &new[fields..]), (phase, &new[phase..fields])])
 }
 
 #[cfg(test)]
 mod tests {
+    use std::os::unix::fs::MetadataExt as _;
+
     use super::*;
 
+    /// The states of one task, in order.
+    fn life() -> [State; 3] {
+        let (task, started_ns) = (ProcessId { pid: 4_000, start_ticks: 900 }, u64::MAX);
+        let exit = TaskExit { code: 3, finished_ns: u64::MAX, ..TaskExit::default() };
+        let phases =
+            [Phase::Starting, Phase::Running { task, started_ns }, Phase::Ended { task, started_ns, exit }];
+        phases.map(|phase| State {
+            boot_id: "b".to_owned(),
+            executor: ProcessId { pid: 1, start_ticks: 9 },
+            cgroup: Some("nomad/x".to_owned()),
+            phase,
+        })
+    }
+
     #[test]
-    fn the_state_is_replaced_as_a_whole() {
+    fn every_phase_takes_the_file_and_the_room_of_the_first() {
         let dir = tempfile::tempdir().expect("directory");
         assert!(matches!(read(dir.path()), Err(StateError::Missing(_))));
-        let process = |pid| ProcessId { pid, start_ticks: 9 };
-        let mut state = State {
-            boot_id: "b".to_owned(),
-            executor: process(1),
-            cgroup: Some("nomad/x".to_owned()),
-            phase: Phase::Starting,
-        };
-        write(dir.path(), &state).expect("write");
-        assert_eq!(read(dir.path()).expect("read"), state);
-        let exit = TaskExit { code: 3, ..TaskExit::default() };
-        state.phase = Phase::Ended { task: process(2), started_ns: 5, exit };
-        write(dir.path(), &state).expect("write");
-        assert_eq!(read(dir.path()).expect("read"), state);
+        let file = || fs::metadata(dir.path().join(FILE)).map(|file| (file.ino(), file.len())).expect("file");
+        create(dir.path(), &life()[0]).expect("create");
+        let first = file();
+        for state in life() {
+            advance(dir.path(), &state).expect("advance");
+            assert_eq!((read(dir.path()).expect("read"), file()), (state, first));
+        }
+        assert_eq!(fs::read_dir(dir.path()).expect("list").count(), 1);
+    }
+
+    #[test]
+    fn a_state_is_the_old_one_until_the_last_byte_of_the_next_is_written() {
+        let states = life();
+        for (old, new) in states.iter().zip(&states[1..]) {
+            let mut file = envelope::encode(old).expect("encode");
+            file.resize(ROOM, 0);
+            let next = envelope::encode(new).expect("encode");
+            for (start, bytes) in writes(&file, &next).expect("writes") {
+                for (at, byte) in (start..).zip(bytes) {
+                    assert_eq!(&envelope::decode::<State>(&file).expect("whole"), old);
+                    file[at] = *byte;
+                }
+            }
+            assert_eq!(&envelope::decode::<State>(&file).expect("whole"), new);
+        }
+    }
+
+    #[test]
+    fn a_file_that_was_emptied_or_removed_is_made_anew() {
+        let dir = tempfile::tempdir().expect("directory");
+        let [_, running, ended] = life();
+        advance(dir.path(), &running).expect("advance");
+        assert_eq!(read(dir.path()).expect("read"), running);
         fs::write(dir.path().join(FILE), b"").expect("truncate");
         assert!(matches!(read(dir.path()), Err(StateError::Envelope { .. })));
-    }
-
-    #[test]
-    fn a_reader_keeps_the_state_that_it_opened() {
-        let dir = tempfile::tempdir().expect("directory");
-        let executor = ProcessId { pid: 1, start_ticks: 9 };
-        let first = State { boot_id: "a".to_owned(), executor, cgroup: None, phase: Phase::Starting };
-        write(dir.path(), &first).expect("write");
-        let mut reader = fs::File::open(dir.path().join(FILE)).expect("file");
-        write(dir.path(), &State { boot_id: "b".to_owned(), ..first.clone() }).expect("write");
-        keep_room(dir.path());
-        let mut bytes = Vec::new();
-        io::Read::read_to_end(&mut reader, &mut bytes).expect("read");
-        assert_eq!(envelope::decode::<State>(&bytes).expect("whole"), first);
-    }
-
-    #[test]
-    fn a_state_takes_the_room_that_was_kept_for_it() {
-        use std::os::unix::fs::MetadataExt as _;
-
-        let dir = tempfile::tempdir().expect("directory");
-        keep_room(dir.path());
-        let kept = fs::metadata(dir.path().join(TEMPORARY)).expect("file").ino();
-        let executor = ProcessId { pid: 1, start_ticks: 9 };
-        let state = State { boot_id: "b".to_owned(), executor, cgroup: None, phase: Phase::Starting };
-        write(dir.path(), &state).expect("write");
-        assert_eq!(read(dir.path()).expect("whole"), state);
-        assert_eq!(fs::metadata(dir.path().join(FILE)).expect("file").ino(), kept);
+        advance(dir.path(), &ended).expect("advance");
+        assert_eq!(read(dir.path()).expect("read"), ended);
     }
 }

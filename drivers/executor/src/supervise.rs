@@ -226,7 +226,7 @@ impl Shell {
             let _ = group.remove();
         }
         // Without a record the agent sees an executor that vanished, and cleans up.
-        let _ = state_file::write(&self.task.state_dir, &self.task.state);
+        let _ = state_file::advance(&self.task.state_dir, &self.task.state);
         self.done = true;
     }
 }
