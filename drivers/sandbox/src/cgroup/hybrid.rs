@@ -1,11 +1,12 @@
 //! Hybrid hosts: v1 groups for the limits, a parallel group in the unified hierarchy for the life cycle.
 //!
-//! Only the unified hierarchy has `cgroup.kill`; it works there even with no controller attached.
+//! Only the unified hierarchy has `cgroup.kill`; it works there even with no controller attached. It counts CPU
+//! time as well, which saves a group where `cpuacct` is a hierarchy of its own.
 
 use std::fs::File;
 use std::time::Duration;
 
-use super::{CgroupError, Events, GroupName, Hierarchies, Limits, Stats, v1, v2};
+use super::{CgroupError, Controller, Events, GroupName, Hierarchies, Limits, Stats, v1, v2};
 
 /// One group in the v1 hierarchies and in the unified one.
 #[derive(Clone, Debug)]
@@ -21,7 +22,9 @@ impl Group {
         limits: &Limits,
     ) -> Result<Self, CgroupError> {
         let life = v2::Group::create(hierarchies, name, &Limits::default())?;
-        match v1::Group::create(hierarchies, name, limits) {
+        let mut needed = hierarchies.clone();
+        needed.v1.retain(|(controller, _)| *controller != Controller::Cpuacct);
+        match v1::Group::create(&needed, name, limits) {
             Ok(limits) => Ok(Self { limits, life }),
             Err(error) => {
                 let _ = life.remove();
@@ -53,7 +56,8 @@ impl Group {
     }
 
     pub(super) fn stats(&self) -> Stats {
-        self.limits.stats()
+        let Stats { cpu_ns, cpu_user_ns, cpu_system_ns, .. } = self.life.stats();
+        Stats { cpu_ns, cpu_user_ns, cpu_system_ns, ..self.limits.stats() }
     }
 
     pub(super) fn events(&self) -> Events {
@@ -69,5 +73,32 @@ impl Group {
     pub(super) fn remove(&self) -> Result<(), CgroupError> {
         self.limits.remove()?;
         self.life.remove()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn cpu_time_is_counted_without_a_group_of_its_own() {
+        let dir = tempfile::tempdir().expect("directory");
+        let root = dir.path().display();
+        let mounts = format!(
+            "1 2 0:1 / {root}/unified rw - cgroup2 cgroup2 rw\n\
+             2 2 0:2 / {root}/cpuacct rw - cgroup cgroup rw,cpuacct\n\
+             3 2 0:3 / {root}/pids rw - cgroup cgroup rw,pids\n"
+        );
+        let hierarchies = Hierarchies::from_mountinfo(&mounts).expect("hierarchies");
+        let name = GroupName::new("nomad-test").expect("name");
+        let group = Group::create(&hierarchies, &name, &Limits::default()).expect("group");
+        assert!(!dir.path().join("cpuacct").exists());
+        let put = |path: &str, text: &str| fs::write(dir.path().join(path), text).expect("file");
+        put("unified/nomad-test/cpu.stat", "usage_usec 12\nuser_usec 8\nsystem_usec 4\n");
+        put("pids/nomad-test/pids.current", "3\n");
+        let Stats { cpu_ns, cpu_user_ns, cpu_system_ns, pids, .. } = group.stats();
+        assert_eq!((cpu_ns, cpu_user_ns, cpu_system_ns, pids), (12_000, 8_000, 4_000, 3));
     }
 }
