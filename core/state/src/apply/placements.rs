@@ -3,7 +3,6 @@
 //! What the allocations of a run have in common is shared: job, group, pass metrics, empty texts.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
 use std::hint::black_box;
 use std::sync::Arc;
 
@@ -38,24 +37,14 @@ impl Txn<'_> {
     fn place_run(&mut self, plan: &Plan, run: &PlacementRun) {
         let Some(job) = self.state.job_version(&plan.job, run.job_version).cloned() else { return };
         let shared = Shared::new(self, plan, run, job);
-        let mut own_scores = SharedMetrics::default();
+        let (mut taken, built) =
+            self.state.make_way(&run.placements, |state| shared.allocs(state, &run.placements));
         let mut canaries = Vec::new();
-        let mut seen = BTreeSet::new();
-        let mut allocs = Vec::with_capacity(run.placements.len());
-        let names = node_names(self.state, &run.placements, &shared.nothing);
-        for (placement, node_name) in run.placements.iter().zip(names) {
-            if self.state.alloc(placement.id).is_some() || !seen.insert(placement.id) {
+        let mut allocs = Vec::with_capacity(built.len());
+        for (placement, alloc) in run.placements.iter().zip(built) {
+            if !taken.insert(placement.id) {
                 continue;
             }
-            let alloc = Arc::new(shared.alloc(
-                placement,
-                node_name,
-                own_scores.metrics(
-                    (0, &shared.metrics),
-                    placement.node,
-                    Cow::Borrowed(placement.scores.as_slice()),
-                ),
-            ));
             self.changes.push(Change::Alloc { alloc: Arc::clone(&alloc), by_client: false });
             allocs.push(alloc);
             if placement.canary {
@@ -146,6 +135,19 @@ impl Shared {
             index: txn.index(),
             now: txn.now(),
         }
+    }
+
+    /// The record of each placement.
+    fn allocs(&self, state: &State, placements: &[Placement]) -> Vec<Arc<Alloc>> {
+        let mut own_scores = SharedMetrics::default();
+        let named = placements.iter().zip(node_names(state, placements, &self.nothing));
+        named
+            .map(|(placement, node_name)| {
+                let scores = Cow::Borrowed(placement.scores.as_slice());
+                let metrics = own_scores.metrics((0, &self.metrics), placement.node, scores);
+                Arc::new(self.alloc(placement, node_name, metrics))
+            })
+            .collect()
     }
 
     fn alloc(&self, placement: &Placement, node_name: Name, metrics: Arc<AllocMetric>) -> Alloc {

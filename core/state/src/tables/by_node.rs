@@ -14,7 +14,7 @@ use crate::columns::{NodeColumns, Room};
 use crate::id_set::AllocIndex;
 
 /// Below this many allocations waking a thread would cost more than it saves.
-const PARALLEL_FROM: usize = 128;
+pub(super) const PARALLEL_FROM: usize = 128;
 
 /// The tables that are taken out of the state, and the allocations that they still lack.
 #[derive(Default)]

@@ -14,6 +14,7 @@ mod job;
 mod job_record;
 mod job_work;
 mod links;
+mod make_way;
 mod node;
 mod quota;
 mod root_key;
