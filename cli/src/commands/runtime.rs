@@ -18,6 +18,7 @@ pub(super) fn one_thread() -> Result<tokio::runtime::Runtime, CommandError> {
 /// A runtime with a thread for each core.
 pub(super) fn many_threads() -> Result<tokio::runtime::Runtime, CommandError> {
     crate::idle::before_runtime();
+    executor::link::raise_file_limit();
     make_room_for_descriptors();
     tokio::runtime::Builder::new_multi_thread()
         .enable_all()
@@ -38,11 +39,16 @@ fn make_room_for_descriptors() {
 
 #[cfg(test)]
 mod tests {
+    use rustix::process::{Rlimit, setrlimit};
+
     use super::*;
 
     #[test]
     fn an_agent_begins_with_room_for_the_descriptors_of_many_tasks() {
+        let hard = getrlimit(Resource::Nofile).maximum;
+        setrlimit(Resource::Nofile, Rlimit { current: hard.map(|hard| hard - 1), maximum: hard }).unwrap();
         drop(many_threads());
+        assert_eq!(getrlimit(Resource::Nofile).current, hard);
         let status = std::fs::read_to_string("/proc/self/status").unwrap();
         let room = status.lines().find_map(|line| line.strip_prefix("FDSize:")).unwrap();
         assert!(room.trim().parse::<u64>().unwrap() >= 1_024, "{room}");

@@ -8,7 +8,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use sandbox::cgroup::{CgroupError, Group, GroupName, Hierarchies, Limits};
 use sandbox::session::{self, ChildSignals};
-use sandbox::{pidfd, proc_stat};
+use sandbox::{open_files, pidfd, proc_stat};
 use serde::{Deserialize, Serialize};
 use text::with_causes;
 
@@ -57,8 +57,9 @@ pub enum StartFailure {
     Other(String),
 }
 
-/// The executor's standard input, read once: the task, and the cgroup hierarchies that the agent found.
-type Input = (LaunchSpec, Option<Hierarchies>);
+/// The executor's standard input, read once: the task, the cgroup hierarchies that the agent found, and the limit of open
+/// files that the agent was started with if it has raised its own.
+type Input = (LaunchSpec, Option<Hierarchies>, Option<u64>);
 
 /// The executor's standard output, written once.
 pub(crate) type Reply = Result<State, StartFailure>;
@@ -105,8 +106,12 @@ fn other(step: &'static str) -> impl Fn(io::Error) -> StartFailure {
 }
 
 fn prepare(state_dir: &Path) -> Result<Prepared, StartFailure> {
-    let (spec, hierarchies): Input = protocol::receive(io::stdin(), envelope::MAX_BYTES)
+    let (spec, hierarchies, file_limit): Input = protocol::receive(io::stdin(), envelope::MAX_BYTES)
         .map_err(|error| StartFailure::Other(format!("cannot read the launch spec: {error}")))?;
+    if let Some(limit) = file_limit {
+        // The task inherits it, and so do commands that run in the task.
+        open_files::set(limit).map_err(other("cannot set the limit of open files"))?;
+    }
     // Fails only when this process leads its session already, and then it has what it wants.
     let _ = session::leave_session();
     session::adopt_orphans().map_err(other("cannot become a subreaper"))?;

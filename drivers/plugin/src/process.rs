@@ -56,6 +56,8 @@ impl Process {
         if dir.as_os_str().len() <= MAX_SOCKET_DIR {
             command.env("PLUGIN_UNIX_SOCKET_DIR", dir);
         }
+        // Its tasks inherit from it.
+        sandbox::open_files::restore_in(command.as_std_mut());
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = command.process_group(0).kill_on_drop(true).spawn()?;
         let pid = child.id().unwrap_or_default().cast_signed();

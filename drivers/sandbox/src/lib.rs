@@ -10,6 +10,7 @@ pub mod isolate;
 pub mod landlock;
 pub mod mount_table;
 pub mod network;
+pub mod open_files;
 pub mod pidfd;
 pub mod proc_stat;
 #[cfg(feature = "tokio")]

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use sandbox::cgroup::Hierarchies;
+use sandbox::open_files;
 
 use super::attach::Executor;
 use super::fork::fork;
@@ -108,6 +109,7 @@ fn start(program: &Program, state_dir: &Path, spec: &LaunchSpec) -> Result<Execu
 
 fn exchange(process: &mut Process, spec: &LaunchSpec) -> Result<Reply, ProtocolError> {
     // Without hierarchies the executor looks for itself, and reports why there are none.
-    protocol::send(&process.input, &(spec, Hierarchies::recent().ok()), envelope::MAX_BYTES)?;
+    let input = (spec, Hierarchies::recent().ok(), open_files::original());
+    protocol::send(&process.input, &input, envelope::MAX_BYTES)?;
     protocol::receive(&mut process.output, envelope::MAX_BYTES)
 }

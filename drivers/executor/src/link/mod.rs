@@ -17,3 +17,4 @@ pub use command::RunningCommand;
 pub use error::{LaunchError, LinkError};
 pub use launch::{Program, launch};
 pub use leftovers::{SweepReport, destroy, sweep};
+pub use sandbox::open_files::raise as raise_file_limit;

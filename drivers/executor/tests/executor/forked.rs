@@ -4,9 +4,10 @@ use std::fs;
 use std::os::unix::ffi::OsStrExt;
 use std::process::{Command, Stdio};
 
-use executor::link::{Attached, Executor, attach, launch};
+use executor::link::{Attached, Executor, attach, launch, raise_file_limit};
+use rustix::process::{Resource, getrlimit};
 use sandbox::pidfd::PidFd;
-use sandbox::{descendants, proc_stat};
+use sandbox::{descendants, open_files, proc_stat};
 
 use super::{DEADLINE, Host, Test, ended, eventually, lives};
 
@@ -17,6 +18,7 @@ pub(crate) const TESTS: &[Test] = &[
     ("a_forked_executor_is_like_an_executed_one", || alone("alike")),
     ("executors_outlive_a_killed_template_and_another_takes_its_place", || alone("killed")),
     ("a_path_too_long_for_the_template_still_starts", || alone("long")),
+    ("tasks_get_the_limit_of_open_files_that_the_agent_was_started_with", || alone("limit")),
     ("the_template_ends_with_its_agent_and_executors_do_not", ends_with_its_agent),
 ];
 
@@ -36,6 +38,7 @@ pub(crate) fn run(name: &str) {
         "alike" => alike(),
         "killed" => killed(),
         "long" => long(),
+        "limit" => limit(),
         _ => dying_agent(),
     }
     assert_eq!(descendants::of(own()), []);
@@ -107,6 +110,23 @@ fn long() {
     let state_dir = host.path(&vec!["x".repeat(200); 3].join("/"));
     let spec = executor::LaunchSpec { cgroup: executor::CgroupPlan::None, ..host.shell("exit 4") };
     assert_eq!(ended(&launch(&host.program, &state_dir, &spec).expect("launch")).code, 4);
+}
+
+fn limit() {
+    open_files::set(200).expect("lowered");
+    raise_file_limit();
+    let raised = getrlimit(Resource::Nofile);
+    assert_eq!(raised.current, raised.maximum);
+    for (_host, executor) in [sleeper(), forked()] {
+        let task = executor.task().expect("task").pid;
+        let limits = fs::read_to_string(format!("/proc/{task}/limits")).expect("limits");
+        let line = limits.lines().find_map(|line| line.strip_prefix("Max open files")).expect("line");
+        let found: Vec<_> = line.split_whitespace().take(2).map(|word| word.parse::<u64>().ok()).collect();
+        assert_eq!(found, [Some(200), raised.maximum]);
+    }
+    let mut plugin = Command::new("/bin/sh");
+    open_files::restore_in(plugin.args(["-c", "ulimit -n"]));
+    assert_eq!(plugin.output().expect("a process").stdout, b"200\n");
 }
 
 #[expect(clippy::print_stdout, reason = "the test reads it")]

@@ -1,0 +1,47 @@
+//! The soft limit of open files (`RLIMIT_NOFILE`): as high as allowed for the agent, as it was for tasks.
+//!
+//! Purpose: an agent holds three descriptors for each task, and the usual limit is 1,024. That is low for the sake of
+//! programs that use `select`, and a task may be one.
+//! Limits: the hard limit is never changed.
+
+use std::io;
+use std::os::unix::process::CommandExt as _;
+use std::process::Command;
+use std::sync::OnceLock;
+
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+
+static ORIGINAL: OnceLock<u64> = OnceLock::new();
+
+/// Raises the limit of this process to its hard limit. Where the system refuses, it stays as it is.
+pub fn raise() {
+    if let Rlimit { current: Some(soft), maximum: Some(hard) } = getrlimit(Resource::Nofile)
+        && soft < hard
+        && set(hard).is_ok()
+    {
+        ORIGINAL.get_or_init(|| soft);
+    }
+}
+
+/// Returns the limit that this process was started with, if it was raised.
+#[must_use]
+pub fn original() -> Option<u64> {
+    ORIGINAL.get().copied()
+}
+
+/// Sets the limit of this process, at most to its hard limit.
+///
+/// # Errors
+/// As `setrlimit`.
+pub fn set(soft: u64) -> io::Result<()> {
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    let current = Some(soft.min(maximum.unwrap_or(u64::MAX)));
+    Ok(setrlimit(Resource::Nofile, Rlimit { current, maximum })?)
+}
+
+/// Has a command start with the limit that this process was started with.
+pub fn restore_in(command: &mut Command) {
+    let Some(soft) = original() else { return };
+    // SAFETY: between fork and exec the closure makes two system calls; it allocates nothing and takes no lock.
+    unsafe { command.pre_exec(move || set(soft)) };
+}
