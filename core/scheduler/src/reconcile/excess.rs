@@ -6,8 +6,10 @@ use std::sync::Arc;
 use model::{Alloc, AllocId, ClientStatus, StopReason};
 
 use super::canary::take;
+use super::doubles;
 use super::names::Names;
 use super::outcome::{GroupOutcome, Stop};
+use super::scope::Scope;
 
 /// The allocations of a group that could stop.
 pub(super) struct Excess<'a> {
@@ -16,12 +18,20 @@ pub(super) struct Excess<'a> {
     pub(super) canaries: &'a BTreeSet<AllocId>,
     /// Canaries run and are not promoted: they are not counted.
     pub(super) canarying: bool,
+    /// How many are rescheduled at once, and so hold a place in the count.
+    pub(super) rescheduled: usize,
     pub(super) count: usize,
 }
 
 impl Excess<'_> {
-    /// Stops what is too much: doubles of promoted canaries, migrating ones, then the highest numbers.
-    pub(super) fn stop(self, outcome: &mut GroupOutcome, names: &mut Names) {
+    /// Stops what is too much: namesakes of promoted canaries, other doubles, migrating ones, then the highest numbers.
+    /// Returns the doubles that the count needs.
+    pub(super) fn stop(
+        self,
+        scope: &Scope<'_>,
+        outcome: &mut GroupOutcome,
+        names: &mut Names,
+    ) -> BTreeSet<AllocId> {
         let mut stop = |allocs: Vec<Arc<Alloc>>| {
             outcome.desired.stop += allocs.len() as u64;
             outcome.stops.extend(allocs.into_iter().map(|alloc| Stop::new(alloc, StopReason::NotNeeded)));
@@ -34,15 +44,27 @@ impl Excess<'_> {
             let doubled: BTreeSet<u32> = names_of.map(|alloc| alloc.index).collect();
             stop(take(self.untainted, |alloc| doubled.contains(&alloc.index) && !promoted(alloc)));
         }
-        let counted = |alloc: &Alloc| {
-            alloc.client != ClientStatus::Unknown && !(self.canarying && self.canaries.contains(&alloc.id))
-        };
-        let known = self.untainted.iter().filter(|alloc| counted(alloc)).count();
-        let Some(mut left) = (known + self.migrate.len()).checked_sub(self.count).filter(|left| *left > 0)
-        else {
-            return;
-        };
-        if left > 0 && !self.migrate.is_empty() {
+        let may_go = |alloc: &Alloc| !(self.canarying && self.canaries.contains(&alloc.id));
+        let counted = |alloc: &Alloc| alloc.client != ClientStatus::Unknown && may_go(alloc);
+        let mut known = self.untainted.iter().filter(|alloc| counted(alloc)).count() + self.migrate.len();
+        let all = self.untainted.iter().chain(self.migrate.iter());
+        let mut doubles = doubles::find(scope, names, all.filter(|alloc| may_go(alloc)));
+        if !doubles.is_empty() {
+            for allocs in [&mut *self.migrate, &mut *self.untainted] {
+                let spare = (known + self.rescheduled).saturating_sub(self.count);
+                let taken = take_some(allocs, spare, |alloc| doubles.contains(&alloc.id));
+                known -= taken.len();
+                for alloc in &taken {
+                    doubles.remove(&alloc.id);
+                }
+                stop(taken);
+            }
+        }
+        let mut left = known.saturating_sub(self.count);
+        if left == 0 {
+            return doubles;
+        }
+        if !self.migrate.is_empty() {
             let mut migrating = Names::new(0, self.migrate.iter().map(|alloc| alloc.index));
             let highest = migrating.highest(left);
             let taken = take_some(self.migrate, left, |alloc| highest.contains(&alloc.index));
@@ -50,12 +72,12 @@ impl Excess<'_> {
             taken.iter().for_each(|alloc| names.release(alloc.index));
             stop(taken);
         }
-        let may_go = |alloc: &Alloc| !(self.canarying && self.canaries.contains(&alloc.id));
         let highest = names.highest(left);
         let taken = take_some(self.untainted, left, |alloc| may_go(alloc) && highest.contains(&alloc.index));
         left -= taken.len();
         stop(taken);
         stop(take_some(self.untainted, left, may_go));
+        doubles
     }
 }
 

@@ -11,6 +11,7 @@ use model::{
 use super::canary::{clean_up, take};
 use super::difference::needs_replacement;
 use super::disconnect::{has_heir, mark_unknown, reconnect};
+use super::doubles::Bearers;
 use super::excess::Excess;
 use super::followup::Followups;
 use super::names::Names;
@@ -35,6 +36,14 @@ struct Kinds {
 struct Updates {
     destructive: Vec<Arc<Alloc>>,
     in_place: Vec<Arc<Alloc>>,
+    /// Replaced only for their numbers, which takes neither canaries nor a deployment.
+    doubles: Vec<Arc<Alloc>>,
+}
+
+impl Updates {
+    fn replaced(&self) -> usize {
+        self.destructive.len() + self.doubles.len()
+    }
 }
 
 /// Reconciles one group, which is none when only allocations have its name. `can_stay` says whether an allocation
@@ -48,8 +57,7 @@ pub(crate) fn reconcile_group(
     can_stay: &mut dyn FnMut(&Alloc, &TaskGroup) -> bool,
 ) -> GroupOutcome {
     let mut outcome = GroupOutcome::new(name);
-    let group = group.filter(|group| group.count > 0 && !scope.job.stop);
-    let Some(group) = group else {
+    let Some(group) = group.filter(|group| group.count > 0 && !scope.job.stop) else {
         stop_all(scope, &mut outcome, allocs);
         return outcome;
     };
@@ -63,17 +71,18 @@ pub(crate) fn reconcile_group(
     note_later(&mut outcome, followups, std::mem::take(&mut kinds.later));
 
     let count = usize::try_from(group.count).unwrap_or(0);
-    let mut names = Names::new(u32::try_from(count).unwrap_or(u32::MAX), indexes(&kinds));
+    let mut names = Names::new(u32::try_from(count).unwrap_or(u32::MAX), indexes(scope, &kinds));
     let canarying = state.desired_canaries > 0 && !state.promoted;
-    Excess {
+    let doubles = Excess {
         untainted: &mut kinds.untainted,
         migrate: &mut kinds.migrate,
         canaries: &canaries,
         canarying,
+        rescheduled: kinds.now.len(),
         count,
     }
-    .stop(&mut outcome, &mut names);
-    let updates = sort_updates(scope, group, &mut outcome, &kinds.untainted, can_stay);
+    .stop(scope, &mut outcome, &mut names);
+    let updates = sort_updates(scope, group, &mut outcome, &kinds.untainted, &doubles, can_stay);
 
     let missing = missing_canaries(group, &state, &updates, &canaries);
     if missing > 0 {
@@ -92,10 +101,13 @@ pub(crate) fn reconcile_group(
     let ready = !scope.paused() && !scope.failed() && !canarying;
     let left = limit.saturating_sub(if ready { place.len() } else { 0 });
     admit(scope, &mut outcome, place, ready);
-    destroy(&mut outcome, &updates, if ready { left } else { 0 }, &kinds.untainted, count);
-    migrate(scope, &mut outcome, &kinds.migrate, canarying);
+    // The numbers of lost ones that may still run only look free.
+    let mut bearers = Bearers::new(if delayed { 0 } else { count }, planned(&kinds, &outcome), doubles);
+    destroy(&mut outcome, &updates, if ready { left } else { 0 }, &mut bearers);
+    migrate(scope, &mut outcome, &kinds.migrate, canarying, &mut bearers);
     truncate(&mut outcome, count);
 
+    let replaced = updates.replaced();
     outcome.desired.in_place_update += updates.in_place.len() as u64;
     let changes = !updates.destructive.is_empty() || !updates.in_place.is_empty();
     outcome.in_place = updates.in_place;
@@ -103,7 +115,7 @@ pub(crate) fn reconcile_group(
     if scope.deployment.is_none() && deploys && (!had_version || changes) {
         outcome.deployment = Some(state.clone());
     }
-    outcome.complete = is_complete(&outcome, &state, &kinds.now, missing, updates.destructive.len());
+    outcome.complete = is_complete(&outcome, &state, &kinds.now, missing, replaced);
     outcome
 }
 
@@ -261,9 +273,16 @@ fn note_later(
     }
 }
 
-fn indexes(kinds: &Kinds) -> impl Iterator<Item = u32> {
-    let all = kinds.untainted.iter().chain(&kinds.migrate).chain(&kinds.now).chain(&kinds.lost);
-    all.map(|alloc| alloc.index)
+/// The numbers that are taken. A lost one that was replaced before has no claim to its own.
+fn indexes(scope: &Scope<'_>, kinds: &Kinds) -> impl Iterator<Item = u32> {
+    let lost = kinds.lost.iter().filter(move |alloc| !has_heir(scope, alloc));
+    kinds.untainted.iter().chain(&kinds.migrate).chain(&kinds.now).chain(lost).map(|alloc| alloc.index)
+}
+
+/// The numbers of what stays, moves or is placed.
+fn planned(kinds: &Kinds, outcome: &GroupOutcome) -> impl Iterator<Item = u32> {
+    let placed = outcome.place.iter().map(|place| place.index);
+    kinds.untainted.iter().chain(&kinds.migrate).map(|alloc| alloc.index).chain(placed)
 }
 
 fn sort_updates(
@@ -271,6 +290,7 @@ fn sort_updates(
     group: &TaskGroup,
     outcome: &mut GroupOutcome,
     untainted: &[Arc<Alloc>],
+    doubles: &BTreeSet<AllocId>,
     can_stay: &mut dyn FnMut(&Alloc, &TaskGroup) -> bool,
 ) -> Updates {
     let mut updates = Updates::default();
@@ -278,15 +298,20 @@ fn sort_updates(
         let same = alloc.job.job_modify_index == scope.job.job_modify_index
             && alloc.job.create_index == scope.job.create_index
             && alloc.job.version == scope.job.version;
-        if same || (scope.batch && alloc.ran_successfully()) {
-            outcome.desired.ignore += 1;
-        } else if needs_replacement(&alloc.job, scope.job, &group.name) || !can_stay(alloc, group) {
+        let done = same || (scope.batch && alloc.ran_successfully());
+        if !done && (needs_replacement(&alloc.job, scope.job, &group.name) || !can_stay(alloc, group)) {
             updates.destructive.push(Arc::clone(alloc));
+        } else if doubles.contains(&alloc.id) {
+            updates.doubles.push(Arc::clone(alloc));
+        } else if done {
+            outcome.desired.ignore += 1;
         } else {
             updates.in_place.push(Arc::clone(alloc));
         }
     }
-    updates.destructive.sort_by_key(|alloc| (alloc.index, alloc.id));
+    for allocs in [&mut updates.destructive, &mut updates.doubles] {
+        allocs.sort_by_key(|alloc| (alloc.index, alloc.id));
+    }
     updates
 }
 
@@ -343,8 +368,7 @@ fn limit(
     canarying: bool,
     count: usize,
 ) -> usize {
-    let Some(update) =
-        update_of(group).filter(|_| !updates.destructive.is_empty() || !kinds.migrate.is_empty())
+    let Some(update) = update_of(group).filter(|_| updates.replaced() > 0 || !kinds.migrate.is_empty())
     else {
         return count;
     };
@@ -379,39 +403,26 @@ fn admit(scope: &Scope<'_>, outcome: &mut GroupOutcome, place: Vec<PendingPlacem
     }
 }
 
-/// Replaces as many as may be at once. One that shares its number with another one gives it up.
-fn destroy(
-    outcome: &mut GroupOutcome,
-    updates: &Updates,
-    limit: usize,
-    untainted: &[Arc<Alloc>],
-    count: usize,
-) {
-    let now = updates.destructive.len().min(limit);
-    let mut bearers = vec![0_u32; count];
-    let bearers_of = |index: u32| usize::try_from(index).unwrap_or(usize::MAX);
-    let placed = outcome.place.iter().map(|place| place.index);
-    for index in untainted.iter().map(|alloc| alloc.index).chain(placed) {
-        bearers.get_mut(bearers_of(index)).into_iter().for_each(|count| *count += 1);
+/// Replaces as many as may be at once. One that shares its number gives it up; a double waits until another is free.
+fn destroy(outcome: &mut GroupOutcome, updates: &Updates, limit: usize, bearers: &mut Bearers) {
+    let doubles =
+        updates.doubles.iter().filter_map(|alloc| Some((bearers.renumber(alloc)?, Arc::clone(alloc))));
+    outcome.destructive = doubles.take(limit).collect();
+    for alloc in updates.destructive.iter().take(limit - outcome.destructive.len()) {
+        outcome.destructive.push((bearers.renumber(alloc).unwrap_or(alloc.index), Arc::clone(alloc)));
     }
-    let mut free = 0;
-    for alloc in &updates.destructive[..now] {
-        let mut index = alloc.index;
-        if bearers.get(bearers_of(index)).is_some_and(|count| *count > 1) {
-            free += bearers[free..].iter().take_while(|count| **count > 0).count();
-            if free < count {
-                bearers[bearers_of(index)] -= 1;
-                bearers[free] = 1;
-                index = u32::try_from(free).unwrap_or(index);
-            }
-        }
-        outcome.destructive.push((index, Arc::clone(alloc)));
-    }
+    let now = outcome.destructive.len();
     outcome.desired.destructive_update += now as u64;
-    outcome.desired.ignore += (updates.destructive.len() - now) as u64;
+    outcome.desired.ignore += (updates.replaced() - now) as u64;
 }
 
-fn migrate(scope: &Scope<'_>, outcome: &mut GroupOutcome, allocs: &[Arc<Alloc>], canarying: bool) {
+fn migrate(
+    scope: &Scope<'_>,
+    outcome: &mut GroupOutcome,
+    allocs: &[Arc<Alloc>],
+    canarying: bool,
+    bearers: &mut Bearers,
+) {
     outcome.desired.migrate += allocs.len() as u64;
     for alloc in allocs {
         outcome.stops.push(Stop::new(Arc::clone(alloc), StopReason::Migrating));
@@ -421,8 +432,9 @@ fn migrate(scope: &Scope<'_>, outcome: &mut GroupOutcome, allocs: &[Arc<Alloc>],
             continue;
         }
         let canary = alloc.is_canary();
+        let free = if bearers.is_double(alloc) { bearers.renumber(alloc) } else { None };
         outcome.place.push(PendingPlacement {
-            index: alloc.index,
+            index: free.unwrap_or(alloc.index),
             previous: Some(Arc::clone(alloc)),
             reschedule: false,
             stop_previous: false,

@@ -7,6 +7,7 @@ mod delay;
 mod deployments;
 mod difference;
 mod disconnect;
+mod doubles;
 mod excess;
 mod followup;
 mod group;

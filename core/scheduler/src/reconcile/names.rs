@@ -6,12 +6,21 @@ use std::collections::BTreeSet;
 #[derive(Debug, Clone, Default)]
 pub(super) struct Names {
     taken: BTreeSet<u32>,
+    shared: BTreeSet<u32>,
     count: u32,
 }
 
 impl Names {
     pub(super) fn new(count: u32, taken: impl Iterator<Item = u32>) -> Self {
-        Self { taken: taken.collect(), count }
+        let mut taken: Vec<u32> = taken.collect();
+        taken.sort_unstable();
+        let shared = taken.windows(2).filter(|pair| pair[0] == pair[1]).map(|pair| pair[0]).collect();
+        Self { taken: taken.into_iter().collect(), shared, count }
+    }
+
+    /// The numbers that were taken more than once at the start.
+    pub(super) const fn shared(&self) -> &BTreeSet<u32> {
+        &self.shared
     }
 
     /// Notes that a number is taken.

@@ -89,8 +89,8 @@ impl PlacementSources<'_> {
     }
 }
 
-/// Whether an allocation runs on a node that is there: it was found unhealthy, and goes once its replacement has a place.
-fn runs_here(scope: &Scope<'_>, alloc: &Alloc) -> bool {
+/// Whether an allocation runs on a node that is there. If it is replaced, it goes once its replacement has a place.
+pub(super) fn runs_here(scope: &Scope<'_>, alloc: &Alloc) -> bool {
     let runs = matches!(alloc.client, ClientStatus::Pending | ClientStatus::Running);
     runs && matches!(taint(scope.snapshot, alloc), Taint::Fine | Taint::Awaited)
 }

@@ -12,6 +12,7 @@ mod config;
 mod constraints;
 mod counts;
 mod csi;
+mod doubles;
 mod explain;
 mod explain_properties;
 mod generated;
