@@ -9,7 +9,7 @@
 //!
 //! Modules import only from earlier lines of this list, and from their left:
 //!
-//! 1. `parallel`, `usage`, `fits`, `reason`, `claims`, `options`, `dispatch_limit`, `quota`, `triggers`
+//! 1. `parallel`, `usage`, `fits`, `reason`, `claims`, `options`, `dispatch_limit`, `quota`, `triggers`, `plain`
 //! 2. `reconcile`, `feasible`, `rank`, `assign_task`, `assign`
 //! 3. `candidate_set`, `sparse`, `lazy_use`, `cluster`
 //! 4. `place`, `plan_builder`, `kind`
@@ -35,6 +35,7 @@ mod lazy_use;
 mod options;
 mod parallel;
 mod place;
+mod plain;
 mod plan_builder;
 mod quota;
 mod rank;
@@ -55,6 +56,7 @@ pub use feasible::unmet;
 pub use fits::{Misfit, fits};
 pub use options::Options;
 pub use place::NodeVerdict;
+pub use plain::is_plain;
 pub use rank::vector_level;
 pub use reason::Reason;
 pub use schedule::{ScheduleError, schedule};

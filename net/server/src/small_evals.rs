@@ -3,13 +3,13 @@
 //! A thread of rayon has to be woken for each, and yields some dozens of times before it sleeps again; on a busy host its next
 //! job waits for all who were let in meanwhile. So a worker schedules these where it is.
 //!
-//! Limits: one group of [`FEW`] tasks and allocations, on at most [`MAX_NODES`] nodes, with nothing that is worked out node by
-//! node; and only while the last one took less than [`QUICK`].
+//! Limits: one group of [`FEW`] tasks and allocations, on at most [`MAX_NODES`] nodes, of a job that
+//! [`scheduler::is_plain`]; and only while the last one took less than [`QUICK`].
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use model::{Eval, Job, JobKind, Task, TaskGroup};
+use model::{Eval, Job};
 use state::State;
 
 /// Tasks of a small job, allocations that it wants, and allocations that it has.
@@ -37,37 +37,16 @@ impl Pace {
 
 /// Whether an evaluation is small.
 pub(crate) fn is_small(state: &State, eval: &Eval) -> bool {
-    let looks_everywhere = match eval.kind {
-        JobKind::Service => state.config.preemption.service,
-        JobKind::Batch => state.config.preemption.batch,
-        JobKind::System | JobKind::Sysbatch => true,
-    };
-    !looks_everywhere
-        && state.node_count() <= MAX_NODES
-        && state.job(&eval.job).is_some_and(|job| is_plain_job(job))
+    state.node_count() <= MAX_NODES
+        && state
+            .job(&eval.job)
+            .is_some_and(|job| asks_for_few(job) && scheduler::is_plain(state, eval.kind, job))
         && state.allocs_of_job(&eval.job).nth(usize::from(FEW)).is_none()
 }
 
-fn is_plain_job(job: &Job) -> bool {
-    let has_rules = !(job.constraints.is_empty() && job.affinities.is_empty() && job.spreads.is_empty());
-    !has_rules && matches!(job.task_groups.as_slice(), [group] if is_plain_group(group))
-}
-
-fn is_plain_group(group: &TaskGroup) -> bool {
-    group.count <= i64::from(FEW)
-        && group.tasks.len() <= usize::from(FEW)
-        && group.constraints.is_empty()
-        && group.affinities.is_empty()
-        && group.spreads.is_empty()
-        && group.volumes.is_empty()
-        && group.all_networks().next().is_none()
-        && group.tasks.iter().all(is_plain_task)
-}
-
-fn is_plain_task(task: &Task) -> bool {
-    task.constraints.is_empty()
-        && task.affinities.is_empty()
-        && task.resources.as_ref().is_none_or(|asked| asked.cores == 0 && asked.devices.is_empty())
+fn asks_for_few(job: &Job) -> bool {
+    let [group] = job.task_groups.as_slice() else { return false };
+    group.count <= i64::from(FEW) && group.tasks.len() <= usize::from(FEW)
 }
 
 #[cfg(test)]
