@@ -26,15 +26,27 @@ impl Drop for Background {
     }
 }
 
-type Erased = Box<dyn Any + Send>;
+/// A result of any type.
+pub(crate) type Erased = Box<dyn Any + Send>;
+/// Work of any type.
+pub(crate) type Work = Box<dyn FnOnce() -> Erased + Send>;
+
+/// Hides the types of work and its result.
+pub(crate) fn erase<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Work {
+    Box::new(move || -> Erased { Box::new(work()) })
+}
+
+/// Returns the result of work that was given to [`erase`] with the same `T`.
+pub(crate) fn restore<T: 'static>(result: Erased) -> T {
+    *result.downcast::<T>().expect("the work returned a `T`")
+}
 
 /// The result of [`spawn_blocking`]. The work goes on when this is dropped.
 pub(crate) struct Blocking<T>(JoinHandle<Erased>, PhantomData<fn() -> T>);
 
 /// Starts work on a thread that may block.
 pub(crate) fn spawn_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Blocking<T> {
-    let work: Box<dyn FnOnce() -> Erased + Send> = Box::new(move || -> Erased { Box::new(work()) });
-    Blocking(tokio::task::spawn_blocking(work), PhantomData)
+    Blocking(tokio::task::spawn_blocking(erase(work)), PhantomData)
 }
 
 impl<T: 'static> Future for Blocking<T> {
@@ -42,7 +54,7 @@ impl<T: 'static> Future for Blocking<T> {
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let output = std::task::ready!(Pin::new(&mut self.0).poll(context))?;
-        Poll::Ready(Ok(*output.downcast::<T>().expect("the work returned a `T`")))
+        Poll::Ready(Ok(restore(output)))
     }
 }
 

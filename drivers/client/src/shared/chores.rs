@@ -5,15 +5,15 @@
 //! none is left. Work never waits behind other work that hangs: while any waits, a thread is on its way.
 //! Limits: the queue is as long as its callers' throttle lets it be.
 
-use std::any::Any;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tokio::sync::oneshot;
 
-use crate::background::spawn_blocking;
+use crate::background::{Erased, Work, erase, restore, spawn_blocking};
 
-type Chore = Box<dyn FnOnce() + Send>;
+/// Work, and where its result goes.
+type Chore = (Work, oneshot::Sender<Erased>);
 
 /// The work that waits for a thread.
 #[derive(Clone, Default)]
@@ -32,10 +32,9 @@ impl Chores {
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Option<T> {
-        // One type of channel for all results, since each has its own copy of the code.
-        let (done, result) = oneshot::channel::<Box<dyn Any + Send>>();
-        self.add(Box::new(move || drop(done.send(Box::new(work())))));
-        Some(*result.await.ok()?.downcast().ok()?)
+        let (done, result) = oneshot::channel();
+        self.add((erase(work), done));
+        result.await.ok().map(restore)
     }
 
     fn add(&self, chore: Chore) {
@@ -58,9 +57,9 @@ impl Chores {
     fn work(&self) {
         let mut queue = self.lock();
         queue.summoned = false;
-        while let Some(chore) = queue.waiting.pop_front() {
+        while let Some((work, done)) = queue.waiting.pop_front() {
             self.summon(queue);
-            chore();
+            drop(done.send(work()));
             queue = self.lock();
         }
     }
