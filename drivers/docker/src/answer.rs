@@ -36,7 +36,8 @@ pub(crate) struct Message {
 /// How the output of a terminal, which has no headers, is cut into messages.
 #[derive(Clone, Copy)]
 pub(crate) enum Cut {
-    Lines,
+    /// Where the function says that the first one ends; it returns `None` until enough has come to tell.
+    By(fn(&[u8]) -> Option<usize>),
     AsItComes,
 }
 
@@ -137,7 +138,7 @@ fn first_message(output: &[u8], cut: Cut) -> Option<(usize, usize)> {
         return Some((HEADER, HEADER + u32::from_be_bytes(length) as usize));
     }
     match cut {
-        Cut::Lines => Some((0, output.iter().position(|byte| *byte == b'\n')? + 1)),
+        Cut::By(end) => Some((0, end(output)?)),
         Cut::AsItComes => Some((0, output.len())),
     }
 }
@@ -165,10 +166,11 @@ mod tests {
     #[tokio::test]
     async fn messages_are_the_same_however_they_arrive() {
         let output = b"\x01\0\0\0\0\0\0\x02a\n\x02\0\0\0\0\0\0\x01bline\nrest";
+        let lines = Cut::By(|output| Some(output.iter().position(|byte| *byte == b'\n')? + 1));
         for at in 0..=output.len() {
             let (mut answer, mut found) = (answer(output, at), Vec::new());
             assert_eq!(answer.next_words().await, "a\n");
-            while let Some(message) = answer.message(Cut::Lines).await.expect("output") {
+            while let Some(message) = answer.message(lines).await.expect("output") {
                 found.push((message.of_errors, message.bytes));
             }
             let expected = [(false, "a\n"), (true, "b"), (false, "line\n"), (false, "rest")];

@@ -140,19 +140,17 @@ impl Copier {
         let later = |reason| CopyError { reason, is_final: false };
         let connection = self.daemon.connect().await.map_err(|error| later(error.to_string()))?;
         let mut log = connection.api.open(Call::new("GET", &path)).await.map_err(failed)?;
-        while let Some(message) = log.message(Cut::Lines).await.map_err(failed)? {
+        while let Some(message) = log.message(Cut::By(message_end)).await.map_err(failed)? {
             self.add(message.of_errors, &message.bytes);
         }
         Ok(())
     }
 
     fn add(&mut self, of_errors: bool, message: &[u8]) {
+        let Some((time_ns, bytes)) = stamped(message) else { return };
         let stream = if of_errors { &mut self.stderr } else { &mut self.stdout };
-        let mut lost = false;
-        for (time_ns, bytes) in messages(message) {
-            lost |= stream.add(time_ns, bytes);
-            self.unsaved += bytes.len() as u64;
-        }
+        let lost = stream.add(time_ns, bytes);
+        self.unsaved += bytes.len() as u64;
         if lost || self.unsaved >= SAVE_EVERY {
             self.save();
         }
@@ -177,16 +175,18 @@ struct CopyError {
     is_final: bool,
 }
 
-/// Splits what the daemon sends into messages with their times. It is one message, except for a terminal's: there a line
-/// longer than a message is several, one after the other.
-fn messages(mut text: &[u8]) -> impl Iterator<Item = (u64, &[u8])> {
-    std::iter::from_fn(move || {
-        let (time_ns, rest) = stamped(text)?;
-        let cut = (rest.len() > MESSAGE && stamped(&rest[MESSAGE..]).is_some()).then_some(MESSAGE);
-        let (message, next) = rest.split_at(cut.unwrap_or(rest.len()));
-        text = next;
-        Some((time_ns, message))
-    })
+/// Returns where the first message in a terminal's log ends: with its line, or, once it is full, before the time of the next.
+///
+/// That time is searched for, since a full message grows where the daemon replaces bytes that are no UTF-8, such as the half
+/// of a character at its end.
+fn message_end(log: &[u8]) -> Option<usize> {
+    let line_end = log.iter().position(|byte| *byte == b'\n').map(|at| at + 1);
+    let line = &log[..line_end.unwrap_or(log.len())];
+    if line.len() <= MESSAGE {
+        return line_end;
+    }
+    let full = MESSAGE + stamped(line).map_or(0, |(_, text)| line.len() - text.len());
+    (full..line.len()).find(|at| stamped(&line[*at..]).is_some()).or(line_end)
 }
 
 /// Reads the time in front of a message, in nanoseconds since the epoch.
@@ -198,7 +198,11 @@ fn stamped(text: &[u8]) -> Option<(u64, &[u8])> {
 
 #[cfg(test)]
 mod tests {
+    use tokio::io::AsyncWriteExt;
+    use tokio::task::JoinSet;
+
     use super::*;
+    use crate::answer::Answer;
 
     /// Messages of one stream: time, text. Several have the same time, and one line comes in two.
     const LOG: [(u64, &str); 7] =
@@ -232,14 +236,31 @@ mod tests {
         }
     }
 
+    const TIME: &str = "2026-12-17T14:52:14.821681677Z";
+
+    #[tokio::test]
+    async fn a_long_line_of_a_terminal_is_passed_on_before_it_ends() {
+        let texts = ["x".repeat(MESSAGE), "x".repeat(MESSAGE - 1) + "\u{fffd}", "y ".repeat(MESSAGE / 2)];
+        let (mut daemon, source) = tokio::io::duplex(4 * MESSAGE);
+        let mut log = Answer::new(Box::pin(source), JoinSet::new());
+        daemon.write_all(format!("{TIME} ").as_bytes()).await.expect("room");
+        for text in texts {
+            daemon.write_all(format!("{text}{TIME} ").as_bytes()).await.expect("room");
+            let next = tokio::time::timeout(Duration::from_secs(10), log.message(Cut::By(message_end)));
+            let message = next.await.expect("no wait for a newline").expect("a log").expect("a message");
+            assert_eq!(stamped(&message.bytes).map(|(_, bytes)| bytes), Some(text.as_bytes()));
+        }
+    }
+
     #[test]
-    fn a_long_line_of_a_terminal_is_several_messages() {
-        let time = "2026-12-17T14:52:14.821681677Z";
-        let (long, rest) = ("x".repeat(MESSAGE), "y 1\r\n");
-        let text = format!("{time} {long}{time} {rest}");
-        let found: Vec<(u64, usize)> =
-            messages(text.as_bytes()).map(|(time, bytes)| (time % 1_000_000_000, bytes.len())).collect();
-        assert_eq!(found, [(821_681_677, MESSAGE), (821_681_677, rest.len())]);
-        assert_eq!(messages(b"no time").count(), 0);
+    fn a_message_of_a_terminal_ends_in_the_same_place_however_much_has_come() {
+        for text in ["x".repeat(MESSAGE), "x".repeat(MESSAGE - 1) + "\n", format!("at {TIME} \r\n")] {
+            let first = format!("{TIME} {text}");
+            let log = format!("{first}{TIME} y 1\r\n");
+            for come in first.len() - 2..log.len() {
+                assert!(message_end(&log.as_bytes()[..come]).is_none_or(|end| end == first.len()), "{come}");
+            }
+            assert_eq!(message_end(log.as_bytes()), Some(first.len()));
+        }
     }
 }
