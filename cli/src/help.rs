@@ -190,6 +190,20 @@ mod tests {
         all
     }
 
+    /// Returns the flags without a text in the help of a command and of all below it, hidden commands included.
+    fn bare_flags(path: &str, command: &Command) -> Vec<String> {
+        let shown = headings(command).into_iter().flat_map(|(_, flags)| flags);
+        let bare = shown.filter(|arg| help_of(arg).len() <= 5).map(|arg| format!("{path} {}", flag(arg)));
+        let below = |below: &Command| bare_flags(&format!("{path} {}", below.get_name()), below);
+        bare.chain(command.get_subcommands().flat_map(below)).collect()
+    }
+
+    #[test]
+    fn every_command_has_a_text_for_each_flag() {
+        let found = bare_flags(crate::PROGRAM, &Cli::command());
+        assert!(found.is_empty(), "{found:#?}");
+    }
+
     #[test]
     fn no_help_text_begins_with_a_question() {
         let mut found = texts(&Cli::command());
