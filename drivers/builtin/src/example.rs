@@ -17,7 +17,7 @@ use crate::process::{self, DeniedIds, ProcessDriver, ProcessKind, Tasks, host_co
 /// The driver's name and the keys that it takes.
 ///
 /// The other kinds are `Bool`, `Int { min, max }`, `Duration`, `TextList` and `TextMap`. What [`decode`] returns has a getter for each:
-/// `bool`, `int`, `duration`, `text_list`, `text_map`.
+/// `bool`, `int`, `duration`, `text_list`, `text_map`. Each returns an `Option`, which is `None` for a key that is not given.
 pub const KEYS: DriverKeys = DriverKeys {
     driver: "example",
     task: &[Field::required("script", Kind::Text), Field::optional("shell", Kind::Text)],
@@ -85,7 +85,8 @@ impl ProcessKind for ExampleKind {
         Capabilities { send_signals: true, exec: true, fs_isolation: FsIsolation::None }
     }
 
-    /// `Fingerprint::undetected("why")` keeps tasks off this node; `crate::program::find` returns `None` for a program that is not installed.
+    /// `Fingerprint::undetected("why")` keeps tasks off this node, as when `crate::program::find("name").is_none()`: the program is not
+    /// installed. Constraints of jobs see what is added to `attributes`, a map of `String`s.
     fn fingerprint(&self) -> BoxFuture<'_, Fingerprint> {
         Box::pin(async { Fingerprint::healthy(KEYS.driver) })
     }
@@ -125,6 +126,7 @@ fn launch_spec(
     task: &TaskConfig,
 ) -> Result<LaunchSpec, StartError> {
     let shell = config.shell.or(settings.default_shell);
+    // A plain name is looked for in the task's directories, then in its `PATH`.
     let program = host_command::resolve(shell.as_deref().unwrap_or("/bin/sh"), task)
         .map_err(|error| StartError::Fatal(error.to_string()))?;
     let user = task.user.as_deref().filter(|user| !user.is_empty());

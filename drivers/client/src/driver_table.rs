@@ -19,7 +19,7 @@ use crate::{Config, DriverSettings};
 pub enum Offered {
     /// Unless it is switched off; the node reports that then.
     Always,
-    /// If it is detected or has a `plugin` block.
+    /// If it is detected or has a `plugin` block. Only for `podman`, whose settings know whether there was a block.
     WhenFound,
     /// If it is switched on.
     OnRequest,
@@ -42,7 +42,7 @@ pub struct DriverRow {
 }
 
 /// Every driver of this program.
-pub static DRIVERS: [DriverRow; 7] = [
+pub static DRIVERS: &[DriverRow] = &[
     DriverRow {
         keys: docker::KEYS,
         offered: Offered::Always,
@@ -164,19 +164,20 @@ fn exec_options(config: &Config, driver: &str) -> Option<ExecOptions> {
 
 #[cfg(test)]
 mod tests {
-    use builtin::example::{self, Example, ExampleSettings};
-
     use super::*;
 
     /// The row to copy for a new driver, which a `plugin` block switches on. For one that is on by default, take `Offered::Always`, and
     /// `unless_off` in place of `if_set`.
     static EXAMPLE: DriverRow = DriverRow {
-        keys: example::KEYS,
+        keys: builtin::example::KEYS,
         offered: Offered::OnRequest,
-        configure: |settings, block| ExampleSettings::decode(block).map(|own| settings.set("example", own)),
+        configure: |settings, block| {
+            builtin::example::ExampleSettings::decode(block).map(|own| settings.set("example", own))
+        },
         make: |config| {
-            let settings = config.drivers.if_set::<ExampleSettings>("example")?;
-            Some(Arc::new(Example::new(settings, config.executor.clone(), executors_dir(&config.state_dir))))
+            let settings = config.drivers.if_set("example")?;
+            let (executor, state_root) = (config.executor.clone(), executors_dir(&config.state_dir));
+            Some(Arc::new(builtin::example::Example::new(settings, executor, state_root)))
         },
         remove_leftovers: |_| Vec::new(),
     };

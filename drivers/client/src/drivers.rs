@@ -256,22 +256,29 @@ mod tests {
     async fn a_denied_driver_is_not_listed_and_one_that_is_off_is() {
         let dir = tempfile::tempdir().expect("a directory");
         let mut config = Config::new(dir.path().join("state"), dir.path().join("alloc"));
-        for row in &DRIVERS {
+        for row in DRIVERS {
             config.drivers.switch_off(row.keys.driver);
         }
         config.drivers.filter.denied = ["docker", "raw_exec"].map(str::to_owned).into();
         let found = Drivers::new(&config).fingerprint().await;
-        let listed: Vec<String> =
+        let listed: BTreeSet<String> =
             found.iter().map(|(name, info)| format!("{name} {}", info.description)).collect();
-        assert_eq!(listed, ["exec disabled", "java disabled", "qemu disabled"]);
+        let usual =
+            DRIVERS.iter().filter(|row| row.offered == Offered::Always && row.keys.driver != "docker");
+        let expected: BTreeSet<String> = usual.map(|row| format!("{} disabled", row.keys.driver)).collect();
+        assert_eq!(listed, expected);
+        assert!(
+            ["exec disabled", "java disabled", "qemu disabled"].iter().all(|line| listed.contains(*line))
+        );
     }
 
     #[test]
     fn the_executors_are_swept_once() {
         let dir = tempfile::tempdir().expect("a directory");
         let mut config = Config::new(dir.path().join("state"), dir.path().join("alloc"));
-        config.drivers.switch_off("docker");
-        config.drivers.switch_off("podman");
+        for row in DRIVERS.iter().filter(|row| !["exec", "java", "qemu"].contains(&row.keys.driver)) {
+            config.drivers.switch_off(row.keys.driver);
+        }
         config.drivers.set("mock_driver", MockOptions::default());
         let sweepers = Drivers::new(&config).sweepers();
         assert_eq!(Vec::from_iter(sweepers.iter().map(|driver| driver.name())), ["exec", "mock_driver"]);

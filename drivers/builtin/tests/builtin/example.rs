@@ -35,6 +35,8 @@ impl Fixture for ExampleFixture {
             Script::Missing => json!({ "script": "true", "shell": "no-such-program" }),
             Script::BadConfig => json!({ "script": "true", "no_such_key": 1 }),
             other => {
+                // Text for `/bin/sh -c`, with quotes and `$` in it. A task in another language replaces itself with that
+                // shell (`exec`), so that signals reach it, and is best given the text as an argument.
                 let text = self.0.shell_script(other)?;
                 json!({ "script": text })
             }
