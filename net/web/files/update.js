@@ -4,11 +4,11 @@ function update(old, fresh) {
   if (old.isEqualNode(fresh)) return;
   if (old.nodeType !== Node.ELEMENT_NODE) {
     old.data = fresh.data;
-  } else if (old.nodeName !== fresh.nodeName || "widget" in old.dataset || "widget" in fresh.dataset) {
+  } else if (old.nodeName !== fresh.nodeName || old.hasAttribute("data-widget") || fresh.hasAttribute("data-widget")) {
     if (old.nodeName !== fresh.nodeName || JSON.stringify(old.dataset) !== JSON.stringify(fresh.dataset)) old.replaceWith(fresh);
   } else if (!old.matches(".error[role=alert]")) {
     for (const name of old.getAttributeNames()) if (!fresh.hasAttribute(name)) old.removeAttribute(name);
-    for (const { name, value } of fresh.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
+    for (const name of fresh.getAttributeNames()) if (old.getAttribute(name) !== fresh.getAttribute(name)) old.setAttribute(name, fresh.getAttribute(name));
     const { value } = fresh;
     updateChildren(old, fresh);
     // Filters follow the address, except while the reader is at them.
@@ -18,25 +18,39 @@ function update(old, fresh) {
 
 // A button is known by its label, so that the one under the pointer or in focus never turns into another.
 const keyOf = (node) => node.id || (node.nodeName === "BUTTON" ? ` ${node.textContent}` : "");
+const areAlike = (old, fresh) => old.nodeName === fresh?.nodeName && keyOf(old) === keyOf(fresh);
+
+// A row that leaves is rewritten into one that comes, which is cheaper than a new one. Not if the reader may be using it.
+const SPARE_ROW = "tr:not(:hover, :focus-within, :has(:checked, button, details, input:not(.pick)))";
+
+// Most children are where they were, and need no search.
+function updateChildren(old, fresh) {
+  const [olds, freshes] = [[...old.childNodes], [...fresh.childNodes]];
+  let done = 0;
+  for (; done < olds.length && areAlike(olds[done], freshes[done]); done++) update(olds[done], freshes[done]);
+  if (olds[done] || freshes[done]) rearrange(old, olds.slice(done), freshes.slice(done));
+}
 
 // Elements with a key keep their identity wherever they move; the others are matched in order.
-function updateChildren(old, fresh) {
-  const wanted = new Set([...fresh.children].map(keyOf));
-  for (const child of [...old.children]) if (keyOf(child) && !wanted.has(keyOf(child))) child.remove();
-  const known = new Map([...old.children].map((child) => [keyOf(child), child]));
-  let at = old.firstChild;
+function rearrange(parent, olds, freshes) {
+  const wanted = new Set(freshes.map(keyOf));
+  const leaving = olds.filter((child) => keyOf(child) && !wanted.has(keyOf(child)));
+  leaving.forEach((child) => (child.matches(SPARE_ROW) ? child.removeAttribute("id") : child.remove()));
+  const known = new Map(olds.map((child) => [keyOf(child), child]));
+  let at = olds.find((child) => child.parentNode) ?? null;
   const dropWhile = (test) => {
     for (let dropped = at; at && test(); dropped = at) {
       at = at.nextSibling;
       dropped.remove();
     }
   };
-  for (const child of [...fresh.childNodes]) {
-    const found = keyOf(child) ? known.get(keyOf(child)) : at && !keyOf(at) && at.nodeName === child.nodeName && at;
+  for (const child of freshes) {
+    const same = keyOf(child) && known.get(keyOf(child));
+    const found = same || (at && !keyOf(at) && at.nodeName === child.nodeName && (!keyOf(child) || at.nodeName === "TR") && at);
     known.delete(keyOf(child));
-    if (found && keyOf(child)) dropWhile(() => !keyOf(at));
+    if (same) dropWhile(() => !keyOf(at));
     if (found && found === at) at = at.nextSibling;
-    else old.insertBefore(found || child, at);
+    else parent.insertBefore(found || child, at);
     if (found) update(found, child);
   }
   dropWhile(() => true);

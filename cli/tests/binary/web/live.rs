@@ -31,7 +31,22 @@ pub(super) fn rows_appear() {
     site.cli("job stop -purge -detach job-000029");
     browser.until("!document.body.innerText.includes('job-000029')");
     assert_eq!(browser.eval(position).as_array().unwrap()[..3], before.as_array().unwrap()[..3]);
+    only_unused_rows_are_rewritten(&browser);
     browser.assert_clean(&[]);
+}
+
+/// A selection must not pass to the job that takes the place of its row.
+fn only_unused_rows_are_rewritten(browser: &Browser) {
+    browser.open("jobs?sort=job&rows=10");
+    browser.eval("(window.earlier = $$('tbody tr'), earlier[3].querySelector('.pick').checked = true)");
+    browser.eval(
+        "(history.pushState(null, '', location.search + '&page=2'), dispatchEvent(new Event('popstate')))",
+    );
+    browser.see("job-000015");
+    assert_eq!(browser.eval("[$$('.pick:checked').length, earlier[3].isConnected]"), json!([0, false]));
+    assert_eq!(browser.eval("earlier.some((row) => row.isConnected)"), true);
+    let whole = "(row) => row.id === `row-${row.querySelector('.pick').dataset.id}@default` && row.id.includes(row.cells[2].textContent)";
+    assert_eq!(browser.eval(&format!("$$('tbody tr').filter({whole}).length")), 10);
 }
 
 /// Established connections on the server's side of an address.
