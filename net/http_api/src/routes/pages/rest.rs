@@ -10,13 +10,13 @@ use tokio::time::Instant;
 
 /// A page rests this many times as long as it takes to render, from [`USUAL`] to [`LONGEST`].
 const FACTOR: u32 = 20;
-const USUAL: Duration = Duration::from_millis(100);
+const USUAL: Duration = Duration::from_millis(80);
 const LONGEST: Duration = Duration::from_secs(5);
 /// The rest while there is credit, unless the readers are many.
 const SHORTEST: Duration = Duration::from_millis(25);
 const CREDIT: Duration = Duration::from_secs(2);
 /// Answers compete with scheduling. Up to 500 readers get a page at the [`USUAL`] pace.
-const PER_READER: Duration = Duration::from_micros(200);
+const PER_READER: Duration = Duration::from_micros(160);
 
 /// The rest after a rendering.
 #[derive(Clone, Copy, Debug)]
@@ -66,18 +66,18 @@ mod tests {
     #[test]
     fn a_few_changes_show_at_once_and_many_at_the_pace_of_the_page() {
         for (took, readers, pace) in
-            [(1, 1, 100), (1, 500, 100), (1, 2_500, 500), (10, 1, 200), (1, 100_000, 5_000)]
+            [(1, 1, 80), (1, 500, 80), (1, 2_500, 400), (10, 1, 200), (1, 100_000, 5_000)]
         {
             assert_eq!(rests(&[took; 50], readers)[49], pace);
         }
         assert_eq!(rests(&[10; 4], 100), [25; 4]);
-        assert_eq!(rests(&[10; 4], 500), [100; 4]);
+        assert_eq!(rests(&[10; 4], 500), [80; 4]);
     }
 
     #[test]
     fn one_slow_rendering_does_not_stop_a_page_and_many_slow_it_down() {
         let took = [[2; 50], [200; 50]].concat();
         let all = rests(&took, 1);
-        assert_eq!((all[50], all[99]), (100, 4_000));
+        assert_eq!((all[50], all[99]), (80, 4_000));
     }
 }
