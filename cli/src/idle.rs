@@ -8,7 +8,7 @@
 use std::cell::Cell;
 use std::fs;
 use std::ops::Range;
-use std::sync::OnceLock;
+use std::sync::{Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
 use rustix::time::{ClockId, clock_gettime};
@@ -17,7 +17,7 @@ use crate::PROGRAM;
 
 /// Time between two looks of a thread at its heap: each walks through it, which takes a millisecond for a gigabyte.
 const HEAP_EVERY: Duration = Duration::from_secs(10);
-/// Time between two looks of a thread at the pages of the program.
+/// Time between two looks at the pages of the program.
 const PROGRAM_EVERY: Duration = Duration::from_secs(2);
 /// A process is idle when it uses less than one part in so many of a core.
 const IDLE_PARTS: u32 = 10;
@@ -34,11 +34,12 @@ pub struct Cleanup {
 }
 
 static CLEANUP: OnceLock<Cleanup> = OnceLock::new();
+/// The last look at the program, with the processor time used by then. It is one for all threads: to one that has slept
+/// for long, the beginning of a burst of work would look idle.
+static PROGRAM_LOOK: Mutex<Option<(Instant, Duration)>> = Mutex::new(None);
 
 thread_local! {
     static HEAP_LOOK: Cell<Option<Instant>> = const { Cell::new(None) };
-    /// With the processor time that the process had used by then.
-    static PROGRAM_LOOK: Cell<Option<(Instant, Duration)>> = const { Cell::new(None) };
 }
 
 /// Has threads that wait for work clean up now and then. The first call counts.
@@ -67,14 +68,15 @@ pub(crate) fn about_to_wait() {
     }
 }
 
-/// Returns whether a look is due, and the process has done next to nothing since this thread's last one.
+/// Returns whether a look is due, and the process has done next to nothing since the last one.
 fn has_been_idle(now: Instant) -> bool {
-    let last = PROGRAM_LOOK.get();
+    let Ok(mut look) = PROGRAM_LOOK.try_lock() else { return false };
+    let last = *look;
     if last.is_some_and(|(at, _)| now.duration_since(at) < PROGRAM_EVERY) {
         return false;
     }
     let used = Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).unwrap_or_default();
-    PROGRAM_LOOK.set(Some((now, used)));
+    *look = Some((now, used));
     last.is_some_and(|(at, before)| used.saturating_sub(before) < now.duration_since(at) / IDLE_PARTS)
 }
 
@@ -131,6 +133,14 @@ mod tests {
         assert!(!unmaps(6_000, 13_000), "it would be mapped again at once");
         assert!(!unmaps(500_000, 38_000), "it would make no difference");
         assert!(!is_mostly_files(""));
+    }
+
+    #[test]
+    fn a_thread_that_wakes_up_does_not_repeat_the_look_of_another() {
+        let later = |hours: u64| Instant::now() + Duration::from_secs(hours * 3_600);
+        has_been_idle(later(1));
+        assert!(std::thread::spawn(move || has_been_idle(later(2))).join().expect("a look"));
+        assert!(!has_been_idle(later(2)));
     }
 
     #[test]
