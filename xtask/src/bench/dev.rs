@@ -120,24 +120,35 @@ fn idle(binary: &Path, args: &[&str], rows: &mut [Row]) -> Result<()> {
     cluster.interrupt()
 }
 
+/// The clusters end together. Ext4 without a journal steps over every inode that was deleted within the last minute, so each
+/// run would otherwise pay for the clean-up of all before it.
 fn tasks(binary: &Path, rows: &mut [Row]) -> Result<()> {
+    let (times, memory) = rows.split_at_mut(1);
+    let mut clusters = Vec::new();
     for _ in 0..RUNS {
         let cluster = Cluster::start(binary, SMALL)?;
         sleep(SETTLE);
-        let time = run_tasks(&cluster, TASKS)?;
-        let executors = process::executors(cluster.pid())?;
-        if executors.len() != TASKS {
-            bail!("{} executors run {TASKS} tasks", executors.len());
+        add(times, [run_tasks(&cluster, TASKS)?.as_secs_f64()]);
+        // Later executors share their pages with those of the other clusters.
+        if clusters.is_empty() {
+            add(memory, executor_memory(&cluster)?);
         }
-        let mut total = process::Share::default();
-        for executor in executors {
-            total.add(process::share(executor)?);
-        }
-        let each = |memory: process::Memory| memory.megabytes() / TASKS as f64;
-        add(rows, [time.as_secs_f64(), each(total.proportional), each(total.unique)]);
-        cluster.interrupt()?;
+        clusters.push(cluster);
     }
-    Ok(())
+    clusters.into_iter().try_for_each(Cluster::interrupt)
+}
+
+/// Returns the proportional and the unique megabytes of an executor.
+fn executor_memory(cluster: &Cluster) -> Result<[f64; 2]> {
+    let executors = process::executors(cluster.pid())?;
+    if executors.len() != TASKS {
+        bail!("{} executors run {TASKS} tasks", executors.len());
+    }
+    let mut total = process::Share::default();
+    for executor in executors {
+        total.add(process::share(executor)?);
+    }
+    Ok([total.proportional, total.unique].map(|memory| memory.megabytes() / TASKS as f64))
 }
 
 /// Adds one sample to each row.
