@@ -78,7 +78,7 @@ pub(crate) fn reconcile_group(
         migrate: &mut kinds.migrate,
         canaries: &canaries,
         canarying,
-        rescheduled: kinds.now.len(),
+        rescheduled: rescheduled(scope, &kinds.now, canarying),
         count,
     }
     .stop(scope, &mut outcome, &mut names);
@@ -388,11 +388,9 @@ fn limit(
 /// Takes placements into the plan: all when the deployment allows it, else only what an older version lacks, what replaces
 /// lost ones and what failed outside of the failed deployment.
 fn admit(scope: &Scope<'_>, outcome: &mut GroupOutcome, place: Vec<PendingPlacement>, ready: bool) {
-    let failed = scope.deployment.as_ref().filter(|_| scope.failed());
     for place in place {
         let previous = place.previous.as_ref();
-        let of_failed =
-            failed.is_some_and(|failed| previous.is_some_and(|alloc| alloc.deployment == failed.id));
+        let of_failed = previous.is_some_and(|alloc| is_of_failed_deployment(scope, alloc));
         let of_older = previous.is_none() && place.job.version < scope.job.version;
         if !(ready || place.lost || of_older || (place.reschedule && !of_failed)) {
             continue;
@@ -401,6 +399,17 @@ fn admit(scope: &Scope<'_>, outcome: &mut GroupOutcome, place: Vec<PendingPlacem
         outcome.desired.stop += u64::from(place.stop_previous);
         outcome.place.push(place);
     }
+}
+
+fn is_of_failed_deployment(scope: &Scope<'_>, alloc: &Alloc) -> bool {
+    scope.failed() && scope.deployment.as_ref().is_some_and(|failed| alloc.deployment == failed.id)
+}
+
+/// Counts the failed ones whose replacements are placed at once and take a place in the count.
+fn rescheduled(scope: &Scope<'_>, due: &[Arc<Alloc>], canarying: bool) -> usize {
+    let is_left_out =
+        |alloc: &Alloc| (canarying && alloc.is_canary()) || is_of_failed_deployment(scope, alloc);
+    due.iter().filter(|alloc| !is_left_out(alloc)).count()
 }
 
 /// Replaces as many as may be at once. One that shares its number gives it up; a double waits until another is free.
