@@ -98,13 +98,12 @@ handlers.confirm = (button) => {
 
 // Shows the commands that do the same as a change, and what would follow from it.
 async function preview(form) {
-  if (form.rows) {
-    const command = form.dataset.command.replace(/^\w+ \w+/, `nomadctl $& -region ${$("#main").dataset.region}`);
-    $(".command", form).textContent = form.rows.map((row) => fill(command, { ...bodyOf(form), ...row.dataset }, shellWord)).join("\n");
-  }
+  const rows = form.rows?.filter((row) => row.checked);
+  const command = form.dataset.command?.replace(/^\w+ \w+/, `nomadctl $& -region ${$("#main").dataset.region}`);
+  if (rows) $(".command", form).textContent = rows.map((row) => fill(command, { ...bodyOf(form), ...row.dataset }, shellWord)).join("\n");
   const place = $("[data-preview]", form);
   if (!place) return;
-  const source = (place.source = fill(place.dataset.preview, { ...bodyOf(form), id: form.rows?.map((row) => row.dataset.id) }));
+  const source = (place.source = fill(place.dataset.preview, { ...bodyOf(form), id: rows?.map((row) => row.dataset.id) }));
   const outcome = await excerpt(source).catch((error) => error.message);
   if (place.source === source) place.replaceChildren(outcome);
 }
