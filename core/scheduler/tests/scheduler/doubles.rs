@@ -114,7 +114,7 @@ fn a_double_does_not_stop_for_a_replacement_that_a_failed_deployment_holds_back(
         job web service count=2 {"Group": {"Update": {"MaxParallel": 1}, "ReschedulePolicy": {"Unlimited": true, "Delay": 1, "DelayFunction": "constant"}}}
         alloc web 0 a running
         alloc web 0 a running id=x0
-        alloc web 1 a failed ended=990 deployment=1 unhealthy
+        alloc web 1 a failed ended=990 deployment=1 unhealthy reschedule
         deployment web 1 {"Status": "failed", "DesiredTotal": 2, "Placed": 1, "Unhealthy": 1}
         eval web alloc-failure
         "#,
