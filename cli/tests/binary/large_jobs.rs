@@ -7,8 +7,9 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::cluster::{SETTLE, get, running, task_pids};
-use crate::process::{eventually, run};
+use crate::process::{binary, eventually, run};
 use crate::separate::Hosts;
+use crate::work_dir::WorkDir;
 
 /// Bytes of a job, about.
 const BYTES: usize = 9_000_000;
@@ -71,7 +72,9 @@ fn await_agreement(hosts: &Hosts) {
 
 /// Four jobs of nine megabytes run on one node, whoever is killed on the way.
 pub(crate) fn run_on_one_node() {
-    let mut hosts = Hosts::new("large-jobs", 3, 1);
+    // Four agents that handle such jobs on a busy machine may be silent for longer than the tests' usual grace.
+    let patient = |part: String| part.replace(r#"heartbeat_grace = "2s""#, r#"heartbeat_grace = "10s""#);
+    let mut hosts = Hosts::configured(binary(), WorkDir::new("large-jobs"), (3, 1), patient);
     let files = JOBS.map(|id| {
         let path = hosts.dir().join(format!("{id}.json"));
         std::fs::write(&path, job(id).to_string()).unwrap();
