@@ -4,10 +4,11 @@
 
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use api::{Client, ClientConfig, LeaderlessReads};
+use parking_lot::Mutex;
 
 use crate::format::Clock;
 use crate::global::GlobalArgs;
@@ -37,7 +38,7 @@ impl Context<'_> {
     pub(crate) fn client(&self, global: &GlobalArgs) -> Result<Client, CommandError> {
         let config = self.client_config(global)?;
         if global.open_ui {
-            *self.wanted_ui.lock().unwrap_or_else(PoisonError::into_inner) = Some(config.address.to_string());
+            *self.wanted_ui.lock() = Some(config.address.to_string());
         }
         GlobalArgs::connect(ClientConfig { leaderless: Some(Arc::clone(self.leaderless)), ..config })
     }
@@ -103,7 +104,7 @@ impl Context<'_> {
 
     /// Returns the address that `-ui` asked for, once.
     pub(crate) fn take_wanted_ui(&self) -> Option<String> {
-        self.wanted_ui.lock().unwrap_or_else(PoisonError::into_inner).take()
+        self.wanted_ui.lock().take()
     }
 
     /// Has the desktop open an address, if there is one.

@@ -8,9 +8,10 @@
 use std::cell::Cell;
 use std::fs;
 use std::ops::Range;
-use std::sync::{Mutex, OnceLock};
+use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use rustix::time::{ClockId, clock_gettime};
 
 use crate::PROGRAM;
@@ -70,7 +71,7 @@ pub(crate) fn about_to_wait() {
 
 /// Returns whether a look is due, and the process has done next to nothing since the last one.
 fn has_been_idle(now: Instant) -> bool {
-    let Ok(mut look) = PROGRAM_LOOK.try_lock() else { return false };
+    let Some(mut look) = PROGRAM_LOOK.try_lock() else { return false };
     let last = *look;
     if last.is_some_and(|(at, _)| now.duration_since(at) < PROGRAM_EVERY) {
         return false;

@@ -247,7 +247,7 @@ fn execute(invocation: &Invocation, ui: &Ui, cli: Cli) -> i32 {
         clock: &invocation.clock,
         args: &invocation.args,
         leaderless: &leaderless,
-        wanted_ui: &std::sync::Mutex::default(),
+        wanted_ui: &parking_lot::Mutex::default(),
     };
     let outcome = dispatch(cli, &context);
     if let Some(address) = context.take_wanted_ui() {

@@ -6,10 +6,11 @@
 
 use std::io::{BufRead, BufReader, IsTerminal, Read, Write};
 use std::os::unix::fs::FileTypeExt as _;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
 /// Longest answer to a question in bytes.
@@ -114,7 +115,7 @@ impl Ui {
     pub fn ask(&self, question: &str) -> String {
         self.write(&self.out, format!("{question} ").as_bytes());
         let mut answer = String::new();
-        let mut input = self.input.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut input = self.input.lock();
         // An answer that cannot be read counts as none.
         let _ = input.by_ref().take(MAX_ANSWER).read_line(&mut answer);
         answer.trim().to_owned()
@@ -128,7 +129,7 @@ impl Ui {
     /// Reads stdin to its end, at most `limit` bytes.
     pub fn read_input(&self, limit: u64) -> std::io::Result<Vec<u8>> {
         let mut bytes = Vec::new();
-        let mut input = self.input.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut input = self.input.lock();
         input.by_ref().take(limit + 1).read_to_end(&mut bytes)?;
         if bytes.len() as u64 > limit {
             return Err(std::io::Error::other(format!("more than {limit} bytes")));
@@ -143,7 +144,7 @@ impl Ui {
         let (sender, pieces) = mpsc::channel(1);
         let input = Arc::clone(&self.input);
         std::thread::spawn(move || {
-            let mut input = input.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut input = input.lock();
             while let Ok(piece) = input.fill_buf().map(<[u8]>::to_vec) {
                 input.consume(piece.len());
                 if piece.is_empty() || sender.blocking_send(piece).is_err() {
@@ -165,7 +166,7 @@ impl Ui {
     }
 
     fn write(&self, sink: &Sink, bytes: &[u8]) {
-        let mut sink = sink.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sink = sink.lock();
         if sink.write_all(bytes).and_then(|()| sink.flush()).is_err() {
             self.closed.store(true, Ordering::Relaxed);
         }
@@ -212,14 +213,14 @@ impl Captured {
 }
 
 fn text(bytes: &Mutex<Vec<u8>>) -> String {
-    String::from_utf8_lossy(&bytes.lock().unwrap_or_else(PoisonError::into_inner)).into_owned()
+    String::from_utf8_lossy(&bytes.lock()).into_owned()
 }
 
 struct Shared(Arc<Mutex<Vec<u8>>>);
 
 impl Write for Shared {
     fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).extend_from_slice(bytes);
+        self.0.lock().extend_from_slice(bytes);
         Ok(bytes.len())
     }
 

@@ -9,9 +9,11 @@ use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::Path;
 use std::process::Command;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
+
+use parking_lot::Mutex;
 
 use crate::cluster::{SETTLE, free_port, get};
 use crate::process::{Running, binary, eventually, run};
@@ -108,7 +110,7 @@ server {{ enabled = true bootstrap_expect = 1 num_schedulers = 1 raft_snapshot_t
             self.next = self.next.max(writer.join().unwrap());
         }
         server.kill_group();
-        self.acknowledged.extend(acknowledged.lock().unwrap().iter().cloned());
+        self.acknowledged.extend(acknowledged.lock().iter().cloned());
         ended
     }
 
@@ -141,7 +143,7 @@ fn write_until(
     while !done.load(Ordering::Relaxed) {
         let name = format!("n{number}");
         match write(host, &name) {
-            Ok(true) => drop(acknowledged.lock().unwrap().insert(name)),
+            Ok(true) => drop(acknowledged.lock().insert(name)),
             // Refused before it leads, or cut off in the middle: not acknowledged.
             Ok(false) | Err(_) => std::thread::sleep(Duration::from_millis(2)),
         }

@@ -1,10 +1,10 @@
 //! Two regions of three servers and two clients each, every agent on a host of its own, one client behind NAT.
 
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use serde_json::Value;
 
 use crate::cluster::SETTLE;
@@ -103,7 +103,7 @@ tls {{
         );
         let path = self.dir.write(&format!("{name}.hcl"), &config);
         let running = self.wires.start(name, self.dir.path(), &["agent", "-config", path.to_str().unwrap()]);
-        self.agents.get_mut().unwrap().push((name.to_owned(), running));
+        self.agents.get_mut().push((name.to_owned(), running));
     }
 
     /// Asks the HTTP API of a server on its own host.
@@ -260,7 +260,7 @@ fn leader_dies_during_forwarded_writes(world: &World) {
     });
     let done = AtomicBool::new(false);
     let name = server(0, leader).0;
-    let pid = world.agents.lock().unwrap().iter().find(|(agent, _)| *agent == name).unwrap().1.pid();
+    let pid = world.agents.lock().iter().find(|(agent, _)| *agent == name).unwrap().1.pid();
     let acknowledged: Vec<String> = std::thread::scope(|scope| {
         let over = Over(&done);
         let writers: Vec<_> = (0..WRITERS)

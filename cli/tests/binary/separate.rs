@@ -3,9 +3,11 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 use crate::chance::Chance;
 use crate::cluster::{SETTLE, free_port, get, running, sleep_job, task_pids};
@@ -411,11 +413,11 @@ pub(crate) fn servers_are_killed() {
                 (Arc::clone(&addresses), Arc::clone(&acknowledged), Arc::clone(&done));
             std::thread::spawn(move || {
                 let mut number = 0;
-                while !done.load(Ordering::Relaxed) || acknowledged.lock().unwrap().len() < REGISTRATIONS {
+                while !done.load(Ordering::Relaxed) || acknowledged.lock().len() < REGISTRATIONS {
                     let id = format!("job-{writer}-{number}");
                     let address = &addresses[(writer + number) % addresses.len()];
                     if register(address, &id) {
-                        acknowledged.lock().unwrap().push((id, Instant::now()));
+                        acknowledged.lock().push((id, Instant::now()));
                     }
                     number += 1;
                 }
@@ -424,19 +426,14 @@ pub(crate) fn servers_are_killed() {
         .collect();
     let (mut gaps, mut chance) = (Vec::new(), Chance::new());
     for number in 0..kills() {
-        let before = acknowledged.lock().unwrap().len();
-        eventually(SETTLE, || (acknowledged.lock().unwrap().len() >= before + 20).then_some(()));
+        let before = acknowledged.lock().len();
+        eventually(SETTLE, || (acknowledged.lock().len() >= before + 20).then_some(()));
         let leader = hosts.await_leader();
         let victim = if number % 2 == 0 { leader } else { chance.below(3) };
         hosts.kill_server(victim);
         let killed = Instant::now();
         let next = eventually(SETTLE, || {
-            acknowledged
-                .lock()
-                .unwrap()
-                .iter()
-                .map(|(_, at)| *at)
-                .find(|at| *at > killed + Duration::from_millis(50))
+            acknowledged.lock().iter().map(|(_, at)| *at).find(|at| *at > killed + Duration::from_millis(50))
         });
         gaps.push(next - killed);
         hosts.start_server(victim);
@@ -452,7 +449,7 @@ pub(crate) fn servers_are_killed() {
     gaps.sort();
     println!(
         "{} acknowledged, {} servers killed, writes went on after {gaps:?}",
-        acknowledged.lock().unwrap().len(),
+        acknowledged.lock().len(),
         gaps.len()
     );
     assert!(gaps[gaps.len() * 99 / 100] < Duration::from_secs(3), "{gaps:?}");
@@ -461,7 +458,6 @@ pub(crate) fn servers_are_killed() {
         jobs.as_array().unwrap().iter().map(|job| job["ID"].as_str().unwrap()).collect();
     let lost: Vec<String> = acknowledged
         .lock()
-        .unwrap()
         .iter()
         .map(|(id, _)| id.clone())
         .filter(|id| !stored.contains(id.as_str()))

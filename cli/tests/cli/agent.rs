@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full};
@@ -12,6 +12,7 @@ use hyper::body::Incoming;
 use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
+use parking_lot::Mutex;
 
 /// Answers by `METHOD /path`; the last answer to a question is repeated.
 pub(crate) struct Agent {
@@ -43,7 +44,7 @@ impl Agent {
                 let (answers, log, known) = (answers.clone(), log.clone(), known.clone());
                 let service = service_fn(move |request: Request<Incoming>| {
                     if let Some(token) = request.headers().get("x-nomad-token") {
-                        known.lock().unwrap().insert(token.to_str().unwrap().to_owned());
+                        known.lock().insert(token.to_str().unwrap().to_owned());
                     }
                     reply(request, answers.clone(), log.clone())
                 });
@@ -56,14 +57,14 @@ impl Agent {
 
     /// Returns everything that was asked, with bodies, in order.
     pub(crate) fn asked(&self) -> Vec<String> {
-        self.asked.lock().unwrap().clone()
+        self.asked.lock().clone()
     }
 }
 
 impl Agent {
     /// Returns every token that was shown.
     pub(crate) fn tokens(&self) -> Vec<String> {
-        self.tokens.lock().unwrap().iter().cloned().collect()
+        self.tokens.lock().iter().cloned().collect()
     }
 }
 
@@ -75,8 +76,8 @@ async fn reply(
     let question = format!("{} {}", request.method(), request.uri().path());
     let whole = format!("{} {}", request.method(), request.uri());
     let body = request.into_body().collect().await.unwrap().to_bytes();
-    log.lock().unwrap().push(format!("{whole} {}", String::from_utf8_lossy(&body)).trim_end().to_owned());
-    let mut table = answers.lock().unwrap();
+    log.lock().push(format!("{whole} {}", String::from_utf8_lossy(&body)).trim_end().to_owned());
+    let mut table = answers.lock();
     let (status, text) = match table.get_mut(&question) {
         Some(turns) if turns.len() > 1 => turns.remove(0),
         Some(turns) => turns[0].clone(),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use driver::signal::Signal;
@@ -13,6 +13,7 @@ use model::{
     AllocId, CsiError, CsiRequest, CsiResponse, DynamicVolume, Job, Name, Nanos, Node, NodeId, RunState,
     TaskEventKind,
 };
+use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 
@@ -394,7 +395,7 @@ impl Client {
 
     /// Ends the client. Takes until the tasks have ended when it leaves, at most their kill timeouts and some seconds.
     pub async fn shutdown(&self, mode: ShutdownMode) {
-        let Some(mut loops) = self.loops.lock().unwrap_or_else(PoisonError::into_inner).take() else {
+        let Some(mut loops) = self.loops.lock().take() else {
             return;
         };
         let back_in = match mode {

@@ -4,12 +4,13 @@
 //! and device files. One that disappears stays announced as unhealthy, since a task may still hold it.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use driver::{Device, FsIsolation, StartError, TaskConfig};
 use fingerprint::Sources;
 use fingerprint::gpu::{Gpu, GpuSettings, GpuUsage, Gpus, groups};
 use model::{Assigned, AssignedDevice, Name, Node, NodeDevice};
+use parking_lot::Mutex;
 use plugin::{DeviceStats, Plugins};
 
 use crate::DeviceSettings;
@@ -56,7 +57,7 @@ impl Devices {
         plugins: Option<&Plugins>,
         node: &Node,
     ) -> Option<Vec<NodeDevice>> {
-        let mut known = self.lock();
+        let mut known = self.known.lock();
         *known = merged(std::mem::take(&mut *known), found);
         let mut devices = groups(&known);
         let key = |group: &NodeDevice| [&group.vendor, &group.device_type, &group.name].map(Name::clone);
@@ -93,7 +94,7 @@ impl Devices {
         if self.simulated {
             return Ok(Vec::new());
         }
-        let known = self.lock();
+        let known = self.known.lock();
         let mut files = Vec::new();
         for id in
             of_task(assigned, task).filter(|device| is_gpu(&known, device)).flat_map(|device| &device.ids)
@@ -116,7 +117,7 @@ impl Devices {
 
     /// Returns how busy all devices are. Blocks shortly.
     pub(crate) fn usage(&self) -> Vec<GpuUsage> {
-        let known = self.lock().clone();
+        let known = self.known.lock().clone();
         self.gpus.usage(&known)
     }
 
@@ -124,16 +125,12 @@ impl Devices {
     pub(crate) async fn usage_of(&self, assigned: &Assigned, task: &str) -> Vec<GpuUsage> {
         let ids: Vec<&Name> = of_task(assigned, task).flat_map(|device| &device.ids).collect();
         let own = |gpu: &&Gpu| ids.iter().any(|id| ***id == *gpu.id);
-        let own: Vec<Gpu> = self.lock().iter().filter(own).cloned().collect();
+        let own: Vec<Gpu> = self.known.lock().iter().filter(own).cloned().collect();
         if own.is_empty() {
             return Vec::new();
         }
         let gpus = Arc::clone(&self.gpus);
         spawn_blocking(move || gpus.usage(&own)).await.unwrap_or_default()
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, Vec<Gpu>> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -150,7 +147,7 @@ pub(crate) async fn attach(
     task.devices.extend(files.iter().map(|file| Device::at(file)));
     let Some(plugins) = drivers.plugins() else { return Ok(task) };
     let wanted: Vec<_> =
-        of_task(assigned, &task.id.task).filter(|device| !is_gpu(&devices.lock(), device)).collect();
+        of_task(assigned, &task.id.task).filter(|device| !is_gpu(&devices.known.lock(), device)).collect();
     for device in wanted {
         let reserved = plugins.reserve(device).await?;
         task.env.extend(reserved.env);

@@ -1,9 +1,10 @@
 //! The node's record, which many parts of the client change and the session sends to the servers.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
+use std::sync::Arc;
 
 use model::{Name, Node};
+use parking_lot::{Mutex, MutexGuard, RwLock};
 use tokio::sync::{Notify, watch};
 
 use crate::foreign::{self, Foreign};
@@ -40,19 +41,19 @@ impl NodeRecord {
 
     /// Returns the node as it is now.
     pub(crate) fn current(&self) -> Arc<Node> {
-        Arc::clone(&self.current.read().unwrap_or_else(PoisonError::into_inner))
+        Arc::clone(&self.current.read())
     }
 
     /// Returns the node as the servers are to see it: with what it runs for another cluster.
     pub(crate) fn announced(&self) -> Node {
         let mut node = Node::clone(&self.current());
-        foreign::describe(&mut node, &self.foreign.lock().unwrap_or_else(PoisonError::into_inner));
+        foreign::describe(&mut node, &self.foreign.lock());
         node
     }
 
     /// Shows what runs here for another cluster; has the node registered again if that is something else than before.
     pub(crate) fn show_foreign(&self, foreign: Vec<Foreign>) {
-        let mut known = self.foreign.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.foreign.lock();
         if *known != foreign {
             *known = foreign;
             self.changed.notify_one();
@@ -61,12 +62,12 @@ impl NodeRecord {
 
     /// Returns what was said of the node while it ran.
     pub(crate) fn dynamic(&self) -> MutexGuard<'_, Dynamic> {
-        self.dynamic.lock().unwrap_or_else(PoisonError::into_inner)
+        self.dynamic.lock()
     }
 
     /// Changes the node and has it registered again.
     pub(crate) fn change(&self, change: impl FnOnce(&mut Node)) {
-        change(Arc::make_mut(&mut self.current.write().unwrap_or_else(PoisonError::into_inner)));
+        change(Arc::make_mut(&mut self.current.write()));
         self.changed.notify_one();
     }
 

@@ -5,11 +5,11 @@
 //! in [`LEAST`]: one that ends a start may come early, and then the next waits so much longer.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use model::link::MAX_UPDATES;
 use model::{AllocId, AllocUpdate, ClientStatus};
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -53,7 +53,7 @@ impl Waiting {
 impl Reports {
     /// Adds a report; it replaces the last one of its allocation.
     pub(crate) fn add(&self, update: AllocUpdate) {
-        let mut waiting = self.lock();
+        let mut waiting = self.waiting.lock();
         waiting.note(update.id, update.status);
         waiting.reports.insert(update.id, update);
         drop(waiting);
@@ -62,19 +62,20 @@ impl Reports {
 
     /// Forgets what waits of an allocation that the servers have forgotten.
     pub(crate) fn forget(&self, alloc: AllocId) {
-        let mut waiting = self.lock();
+        let mut waiting = self.waiting.lock();
         waiting.reports.remove(&alloc);
         waiting.pending.remove(&alloc);
     }
 
     /// Sends one batch, if there is any; it waits here until the servers have it, also when this is given up half way.
     pub(crate) async fn flush(&self, link: &dyn ServerLink) -> Result<(), LinkError> {
-        let batch: Vec<AllocUpdate> = self.lock().reports.values().take(MAX_UPDATES).cloned().collect();
+        let batch: Vec<AllocUpdate> =
+            self.waiting.lock().reports.values().take(MAX_UPDATES).cloned().collect();
         if batch.is_empty() {
             return Ok(());
         }
         link.update(batch.clone()).await?;
-        let mut waiting = self.lock();
+        let mut waiting = self.waiting.lock();
         for sent in batch {
             // What changed meanwhile is still to be told.
             if waiting.reports.get(&sent.id) == Some(&sent) {
@@ -88,7 +89,7 @@ impl Reports {
     pub(crate) async fn send(&self, link: &dyn ServerLink) {
         let (mut not_before, mut may_hurry) = (Instant::now(), true);
         loop {
-            if self.lock().reports.is_empty() {
+            if self.waiting.lock().reports.is_empty() {
                 self.added.notified().await;
             }
             self.pause(not_before, may_hurry).await;
@@ -109,7 +110,7 @@ impl Reports {
         if !may_hurry {
             return tokio::time::sleep_until(end).await;
         }
-        while Instant::now() < end && !self.lock().all_started {
+        while Instant::now() < end && !self.waiting.lock().all_started {
             // Either way it is time to look again.
             let _ = tokio::time::timeout_at(end, self.added.notified()).await;
         }
@@ -118,17 +119,13 @@ impl Reports {
     /// Waits until all have started or nothing is added any more, but not beyond `latest` if that is still to come.
     async fn settle(&self, latest: Instant) {
         let latest = latest.max(Instant::now() + QUIET);
-        while !self.lock().all_started {
+        while !self.waiting.lock().all_started {
             let until = latest.min(Instant::now() + QUIET);
             let more = tokio::time::timeout_at(until, self.added.notified()).await.is_ok();
             if !more || Instant::now() >= latest {
                 return;
             }
         }
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, Waiting> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -147,7 +144,7 @@ mod tests {
             (2, ClientStatus::Running, true),
         ];
         for (alloc, status, waits) in steps {
-            reports.lock().note(AllocId(alloc), status);
+            reports.waiting.lock().note(AllocId(alloc), status);
             let began = Instant::now();
             reports.settle(began + TICK).await;
             assert_eq!(began.elapsed() >= QUIET, waits, "{alloc} is {status:?}");
@@ -163,10 +160,10 @@ mod tests {
         ];
         for (status, may_hurry, waits) in cases {
             let (reports, end) = (Reports::default(), Instant::now() + LEAST);
-            reports.lock().note(AllocId(1), ClientStatus::Pending);
+            reports.waiting.lock().note(AllocId(1), ClientStatus::Pending);
             let report = async {
                 tokio::time::sleep(QUIET).await;
-                reports.lock().note(AllocId(1), status);
+                reports.waiting.lock().note(AllocId(1), status);
                 reports.added.notify_one();
             };
             tokio::join!(reports.pause(end, may_hurry), report);

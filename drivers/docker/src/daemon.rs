@@ -1,9 +1,10 @@
 //! The connection to the daemon: made when it is first needed, and what the daemon says of itself.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use executor::chain;
+use parking_lot::Mutex;
 use serde_json::Value;
 use text::percent_encode;
 
@@ -106,7 +107,7 @@ impl Daemon {
 
     /// Whether the daemon has ever answered.
     pub(crate) fn has_answered(&self) -> bool {
-        self.lock().is_some()
+        self.connection.lock().is_some()
     }
 
     /// Returns where the daemon listens.
@@ -121,7 +122,7 @@ impl Daemon {
 
     /// Returns the connection; asks the daemon who it is the first time.
     pub(crate) async fn connect(&self) -> Result<Connection, Unreachable> {
-        let known = self.lock().clone();
+        let known = self.connection.lock().clone();
         match known {
             Some(connection) => Ok(connection),
             None => self.greet().await,
@@ -145,16 +146,12 @@ impl Daemon {
         let unreachable = |reason| Unreachable { daemon, endpoint: self.endpoint.clone(), reason };
         match tokio::time::timeout(patience, hello).await {
             Ok(Ok(connection)) => {
-                *self.lock() = Some(connection.clone());
+                *self.connection.lock() = Some(connection.clone());
                 Ok(connection)
             }
             Ok(Err(error)) => Err(unreachable(reason(&error))),
             Err(_) => Err(unreachable(format!("no answer within {}s", patience.as_secs()))),
         }
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, Option<Connection>> {
-        self.connection.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -4,12 +4,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use driver::{StartError, TaskConfig, TaskId};
 use futures::{StreamExt, stream};
+use parking_lot::Mutex;
 use sandbox::beneath::{Links, Root};
 use tokio::io::AsyncReadExt;
 use tokio::task::{AbortHandle, JoinSet};
@@ -118,7 +119,7 @@ impl Images {
 
     /// Keeps an image for a task.
     pub(crate) fn hold(&self, image: &str, task: &TaskId) {
-        let mut used = self.lock();
+        let mut used = self.used.lock();
         used.tasks.entry(image.to_owned()).or_default().insert(task.clone());
         if let Some(removal) = used.leaving.remove(image) {
             removal.abort();
@@ -127,7 +128,7 @@ impl Images {
 
     /// Lets go of a task's image; the last one to do so has it removed after the delay.
     pub(crate) fn release(&self, image: &str, task: &TaskId) {
-        let mut used = self.lock();
+        let mut used = self.used.lock();
         let Some(tasks) = used.tasks.get_mut(image) else { return };
         tasks.remove(task);
         if !tasks.is_empty() {
@@ -136,20 +137,16 @@ impl Images {
         used.tasks.remove(image);
         let Some(delay) = self.delay else { return };
         let removal = remove_later(Arc::clone(&self.daemon), Arc::clone(&self.used), image.to_owned(), delay);
-        let mut removals = self.removals.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut removals = self.removals.lock();
         while removals.try_join_next().is_some() {}
         used.leaving.insert(image.to_owned(), removals.spawn(removal));
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, Used> {
-        self.used.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 async fn remove_later(daemon: Arc<Daemon>, used: Arc<Mutex<Used>>, image: String, delay: Duration) {
     tokio::time::sleep(delay).await;
     // From here on nobody can call it back: a task that comes now pulls the image again.
-    if used.lock().unwrap_or_else(PoisonError::into_inner).leaving.remove(&image).is_none() {
+    if used.lock().leaving.remove(&image).is_none() {
         return;
     }
     let Ok(connection) = daemon.connect().await else { return };

@@ -3,9 +3,9 @@
 //! Only those that carry the label of this very agent are looked at: several agents may share a daemon.
 
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use text::percent_encode;
 
@@ -31,7 +31,7 @@ impl Reaper {
     pub(crate) async fn run_if_due(&self, daemon: &Daemon, tasks: &Tasks) {
         let Some(rules) = &self.rules else { return };
         {
-            let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut last = self.last.lock();
             if last.elapsed() < rules.period {
                 return;
             }

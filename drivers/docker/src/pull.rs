@@ -1,9 +1,10 @@
 //! Fetching images: once, however many tasks wait for the same one.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{BoxFuture, FutureExt, Shared};
+use parking_lot::Mutex;
 use text::percent_encode;
 
 use crate::api::Call;
@@ -45,7 +46,7 @@ impl Pulls {
     /// Fetches an image, or waits for the same pull of another task.
     pub(crate) async fn pull(&self, connection: &Connection, pull: Pull) -> Result<(), PullError> {
         let running = {
-            let mut running = self.running.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut running = self.running.lock();
             // Those that have ended, and those that everybody gave up.
             running
                 .retain(|(_, other)| other.peek().is_none() && other.strong_count().is_some_and(|n| n > 1));

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use driver::signal::Signal;
@@ -13,6 +13,7 @@ use driver::{
 };
 use executor::chain;
 use executor::link::Program;
+use parking_lot::Mutex;
 use text::percent_encode;
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
@@ -97,12 +98,12 @@ impl Tasks {
 
     /// Whether a task's container is held.
     pub(crate) fn holds(&self, task: &str) -> bool {
-        self.lock().keys().any(|id| id.to_string() == task)
+        self.held.lock().keys().any(|id| id.to_string() == task)
     }
 
     /// As [`Tasks::holds`], by id.
     pub(crate) fn is_held(&self, id: &TaskId) -> bool {
-        self.lock().contains_key(id)
+        self.held.lock().contains_key(id)
     }
 
     /// Connects to the daemon in order to start a task, which must not be held yet.
@@ -187,7 +188,7 @@ impl Tasks {
         let (tell, told) = oneshot::channel();
         let record = held.record.clone();
         {
-            let mut stops = self.stops.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut stops = self.stops.lock();
             while stops.try_join_next().is_some() {}
             stops.spawn(async move {
                 // Who asked may not wait for the answer.
@@ -246,7 +247,7 @@ impl Tasks {
 
     /// Kills and forgets a task; one that is neither held nor recorded is fine.
     pub(crate) async fn destroy(&self, id: &TaskId) -> Result<(), TaskError> {
-        let forgotten = self.lock().remove(id);
+        let forgotten = self.held.lock().remove(id);
         let Some(record) = forgotten.map(|held| held.record.clone()).or_else(|| self.records.get(id)) else {
             return Ok(());
         };
@@ -284,11 +285,11 @@ impl Tasks {
         let mut keeper = JoinSet::new();
         keeper.spawn(monitor::keep(Arc::clone(&self.daemon), kept, output, told));
         let id = record.task.clone();
-        self.lock().insert(id, Arc::new(TrackedContainer { record, signalled, end, _keeper: keeper }));
+        self.held.lock().insert(id, Arc::new(TrackedContainer { record, signalled, end, _keeper: keeper }));
     }
 
     fn get(&self, id: &TaskId) -> Result<Arc<TrackedContainer>, TaskError> {
-        self.lock().get(id).cloned().ok_or_else(|| TaskError::NotFound(id.clone()))
+        self.held.lock().get(id).cloned().ok_or_else(|| TaskError::NotFound(id.clone()))
     }
 
     fn running(&self, id: &TaskId) -> Result<Arc<TrackedContainer>, TaskError> {
@@ -303,10 +304,6 @@ impl Tasks {
     /// Returns the daemon's refusal as the trait has it.
     fn said(&self, id: &TaskId, error: &Error) -> TaskError {
         if is_over(error) { TaskError::NotRunning(id.clone()) } else { failed(id, reason(error)) }
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<TaskId, Arc<TrackedContainer>>> {
-        self.held.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

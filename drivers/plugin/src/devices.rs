@@ -8,7 +8,6 @@ use grpc::Status;
 use model::{AssignedDevice, DeviceInstance, Name, NodeDevice, Timestamp, TypedValue};
 use serde_json::{Value, json};
 
-use crate::lock;
 use crate::output::shorten;
 use crate::proto::base::Attribute;
 use crate::proto::device::{
@@ -52,7 +51,7 @@ pub(crate) async fn monitor(plugin: &Plugin, session: &Session) -> String {
             if let Err(status) = follow_stats(plugin, session).await {
                 tracing::debug!(plugin = plugin.config.name, %status, "no device statistics");
             }
-            lock(&plugin.device_stats).clear();
+            plugin.device_stats.lock().clear();
             tokio::time::sleep(REOPEN).await;
         }
     };
@@ -135,7 +134,7 @@ async fn follow_stats(plugin: &Plugin, session: &Session) -> Result<(), Status> 
                 stats: instance(stats),
             })
         };
-        *lock(&plugin.device_stats) = groups.into_iter().flat_map(each).collect();
+        *plugin.device_stats.lock() = groups.into_iter().flat_map(each).collect();
     }
     Ok(())
 }

@@ -23,9 +23,3 @@ mod tasks;
 pub use devices::{DeviceStats, Reservation};
 pub use registry::{Plugins, TaskEvent, remove_leftovers};
 pub use settings::{Host, PluginConfig, find_program};
-
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use driver::{Driver, StartError, TaskId};
 use model::{AssignedDevice, NodeDevice};
+use parking_lot::Mutex;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
@@ -14,7 +15,7 @@ use tokio::time::{Instant, timeout_at};
 use crate::process::Identity;
 use crate::supervisor::{Context, Plugin};
 use crate::tasks::{ExternalDriver, Record};
-use crate::{DeviceStats, Host, PluginConfig, Reservation, devices, lock};
+use crate::{DeviceStats, Host, PluginConfig, Reservation, devices};
 
 /// The longest that plugins may delay the agent's start. Slower ones join later.
 const STARTUP: Duration = Duration::from_secs(3);
@@ -83,7 +84,7 @@ impl Plugins {
     }
 
     fn registered(&self) -> Vec<Arc<ExternalDriver>> {
-        let mut drivers = lock(&self.drivers);
+        let mut drivers = self.drivers.lock();
         for plugin in &self.plugins {
             if let Some(session) = plugin.session().filter(|session| session.is_driver())
                 && !drivers.values().any(|driver| driver.belongs_to(plugin))
@@ -118,7 +119,7 @@ impl Plugins {
 
     /// Returns the latest statistics of those devices.
     pub fn device_stats(&self) -> Vec<DeviceStats> {
-        self.plugins.iter().flat_map(|plugin| lock(&plugin.device_stats).clone()).collect()
+        self.plugins.iter().flat_map(|plugin| plugin.device_stats.lock().clone()).collect()
     }
 
     /// Reserves devices for a task that is about to start.
@@ -151,7 +152,7 @@ impl Plugins {
     /// Asks the plugins to exit, and kills them after two seconds.
     pub async fn shutdown(&self) {
         self.context.stopping.send_replace(true);
-        let mut supervisors = std::mem::take(&mut *lock(&self.supervisors));
+        let mut supervisors = std::mem::take(&mut *self.supervisors.lock());
         while supervisors.join_next().await.is_some() {}
     }
 }

@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::future::pending;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use driver::Fingerprint;
 use grpc::{Channel, health};
 use model::NodeDevice;
+use parking_lot::Mutex;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -16,7 +17,7 @@ use crate::output::shorten;
 use crate::process::{EXIT, Identity, Process};
 use crate::proto::base::Stdio;
 use crate::session::Session;
-use crate::{DeviceStats, Host, PluginConfig, TaskEvent, devices, lock, tasks};
+use crate::{DeviceStats, Host, PluginConfig, TaskEvent, devices, tasks};
 
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
@@ -130,7 +131,7 @@ impl Plugin {
         if self.status.borrow().failure.as_deref() != Some(failure) {
             tracing::warn!(plugin = self.config.name, "the plugin failed and will be restarted: {failure}");
         }
-        lock(&self.device_stats).clear();
+        self.device_stats.lock().clear();
         self.report(|status| {
             (status.session, status.fingerprint, status.failure) = (None, None, Some(failure.to_owned()));
             // Tasks may still hold these devices, so they stay listed.

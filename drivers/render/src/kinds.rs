@@ -5,9 +5,10 @@
 //! there; it grows with the variables that a template reads, not with how often it does.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use gotmpl::Value;
+use parking_lot::Mutex;
 
 use crate::need::{NamespacedName, VariableName};
 
@@ -35,7 +36,7 @@ impl Kinds {
         namespace: &str,
         items: &BTreeMap<String, String>,
     ) -> Value {
-        let mut variables = lock(&self.variables);
+        let mut variables = self.variables.lock();
         let made = variables.entry(place.clone()).or_insert_with(|| {
             let name = VariableName { namespace: namespace.to_owned(), path: place.name.clone() };
             let metadata = self.metadata(&name);
@@ -68,7 +69,7 @@ impl Kinds {
 
     /// Returns what is known of a variable besides its items.
     pub(crate) fn metadata(&self, variable: &VariableName) -> Value {
-        let mut known = lock(&self.metadata);
+        let mut known = self.metadata.lock();
         let made = known.entry((variable.namespace.clone(), variable.path.clone())).or_insert_with(|| {
             let text = |text: &str| Value::String(text.into());
             let entries = [("Namespace", text(&variable.namespace)), ("Path", text(&variable.path))];
@@ -81,7 +82,7 @@ impl Kinds {
 
     /// Returns a field that the value has beside what the engine sees of it.
     pub(crate) fn field(&self, value: &Value, name: &str) -> Option<Value> {
-        let kinds = lock(&self.kinds);
+        let kinds = self.kinds.lock();
         let fields = &kinds.get(&place_of(value)?)?.fields;
         fields.iter().find(|(own, _)| *own == name).map(|(_, field)| field.clone())
     }
@@ -89,21 +90,21 @@ impl Kinds {
     /// Returns what the value gives for a key that it does not have: items of variables are texts, and a missing one is
     /// empty.
     pub(crate) fn missing(&self, value: &Value) -> Option<Value> {
-        let kinds = lock(&self.kinds);
+        let kinds = self.kinds.lock();
         let is_items = matches!(value, Value::Map(_)) && !kinds.get(&place_of(value)?)?.fields.is_empty();
         is_items.then(|| Value::String("".into()))
     }
 
     /// Returns what a value prints as.
     pub(crate) fn shown(&self, value: &Value) -> Value {
-        let kinds = lock(&self.kinds);
+        let kinds = self.kinds.lock();
         let kind = place_of(value).and_then(|place| kinds.get(&place));
         kind.and_then(|kind| kind.shown.as_ref()).unwrap_or(value).clone()
     }
 
     fn add(&self, value: Value, fields: Vec<(&'static str, Value)>, shown: Option<Value>) {
         if let Some(place) = place_of(&value) {
-            lock(&self.kinds).insert(place, Kind { _value: value, fields, shown });
+            self.kinds.lock().insert(place, Kind { _value: value, fields, shown });
         }
     }
 }
@@ -114,8 +115,4 @@ pub(crate) fn place_of(value: &Value) -> Option<usize> {
         Value::Map(entries) => Some(Arc::as_ptr(entries).addr()),
         _ => None,
     }
-}
-
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

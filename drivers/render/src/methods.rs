@@ -4,8 +4,8 @@
 //! Before a template runs, each such access becomes a call of a function with the value and the name. A map that has a
 //! key of the name wins over the method. The line that runs is noted on the way, so that an error can name it.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, PoisonError};
 
 use gotmpl::parse::{ActionNode, CommandNode, Expr, ListNode, Node, Number, PipeNode, Pos, SmolStr};
 use gotmpl::{TemplateError, Value};
@@ -196,7 +196,7 @@ fn member(world: &World, value: &Value, name: &str, args: &[Value]) -> Result<Va
 
 /// A store for the time of one rendering.
 fn scratch(world: &World, name: &str, args: &[Value]) -> Result<Value, TemplateError> {
-    let mut store = world.scratch.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut store = world.scratch.lock();
     let nothing = || Value::String("".into());
     match (name, args) {
         ("Key", [Value::String(key)]) => return Ok(Value::Bool(store.contains_key(key))),

@@ -4,12 +4,13 @@
 //! strings gives an empty string for a missing key. As in `kinds.rs`, a value is recognised by its address, and is made once.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use gotmpl::Value;
+use parking_lot::Mutex;
 use serde_json::Value as Json;
 
-use crate::kinds::{lock, place_of};
+use crate::kinds::place_of;
 use crate::need::Need;
 
 /// Fields that hold a map of strings.
@@ -35,7 +36,7 @@ pub(crate) struct Records {
 impl Records {
     /// Returns a view of a response; `name` tells the views of one response apart.
     pub(crate) fn view(&self, need: Need, name: &str, make: impl FnOnce() -> Json) -> Value {
-        lock(&self.views).entry((need, name.to_owned())).or_insert_with(|| self.value("", &make())).clone()
+        self.views.lock().entry((need, name.to_owned())).or_insert_with(|| self.value("", &make())).clone()
     }
 
     fn value(&self, field: &str, json: &Json) -> Value {
@@ -56,13 +57,13 @@ impl Records {
             }
             _ => return plain(),
         };
-        lock(&self.shapes).extend(place_of(&value).map(|place| (place, (value.clone(), shape))));
+        self.shapes.lock().extend(place_of(&value).map(|place| (place, (value.clone(), shape))));
         value
     }
 
     /// Returns the Go type behind a value, if it is more than a map.
     pub(crate) fn shape(&self, value: &Value) -> Option<Shape> {
-        lock(&self.shapes).get(&place_of(value)?).map(|(_, shape)| shape.clone())
+        self.shapes.lock().get(&place_of(value)?).map(|(_, shape)| shape.clone())
     }
 
     /// Converts a value to JSON; `rename` gives the key for a field of a struct.

@@ -1,11 +1,12 @@
 //! Rendering a template with what is known.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use gotmpl::parse::Parser;
 use gotmpl::{TemplateError, Value};
+use parking_lot::Mutex;
 
 use crate::kinds::Kinds;
 use crate::need::{Need, NeedValue};
@@ -101,7 +102,7 @@ impl World {
     /// Returns what is known of a need, and remembers that it was read.
     pub(crate) fn answer(&self, need: Need) -> Option<&NeedValue> {
         let answer = self.answers.get(&need);
-        let mut read = self.read();
+        let mut read = self.read.lock();
         if answer.is_none() {
             read.unknown.insert(need.clone());
         }
@@ -135,7 +136,7 @@ impl World {
         }
         let reads =
             |need: &Need| matches!(need, Need::Vault(query) if query.operation == VaultOperation::Read);
-        let read = self.read();
+        let read = self.read.lock();
         read.unknown.iter().chain(&read.missing).any(|open| !reads(need) || !reads(open))
     }
 
@@ -153,11 +154,7 @@ impl World {
 
     /// Remembers that something must be there.
     pub(crate) fn miss(&self, need: Need) {
-        self.read().missing.insert(need);
-    }
-
-    fn read(&self) -> MutexGuard<'_, Read> {
-        self.read.lock().unwrap_or_else(PoisonError::into_inner)
+        self.read.lock().missing.insert(need);
     }
 }
 
@@ -186,7 +183,7 @@ pub fn render(
         line: AtomicUsize::new(1),
     });
     let result = execute(template, &world, denied);
-    let read = std::mem::take(&mut *world.read());
+    let read = std::mem::take(&mut *world.read.lock());
     let complete = read.unknown.is_empty() && read.missing.is_empty();
     let text = match result {
         Ok(text) => text,

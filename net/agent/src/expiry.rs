@@ -5,10 +5,10 @@
 //! certificates long before, and whose authority is replaced by an operator.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use model::{Nanos, Timestamp};
+use parking_lot::Mutex;
 use wire::ca::CertInfo;
 
 use crate::config::AgentConfig;
@@ -125,7 +125,7 @@ impl Certificates {
             let file = std::fs::metadata(path).ok()?;
             Some((file.modified().ok()?, file.len()))
         });
-        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.0.lock();
         match &*last {
             Some((seen, known)) if *seen == stamps => known.clone(),
             _ => last.insert((stamps, expiries(config))).1.clone(),

@@ -7,7 +7,8 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 const FILE: &str = "cluster-generation";
 
@@ -46,7 +47,7 @@ impl Generations {
     /// Tells whether a server of that cluster and generation, whose state was last restored at that index, is to be obeyed,
     /// and remembers a generation that is new. A server that does not say its cluster counts as one of the known.
     pub(crate) fn may_obey(&self, cluster: &str, generation: u64, restored: u64) -> bool {
-        let mut newest = self.newest.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut newest = self.newest.lock();
         let known = newest.as_ref().filter(|known| cluster.is_empty() || known.cluster == cluster);
         if known.is_some_and(|known| generation < known.generation && restored <= known.restored) {
             return false;

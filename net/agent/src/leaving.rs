@@ -4,12 +4,13 @@
 //! Limits: only the server that took the order knows of it; there is one task for each leaving server.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
 use gossip::{Gossip, Member, Status};
 use http_api::Listed;
+use parking_lot::Mutex;
 use tokio::task::JoinSet;
 
 /// The period during which a server counts as leaving.
@@ -35,11 +36,11 @@ impl Leaving {
             }
         };
         task.spawn(wait.boxed());
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(id, task);
+        self.0.lock().insert(id, task);
     }
 
     pub(crate) fn contains(&self, id: u64) -> bool {
-        let mut tasks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut tasks = self.0.lock();
         tasks.retain(|_, task| task.try_join_next().is_none());
         tasks.contains_key(&id)
     }

@@ -10,11 +10,11 @@
 
 use std::collections::HashMap;
 use std::fs;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
 use http::StatusCode;
 use http_api::{ApiError, Certified, NewHost};
+use parking_lot::Mutex;
 use server::Server;
 use wire::ca::{JoinToken, LeafRequest, Presented};
 use wire::{Region, Role, with_causes};
@@ -79,7 +79,7 @@ impl NewHosts {
     pub(crate) fn invite(&self, role: Role, valid: Duration) -> Result<String, ApiError> {
         // A key that cannot be read is better noticed now.
         self.authority()?;
-        let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut waiting = self.waiting.lock();
         let now = Instant::now();
         waiting.retain(|_, one| one.until > now);
         if waiting.len() >= MAX_TOKENS {
@@ -118,7 +118,7 @@ impl NewHosts {
 
     fn redeem(&self, host: &NewHost) -> Result<Waiting, ApiError> {
         let refused = || ApiError::new(StatusCode::FORBIDDEN, "the join token is unknown, used or expired");
-        let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut waiting = self.waiting.lock();
         let one = waiting.get_mut(&host.token).ok_or_else(refused)?;
         let is_right = one.token.is_proof(&["request", &host.request], &host.proof);
         one.tries += 1;

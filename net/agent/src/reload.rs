@@ -3,9 +3,10 @@
 //! Three things change without a restart: the level of the log, the contents of the files of the `tls` block, and how a client
 //! reaches Vault. Everything else is said to need one.
 
-use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 
 use client::Client;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use wire::{Endpoint, with_causes};
 
@@ -73,7 +74,7 @@ impl Reload {
 
     /// The configuration that an agent started with, but with the certificate files that it uses now.
     pub(crate) fn in_force(&self, first: &AgentConfig) -> Arc<AgentConfig> {
-        let mut in_force = self.in_force.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut in_force = self.in_force.lock();
         let InForce { tls, config } = &mut *in_force;
         Arc::clone(config.get_or_insert_with(|| {
             Arc::new(AgentConfig { tls: tls.as_ref().unwrap_or(&first.tls).clone(), ..first.clone() })
@@ -96,8 +97,7 @@ impl Reload {
         self.use_certificates(&config)?;
         telemetry::log::set_level(config.log_settings()?.level);
         if config.has_certificates() {
-            *self.in_force.lock().unwrap_or_else(PoisonError::into_inner) =
-                InForce { tls: Some(config.tls.clone()), config: None };
+            *self.in_force.lock() = InForce { tls: Some(config.tls.clone()), config: None };
         }
         if let Some((client, vault)) =
             self.client.get().and_then(Weak::upgrade).zip(config.vault.for_client())

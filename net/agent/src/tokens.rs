@@ -4,7 +4,6 @@
 
 use std::collections::HashMap;
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use acl::SecretHash;
@@ -14,6 +13,7 @@ use axum::response::Response;
 use http::{HeaderValue, StatusCode};
 use http_api::authorize::{Access, AclSettings, Caller, Management, Permit};
 use http_api::{ApiError, Backend, Destination};
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::backend::AgentBackend;
@@ -54,7 +54,7 @@ impl Tokens {
     pub(crate) async fn ask(&self, agent: &AgentBackend, caller: &Caller) -> Result<Access, ApiError> {
         let secret = caller.token.as_ref().map_or("", |token| token.secret());
         let key = SecretHash::of(secret);
-        let known = self.known.lock().unwrap_or_else(PoisonError::into_inner).get(&key).cloned();
+        let known = self.known.lock().get(&key).cloned();
         if let Some((until, access)) = known
             && until > Instant::now()
             && access.ends.is_none_or(|ends| ends > http_api::cluster::Cluster::now(agent))
@@ -63,7 +63,7 @@ impl Tokens {
         }
         let access = fetch(agent, secret).await?;
         let now = Instant::now();
-        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.known.lock();
         known.retain(|_, (until, _)| *until > now);
         if known.len() < MAX_KNOWN {
             known.insert(key, (now + self.remembered_for, access.clone()));

@@ -3,7 +3,7 @@
 //! Purpose: a read that is refused because nobody leads is asked once more, of the asked server's own state.
 //! Limits: reads only; a write is never sent twice.
 
-use std::sync::{Mutex, PoisonError};
+use parking_lot::Mutex;
 
 use crate::{ApiError, Method, Request};
 
@@ -21,11 +21,11 @@ impl LeaderlessReads {
     /// answer came from a leader.
     #[must_use]
     pub fn oldest_ms(&self) -> Option<u64> {
-        *self.oldest_ms.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.oldest_ms.lock()
     }
 
     pub(crate) fn note(&self, last_contact_ms: u64) {
-        let mut oldest = self.oldest_ms.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut oldest = self.oldest_ms.lock();
         *oldest = Some(oldest.unwrap_or(0).max(last_contact_ms));
     }
 

@@ -3,7 +3,7 @@
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use api::{Address, ApiError, Body, Client, ClientConfig, FrameText, LogOrigin, LogQuery, Query, Request};
 use bytes::Bytes;
@@ -12,6 +12,7 @@ use http_body_util::Full;
 use hyper::body::Incoming;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
+use parking_lot::Mutex;
 use tokio::net::TcpListener;
 
 type Log = Arc<Mutex<Vec<String>>>;
@@ -30,7 +31,7 @@ async fn serve(status: u16, body: &'static str) -> (SocketAddr, Log) {
             let service = service_fn(move |request: hyper::Request<Incoming>| {
                 let token =
                     request.headers().get("x-nomad-token").map_or("-", |value| value.to_str().unwrap());
-                seen.lock().unwrap().push(format!(
+                seen.lock().push(format!(
                     "connection {connections}: {} {} token {token}",
                     request.method(),
                     request.uri()
@@ -70,7 +71,7 @@ async fn requests_carry_region_and_token_and_share_a_connection() {
         connection 1: GET /v1/jobs?region=eu&prefix=we token secret
         connection 1: GET /v1/jobs?region=eu&prefix=we token secret
         connection 1: GET /v1/jobs?region=eu&namespace=team token secret"#]]
-    .assert_eq(&log.lock().unwrap().join("\n"));
+    .assert_eq(&log.lock().join("\n"));
 }
 
 #[tokio::test]
@@ -102,7 +103,7 @@ async fn a_log_is_read_frame_by_frame() {
         said,
         [FrameText::Data(b"hi".to_vec()), FrameText::Alive, FrameText::Event("file truncated".to_owned())]
     );
-    assert!(log.lock().unwrap()[0].contains("type=stdout&origin=end&offset=10&follow=true"));
+    assert!(log.lock()[0].contains("type=stdout&origin=end&offset=10&follow=true"));
 }
 
 #[tokio::test]
@@ -141,7 +142,7 @@ async fn a_raw_request_sends_its_body_and_gives_any_status() {
     let response = client(&format!("http://{addr}")).send(request).await.unwrap();
     assert_eq!(response.status, 418);
     assert_eq!(response.collect(100).await.unwrap(), "teapot");
-    assert!(log.lock().unwrap()[0].contains("POST /v1/any?pretty&region=eu"));
+    assert!(log.lock()[0].contains("POST /v1/any?pretty&region=eu"));
 }
 
 /// The same API behind a QUIC endpoint of `wire`.

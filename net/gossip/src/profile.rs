@@ -6,9 +6,10 @@
 //! server itself can take back that it has left.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use foca::{BroadcastHandler, Invalidates};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use crate::{Identity, MAX_MEMBERS};
@@ -113,33 +114,29 @@ impl Profiles {
         Self(Arc::new(Mutex::new(Table { own, known: BTreeMap::new(), contested: None })))
     }
 
-    fn table(&self) -> MutexGuard<'_, Table> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(crate) fn all(&self) -> Vec<Profile> {
-        self.table().known.values().cloned().collect()
+        self.0.lock().known.values().cloned().collect()
     }
 
     pub(crate) fn get(&self, id: u64) -> Option<Profile> {
-        self.table().known.get(&id).cloned()
+        self.0.lock().known.get(&id).cloned()
     }
 
     /// Forgets the profiles of servers that are no members any more.
     pub(crate) fn keep(&self, is_member: impl Fn(u64) -> bool) {
-        let mut table = self.table();
+        let mut table = self.0.lock();
         let own = table.own;
         table.known.retain(|id, _| *id == own || is_member(*id));
     }
 
     /// Takes the version that this server has to outbid, if others believe something else about it.
     pub(crate) fn take_contested(&self) -> Option<u64> {
-        self.table().contested.take()
+        self.0.lock().contested.take()
     }
 
     /// Notes what others say about this server itself; tells whether the profile is about another one.
     pub(crate) fn is_of_others(&self, profile: &Profile) -> bool {
-        let mut table = self.table();
+        let mut table = self.0.lock();
         if profile.id != table.own {
             return true;
         }
@@ -163,7 +160,7 @@ impl BroadcastHandler<Identity> for Profiles {
         if sender.is_some() && !self.is_of_others(&profile) {
             return Ok(None);
         }
-        let mut table = self.table();
+        let mut table = self.0.lock();
         let known = table.known.get(&profile.id);
         if known.is_some_and(|known| known.version >= profile.version)
             || (known.is_none() && table.known.len() >= MAX_MEMBERS)

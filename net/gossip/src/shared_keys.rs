@@ -4,9 +4,10 @@
 //! is not taken in. Limits: a proof tells nothing about its key, and is worth nothing for another server.
 
 use std::path::PathBuf;
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
+use std::sync::Arc;
 
 use model::Blob;
+use parking_lot::RwLock;
 
 use crate::keyring::{KeyError, KeyOrder, Keyring};
 
@@ -24,14 +25,10 @@ impl SharedKeys {
         Self { ring: Arc::new(RwLock::new(ring)), file }
     }
 
-    fn ring(&self) -> RwLockReadGuard<'_, Keyring> {
-        self.ring.read().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Proves that the server of this id has its keys; the proof of the one in use comes first.
     #[must_use]
     pub fn proofs(&self, server: u64) -> Vec<Blob> {
-        self.ring().proofs(&of_server(server))
+        self.ring.read().proofs(&of_server(server))
     }
 
     /// Whether the server of this id, which gave these proofs, and this one understand each other.
@@ -43,13 +40,13 @@ impl SharedKeys {
     /// Whether there are any.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.ring().proofs(&[]).is_empty()
+        self.ring.read().proofs(&[]).is_empty()
     }
 
     /// Proves that whoever says `parts` has the keys; `purpose` tells what they are for.
     #[must_use]
     pub fn proofs_over(&self, purpose: &str, parts: &[&[u8]]) -> Vec<Blob> {
-        self.ring().proofs(&said(purpose, parts))
+        self.ring.read().proofs(&said(purpose, parts))
     }
 
     /// Whether the server that said `parts` with these proofs and this one understand each other.
@@ -59,7 +56,7 @@ impl SharedKeys {
     }
 
     fn fit(&self, text: &[u8], proofs: &[Blob]) -> bool {
-        let ours = self.ring().proofs(text);
+        let ours = self.ring.read().proofs(text);
         match (ours.first(), proofs.first()) {
             (None, None) => true,
             // Each has the key that the other one uses.
@@ -69,15 +66,15 @@ impl SharedKeys {
     }
 
     pub(crate) fn seal(&self, message: &[u8]) -> Vec<u8> {
-        self.ring().seal(message)
+        self.ring.read().seal(message)
     }
 
     pub(crate) fn open(&self, sealed: &[u8]) -> Option<Vec<u8>> {
-        self.ring().open(sealed).map(<[u8]>::to_vec)
+        self.ring.read().open(sealed).map(<[u8]>::to_vec)
     }
 
     pub(crate) fn obey(&self, order: &KeyOrder) -> Result<Vec<String>, String> {
-        let mut ring = self.ring.write().unwrap_or_else(PoisonError::into_inner);
+        let mut ring = self.ring.write();
         let mut changed = ring.clone();
         let keys = changed.obey(order).map_err(|error: KeyError| error.to_string())?;
         if let Some(file) = self.file.as_ref().filter(|_| changed != *ring) {

@@ -4,11 +4,12 @@
 //! the body.
 //! Limits: a body is read once, up to [`body::MAX_BODY`](crate::body::MAX_BODY) bytes.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use axum::body::Body;
 use futures::future::BoxFuture;
 use http::request::Parts;
+use parking_lot::Mutex;
 
 use crate::answer::{Asker, SharedAnswers};
 use crate::route::Params;
@@ -78,7 +79,7 @@ impl<B: ?Sized> Call<B> {
 
     /// Takes the body as it came.
     pub fn unread_body(&mut self) -> Body {
-        std::mem::take(self.body.get_mut().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(self.body.get_mut())
     }
 
     /// Puts a body back that was only looked at, so that the call can be passed on.

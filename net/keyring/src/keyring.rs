@@ -5,9 +5,10 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use model::{Blob, PublicKey, RootKeyId, Sealed};
+use parking_lot::RwLock;
 use serde_json::Value;
 
 use crate::files::Files;
@@ -126,7 +127,7 @@ impl Keyring {
     /// # Errors
     /// A file cannot be removed; the others are gone.
     pub fn retain(&self, needed: impl Fn(RootKeyId) -> bool) -> Result<(), KeyringError> {
-        let mut roots = self.roots.write().unwrap_or_else(PoisonError::into_inner);
+        let mut roots = self.roots.write();
         let dropped: Vec<RootKeyId> = roots.keys().copied().filter(|id| !needed(*id)).collect();
         for id in dropped {
             roots.remove(&id);
@@ -169,7 +170,7 @@ impl Keyring {
     }
 
     pub(crate) fn root(&self, id: RootKeyId) -> Result<Arc<Root>, KeyringError> {
-        let roots = self.roots.read().unwrap_or_else(PoisonError::into_inner);
+        let roots = self.roots.read();
         roots.get(&id).cloned().ok_or(KeyringError::Missing(id))
     }
 
@@ -182,7 +183,7 @@ impl Keyring {
     fn keep(&self, id: RootKeyId, sealed: &[u8], root: Arc<Root>) -> Result<(), KeyringError> {
         let name = name_of(id);
         let path = self.files.path(&name);
-        let mut roots = self.roots.write().unwrap_or_else(PoisonError::into_inner);
+        let mut roots = self.roots.write();
         self.files.write(&name, sealed).map_err(|source| KeyringError::File { path, source })?;
         roots.insert(id, root);
         Ok(())

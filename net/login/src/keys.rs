@@ -4,11 +4,11 @@
 //! nobody out: what it said last holds for [`LONGEST`].
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
 use jsonwebtoken::jwk::JwkSet;
 use jsonwebtoken::{AlgorithmFamily, DecodingKey};
 use model::{AuthMethodConfig, Nanos, Timestamp};
+use parking_lot::Mutex;
 use serde_json::Value;
 
 use crate::LoginError;
@@ -27,7 +27,7 @@ static KNOWN: Mutex<DocumentCache> = Mutex::new(DocumentCache::new());
 /// Asks for a document, or returns the last one while the issuer does not answer.
 async fn document(now: Timestamp, url: &str, authorities: &[String]) -> Result<Value, LoginError> {
     let asked = json(url, authorities, Ask::Get { bearer: None }).await;
-    let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut known = KNOWN.lock();
     known.retain(|_, (at, _)| now.since(*at) < LONGEST);
     let place = (url.to_owned(), authorities.to_vec());
     match asked {

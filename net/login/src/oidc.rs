@@ -6,11 +6,11 @@
 //! ```
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use model::{AuthMethodConfig, Nanos, Timestamp};
+use parking_lot::Mutex;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use text::percent_encode;
@@ -95,7 +95,7 @@ impl Pending {
             redirect_uri: asked.redirect_uri.clone(),
             verifier,
         };
-        let mut pending = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut pending = self.0.lock();
         pending.retain(|_, begun| now.since(begun.at) < PATIENCE);
         if pending.len() >= MAX_PENDING {
             return Err(LoginError::Unknown("too many logins are open; try again in a few minutes"));
@@ -117,7 +117,7 @@ impl Pending {
         config: &AuthMethodConfig,
         answer: &Callback,
     ) -> Result<Value, LoginError> {
-        let begun = self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(&answer.state);
+        let begun = self.0.lock().remove(&answer.state);
         let begun = begun
             .filter(|begun| now.since(begun.at) < PATIENCE)
             .filter(|begun| begun.method == answer.method && begun.nonce == answer.nonce)

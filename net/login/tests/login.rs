@@ -3,13 +3,14 @@
 
 use std::io::{Read, Write};
 use std::net::TcpListener;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 
 use jsonwebtoken::jwk::{Jwk, JwkSet};
 use jsonwebtoken::{Algorithm, EncodingKey, Header, encode};
 use login::{Callback, Pending, claims_of, verify_jwt};
 use model::{AuthMethodConfig, Secret, Timestamp};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 
 /// Now, in seconds since the epoch.
@@ -62,12 +63,12 @@ impl Issuer {
                     "/.well-known/openid-configuration" => json!({
                         "issuer": url, "jwks_uri": format!("{url}/keys"), "token_endpoint": format!("{url}/token"),
                         "authorization_endpoint": format!("{url}/auth"), "userinfo_endpoint": format!("{url}/me"),
-                        "token_endpoint_auth_methods_supported": wanted.lock().unwrap().1,
+                        "token_endpoint_auth_methods_supported": wanted.lock().1,
                     }),
                     "/keys" => serde_json::to_value(&keys).unwrap(),
                     // `no%20mad:p%40ss`, both parts encoded.
                     "/token"
-                        if !match wanted.lock().unwrap().0 {
+                        if !match wanted.lock().0 {
                             Secrets::Header => head.contains("Basic bm8lMjBtYWQ6cCU0MHNz"),
                             Secrets::Form => form.contains("client_secret=p%40ss"),
                         } =>
@@ -78,7 +79,7 @@ impl Issuer {
                         continue;
                     }
                     "/token" => {
-                        let mut exchange = exchange.lock().unwrap();
+                        let mut exchange = exchange.lock();
                         exchange.0 = form;
                         json!({ "id_token": sign(key, &exchange.1), "access_token": "a" })
                     }
@@ -216,11 +217,11 @@ async fn a_login_through_a_browser_is_finished_once_by_whoever_began_it() {
     let mut told = claims();
     told["nonce"] = "n1".into();
     told.as_object_mut().unwrap().remove("team");
-    issuer.exchange.lock().unwrap().1 = told;
+    issuer.exchange.lock().1 = told;
     (callback.state, callback.code) = ("s1".to_owned(), "c1".to_owned());
     let found = pending.finish(at(NOW + 5), &config, &callback).await.unwrap();
     assert_eq!((&found["sub"], &found["team"]), (&json!("me"), &json!("core")));
-    let form = issuer.exchange.lock().unwrap().0.clone();
+    let form = issuer.exchange.lock().0.clone();
     assert!(form.contains("code=c1") && form.contains("code_verifier="), "{form}");
 
     for (wanted, said) in [
@@ -230,7 +231,7 @@ async fn a_login_through_a_browser_is_finished_once_by_whoever_began_it() {
         // What it says of itself need not hold for this client.
         (Secrets::Header, json!(["client_secret_post"])),
     ] {
-        *issuer.secret.lock().unwrap() = (wanted, said);
+        *issuer.secret.lock() = (wanted, said);
         pending.begin(at(NOW), &config, &callback, random()).await.unwrap();
         assert_eq!(pending.finish(at(NOW + 5), &config, &callback).await.unwrap()["sub"], "me");
     }

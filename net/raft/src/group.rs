@@ -7,11 +7,11 @@
 //! vote nor lead. Limits: at most [`GENERATIONS`].
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 use futures::FutureExt;
 use futures::channel::oneshot;
 use futures::future::Shared;
+use parking_lot::Mutex;
 
 use crate::FatalError;
 use crate::rpc::group_key;
@@ -60,7 +60,7 @@ impl Group {
 
     /// Notes that the group went on without this server, and why that is the end.
     pub(crate) fn leave_behind(&self, reason: FatalError) {
-        let sender = self.left_behind.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let sender = self.left_behind.lock().take();
         if let Some(sender) = sender {
             // Nobody listens any more when the server stops.
             let _ = sender.send(reason);
@@ -68,7 +68,7 @@ impl Group {
     }
 
     pub(crate) fn is_left_behind(&self) -> bool {
-        self.left_behind.lock().unwrap_or_else(PoisonError::into_inner).is_none()
+        self.left_behind.lock().is_none()
     }
 
     /// Returns why this server ends, if the group went on without it.

@@ -9,8 +9,8 @@
 //! for, so a wrong entry costs time and never safety.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use parking_lot::Mutex;
 use raft::{Member, ServerId};
 
 /// Members that are known to have moved.
@@ -37,10 +37,6 @@ struct Moved {
 }
 
 impl AddressBook {
-    fn entries(&self) -> MutexGuard<'_, Entries> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns where a member answers, as far as anybody knows.
     pub(crate) fn address_of(&self, member: &Member) -> String {
         self.present(member.id, &member.info.address)
@@ -48,7 +44,7 @@ impl AddressBook {
 
     /// Returns where a member answers that is recorded at an address.
     pub(crate) fn present(&self, id: ServerId, recorded: &str) -> String {
-        match self.entries().moved.get(&id) {
+        match self.0.lock().moved.get(&id) {
             Some(moved) if moved.left.iter().any(|left| left == recorded) => moved.now.clone(),
             // It was recorded after the move that is noted here.
             Some(_) | None => recorded.to_owned(),
@@ -57,7 +53,7 @@ impl AddressBook {
 
     /// Notes that a member, which is recorded at one address, answers at another or at that very one.
     pub(crate) fn found(&self, member: &Member, address: &str) {
-        let mut entries = self.entries();
+        let mut entries = self.0.lock();
         let recorded = &member.info.address;
         if recorded == address && !entries.moved.contains_key(&member.id) {
             return;
@@ -80,7 +76,7 @@ impl AddressBook {
 
     /// Notes an address at which a server of the group may be, for the next look.
     pub(crate) fn name(&self, address: &str) {
-        let mut entries = self.entries();
+        let mut entries = self.0.lock();
         if !entries.named.iter().any(|named| named == address) {
             push(&mut entries.named, address.to_owned(), MAX_NAMED);
         }
@@ -88,7 +84,7 @@ impl AddressBook {
 
     /// Returns the addresses at which a server of the group may be.
     pub(crate) fn named(&self) -> Vec<String> {
-        self.entries().named.iter().cloned().collect()
+        self.0.lock().named.iter().cloned().collect()
     }
 }
 
@@ -143,6 +139,6 @@ mod tests {
         }
         assert_eq!(book.address_of(&recorded_at("a99")), "a100");
         assert_eq!(book.named().len(), MAX_NAMED);
-        assert_eq!(book.entries().moved[&ServerId(7)].left.len(), MAX_LEFT);
+        assert_eq!(book.0.lock().moved[&ServerId(7)].left.len(), MAX_LEFT);
     }
 }

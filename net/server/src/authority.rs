@@ -4,11 +4,12 @@
 //! authority get it with their certificate, those that came by a join token ask for it at most every [`LOOK`]; a change is
 //! brought to all by the leader.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
 use model::{Blob, NodeId};
+use parking_lot::Mutex;
 use raft::Member;
 use tokio::sync::watch;
 use wire::Connection;
@@ -43,12 +44,12 @@ impl Default for AuthorityDesk {
 impl AuthorityDesk {
     /// Returns this server's progress in adopting the authority.
     pub(crate) fn standing(&self) -> RotationProgress {
-        self.standing.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.standing.lock().clone()
     }
 
     /// Hands over the authority out of a saved state.
     pub(crate) fn restored(&self, authority: Zeroizing<Vec<u8>>) {
-        *self.restored.lock().unwrap_or_else(PoisonError::into_inner) = Some(authority);
+        *self.restored.lock() = Some(authority);
         self.changed();
     }
 
@@ -145,13 +146,13 @@ impl Server {
     /// Takes the authority out of a saved state that was restored; its clients know no other one.
     #[must_use]
     pub fn restored_authority(&self) -> Option<Zeroizing<Vec<u8>>> {
-        self.inner.calls.local.authority.restored.lock().unwrap_or_else(PoisonError::into_inner).take()
+        self.inner.calls.local.authority.restored.lock().take()
     }
 
     /// Changes what other servers hear of how far this one has followed.
     pub fn change_standing(&self, change: impl FnOnce(&mut RotationProgress)) {
         let desk = &self.inner.calls.local.authority;
-        change(&mut desk.standing.lock().unwrap_or_else(PoisonError::into_inner));
+        change(&mut desk.standing.lock());
     }
 
     /// Returns this server's progress in adopting the authority.

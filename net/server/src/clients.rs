@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 
 use control::alloc_watch::{AllocWatch, Dirty, changed_allocs};
@@ -13,6 +13,7 @@ use model::link::{
     ServerMessage,
 };
 use model::{MAX_JOB_BYTES, Nanos, NodeId};
+use parking_lot::Mutex;
 use state::{News, State, codec};
 use telemetry::metrics;
 use tokio::sync::Notify;
@@ -47,16 +48,6 @@ struct Wake {
     notice: Mutex<Option<ServerMessage>>,
 }
 
-impl Wake {
-    fn dirty(&self) -> MutexGuard<'_, Dirty> {
-        self.dirty.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn notice(&self) -> MutexGuard<'_, Option<ServerMessage>> {
-        self.notice.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
 /// A client that is connected to this server.
 #[derive(Clone)]
 struct Connected {
@@ -82,18 +73,14 @@ struct Table {
 }
 
 impl Clients {
-    fn table(&self) -> MutexGuard<'_, Table> {
-        self.table.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// The connection of a node, for requests in the other direction.
     pub(crate) fn connection(&self, node: NodeId) -> Option<Connection<wire::Client>> {
-        self.table().by_node.get(&node).map(|one| one.connection.clone())
+        self.table.lock().by_node.get(&node).map(|one| one.connection.clone())
     }
 
     /// Every connection with its node.
     pub(crate) fn connected(&self) -> Vec<ConnectedClient> {
-        let table = self.table();
+        let table = self.table.lock();
         let client = |(node, one): (&NodeId, &Connected)| ConnectedClient {
             node: *node,
             number: one.number,
@@ -104,18 +91,18 @@ impl Clients {
 
     /// Wakes the pushes of nodes whose allocations changed.
     pub(crate) fn notify(&self, state: &State, news: &News) {
-        let mut table = self.table();
+        let mut table = self.table.lock();
         table.removals.note(state.index, news);
         let Some(changed) = changed_allocs(state, news) else {
             for one in table.by_node.values() {
-                *one.wake.dirty() = Dirty::Anything;
+                *one.wake.dirty.lock() = Dirty::Anything;
                 one.wake.arrived.notify_one();
             }
             return;
         };
         for (node, alloc) in changed {
             if let Some(one) = table.by_node.get(&node) {
-                one.wake.dirty().note(alloc);
+                one.wake.dirty.lock().note(alloc);
                 one.wake.arrived.notify_one();
             }
         }
@@ -125,7 +112,7 @@ impl Clients {
     /// client that still lives registers anew.
     pub(crate) fn alive(&self, state: &State) -> Vec<NodeId> {
         let mut alive = Vec::new();
-        let mut table = self.table();
+        let mut table = self.table.lock();
         let are_due = table.removals.are_due(state.index);
         let mut to_hurry = if table.by_node.len() <= QUICK_CLIENTS { HURRIED_AT_ONCE } else { 0 };
         let now = Instant::now();
@@ -152,15 +139,15 @@ impl Clients {
 
     /// Sends all clients a notice between their pushes, as far as their version knows the message.
     pub(crate) fn tell(&self, notice: &ServerMessage) {
-        for one in self.table().by_node.values() {
-            *one.wake.notice() = Some(notice.clone());
+        for one in self.table.lock().by_node.values() {
+            *one.wake.notice.lock() = Some(notice.clone());
             one.wake.arrived.notify_one();
         }
     }
 
     /// Hangs up on all clients.
     pub(crate) fn hang_up(&self) {
-        for one in self.table().by_node.values() {
+        for one in self.table.lock().by_node.values() {
             one.connection.close("this server hears of no leader");
         }
     }
@@ -173,7 +160,7 @@ impl Clients {
         version: u16,
         restored: u64,
     ) -> Option<Registered> {
-        let mut table = self.table();
+        let mut table = self.table.lock();
         if table.by_node.len() >= MAX_CLIENTS && !table.by_node.contains_key(&node) {
             return None;
         }
@@ -198,13 +185,13 @@ impl Clients {
     }
 
     fn note_leaving(&self, node: NodeId) {
-        if let Some(one) = self.table().by_node.get_mut(&node) {
+        if let Some(one) = self.table.lock().by_node.get_mut(&node) {
             one.signs.leaves();
         }
     }
 
     fn remove(&self, node: NodeId, number: u64) {
-        let mut table = self.table();
+        let mut table = self.table.lock();
         if table.by_node.get(&node).is_some_and(|one| one.number == number) {
             table.by_node.remove(&node);
         }
@@ -348,7 +335,7 @@ impl Session {
     }
 
     fn registered(&self) -> Option<Registered> {
-        self.registered.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.registered.lock().clone()
     }
 
     fn node(&self) -> Result<NodeId, Refusal> {
@@ -385,7 +372,7 @@ impl Session {
         let registered =
             self.registered().or_else(add).ok_or_else(|| Refusal::new(503, "too many clients"))?;
         let ping_every = registered.ping_every;
-        *self.registered.lock().unwrap_or_else(PoisonError::into_inner) = Some(registered);
+        *self.registered.lock() = Some(registered);
         // One snapshot: a restore changes both the cluster's id and that index.
         let state = self.context.store.snapshot();
         Ok(ServerMessage::Registered {
@@ -423,13 +410,13 @@ impl Session {
         loop {
             let arrived = registered.wake.arrived.notified();
             // In this order: the snapshot holds what was noted.
-            let dirty = registered.wake.dirty().take();
+            let dirty = registered.wake.dirty.lock().take();
             if let Some(push) = watch.next(&self.context.store.snapshot(), registered.node, &dirty) {
                 Box::pin(send_push(answer, push, registered.version))
                     .await
                     .map_err(|error| Refusal::new(500, error.to_string()))?;
             }
-            let notice = registered.wake.notice().take();
+            let notice = registered.wake.notice.lock().take();
             if let Some(notice) = notice.filter(|notice| notice.since() <= registered.version) {
                 answer
                     .send(&FromServer(notice))

@@ -1,8 +1,9 @@
 //! The last entries that were applied, for the event stream: [`EventRing`] decides, this waits.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use control::event_ring::{EventRing, LoggedEvent, Missed, ReaderId};
+use parking_lot::Mutex;
 use state::{News, Snapshot};
 use tokio::sync::watch;
 
@@ -19,12 +20,8 @@ impl EventLog {
         Self { ring: Mutex::new(EventRing::new(kept)), newest: watch::Sender::new(0) }
     }
 
-    fn ring(&self) -> MutexGuard<'_, EventRing> {
-        self.ring.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(crate) fn record(&self, snapshot: &Snapshot, news: &News) {
-        self.ring().record(snapshot, news);
+        self.ring.lock().record(snapshot, news);
         self.newest.send_replace(snapshot.index);
     }
 
@@ -32,7 +29,7 @@ impl EventLog {
     #[must_use]
     pub fn follow(self: &Arc<Self>, index: u64) -> (EventReader, Option<Missed>) {
         let newest = self.newest.subscribe();
-        let (id, missed) = self.ring().open(index);
+        let (id, missed) = self.ring.lock().open(index);
         (EventReader { log: Arc::clone(self), id, newest }, missed)
     }
 }
@@ -53,7 +50,7 @@ impl EventReader {
     pub async fn next(&mut self) -> Result<LoggedEvent, Missed> {
         loop {
             self.newest.mark_unchanged();
-            let next = self.log.ring().next(self.id)?;
+            let next = self.log.ring.lock().next(self.id)?;
             if let Some(event) = next {
                 return Ok(event);
             }
@@ -66,6 +63,6 @@ impl EventReader {
 
 impl Drop for EventReader {
     fn drop(&mut self) {
-        self.log.ring().close(self.id);
+        self.log.ring.lock().close(self.id);
     }
 }

@@ -1,8 +1,8 @@
 //! Throttling of repeated log messages.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 /// Time between two times that the same is said.
@@ -15,7 +15,7 @@ pub(crate) struct LogThrottle(Mutex<Option<Instant>>);
 impl LogThrottle {
     /// Whether it is time to say it, which then counts as done.
     pub(crate) fn is_due(&self) -> bool {
-        let mut said = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut said = self.0.lock();
         let is_due = said.is_none_or(|said| said.elapsed() >= PAUSE);
         if is_due {
             *said = Some(Instant::now());

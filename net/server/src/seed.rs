@@ -1,15 +1,15 @@
 //! Time and randomness for the machines: read here, at the edge, and nowhere else.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::{Instant, SystemTime};
 
 use model::{Nanos, Timestamp};
+use parking_lot::Mutex;
 
 /// The time. It never runs back: every deadline would wait for as long as the system's clock was set back. Until that has
 /// caught up, this one goes at half its speed.
 pub(crate) fn now() -> Timestamp {
     static TOLD: Mutex<Option<LastReading>> = Mutex::new(None);
-    let mut told = TOLD.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut told = TOLD.lock();
     let next = LastReading::after(*told, SystemTime::now().into(), Instant::now());
     *told = Some(next);
     next.time

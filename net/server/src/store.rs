@@ -3,11 +3,12 @@
 //! Limits: those of [`state::News`] for listeners that are late.
 
 use std::io::{self, Read, Write};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 use raft::{Encoded, Frozen, Machine, Reply};
 use state::{Command, Entry, News, Snapshot, State, Working, codec};
 use telemetry::metrics;
@@ -64,12 +65,8 @@ impl Store {
 
     /// Takes what was applied and nobody has taken yet.
     pub(crate) fn take_news(&self) -> Option<News> {
-        Some(std::mem::take(&mut *lock(&self.news))).filter(|news| !news.is_empty())
+        Some(std::mem::take(&mut *self.news.lock())).filter(|news| !news.is_empty())
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Machine for Store {
@@ -79,7 +76,7 @@ impl Machine for Store {
             None => Arc::new(codec::decode_logged(index, &command.bytes).map_err(io::Error::other)?),
         };
         let start = Instant::now();
-        let reply = lock(&self.working).apply(index, &entry, codec::level_of(&command.bytes));
+        let reply = self.working.lock().apply(index, &entry, codec::level_of(&command.bytes));
         metrics::time_all(&[name_of(&entry.command), "nomad.raft.fsm.apply"], start);
         Ok(Reply(reply))
     }
@@ -90,11 +87,11 @@ impl Machine for Store {
     }
 
     fn applied(&self, index: u64) {
-        lock(&self.working).advance(index);
+        self.working.lock().advance(index);
     }
 
     fn publish(&self) {
-        let (snapshot, mut fresh) = lock(&self.working).publish();
+        let (snapshot, mut fresh) = self.working.lock().publish();
         let index = snapshot.index;
         let seen = self.seen.load(Ordering::Relaxed);
         if index <= seen {
@@ -103,7 +100,7 @@ impl Machine for Store {
         fresh.applied.retain(|applied| applied.index > seen);
         self.newest.store(snapshot);
         if !fresh.is_empty() {
-            lock(&self.news).extend(fresh);
+            self.news.lock().extend(fresh);
             self.arrived.notify_one();
         }
         self.index.send_replace(index);
@@ -111,20 +108,20 @@ impl Machine for Store {
 
     fn freeze(&self) -> Box<dyn Frozen> {
         // Not what readers see: after a new beginning that may be further.
-        Box::new(FrozenState(Arc::new(lock(&self.working).state().clone())))
+        Box::new(FrozenState(Arc::new(self.working.lock().state().clone())))
     }
 
     fn restore(&self, from: &mut dyn Read) -> io::Result<()> {
         let start = Instant::now();
         let state = State::read_snapshot(from).map_err(io::Error::other)?;
-        lock(&self.working).replace(state);
+        self.working.lock().replace(state);
         metrics::time("nomad.raft.fsm.restore", start);
         Ok(())
     }
 
     fn begin_anew(&self) -> bool {
         self.seen.store(self.snapshot().index, Ordering::Relaxed);
-        *lock(&self.working) = Working::default();
+        *self.working.lock() = Working::default();
         true
     }
 }

@@ -6,8 +6,9 @@
 //! Limits: at most [`MAX_GROUPS`] different lists of keys are known; the reader of a further one is woken by every change.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use state::watch::{Ticket, WatchKey, Watches, is_newer};
 use state::{News, Snapshot};
 use tokio::sync::Notify;
@@ -50,10 +51,6 @@ impl Default for Watchers {
 }
 
 impl Watchers {
-    fn waiting(&self) -> MutexGuard<'_, Waiting> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Completes once one of `keys` is newer than in `seen`; now and then too early, never too late.
     pub(crate) async fn changed(&self, store: &Store, seen: &Snapshot, keys: &[WatchKey]) {
         let Some((reader, woken)) = self.register(keys) else {
@@ -71,7 +68,7 @@ impl Watchers {
     }
 
     fn register(&self, keys: &[WatchKey]) -> Option<(Registered<'_>, OwnedNotified)> {
-        let mut waiting = self.waiting();
+        let mut waiting = self.0.lock();
         let known = waiting.tickets.get(keys).copied();
         let ticket = known.or_else(|| waiting.watches.register(keys.to_vec()).ok())?;
         if known.is_none() {
@@ -87,7 +84,7 @@ impl Watchers {
 
     /// Wakes who waits for what changed up to `snapshot`.
     pub(crate) fn notify(&self, snapshot: &Snapshot, news: &News) {
-        let mut waiting = self.waiting();
+        let mut waiting = self.0.lock();
         let fired = waiting.watches.tell(snapshot, news);
         let woken: Vec<Group> = fired.into_iter().filter_map(|ticket| waiting.take_group(ticket)).collect();
         // In this order: those who are woken may want to wait again at once.
@@ -106,7 +103,7 @@ struct Registered<'a> {
 
 impl Drop for Registered<'_> {
     fn drop(&mut self) {
-        let mut waiting = self.watchers.waiting();
+        let mut waiting = self.watchers.0.lock();
         let Some(group) = waiting.groups.get_mut(&self.ticket) else { return };
         group.readers -= 1;
         if group.readers == 0 {
@@ -145,7 +142,7 @@ mod tests {
     }
 
     fn nobody_waits(watchers: &Watchers) -> bool {
-        let waiting = watchers.waiting();
+        let waiting = watchers.0.lock();
         waiting.watches.is_empty() && waiting.tickets.is_empty() && waiting.groups.is_empty()
     }
 
@@ -160,7 +157,7 @@ mod tests {
         for waiting in [leaves.as_mut(), second.as_mut(), third.as_mut()] {
             assert!(waiting.now_or_never().is_none());
         }
-        assert_eq!(watchers.waiting().watches.len(), 1);
+        assert_eq!(watchers.0.lock().watches.len(), 1);
         drop(leaves);
         assert!(second.as_mut().now_or_never().is_none());
         change(&store, &watchers, 1).await;

@@ -4,11 +4,12 @@
 
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use control::{Delivery, PlanError, Worker, WorkerAction, WorkerEvent};
 use model::{Eval, EvalStatus, JobKind, Name, Nanos, Outcome, Plan, Timestamp};
+use parking_lot::Mutex;
 use scheduler::{Claims, Receipt, ScheduleError};
 use state::Snapshot;
 use telemetry::metrics;
@@ -62,20 +63,16 @@ impl WorkerPool {
         seats * IN_WORK
     }
 
-    fn locked(&self) -> MutexGuard<'_, WorkerSettings> {
-        self.settings.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns the workers' settings and the number of workers that are scheduling now.
     pub(crate) fn view(&self) -> (WorkerSettings, usize) {
-        let settings = self.locked().clone();
+        let settings = self.settings.lock().clone();
         let busy = settings.seats.saturating_sub(self.free.available_permits());
         (settings, busy)
     }
 
     /// Changes what the workers do. Seats that are taken away go as soon as they are free.
     pub(crate) fn set(&self, wanted: WorkerSettings) {
-        let mut settings = self.locked();
+        let mut settings = self.settings.lock();
         if wanted.seats > settings.seats {
             self.free.add_permits(wanted.seats - settings.seats);
         }
@@ -90,15 +87,11 @@ impl WorkerPool {
         *settings = wanted;
     }
 
-    fn claims(&self) -> MutexGuard<'_, Arc<Claims>> {
-        self.claims.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Has the others keep clear of a plan's placements, unless they are too many.
     fn claim(&self, store: &Store, plan: &Plan) -> Option<Receipt> {
         let placements: usize = plan.placements.iter().map(|run| run.placements.len()).sum();
         let wanted = (1..=MAX_CLAIMED).contains(&placements);
-        wanted.then(|| Arc::make_mut(&mut self.claims()).add(&store.snapshot(), plan))
+        wanted.then(|| Arc::make_mut(&mut self.claims.lock()).add(&store.snapshot(), plan))
     }
 }
 
@@ -111,7 +104,7 @@ struct Claimed<'a> {
 impl Drop for Claimed<'_> {
     fn drop(&mut self) {
         if let Some(receipt) = &self.receipt {
-            Arc::make_mut(&mut self.pool.claims()).remove(receipt);
+            Arc::make_mut(&mut self.pool.claims.lock()).remove(receipt);
         }
     }
 }
@@ -278,7 +271,7 @@ async fn await_index(store: &Store, index: u64, deadline: Timestamp) -> WorkerEv
 async fn schedule(store: &Store, pool: &WorkerPool, eval: Arc<Eval>) -> WorkerEvent {
     let Ok(_seat) = pool.free.acquire().await else { return WorkerEvent::Lagging };
     // In this order: what is claimed no more is in the snapshot.
-    let claims = Arc::clone(&pool.claims());
+    let claims = Arc::clone(&pool.claims.lock());
     let snapshot = store.snapshot();
     let is_small = small_evals::is_small(&snapshot, &eval);
     let (event, took) = if is_small && pool.pace.is_quick() {

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use parking_lot::Mutex;
 use raft::{Encoded, Frozen, Machine, Reply};
 
 use crate::random::digest;
@@ -18,17 +18,11 @@ pub struct Counter {
     counts: Mutex<BTreeMap<u64, u64>>,
 }
 
-impl Counter {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, u64>> {
-        self.counts.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
 impl Machine for Counter {
     fn apply(&self, _index: u64, command: &Encoded) -> io::Result<Reply> {
         let key =
             command.bytes.get(8..16).and_then(|word| word.try_into().ok()).map_or(0, u64::from_le_bytes);
-        let mut counts = self.lock();
+        let mut counts = self.counts.lock();
         let count = counts.entry(key).or_default();
         *count += 1;
         Ok(Reply::new(*count))
@@ -37,14 +31,15 @@ impl Machine for Counter {
     fn applied(&self, _index: u64) {}
 
     fn freeze(&self) -> Box<dyn Frozen> {
-        Box::new(FrozenCounter(self.lock().clone()))
+        Box::new(FrozenCounter(self.counts.lock().clone()))
     }
 
     fn restore(&self, from: &mut dyn Read) -> io::Result<()> {
         let mut bytes = Vec::new();
         from.read_to_end(&mut bytes)?;
         let word = |bytes: &[u8]| u64::from_le_bytes(bytes.try_into().expect("eight bytes"));
-        *self.lock() = bytes.chunks_exact(RECORD).map(|pair| (word(&pair[..8]), word(&pair[8..]))).collect();
+        *self.counts.lock() =
+            bytes.chunks_exact(RECORD).map(|pair| (word(&pair[..8]), word(&pair[8..]))).collect();
         Ok(())
     }
 }
@@ -57,7 +52,7 @@ impl Subject for Counter {
     }
 
     fn digest(&self) -> u64 {
-        self.lock().iter().fold(0, |hash, (key, count)| digest(hash ^ key, &count.to_le_bytes()))
+        self.counts.lock().iter().fold(0, |hash, (key, count)| digest(hash ^ key, &count.to_le_bytes()))
     }
 
     fn command(random: &mut Random, id: u64) -> Encoded {

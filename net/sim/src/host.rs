@@ -2,13 +2,14 @@
 //!
 //! Limits: a crash is a power cut at one instant: nothing of the old boot reaches disk, network or oracle after it.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
 use openraft::AsyncRuntime;
 use openraft_rt_sim::SimRuntime;
+use parking_lot::Mutex;
 use raft::disk::{Latency, ModelDisk, PowerCut};
 use raft::{Barrier, Config, Consensus, Member, NodeInfo};
 
@@ -56,9 +57,9 @@ impl<S: Subject> Host<S> {
             self.server,
             boot,
         ));
-        *self.machine.lock().unwrap_or_else(PoisonError::into_inner) = Some(machine.clone());
+        *self.machine.lock() = Some(machine.clone());
         let port = Port { stage: self.stage.clone(), server: self.server, boot };
-        let disk = Arc::new(self.disk().reopen());
+        let disk = Arc::new(self.disk.lock().reopen());
         let started =
             Consensus::start_on::<SimRuntime>(self.config(), disk, machine.clone(), Arc::new(port)).await;
         match started {
@@ -126,7 +127,7 @@ impl<S: Subject> Host<S> {
         self.stage.trace("crash", &[self.server as u64]);
         self.stage.count(|report| report.crashes += 1);
         let running = self.stage.switch_off(self.server);
-        self.disk().cut(how);
+        self.disk.lock().cut(how);
         self.failing.store(false, Ordering::Relaxed);
         if let Some(consensus) = running {
             // Its tasks are ghosts: they reach nothing any more and only have to end.
@@ -138,7 +139,7 @@ impl<S: Subject> Host<S> {
     pub(crate) fn fail_disk(&self, operations: u64) {
         self.stage.trace("fail disk", &[self.server as u64, operations]);
         self.failing.store(true, Ordering::Relaxed);
-        self.disk().fail_after(operations);
+        self.disk.lock().fail_after(operations);
     }
 
     pub(crate) fn is_failing(&self) -> bool {
@@ -147,18 +148,14 @@ impl<S: Subject> Host<S> {
 
     /// Changes how long the disk's syncs take.
     pub(crate) fn slow_down(&self, latency: Latency) {
-        self.disk().set_latency(latency);
+        self.disk.lock().set_latency(latency);
     }
 
     /// Replaces the disk of a server that is switched off: the next boot is a new server at the old address.
     pub(crate) fn replace_disk(&self) {
         self.stage.trace("replace", &[self.server as u64]);
         self.stage.count(|report| report.replaced += 1);
-        *self.disk() = blank_disk(&self.stage, self.options);
-    }
-
-    fn disk(&self) -> MutexGuard<'_, ModelDisk<SimRuntime>> {
-        self.disk.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.disk.lock() = blank_disk(&self.stage, self.options);
     }
 
     /// Returns the last index whose effect readers of this server see.
@@ -168,7 +165,7 @@ impl<S: Subject> Host<S> {
 
     /// Returns the machine of the newest boot.
     pub(crate) fn machine(&self) -> Option<Arc<Observed<S>>> {
-        self.machine.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.machine.lock().clone()
     }
 
     /// Returns this server as a member of the group, once it runs.

@@ -4,10 +4,10 @@
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
-use std::sync::Mutex;
-use std::sync::PoisonError;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
+
+use parking_lot::Mutex;
 
 use crate::{ControlPlane, Options, Plant, Report, run, run_with};
 
@@ -30,11 +30,11 @@ pub fn run_all(
     let work = || {
         loop {
             let seed = next.fetch_add(1, Ordering::Relaxed);
-            if !seeds.contains(&seed) || telling.lock().unwrap_or_else(PoisonError::into_inner).over {
+            if !seeds.contains(&seed) || telling.lock().over {
                 return;
             }
             let report = one(seed);
-            let mut telling = telling.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut telling = telling.lock();
             telling.waiting.insert(seed, report);
             while !telling.over {
                 let number = telling.next;

@@ -2,12 +2,13 @@
 //!
 //! Limits: shared by all tasks of one simulation, which run one at a time; its locks are never held across an await.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::AsyncRuntime;
 use openraft::async_runtime::Instant;
 use openraft_rt_sim::{SimInstant, SimRuntime};
+use parking_lot::{Mutex, MutexGuard};
 use raft::Consensus;
 
 use crate::oracle::Oracle;
@@ -78,38 +79,34 @@ impl Stage {
 
     /// Lets time pass for all clocks at once, in which nothing is simulated.
     pub(crate) fn skip(&self, span: Duration) {
-        self.lock().skipped += span;
+        self.inner.lock().skipped += span;
     }
 
     /// Returns what a clock shows that is right, counted from the beginning.
     pub(crate) fn date(&self) -> Duration {
-        self.now() + self.lock().skipped
+        self.now() + self.inner.lock().skipped
     }
 
     pub(crate) fn oracle(&self) -> MutexGuard<'_, Oracle> {
-        self.oracle.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.oracle.lock()
     }
 
     pub(crate) fn random<T>(&self, choose: impl FnOnce(&mut Random) -> T) -> T {
-        choose(&mut self.lock().random)
+        choose(&mut self.inner.lock().random)
     }
 
     pub(crate) fn trace(&self, what: &str, about: &[u64]) {
         let now = self.now();
-        self.lock().trace.add(now, what, about);
+        self.inner.lock().trace.add(now, what, about);
     }
 
     pub(crate) fn count(&self, add: impl FnOnce(&mut Report)) {
-        add(&mut self.lock().report);
+        add(&mut self.inner.lock().report);
     }
 
     /// Notes that somebody leads in `term`.
     pub(crate) fn elected(&self, term: u64) {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         if term > inner.term {
             inner.term = term;
             inner.report.elections += 1;
@@ -122,7 +119,7 @@ impl Stage {
 
     /// Switches `server` on and returns the number of this boot; nothing if it is on already.
     pub(crate) fn switch_on(&self, server: usize) -> Option<u64> {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let slot = &mut inner.servers[server];
         if std::mem::replace(&mut slot.on, true) {
             return None;
@@ -134,51 +131,51 @@ impl Stage {
 
     /// Makes the running server known to clients and to the network.
     pub(crate) fn announce(&self, server: usize, consensus: Consensus) {
-        self.lock().servers[server].consensus = Some(consensus);
+        self.inner.lock().servers[server].consensus = Some(consensus);
     }
 
     /// Switches `server` off and returns what ran there.
     pub(crate) fn switch_off(&self, server: usize) -> Option<Consensus> {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let slot = &mut inner.servers[server];
         slot.on = false;
         slot.consensus.take()
     }
 
     pub(crate) fn is_on(&self, server: usize, boot: u64) -> bool {
-        let inner = self.lock();
+        let inner = self.inner.lock();
         inner.servers[server].on && inner.servers[server].boot == boot
     }
 
     /// Returns what runs on `server`, with the number of its boot.
     pub(crate) fn running(&self, server: usize) -> Option<(u64, Consensus)> {
-        let inner = self.lock();
+        let inner = self.inner.lock();
         let slot = &inner.servers[server];
         Some((slot.boot, slot.consensus.clone()?))
     }
 
     pub(crate) fn is_cut(&self, from: usize, to: usize) -> bool {
-        self.lock().servers[from].cut_from.contains(&to)
+        self.inner.lock().servers[from].cut_from.contains(&to)
     }
 
     /// Lets nothing from `from` reach `to`.
     pub(crate) fn cut(&self, from: usize, to: usize) {
-        self.lock().servers[from].cut_from.push(to);
+        self.inner.lock().servers[from].cut_from.push(to);
     }
 
     /// Lets the clock of a server jump to so many milliseconds off.
     pub(crate) fn set_clock(&self, server: usize, off_ms: i64) {
-        self.lock().servers[server].clock_off = off_ms;
+        self.inner.lock().servers[server].clock_off = off_ms;
     }
 
     /// Returns how far the clock of a server has jumped, in milliseconds.
     pub(crate) fn clock_off(&self, server: usize) -> i64 {
-        self.lock().servers[server].clock_off
+        self.inner.lock().servers[server].clock_off
     }
 
     /// Makes the network whole again.
     pub(crate) fn heal(&self) {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         inner.loss = USUAL_LOSS;
         inner.repeats = USUAL_REPEATS;
         inner.servers.iter_mut().for_each(|slot| slot.cut_from.clear());
@@ -186,13 +183,13 @@ impl Stage {
 
     /// Stops a server, which goes on at the time `until` as if nothing had been.
     pub(crate) fn pause(&self, server: usize, until: Duration) {
-        self.lock().servers[server].paused_until = until;
+        self.inner.lock().servers[server].paused_until = until;
     }
 
     /// Waits until a server that was paused goes on.
     pub(crate) async fn awake(&self, server: usize) {
         loop {
-            let left = self.lock().servers[server].paused_until.saturating_sub(self.now());
+            let left = self.inner.lock().servers[server].paused_until.saturating_sub(self.now());
             if left.is_zero() {
                 return;
             }
@@ -202,25 +199,25 @@ impl Stage {
 
     /// Sets all clocks right.
     pub(crate) fn set_clocks(&self) {
-        self.lock().servers.iter_mut().for_each(|slot| slot.clock_off = 0);
+        self.inner.lock().servers.iter_mut().for_each(|slot| slot.clock_off = 0);
     }
 
     pub(crate) fn set_loss(&self, thousandths: u64) {
-        self.lock().loss = thousandths;
+        self.inner.lock().loss = thousandths;
     }
 
     pub(crate) fn set_repeats(&self, thousandths: u64) {
-        self.lock().repeats = thousandths;
+        self.inner.lock().repeats = thousandths;
     }
 
     pub(crate) fn repeats(&self) -> bool {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let repeats = inner.repeats;
         inner.random.chance(repeats, 1000)
     }
 
     pub(crate) fn loses(&self) -> bool {
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let loss = inner.loss;
         inner.random.chance(loss, 1000)
     }
@@ -228,7 +225,7 @@ impl Stage {
     /// Ends the simulation.
     pub(crate) fn report(&self, duration: Duration) -> Report {
         let mut oracle = self.oracle();
-        let mut inner = self.lock();
+        let mut inner = self.inner.lock();
         let (hash, events) = (inner.trace.hash(), inner.trace.events());
         let mut report = std::mem::take(&mut inner.report);
         report.duration = duration;

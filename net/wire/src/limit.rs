@@ -7,8 +7,10 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 /// Time over which new connections are counted.
 const WINDOW: Duration = Duration::from_secs(1);
@@ -67,7 +69,7 @@ impl Counter {
     #[must_use]
     pub fn admit(&self, address: IpAddr, limits: Limits) -> Option<Permit> {
         let now = Instant::now();
-        let mut counts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counts = self.0.lock();
         if counts.total >= limits.total {
             return None;
         }
@@ -92,7 +94,7 @@ impl Counter {
 
 impl Drop for Permit {
     fn drop(&mut self) {
-        let mut counts = self.counter.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counts = self.counter.0.lock();
         counts.total -= 1;
         if let Some(count) = counts.by_address.get_mut(&self.address) {
             count.open -= 1;

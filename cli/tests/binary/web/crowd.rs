@@ -4,9 +4,10 @@
 use std::collections::HashMap;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
 
+use parking_lot::Mutex;
 use rustix::buffer::spare_capacity;
 use rustix::event::{Timespec, epoll};
 
@@ -169,7 +170,7 @@ impl Followers {
     pub(super) fn await_jobs(&self, jobs: usize) -> Vec<Vec<Sighting>> {
         eventually(patience(), || {
             assert!(self.thread.as_ref().is_some_and(|thread| !thread.is_finished()));
-            let all = self.sightings.lock().unwrap();
+            let all = self.sightings.lock();
             all.iter().all(|seen| seen.last().is_some_and(|last| last.1 >= jobs)).then(|| all.clone())
         })
     }
@@ -199,7 +200,7 @@ fn follow(mut readers: Vec<Follower>, sightings: &Arc<Mutex<Vec<Vec<Sighting>>>>
             let at = usize::try_from(data.u64()).unwrap();
             loop {
                 if let Some(jobs) = readers[at].read(&mut pages) {
-                    sightings.lock().unwrap()[at].push((clock(), jobs));
+                    sightings.lock()[at].push((clock(), jobs));
                 }
                 if readers[at].socket.buffer().is_empty() {
                     break;

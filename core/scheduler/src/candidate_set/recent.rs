@@ -1,6 +1,8 @@
 //! A short list of values that were made lately.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 /// At most `LIMIT` values; the oldest gives way.
 #[derive(Debug)]
@@ -16,11 +18,10 @@ impl<T, const LIMIT: usize> Recent<T, LIMIT> {
     /// The newest value that is wanted; else the one that `make` makes, which is kept. Two that look at once may
     /// both make it.
     pub(crate) fn get_or_make(&self, is_wanted: impl Fn(&T) -> bool, make: impl FnOnce() -> T) -> Arc<T> {
-        let lock = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let known = lock().iter().rev().find(|value| is_wanted(value)).cloned();
+        let known = self.0.lock().iter().rev().find(|value| is_wanted(value)).cloned();
         known.unwrap_or_else(|| {
             let made = Arc::new(make());
-            let mut values = lock();
+            let mut values = self.0.lock();
             if values.len() >= LIMIT {
                 values.remove(0);
             }

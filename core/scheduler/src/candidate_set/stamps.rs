@@ -3,8 +3,9 @@
 //! A chunk is known by its address. The weak reference keeps that address from being used again, and makes the state
 //! move a chunk before it changes it.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
+use parking_lot::Mutex;
 use state::columns::NodeChunk;
 
 /// The chunks that were seen last.
@@ -20,7 +21,7 @@ struct Seen {
 impl Stamps {
     /// The stamp of each chunk.
     pub(crate) fn of(&self, chunks: &[Arc<NodeChunk>]) -> Vec<u64> {
-        let seen = &mut *self.lock();
+        let seen = &mut *self.0.lock();
         seen.chunks.resize(chunks.len(), (Weak::new(), 0));
         for (chunk, known) in chunks.iter().zip(&mut seen.chunks) {
             if known.0.as_ptr() != Arc::as_ptr(chunk) {
@@ -33,12 +34,8 @@ impl Stamps {
 
     /// A stamp that no chunk of a snapshot has.
     pub(crate) fn fresh(&self) -> u64 {
-        let mut seen = self.lock();
+        let mut seen = self.0.lock();
         seen.newest += 1;
         seen.newest
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Seen> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

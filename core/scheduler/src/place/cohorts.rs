@@ -6,8 +6,9 @@
 //!
 //! Limits: where no two nodes are alike there are as many cohorts as nodes, and they take 60 bytes each.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use state::columns::{CHUNK, Room};
 
 use super::GroupFeasibility;
@@ -73,8 +74,7 @@ pub(super) struct CohortCache(Mutex<AllCohorts>);
 impl GroupFeasibility {
     /// The cohorts of all chunks; only those that changed since the last call are looked at.
     pub(super) fn cohorts(&self, cluster: &Cluster<'_>) -> AllCohorts {
-        let lock = || self.cohorts.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let known = Arc::clone(&lock());
+        let known = Arc::clone(&self.cohorts.0.lock());
         if known.iter().map(|chunk| &chunk.0).eq(cluster.stamps()) {
             return known;
         }
@@ -86,7 +86,7 @@ impl GroupFeasibility {
             })
         });
         let current = Arc::new(current.collect());
-        *lock() = Arc::clone(&current);
+        *self.cohorts.0.lock() = Arc::clone(&current);
         current
     }
 }

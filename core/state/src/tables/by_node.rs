@@ -4,9 +4,10 @@
 //! Limits: nobody waits for a thread to become free. What none has begun in time, the caller does itself.
 
 use std::mem::take;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use model::{Alloc, NodeId};
+use parking_lot::{Mutex, MutexGuard};
 
 use super::alloc::filling;
 use crate::State;
@@ -49,7 +50,7 @@ impl State {
 
 /// Enters what is lacking. Whoever comes second finds nothing to do.
 fn complete(lent: &Mutex<Lent>) -> MutexGuard<'_, Lent> {
-    let mut guard = lent.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut guard = lent.lock();
     let Lent { columns, index, lacking } = &mut *guard;
     enter(columns, index, take(lacking));
     guard

@@ -5,10 +5,11 @@
 
 use std::collections::BTreeSet;
 use std::mem::take;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use imbl::OrdMap;
 use model::{Alloc, AllocId, Placement};
+use parking_lot::{Mutex, MutexGuard};
 
 use super::by_node::PARALLEL_FROM;
 use crate::State;
@@ -46,7 +47,7 @@ impl State {
 
 /// Looks up what is unchecked. Whoever comes second finds nothing to do.
 fn complete(lent: &Mutex<Lent>) -> MutexGuard<'_, Lent> {
-    let mut guard = lent.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut guard = lent.lock();
     let Lent { table, unchecked, taken } = &mut *guard;
     unchecked.sort_unstable();
     // Looking for a value to change copies the path to its leaf, whether or not it is there.

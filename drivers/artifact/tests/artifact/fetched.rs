@@ -115,7 +115,7 @@ fn addresses() {
     assert!(
         Host::new().fetch_as(&at("plain"), Mode::Dir, "web/local", &[]).starts_with("never: http delivers")
     );
-    assert!(site.asked.lock().expect("log").iter().all(|head| head.contains("\nx-test: yes")));
+    assert!(site.asked.lock().iter().all(|head| head.contains("\nx-test: yes")));
 }
 
 fn passwords() {
@@ -126,7 +126,7 @@ fn passwords() {
     let at = |user: &str, path: &str| Host::new().fetch(&format!("http://{user}@{}/{path}", site.address));
     assert_eq!(at("me:p%40s%3As%21", "plain"), "plain=p");
     assert_eq!(at("me", "moved"), "moved=p");
-    let asked = |site: &Site| site.asked.lock().expect("log").join("\n\n");
+    let asked = |site: &Site| site.asked.lock().join("\n\n");
     // `me:p@s:s!` and `me:`, in lower case as the log has them.
     for basic in ["bwu6cebzonmh", "bwu6"] {
         assert!(asked(&site).contains(&format!("authorization: basic {basic}\n")), "{}", asked(&site));
@@ -185,10 +185,10 @@ fn s3() {
     };
     let refused = Host::new().fetch(&format!("s3::http://{}/b/secret", site.address));
     assert!(refused.contains("403: the request was not signed. Give aws_access_key_id"), "{refused}");
-    site.asked.lock().expect("log").clear();
+    site.asked.lock().clear();
     assert_eq!(get("b/dir/a"), "a=1");
     assert_eq!(get("b/dir"), "a=1 in/b=2");
-    let asked = site.asked.lock().expect("log").join("\n\n");
+    let asked = site.asked.lock().join("\n\n");
     assert!(asked.split("\n\n").all(|head| head.contains("credential=k/")), "{asked}");
 }
 

@@ -79,7 +79,7 @@ fn abandoned() {
     let site = Site::new(vec![("/silent", Page::Silent)], None);
     let host = Host::new();
     let source = format!("http://{}/silent", site.address);
-    let waiting = || site.asked.lock().expect("log").len() == 1;
+    let waiting = || site.asked.lock().len() == 1;
     block_on(async {
         let fetching =
             host.start(Artifact { source, mode: Mode::Any, ..Artifact::default() }, "web/local", None);
@@ -87,7 +87,7 @@ fn abandoned() {
             done = fetching => panic!("{done:?}"),
             () = until(waiting) => {}
         }
-        until(|| site.asked.lock().expect("log").contains(&"gone".to_owned())).await;
+        until(|| site.asked.lock().contains(&"gone".to_owned())).await;
     });
 }
 

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 /// The response served at a path.
 #[derive(Clone)]
@@ -53,7 +55,7 @@ fn answer(
 ) -> Option<()> {
     let lines = BufReader::new(stream).lines().map_while(Result::ok);
     let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-    log.lock().expect("log").push(head.join("\n").to_lowercase());
+    log.lock().push(head.join("\n").to_lowercase());
     let path = head.first()?.split(' ').nth(1)?;
     let file = || {
         let path = path.split('?').next()?.strip_prefix("/files/")?;
@@ -86,7 +88,7 @@ fn answer(
         // Until the other side goes away.
         Some(Page::Silent) => {
             drop(BufReader::new(stream).lines().next());
-            log.lock().expect("log").push("gone".to_owned());
+            log.lock().push("gone".to_owned());
         }
     }
     Some(())

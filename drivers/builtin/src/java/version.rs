@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::process::Stdio;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+
+use parking_lot::Mutex;
 
 use crate::program::Program;
 
@@ -27,7 +28,7 @@ static KNOWN: Mutex<BTreeMap<Program, Version>> = Mutex::new(BTreeMap::new());
 
 /// Returns what is known of a Java without starting it: an earlier answer, or the version that is written beside it.
 pub(super) fn quick(program: &Program) -> Option<Version> {
-    if let Some(known) = KNOWN.lock().unwrap_or_else(PoisonError::into_inner).get(program) {
+    if let Some(known) = KNOWN.lock().get(program) {
         return Some(known.clone());
     }
     let home = program.0.parent()?.parent()?;
@@ -36,7 +37,7 @@ pub(super) fn quick(program: &Program) -> Option<Version> {
 
 /// Returns whether a Java has answered in this process.
 pub(super) fn has_answered(program: &Program) -> bool {
-    KNOWN.lock().unwrap_or_else(PoisonError::into_inner).contains_key(program)
+    KNOWN.lock().contains_key(program)
 }
 
 /// Starts a Java to hear who it is; the answer is kept.
@@ -52,7 +53,7 @@ pub(super) async fn ask(program: &Program) -> Result<Version, String> {
     let output = output.map_err(|error| failed(error.to_string()))?;
     let version = answer(&String::from_utf8_lossy(&output.stderr));
     let version = version.ok_or_else(|| failed("the answer has no version".to_owned()))?;
-    KNOWN.lock().unwrap_or_else(PoisonError::into_inner).insert(program.clone(), version.clone());
+    KNOWN.lock().insert(program.clone(), version.clone());
     Ok(version)
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use driver::config::ConfigErrors;
@@ -13,6 +13,7 @@ use driver::{
     TaskId, TaskStats,
 };
 use executor::now_ns;
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::config::Config;
@@ -59,12 +60,12 @@ impl Mock {
     }
 
     fn task(&self, id: &TaskId) -> Result<Arc<Task>, TaskError> {
-        let tasks = self.tasks.lock().unwrap_or_else(PoisonError::into_inner);
+        let tasks = self.tasks.lock();
         tasks.get(id).cloned().ok_or_else(|| TaskError::NotFound(id.clone()))
     }
 
     fn hold(&self, id: TaskId, task: Task) {
-        self.tasks.lock().unwrap_or_else(PoisonError::into_inner).insert(id, Arc::new(task));
+        self.tasks.lock().insert(id, Arc::new(task));
     }
 
     async fn start_task(&self, task: TaskConfig) -> Result<TaskHandle, StartError> {
@@ -164,7 +165,7 @@ impl Driver for Mock {
 
     fn destroy<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<(), TaskError>> {
         Box::pin(async {
-            self.tasks.lock().unwrap_or_else(PoisonError::into_inner).remove(id);
+            self.tasks.lock().remove(id);
             Ok(())
         })
     }

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use driver::signal::Signal;
 use driver::{
@@ -14,6 +14,7 @@ use driver::{
 };
 use executor::link::{self, Attached, LaunchError, Program};
 use executor::{LaunchSpec, LogSpec, ProcessUsage, StartFailure, Usage, chain};
+use parking_lot::Mutex;
 use sandbox::network::Entry;
 use tokio::sync::Semaphore;
 
@@ -159,7 +160,7 @@ impl Tasks {
 
     /// Kills and forgets a task; one that is not held is fine.
     pub(crate) async fn destroy(&self, id: &TaskId) -> Result<(), TaskError> {
-        let forgotten = self.held.lock().unwrap_or_else(PoisonError::into_inner).remove(id);
+        let forgotten = self.held.lock().remove(id);
         if let Some(task) = forgotten {
             return task.ask(|executor| executor.destroy()).await;
         }
@@ -175,12 +176,12 @@ impl Tasks {
     }
 
     fn get(&self, id: &TaskId) -> Result<Arc<Task>, TaskError> {
-        let held = self.held.lock().unwrap_or_else(PoisonError::into_inner);
+        let held = self.held.lock();
         held.get(id).cloned().ok_or_else(|| TaskError::NotFound(id.clone()))
     }
 
     fn hold(&self, id: TaskId, task: Task) {
-        self.held.lock().unwrap_or_else(PoisonError::into_inner).insert(id, Arc::new(task));
+        self.held.lock().insert(id, Arc::new(task));
     }
 }
 

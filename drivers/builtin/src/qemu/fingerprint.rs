@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::process::Stdio;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use driver::Fingerprint;
+use parking_lot::Mutex;
 
 use crate::program::{self, Program};
 
@@ -24,7 +24,7 @@ pub(super) async fn fingerprint(name: &str) -> Fingerprint {
     let Some(program) = emulator(std::env::consts::ARCH, program::find) else {
         return Fingerprint::undetected("no emulator (qemu-system-x86_64 or another one) in PATH");
     };
-    let known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let known = KNOWN.lock().clone();
     let version = match known {
         Some((same, version)) if same == program => version,
         _ => match ask(&program).await {
@@ -61,7 +61,7 @@ async fn ask(program: &Program) -> Option<String> {
     let output = command.arg("--version").stdin(Stdio::null()).kill_on_drop(true).output();
     let output = tokio::time::timeout(ANSWER, output).await.ok()?.ok()?;
     let version = version(&String::from_utf8_lossy(&output.stdout))?;
-    *KNOWN.lock().unwrap_or_else(PoisonError::into_inner) = Some((program.clone(), version.clone()));
+    *KNOWN.lock() = Some((program.clone(), version.clone()));
     Some(version)
 }
 

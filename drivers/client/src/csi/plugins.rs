@@ -1,7 +1,5 @@
 //! The sockets of plugin tasks, and their announcement to the servers.
 
-use std::sync::PoisonError;
-
 use model::document::GoMap;
 use model::lean::{LeanCollect as _, LeanSort as _};
 use model::{CsiPlugin, MountOptions, Name};
@@ -26,7 +24,7 @@ impl Plugin {
 
 /// Changes the list of plugins and announces the result.
 pub(super) fn change(shared: &Shared, change: impl FnOnce(&mut Vec<Plugin>)) {
-    let mut plugins = shared.csi_plugins.0.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut plugins = shared.csi_plugins.0.lock();
     change(&mut plugins);
     plugins.lean_sort_by_key(|plugin| (plugin.info.healthy, plugin.created));
     let announced = |service: fn(&CsiPlugin) -> bool| {

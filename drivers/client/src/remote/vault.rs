@@ -3,11 +3,12 @@
 //! Limits: each takes at most [`TIMEOUT`]; one redirect of a standby is followed, never from HTTPS to HTTP.
 
 use std::path::PathBuf;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hyper::{Request, StatusCode};
 use model::{Name, Secret};
+use parking_lot::RwLock;
 use serde_json::{Value, json};
 use url::{Position, Url};
 
@@ -81,12 +82,12 @@ impl VaultServer {
 
     /// The settings in force.
     pub(crate) fn settings(&self) -> Arc<VaultSettings> {
-        Arc::clone(&self.0.read().unwrap_or_else(PoisonError::into_inner))
+        Arc::clone(&self.0.read())
     }
 
     /// Replaces the settings, also for sessions that have begun.
     pub(crate) fn configure(&self, settings: VaultSettings) {
-        *self.0.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(settings);
+        *self.0.write() = Arc::new(settings);
     }
 
     /// Returns why Vault cannot take logins now.

@@ -3,9 +3,10 @@
 //! It lasts until the task is dead. Neither a restart of the task nor one of the agent costs a login or a credential.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use model::{AllocId, Secret, Task};
+use parking_lot::{Mutex, MutexGuard};
 use render::{Need, NeedValue};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
@@ -76,12 +77,12 @@ impl Access {
 
     /// Looks something up in the tokens.
     pub(crate) fn get<T>(&self, read: impl FnOnce(&Tokens) -> Option<T>) -> Option<T> {
-        self.lock().as_ref().and_then(read)
+        self.tokens.lock().as_ref().and_then(read)
     }
 
     /// Changes the tokens and records them.
     pub(crate) fn update(&self, change: impl FnOnce(&mut Tokens)) {
-        if let Some(tokens) = &mut *self.lock() {
+        if let Some(tokens) = &mut *self.tokens.lock() {
             change(tokens);
             self.db.put_tokens(&self.key, Some(tokens));
         }
@@ -89,7 +90,7 @@ impl Access {
 
     /// Whether the task has yet to be told of its Vault token.
     pub(crate) fn has_new_token(&self) -> bool {
-        self.lock().as_ref().is_some_and(|tokens| tokens.vault_changed)
+        self.tokens.lock().as_ref().is_some_and(|tokens| tokens.vault_changed)
     }
 
     /// The same for the caller that tells it.
@@ -143,7 +144,7 @@ impl Access {
 
     /// Locks the background task that renews the Vault token.
     pub(crate) fn renewer(&self) -> MutexGuard<'_, Option<Background>> {
-        self.renewer.lock().unwrap_or_else(PoisonError::into_inner)
+        self.renewer.lock()
     }
 
     /// Stops renewing and watching. The tokens stay recorded.
@@ -155,13 +156,10 @@ impl Access {
     /// Stops, forgets the tokens, and returns them.
     pub(crate) fn end(&self) -> Option<Tokens> {
         self.stop();
-        let tokens = self.lock().take().filter(|tokens| tokens.vault.is_some() || tokens.consul.is_some())?;
+        let tokens =
+            self.tokens.lock().take().filter(|tokens| tokens.vault.is_some() || tokens.consul.is_some())?;
         self.db.put_tokens(&self.key, None::<&Tokens>);
         Some(tokens)
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Option<Tokens>> {
-        self.tokens.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,10 +1,11 @@
 //! Views of the allocations for the other parts of the client, while the engine owns them.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use driver::DriverNetwork;
 use model::{AllocId, Name, RunState, TaskStates};
+use parking_lot::Mutex;
 
 use super::context::AllocContext;
 use super::credentials::TaskCredentials;
@@ -36,12 +37,12 @@ pub(crate) struct AllocViews(Mutex<BTreeMap<AllocId, Seen>>);
 impl AllocViews {
     /// Returns what may be seen of an allocation.
     pub(crate) fn seen(&self, alloc: AllocId) -> Option<Seen> {
-        self.lock().get(&alloc).cloned()
+        self.0.lock().get(&alloc).cloned()
     }
 
     /// Shows the states of an allocation's tasks.
     pub(crate) fn show_tasks(&self, alloc: AllocId, tasks: &TaskStates) {
-        let mut all = self.lock();
+        let mut all = self.0.lock();
         let seen = all.entry(alloc).or_default();
         seen.tasks = tasks.iter().map(|(name, state)| (Name::clone(name), state.state)).collect();
         for (name, state) in tasks.iter() {
@@ -52,54 +53,50 @@ impl AllocViews {
 
     /// Shows what an allocation waits for.
     pub(crate) fn show_wait(&self, alloc: AllocId, wait: Option<AllocWait>) {
-        if let Some(seen) = self.lock().get_mut(&alloc) {
+        if let Some(seen) = self.0.lock().get_mut(&alloc) {
             seen.wait = wait;
         }
     }
 
     /// Counts that a task was killed for lack of memory.
     pub(crate) fn count_oom_kill(&self, alloc: AllocId, task: &Name) {
-        if let Some(seen) = self.lock().get_mut(&alloc) {
+        if let Some(seen) = self.0.lock().get_mut(&alloc) {
             seen.counts.entry(Name::clone(task)).or_default().oom_kills += 1;
         }
     }
 
     /// Returns the place of what the tasks of an allocation are given: always the same one.
     pub(crate) fn given(&self, alloc: AllocId) -> TaskCredentials {
-        self.lock().entry(alloc).or_default().given.clone()
+        self.0.lock().entry(alloc).or_default().given.clone()
     }
 
     /// Ends what serves the API to tasks, and what renews their tokens and secrets.
     pub(crate) fn close_sockets(&self) {
-        self.lock().values().for_each(|seen| seen.given.close_all());
+        self.0.lock().values().for_each(|seen| seen.given.close_all());
     }
 
     /// Shows what an allocation runs.
     pub(crate) fn show_context(&self, context: &Arc<AllocContext>) {
-        self.lock().entry(context.id).or_default().context = Some(Arc::clone(context));
+        self.0.lock().entry(context.id).or_default().context = Some(Arc::clone(context));
     }
 
     /// Returns everything that may be seen.
     pub(crate) fn all_seen(&self) -> Vec<Seen> {
-        self.lock().values().cloned().collect()
+        self.0.lock().values().cloned().collect()
     }
 
     /// Shows the address that a driver has given to a task.
     pub(crate) fn show_address(&self, alloc: AllocId, task: &Name, network: DriverNetwork) {
-        self.lock().entry(alloc).or_default().addresses.insert(Name::clone(task), network);
+        self.0.lock().entry(alloc).or_default().addresses.insert(Name::clone(task), network);
     }
 
     /// Shows whether an allocation's directory is there.
     pub(crate) fn show_dir(&self, alloc: AllocId, has_dir: bool) {
-        self.lock().entry(alloc).or_default().has_dir = has_dir;
+        self.0.lock().entry(alloc).or_default().has_dir = has_dir;
     }
 
     /// Shows nothing of an allocation any more.
     pub(crate) fn hide(&self, alloc: AllocId) {
-        self.lock().remove(&alloc);
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<AllocId, Seen>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().remove(&alloc);
     }
 }

@@ -3,9 +3,9 @@
 //! Bounded by the checks that run.
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Mutex, PoisonError};
 
 use model::{AllocId, Name, Timestamp};
+use parking_lot::Mutex;
 
 /// The status of a check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,7 +77,7 @@ impl Results {
         self.lock().get(&alloc).map(|results| results.values().cloned().collect()).unwrap_or_default()
     }
 
-    pub(crate) fn lock(&self) -> std::sync::MutexGuard<'_, HashMap<AllocId, BTreeMap<Name, CheckResult>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn lock(&self) -> parking_lot::MutexGuard<'_, HashMap<AllocId, BTreeMap<Name, CheckResult>>> {
+        self.0.lock()
     }
 }

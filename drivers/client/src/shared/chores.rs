@@ -6,8 +6,9 @@
 //! Limits: the queue is as long as its callers' throttle lets it be.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::oneshot;
 
 use crate::background::{Erased, Work, erase, restore, spawn_blocking};
@@ -38,7 +39,7 @@ impl Chores {
     }
 
     fn add(&self, chore: Chore) {
-        let mut queue = self.lock();
+        let mut queue = self.0.lock();
         queue.waiting.push_back(chore);
         self.summon(queue);
     }
@@ -55,17 +56,13 @@ impl Chores {
     }
 
     fn work(&self) {
-        let mut queue = self.lock();
+        let mut queue = self.0.lock();
         queue.summoned = false;
         while let Some((work, done)) = queue.waiting.pop_front() {
             self.summon(queue);
             drop(done.send(work()));
-            queue = self.lock();
+            queue = self.0.lock();
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Queue> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

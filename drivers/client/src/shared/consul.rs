@@ -1,10 +1,10 @@
 //! The services that the Consul agent of this host is to have, and those that it was told of.
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use model::{AllocId, IdentityName, Name, ServiceInstance};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 
 use super::consul_tokens::ConsulTokens;
@@ -82,6 +82,6 @@ impl Consul {
     }
 
     pub(crate) fn lock(&self) -> MutexGuard<'_, HashMap<AllocId, Vec<ConsulService>>> {
-        self.wanted.lock().unwrap_or_else(PoisonError::into_inner)
+        self.wanted.lock()
     }
 }

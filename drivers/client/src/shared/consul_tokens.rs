@@ -4,9 +4,9 @@
 //! Limits: [`MAX_RETIRED`] tokens wait.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use model::{AllocId, IdentityName, Name, Secret};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use crate::ServerLink;
@@ -34,12 +34,12 @@ impl ConsulTokens {
 
     /// Consul with the token of a service, or with the agent's if the service has none.
     pub(crate) fn session(&self, agent: &ConsulSettings, service: &str) -> ConsulSettings {
-        agent.with_token(self.lock().services.get(service).unwrap_or(&agent.token).clone())
+        agent.with_token(self.0.lock().services.get(service).unwrap_or(&agent.token).clone())
     }
 
     /// The services that have a token.
     pub(crate) fn services(&self) -> Vec<Name> {
-        self.lock().services.keys().cloned().collect()
+        self.0.lock().services.keys().cloned().collect()
     }
 
     /// Gets a token for a service that has none.
@@ -52,7 +52,7 @@ impl ConsulTokens {
         service: &Name,
         identity: &IdentityName,
     ) -> Result<(), RemoteError> {
-        if self.lock().services.contains_key(service) {
+        if self.0.lock().services.contains_key(service) {
             return Ok(());
         }
         // Results of checks wait meanwhile, so our own servers get little time.
@@ -69,7 +69,7 @@ impl ConsulTokens {
 
     /// Queues the token of a service for its logout.
     pub(crate) fn retire_service(&self, db: &StateDb, service: &str) {
-        let token = self.lock().services.remove(service);
+        let token = self.0.lock().services.remove(service);
         token.into_iter().for_each(|token| self.retire(db, token));
     }
 
@@ -84,19 +84,15 @@ impl ConsulTokens {
     /// Works off the queue.
     pub(crate) async fn log_out(&self, db: &StateDb, agent: &ConsulSettings) -> Result<(), RemoteError> {
         loop {
-            let Some(token) = self.lock().retired.front().cloned() else { return Ok(()) };
+            let Some(token) = self.0.lock().retired.front().cloned() else { return Ok(()) };
             agent.logout(&token).await?;
             self.update(db, |all| drop(all.retired.pop_front()));
         }
     }
 
     fn update(&self, db: &StateDb, change: impl FnOnce(&mut Recorded)) {
-        let mut all = self.lock();
+        let mut all = self.0.lock();
         change(&mut all);
         db.put_tokens(KEY, Some(&*all));
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Recorded> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -1,8 +1,8 @@
 //! Contact with the servers, as the session last found it.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use crate::Registration;
@@ -23,11 +23,11 @@ impl Default for Contact {
 impl Contact {
     /// A server has answered a registration or a ping.
     pub(crate) fn was_heard(&self) {
-        *self.heard.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+        *self.heard.lock() = Some(Instant::now());
     }
 
     /// Returns the time since a server last heard from this client.
     pub(crate) fn last_heard(&self) -> Option<Duration> {
-        self.heard.lock().unwrap_or_else(PoisonError::into_inner).map(|heard| heard.elapsed())
+        self.heard.lock().map(|heard| heard.elapsed())
     }
 }

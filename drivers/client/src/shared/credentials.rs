@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, HashMap};
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use model::lean::LeanCollect as _;
 use model::{AllocId, Identity, Name, Task};
+use parking_lot::Mutex;
 use tokio::task::JoinHandle;
 
 use super::access::Access;
@@ -37,13 +38,9 @@ struct OfTask {
 }
 
 impl TaskCredentials {
-    fn lock(&self) -> MutexGuard<'_, HashMap<Name, OfTask>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Remembers identities of a task instead of older ones of the same names; returns all that it has now.
     pub(crate) fn put_identities(&self, task: &str, new: Vec<IssuedIdentity>) -> Vec<IssuedIdentity> {
-        let mut all = self.lock();
+        let mut all = self.0.lock();
         let held = &mut all.entry(Name::from(task)).or_default().identities;
         held.retain(|old| new.iter().all(|new| new.signed.name != old.signed.name));
         held.extend(new);
@@ -52,34 +49,34 @@ impl TaskCredentials {
 
     /// The identity of a task with that name.
     pub(crate) fn identity(&self, task: &str, name: &str) -> Option<IssuedIdentity> {
-        self.lock().get(task)?.identities.iter().find(|held| *held.signed.name.identity == *name).cloned()
+        self.0.lock().get(task)?.identities.iter().find(|held| *held.signed.name.identity == *name).cloned()
     }
 
     /// Remembers the secrets of a task, as `name.key`.
     pub(crate) fn put_secrets(&self, task: &str, secrets: BTreeMap<String, String>) {
-        self.lock().entry(Name::from(task)).or_default().secrets = Arc::new(secrets);
+        self.0.lock().entry(Name::from(task)).or_default().secrets = Arc::new(secrets);
     }
 
     /// The secrets of a task, as `name.key`.
     pub(crate) fn secrets(&self, task: &str) -> Arc<BTreeMap<String, String>> {
-        self.lock().get(task).map(|given| Arc::clone(&given.secrets)).unwrap_or_default()
+        self.0.lock().get(task).map(|given| Arc::clone(&given.secrets)).unwrap_or_default()
     }
 
     /// Remembers what serves the API to a task; whatever did so before ends.
     pub(crate) fn serve(&self, task: &str, serving: JoinHandle<()>) {
-        self.lock().entry(Name::from(task)).or_default().serving = Some(Background(serving));
+        self.0.lock().entry(Name::from(task)).or_default().serving = Some(Background(serving));
     }
 
     /// Ends what serves the API to a task.
     pub(crate) fn close(&self, task: &str) {
-        if let Some(given) = self.lock().get_mut(task) {
+        if let Some(given) = self.0.lock().get_mut(task) {
             given.serving = None;
         }
     }
 
     /// Ends what serves the API to any task, and what renews tokens and secrets.
     pub(crate) fn close_all(&self) {
-        for given in self.lock().values_mut() {
+        for given in self.0.lock().values_mut() {
             given.serving = None;
             given.access.iter().for_each(|access| access.stop());
         }
@@ -87,19 +84,19 @@ impl TaskCredentials {
 
     /// A task's access to Vault and Consul.
     pub(crate) fn access(&self, db: &StateDb, alloc: AllocId, task: &str) -> Arc<Access> {
-        let mut all = self.lock();
+        let mut all = self.0.lock();
         let access = &mut all.entry(Name::from(task)).or_default().access;
         Arc::clone(access.get_or_insert_with(|| Access::load(db, alloc, task)))
     }
 
     /// Takes it away; a task that is started again gets a new one.
     pub(crate) fn take_access(&self, task: &str) -> Option<Arc<Access>> {
-        self.lock().get_mut(task)?.access.take()
+        self.0.lock().get_mut(task)?.access.take()
     }
 
     /// Replaces a task's tokens and the values of its secrets in a message by their references.
     pub(crate) fn redact(&self, task: &str, message: String) -> String {
-        let access = self.lock().get(task).and_then(|given| given.access.clone());
+        let access = self.0.lock().get(task).and_then(|given| given.access.clone());
         let message = access.iter().fold(message, |message, access| access.redact(message));
         let secrets = self.secrets(task);
         let references = secrets.iter().map(|(name, value)| (value.as_str(), format!("${{secret.{name}}}")));
@@ -120,7 +117,7 @@ impl TaskCredentials {
         if !env.is_empty() {
             env.insert("NOMAD_UNIX_ADDR".to_owned(), format!("unix://{}", secrets.join(SOCKET).display()));
         }
-        let access = self.lock().get(task.name.as_str()).and_then(|given| given.access.clone());
+        let access = self.0.lock().get(task.name.as_str()).and_then(|given| given.access.clone());
         env.extend(access.iter().flat_map(|access| access.environment(task)));
         env
     }

@@ -1,9 +1,10 @@
 //! Records of the volumes that are or may be mounted on this node. They outlive their allocations until the unmount.
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use model::Name;
+use parking_lot::Mutex;
 use tokio::sync::{OwnedMutexGuard, watch};
 
 use crate::state_db::{MountProgress, MountRecord, StateDb};
@@ -62,7 +63,7 @@ impl Mounts {
     /// Waits for the turn of a volume: plugins expect one call for it at a time.
     pub(crate) async fn lock(&self, volume: &(Name, Name)) -> OwnedMutexGuard<()> {
         let lock = {
-            let mut locks = self.locks.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut locks = self.locks.lock();
             locks.retain(|_, lock| lock.strong_count() > 0);
             let lock = locks.get(volume).and_then(Weak::upgrade).unwrap_or_default();
             locks.insert(volume.clone(), Arc::downgrade(&lock));

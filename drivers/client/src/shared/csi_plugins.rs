@@ -1,9 +1,9 @@
 //! The table of the tasks of this node that are CSI plugins.
 
 use std::path::PathBuf;
-use std::sync::{Mutex, PoisonError};
 
 use model::{AllocId, CsiError, CsiNodePlugin, CsiPlugin, Timestamp};
+use parking_lot::Mutex;
 
 /// A plugin task.
 #[derive(Clone)]
@@ -27,7 +27,7 @@ pub(crate) struct Plugins(pub(crate) Mutex<Vec<Plugin>>);
 impl Plugins {
     /// The healthy plugin of an id that runs a service.
     pub(crate) fn serving(&self, id: &str, service: fn(&CsiPlugin) -> bool) -> Result<Plugin, CsiError> {
-        let plugins = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let plugins = self.0.lock();
         let found =
             plugins.iter().rfind(|one| one.config.id == id && service(&one.config) && one.info.healthy);
         found

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 
 use model::AllocId;
+use parking_lot::Mutex;
 
 use crate::state_db::{Network, StateDb};
 
@@ -45,8 +45,8 @@ impl Networks {
         self.changing.lock().await
     }
 
-    pub(crate) fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<AllocId, Network>> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn lock(&self) -> parking_lot::MutexGuard<'_, BTreeMap<AllocId, Network>> {
+        self.known.lock()
     }
 }
 

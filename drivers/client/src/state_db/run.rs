@@ -6,7 +6,7 @@
 //!    └────────── it is written ───┘
 //! ```
 
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use model::Name;
@@ -53,8 +53,7 @@ impl Inner {
     /// Writes where that may block, and notes whether it is possible.
     async fn write(&self, writes: Writes) -> Result<(), NotRecorded> {
         let file = Arc::clone(&self.file);
-        let written =
-            spawn_blocking(move || file.lock().unwrap_or_else(PoisonError::into_inner).write(&writes));
+        let written = spawn_blocking(move || file.lock().write(&writes));
         let problem = match written.await {
             Ok(written) => written.err().map(|error| error.to_string()),
             Err(error) => Some(error.to_string()),

@@ -1,12 +1,12 @@
 //! Resource usage of an allocation's tasks. CPU is the mean since the last time somebody asked.
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Mutex, PoisonError};
 
 use driver::{MemoryStats, ProcessStats, TaskId, TaskStats};
 use fingerprint::gpu::GpuUsage;
 use model::lean::LeanCollect as _;
 use model::{AllocId, Name, RunState, Timestamp};
+use parking_lot::Mutex;
 
 use super::host::{CoreTimes, passed};
 use crate::clock;
@@ -81,7 +81,7 @@ pub(crate) struct Samples {
 
 impl Samples {
     fn replace(&self, id: &TaskId, stats: TaskStats) -> Option<TaskStats> {
-        let mut samples = self.tasks.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut samples = self.tasks.lock();
         if samples.len() >= MAX_SAMPLES {
             samples.clear();
         }
@@ -90,7 +90,7 @@ impl Samples {
 
     /// Keeps a reading of the cores; returns what has passed since the one before.
     pub(super) fn replace_times(&self, now: CoreTimes) -> CoreTimes {
-        let mut cores = self.cores.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cores = self.cores.lock();
         let passed = passed(&now, &cores);
         *cores = now;
         passed

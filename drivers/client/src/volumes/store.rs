@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 
 use model::{DynamicVolume, HostVolume, Name, Node};
+use parking_lot::Mutex;
 
 use super::plugin::{self, Plugin, PluginError};
 use crate::node_record::NodeRecord;
@@ -72,7 +72,7 @@ impl Volumes {
     /// Makes the dynamic volumes of a node those that are here.
     fn offer(&self, node: &mut Node) {
         node.host_volumes.retain(|_, volume| volume.id.is_empty());
-        for (id, volume) in self.lock().iter() {
+        for (id, volume) in self.known.lock().iter() {
             let offered = HostVolume {
                 path: Name::from(volume.path.as_str()),
                 id: Name::from(id.as_str()),
@@ -80,10 +80,6 @@ impl Volumes {
             };
             node.host_volumes.entry(Name::from(volume.name.as_str())).or_insert(offered);
         }
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<String, NodeVolume>> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -135,20 +131,20 @@ pub(crate) async fn delete(
     volume: &DynamicVolume,
 ) -> Result<(), VolumeError> {
     let _one_at_a_time = volumes.changing.lock().await;
-    let known = volumes.lock().get(&volume.id).cloned();
+    let known = volumes.known.lock().get(&volume.id).cloned();
     let path = known.as_ref().map_or(volume.host_path.as_str(), |known| known.path.as_str());
     // One without a plugin was here before, and stays.
     if !volume.plugin_id.is_empty() && !path.is_empty() {
         Plugin::find(&volumes.settings, &volume.plugin_id)?.delete(&volumes.settings, volume, path).await?;
     }
-    volumes.lock().remove(&volume.id);
+    volumes.known.lock().remove(&volume.id);
     volumes.db.put_volume(&volume.id, None);
     record.change(|node| volumes.offer(node));
     volumes.db.synced().await.map_err(|_| VolumeError::NotRecorded)
 }
 
 fn check_name(volumes: &Volumes, wanted: &DynamicVolume) -> Result<(), VolumeError> {
-    let known = volumes.lock();
+    let known = volumes.known.lock();
     let other = known.iter().any(|(id, volume)| *id != wanted.id && volume.name == wanted.name);
     if other || volumes.settings.configured.contains_key(&wanted.name) {
         return Err(VolumeError::NameTaken(wanted.name.clone()));
@@ -167,7 +163,7 @@ async fn keep(
         volumes.db.put_volume(&wanted.id, None);
         return Err(VolumeError::NotRecorded);
     }
-    volumes.lock().insert(wanted.id.clone(), volume.clone());
+    volumes.known.lock().insert(wanted.id.clone(), volume.clone());
     record.change(|node| volumes.offer(node));
     Ok(())
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::os::fd::OwnedFd;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use client::{BoxFuture, Client, DataAnswer, DataRequest, LinkError, Registered, ServerLink};
@@ -13,6 +13,7 @@ use model::{
     AllocId, AllocUpdate, Assigned, ClientStatus, DesiredStatus, IdentityName, Job, Name, Nanos, Node,
     NodeEvent, Secret, SignedIdentity,
 };
+use parking_lot::Mutex;
 use tokio::io::AsyncWriteExt;
 use tokio::net::UnixListener;
 use tokio::sync::{mpsc, watch};
@@ -86,11 +87,11 @@ impl Servers {
 
     pub(crate) fn assign_with(&self, job: &Arc<Job>, ids: &[AllocId], assigned: &Assigned) {
         self.assign_quietly(job, ids, assigned);
-        self.0.lock().expect("state").push(ids, &[], false);
+        self.0.lock().push(ids, &[], false);
     }
 
     fn assign_quietly(&self, job: &Arc<Job>, ids: &[AllocId], assigned: &Assigned) {
-        let mut state = self.0.lock().expect("state");
+        let mut state = self.0.lock();
         for (index, id) in (0..).zip(ids) {
             state.index += 1;
             let assignment = Assignment {
@@ -120,7 +121,7 @@ impl Servers {
 
     /// Changes an assignment and pushes it.
     pub(crate) fn change(&self, id: AllocId, change: impl FnOnce(&mut Assignment, &mut Arc<Job>)) {
-        let mut state = self.0.lock().expect("state");
+        let mut state = self.0.lock();
         state.index += 1;
         let index = state.index;
         let (assignment, job) = state.assignments.get_mut(&id).expect("assigned");
@@ -135,22 +136,22 @@ impl Servers {
 
     /// Lets clients have data of another one.
     pub(crate) fn lend(&self, client: &Arc<Client>) {
-        self.0.lock().expect("state").other = Some(Arc::clone(client));
+        self.0.lock().other = Some(Arc::clone(client));
     }
 
     /// Answers no question about data from now on.
     pub(crate) fn mute(&self) {
-        self.0.lock().expect("state").mute = true;
+        self.0.lock().mute = true;
     }
 
     /// Returns the number of requests for data so far.
     pub(crate) fn asked_for_data(&self) -> u32 {
-        self.0.lock().expect("state").asked
+        self.0.lock().asked
     }
 
     /// Lets templates find a service at these ports.
     pub(crate) fn serve(&self, ports: &[u16]) {
-        let state = self.0.lock().expect("state");
+        let state = self.0.lock();
         state.found.send_modify(|found| {
             found.index += 1;
             found.ports = ports.to_vec();
@@ -158,67 +159,67 @@ impl Servers {
     }
 
     pub(crate) fn remove(&self, id: AllocId) {
-        let mut state = self.0.lock().expect("state");
+        let mut state = self.0.lock();
         state.assignments.remove(&id);
         state.push(&[], &[id], false);
     }
 
     /// Forgets every assignment without telling anybody.
     pub(crate) fn forget_all(&self) {
-        self.0.lock().expect("state").assignments.clear();
+        self.0.lock().assignments.clear();
     }
 
     /// Makes them servers of a cluster, for clients that connect from now on.
     pub(crate) fn belong_to(&self, cluster: &str) {
-        self.0.lock().expect("state").cluster = cluster.into();
+        self.0.lock().cluster = cluster.into();
     }
 
     /// Ends every connection, and refuses new ones until it is up again.
     pub(crate) fn set_down(&self, down: bool) {
-        let mut state = self.0.lock().expect("state");
+        let mut state = self.0.lock();
         state.down = down;
         state.watchers.clear();
     }
 
     /// Takes an allocation for lost or unknown, as servers do while a client is silent.
     pub(crate) fn presume(&self, id: AllocId, status: ClientStatus) {
-        self.0.lock().expect("state").updates.get_mut(&id).expect("reported").status = status;
+        self.0.lock().updates.get_mut(&id).expect("reported").status = status;
     }
 
     pub(crate) fn update_of(&self, id: AllocId) -> Option<AllocUpdate> {
-        self.0.lock().expect("state").updates.get(&id).cloned()
+        self.0.lock().updates.get(&id).cloned()
     }
 
     pub(crate) fn updates(&self) -> Vec<AllocUpdate> {
-        self.0.lock().expect("state").updates.values().cloned().collect()
+        self.0.lock().updates.values().cloned().collect()
     }
 
     pub(crate) fn reports(&self) -> u32 {
-        self.0.lock().expect("state").reports
+        self.0.lock().reports
     }
 
     pub(crate) fn nodes(&self) -> Vec<Node> {
-        self.0.lock().expect("state").nodes.clone()
+        self.0.lock().nodes.clone()
     }
 
     pub(crate) fn pings(&self) -> u32 {
-        self.0.lock().expect("state").pings
+        self.0.lock().pings
     }
 
     /// Returns the number of identities signed so far.
     pub(crate) fn signed(&self) -> u32 {
-        self.0.lock().expect("state").signed
+        self.0.lock().signed
     }
 
     pub(crate) fn left(&self) -> Option<Nanos> {
-        self.0.lock().expect("state").left
+        self.0.lock().left
     }
 
     fn answer<T: Send + 'static>(
         &self,
         answer: impl FnOnce(&mut State) -> T,
     ) -> BoxFuture<'_, Result<T, LinkError>> {
-        let mut state = self.0.lock().expect("state");
+        let mut state = self.0.lock();
         let answer =
             if state.down { Err(LinkError::Unavailable("down".to_owned())) } else { Ok(answer(&mut state)) };
         Box::pin(std::future::ready(answer))
@@ -279,7 +280,7 @@ impl ServerLink for Servers {
 
     fn data(&self, asked: DataRequest, to: OwnedFd) -> BoxFuture<'_, Result<DataAnswer, LinkError>> {
         let (other, open) = {
-            let mut state = self.0.lock().expect("state");
+            let mut state = self.0.lock();
             state.asked += 1;
             (state.other.clone(), state.mute)
         };
@@ -299,7 +300,7 @@ impl ServerLink for Servers {
 
     fn look_up(&self, asked: LookUp) -> BoxFuture<'_, Result<Findings, LinkError>> {
         let (mut changed, open) = {
-            let mut state = self.0.lock().expect("state");
+            let mut state = self.0.lock();
             state.asked += 1;
             (state.found.subscribe(), state.mute)
         };
@@ -338,7 +339,7 @@ impl ServerLink for Servers {
     }
 
     fn watch(&self) -> mpsc::Receiver<AllocPush> {
-        let mut state = self.0.lock().expect("state");
+        let mut state = self.0.lock();
         let (sender, receiver) = mpsc::channel(64);
         // As real servers do: of what has ended only the id is told.
         let over = |id: &AllocId| state.updates.get(id).is_some_and(|update| update.status.is_terminal());

@@ -330,7 +330,7 @@ impl Agent {
     }
 }
 
-async fn serve(agent: Arc<std::sync::Mutex<Agent>>) -> String {
+async fn serve(agent: Arc<parking_lot::Mutex<Agent>>) -> String {
     use tokio::io::{AsyncBufReadExt, BufReader};
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("listener");
     let address = listener.local_addr().expect("address").to_string();
@@ -353,7 +353,7 @@ async fn serve(agent: Arc<std::sync::Mutex<Agent>>) -> String {
             stream.read_exact(&mut body).await.expect("a body");
             let mut words = first.split(' ');
             let (method, path) = (words.next().expect("method"), words.next().expect("path"));
-            let (status, answer) = agent.lock().expect("agent").answer(method, path, &body);
+            let (status, answer) = agent.lock().answer(method, path, &body);
             let answer =
                 format!("HTTP/1.1 {status} Status\r\ncontent-length: {}\r\n\r\n{answer}", answer.len());
             // Who has heard enough may be gone.
@@ -366,7 +366,7 @@ async fn serve(agent: Arc<std::sync::Mutex<Agent>>) -> String {
 fn consul() {
     block_on(async {
         let host = Host::new();
-        let agent = Arc::<std::sync::Mutex<Agent>>::default();
+        let agent = Arc::<parking_lot::Mutex<Agent>>::default();
         let settings = client::ConsulSettings {
             address: serve(Arc::clone(&agent)).await,
             verify: true,
@@ -379,7 +379,7 @@ fn consul() {
         let stale = serde_json::json!({ "Name": "stale", "Meta": { "nomadctl-node": &node } });
         let foreign = serde_json::json!({ "Name": "foreign", "Meta": { "nomadctl-node": "another" } });
         let stale = [("_nomad-task-gone".to_owned(), stale), ("_nomad-task-x".to_owned(), foreign)];
-        agent.lock().expect("agent").services.extend(stale);
+        agent.lock().services.extend(stale);
         let alloc = id();
         let mut job = shell("service", 0, "exec sleep 60");
         let check = Check {
@@ -397,17 +397,17 @@ fn consul() {
         own.canary_meta.insert("team".to_owned(), "trial".to_owned());
         own.tagged_addresses.insert("lan".to_owned(), "10.0.0.7".to_owned());
         own.weights = Some(model::ServiceWeights { passing: 5, warning: 1 });
-        agent.lock().expect("agent").forbidden = Some("alien");
+        agent.lock().forbidden = Some("alien");
         job.task_groups[0].tasks[0].services = vec![consul("alien"), own, service("native")];
         host.servers.assign_with(&Arc::new(job), &[alloc], &port(8_080));
-        let told = || agent.lock().expect("agent").told.join(", ");
+        let told = || agent.lock().told.join(", ");
         let wanted = "register web 127.0.0.1:8080, check passing";
         eventually(|| told().replace("deregister stale, ", "").starts_with(wanted), told).await;
         let said = || host.events(alloc).contains("service \\\"alien\\\" is not registered");
         eventually(said, || host.events(alloc)).await;
         every_field_arrives(&host, &agent, alloc, &node).await;
         // It is tried again.
-        agent.lock().expect("agent").forbidden = None;
+        agent.lock().forbidden = None;
         eventually(|| told().contains("register alien"), told).await;
         let update = host.servers.update_of(alloc).expect("update");
         let native: Vec<&str> = update.services.iter().map(|service| &*service.name).collect();
@@ -418,15 +418,15 @@ fn consul() {
         host.reach(alloc, ClientStatus::Complete).await;
         eventually(|| told().contains("deregister web"), told).await;
         client.shutdown(client::ShutdownMode::Leave).await;
-        let left: Vec<String> = agent.lock().expect("agent").services.keys().cloned().collect();
+        let left: Vec<String> = agent.lock().services.keys().cloned().collect();
         assert!(left.contains(&"_nomad-task-x".to_owned()), "{left:?}");
     });
 }
 
 /// Checks what Consul has of the service `web`, also as a canary and after its promotion.
-async fn every_field_arrives(host: &Host, agent: &std::sync::Mutex<Agent>, alloc: AllocId, node: &str) {
+async fn every_field_arrives(host: &Host, agent: &parking_lot::Mutex<Agent>, alloc: AllocId, node: &str) {
     let registered = || {
-        let agent = agent.lock().expect("agent");
+        let agent = agent.lock();
         agent.services.values().find(|one| one["Name"] == "web").cloned().expect("service")
     };
     let web = registered();

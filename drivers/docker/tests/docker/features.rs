@@ -76,7 +76,7 @@ fn signals() {
 
 fn port() {
     let Some(host) = host() else { return };
-    let daemon = DAEMON.lock().expect("no panic").as_ref().expect("a daemon").pid().to_string();
+    let daemon = DAEMON.lock().as_ref().expect("a daemon").pid().to_string();
     on_runtime(async {
         let config = json!({ "command": "nc", "args": ["-ll", "-p", "80", "-e", "echo", "inside"], "ports": ["http"] });
         let mut task = host.config(config);
@@ -201,7 +201,7 @@ fn sweep() {
 
 /// Processes, mounts and control groups of this host, besides those that come and go with others.
 fn counts(host: &Host) -> [usize; 3] {
-    let daemon = DAEMON.lock().expect("no panic").as_ref().expect("a daemon").pid();
+    let daemon = DAEMON.lock().as_ref().expect("a daemon").pid();
     let mounts = std::fs::read_to_string("/proc/self/mountinfo").expect("mountinfo");
     let root = host.endpoint.trim_start_matches("unix://").trim_end_matches("docker.sock").to_owned();
     let groups = std::fs::read_dir("/sys/fs/cgroup").expect("cgroups").flatten();
@@ -268,7 +268,7 @@ fn away() {
 
 /// Does something to the daemon that blocks.
 fn with_daemon(act: impl FnOnce(&mut docker::fixture::TestDaemon) + Send) {
-    let mut daemon = DAEMON.lock().expect("no panic");
+    let mut daemon = DAEMON.lock();
     let daemon = daemon.as_mut().expect("a daemon");
     tokio::task::block_in_place(|| act(daemon));
 }

@@ -6,10 +6,9 @@ mod podman;
 mod registry;
 mod suite;
 
-use std::sync::Mutex;
-
 use docker::fixture::TestDaemon;
 use libtest_mimic::{Arguments, Trial};
+use parking_lot::Mutex;
 
 /// The daemon; `None` where there is none.
 static DAEMON: Mutex<Option<TestDaemon>> = Mutex::new(None);
@@ -25,7 +24,7 @@ fn main() {
     }
     let mut arguments = Arguments::from_args();
     if !arguments.list {
-        *DAEMON.lock().expect("no panic") = TestDaemon::start();
+        *DAEMON.lock() = TestDaemon::start();
     }
     // One test stops the daemon for a while.
     arguments.test_threads = Some(1);
@@ -44,6 +43,6 @@ fn main() {
             .map(trial)
             .collect(),
     );
-    drop(DAEMON.lock().unwrap_or_else(std::sync::PoisonError::into_inner).take());
+    drop(DAEMON.lock().take());
     conclusion.exit();
 }

@@ -117,7 +117,7 @@ pub(crate) struct Registry(pub(crate) Child);
 
 impl Registry {
     fn start(log: &std::path::Path) -> Self {
-        let daemon = DAEMON.lock().expect("no panic").as_ref().expect("a daemon").pid().to_string();
+        let daemon = DAEMON.lock().as_ref().expect("a daemon").pid().to_string();
         let mut command = Command::new("nsenter");
         command.args(["--target", &daemon, "--net"]).arg(std::env::current_exe().expect("own binary"));
         Self(command.arg(MODE).arg(log).spawn().expect("nsenter"))

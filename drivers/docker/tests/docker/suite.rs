@@ -14,7 +14,7 @@ pub(crate) fn on_runtime<T>(future: impl Future<Output = T>) -> T {
 
 /// Returns a host; `None` where there is no daemon.
 pub(crate) fn host() -> Option<Host> {
-    DAEMON.lock().unwrap_or_else(std::sync::PoisonError::into_inner).as_ref().map(Host::new)
+    DAEMON.lock().as_ref().map(Host::new)
 }
 
 fn passes_the_suite() {

@@ -10,9 +10,10 @@ use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
 use std::process::{Child, Stdio};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use rustix::net::{
     AddressFamily, SendAncillaryBuffer, SendAncillaryMessage, SendFlags, SocketFlags, SocketType, sendmsg,
     socketpair,
@@ -44,12 +45,12 @@ pub(super) fn fork(program: &Program, state_dir: &Path) -> Option<(Process, Arc<
 
 /// Notes a start; returns the place of the template if another came shortly before.
 fn place_if_busy() -> Option<Arc<Place>> {
-    let (started, known) = &mut *lock(&LAST);
+    let (started, known) = &mut *LAST.lock();
     let busy = started.replace(Instant::now()).is_some_and(|at| at.elapsed() < FRESH);
     let place = known.upgrade().unwrap_or_default();
     *known = Arc::downgrade(&place);
     if !busy {
-        *lock(&place.0) = None;
+        *place.0.lock() = None;
     }
     busy.then_some(place)
 }
@@ -64,7 +65,7 @@ impl Place {
         output.read_exact(&mut pid).inspect_err(|error| {
             if error.kind() == io::ErrorKind::TimedOut {
                 // It must not fork later what nobody would collect.
-                *lock(&self.0) = None;
+                *self.0.lock() = None;
             }
         })?;
         let pid = Pid::from_raw(i32::from_ne_bytes(pid).max(0)).ok_or(io::ErrorKind::InvalidData)?;
@@ -73,7 +74,7 @@ impl Place {
 
     /// Sends a request, to a new template if the present one does not take it.
     fn request(&self, program: &Program, state_dir: &[u8], streams: &[BorrowedFd<'_>; 2]) -> io::Result<()> {
-        let mut held = lock(&self.0);
+        let mut held = self.0.lock();
         let usable = held.as_ref().filter(|held| held.program == *program && held.started.elapsed() < FRESH);
         if usable.is_some_and(|template| template.send(state_dir, streams).is_ok()) {
             return Ok(());
@@ -117,8 +118,4 @@ impl Drop for Template {
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

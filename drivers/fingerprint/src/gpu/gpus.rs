@@ -1,8 +1,9 @@
 //! Every GPU that operators let tasks have.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use nvml_wrapper::Nvml;
+use parking_lot::Mutex;
 
 use super::{Gpu, GpuSettings, GpuUsage, MAX_GPUS, amd, nvidia};
 use crate::sources::Sources;
@@ -44,7 +45,7 @@ impl Gpus {
     /// Returns how busy some GPUs are. One that does not say so is left out.
     #[must_use]
     pub fn usage(&self, gpus: &[Gpu]) -> Vec<GpuUsage> {
-        let library = self.library.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let library = self.library.lock().clone();
         let usage = |gpu: &Gpu| {
             let readings = match gpu.vendor {
                 super::Vendor::Nvidia => nvidia::readings(library.as_deref()?, &gpu.id)?,
@@ -64,7 +65,7 @@ impl Gpus {
 
     /// Returns the library of NVIDIA's driver; looks for it each time until it is there.
     fn library(&self) -> Option<Arc<Nvml>> {
-        let mut library = self.library.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut library = self.library.lock();
         if library.is_none() {
             match Nvml::builder().lib_path(self.sources.nvml.as_os_str()).init() {
                 Ok(found) => *library = Some(Arc::new(found)),

@@ -4,7 +4,6 @@ use grpc::Status;
 
 use super::Record;
 use crate::handshake::Address;
-use crate::lock;
 use crate::proto::driver::{self as proto, DestroyRequest, IdAndValue};
 use crate::session::{Service, is_unanswered};
 use crate::supervisor::Plugin;
@@ -44,7 +43,7 @@ pub(super) async fn destroy(plugin: &Plugin, mut record: Record) -> Result<(), S
     } else {
         // There is no file if the start failed early.
         let _ = std::fs::remove_file(Record::path(&plugin.dir, &record.task));
-        lock(&plugin.context.users).retain(|user| Some(*user) != record.dynamic_user);
+        plugin.context.users.lock().retain(|user| Some(*user) != record.dynamic_user);
     }
     outcome.or_else(|status| if is_unknown(&status) { Ok(()) } else { Err(status.message) })
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use driver::config::ConfigErrors;
@@ -14,6 +14,7 @@ use driver::{
     TaskConfig, TaskError, TaskHandle, TaskId, TaskStats,
 };
 use executor::now_ns;
+use parking_lot::Mutex;
 use prost::Message;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -24,9 +25,9 @@ use super::start::{RESTART, collect_logs, start};
 use super::wait::{State, keep};
 use super::{destroy, exec, network, stats};
 use crate::proto::driver::{self as proto, IdAndValue};
+use crate::schema;
 use crate::session::Session;
 use crate::supervisor::Plugin;
-use crate::{lock, schema};
 
 /// The time after the agent's start during which it waits for the recovery of tasks. Recovery then continues in the background.
 const RECOVERY: Duration = Duration::from_secs(6);
@@ -74,7 +75,7 @@ impl ExternalDriver {
     /// Returns the driver of an earlier agent's tasks, so that they are kept even if the plugin does not come up.
     pub(crate) fn restore(plugin: &Arc<Plugin>) -> Option<Self> {
         let records = Record::all(&plugin.dir);
-        lock(&plugin.context.users).extend(records.iter().filter_map(|record| record.dynamic_user));
+        plugin.context.users.lock().extend(records.iter().filter_map(|record| record.dynamic_user));
         let record = records.iter().find(|record| !record.discarded)?;
         Some(Self::new(plugin, &record.driver, Message::decode(&*record.capabilities).ok()?))
     }
@@ -98,12 +99,12 @@ impl ExternalDriver {
         let (state, receiver) = watch::channel(State { record, session, usage: None });
         let keeper = running.then(|| keep(Arc::clone(&self.plugin), state.clone())).into_iter().collect();
         let last_stats = TaskStats { at_ns: now_ns(), ..TaskStats::default() };
-        lock(&self.held).insert(id, TrackedTask { state, last_stats, keeper });
+        self.held.lock().insert(id, TrackedTask { state, last_stats, keeper });
         receiver
     }
 
     fn with_held<T>(&self, id: &TaskId, work: impl FnOnce(&mut TrackedTask) -> T) -> Result<T, TaskError> {
-        lock(&self.held).get_mut(id).map(work).ok_or_else(|| TaskError::NotFound(id.clone()))
+        self.held.lock().get_mut(id).map(work).ok_or_else(|| TaskError::NotFound(id.clone()))
     }
 
     fn watch(&self, id: &TaskId) -> Result<watch::Receiver<State>, TaskError> {
@@ -310,7 +311,7 @@ impl Driver for ExternalDriver {
 
     fn destroy<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<(), TaskError>> {
         Box::pin(async move {
-            let held = lock(&self.held).remove(id);
+            let held = self.held.lock().remove(id);
             if let Some(mut held) = held {
                 // Otherwise the keeper could write the record again.
                 held.keeper.shutdown().await;

@@ -18,9 +18,9 @@ use super::destroy::destroy;
 use crate::output::shorten;
 use crate::proto::base::StatusDetails;
 use crate::proto::driver::{MOUNTS_NONE, NETWORK_GROUP, START_RETRY, START_SUCCESS, StartResponse};
+use crate::schema;
 use crate::session::{Session, is_unanswered};
 use crate::supervisor::Plugin;
-use crate::{lock, schema};
 
 /// The time that an operation waits for a plugin that is restarting.
 pub(super) const RESTART: Duration = Duration::from_secs(10);
@@ -122,7 +122,7 @@ fn new_record(plugin: &Plugin, session: &Session, task: &TaskConfig) -> Record {
 
 fn prepare(plugin: &Plugin, session: &Session, task: &TaskConfig, record: &mut Record) -> io::Result<()> {
     if session.dynamic_users && task.user.is_none() {
-        let mut taken = lock(&plugin.context.users);
+        let mut taken = plugin.context.users.lock();
         let free = { DYNAMIC_USERS }.find(|id| taken.insert(*id));
         record.dynamic_user = Some(free.ok_or_else(|| io::Error::other("all dynamic users are taken"))?);
         std::os::unix::fs::lchown(&task.dirs.secrets, free, free)?;

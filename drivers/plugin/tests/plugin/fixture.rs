@@ -1,13 +1,14 @@
 //! A node with plugins, and tasks for them.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, LazyLock, Mutex};
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use driver::conformance::{self, Fixture, Script, eventually};
 use driver::{Driver, Health, TaskConfig};
 use executor::link::Program;
 use model::Core;
+use parking_lot::Mutex;
 use plugin::{Host, PluginConfig, Plugins};
 use sandbox::cgroup::{GroupName, Hierarchies};
 use serde_json::{Value, json};
@@ -43,7 +44,7 @@ impl Node {
 
     /// Starts plugins as a new agent would, after stopping those of the previous one.
     pub(crate) async fn restart(&self, blocks: Vec<PluginConfig>) -> Arc<Plugins> {
-        let earlier = self.running.lock().expect("no panic").take();
+        let earlier = self.running.lock().take();
         if let Some(earlier) = earlier {
             earlier.shutdown().await;
         }
@@ -55,7 +56,7 @@ impl Node {
             denied_environment: vec!["HOME".to_owned()],
         };
         let plugins = Arc::new(Plugins::start(blocks, host).await);
-        *self.running.lock().expect("no panic") = Some(Arc::clone(&plugins));
+        *self.running.lock() = Some(Arc::clone(&plugins));
         plugins
     }
 

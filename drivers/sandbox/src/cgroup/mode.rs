@@ -2,9 +2,9 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use super::CgroupError;
@@ -87,7 +87,7 @@ impl Hierarchies {
     /// As [`Hierarchies::detect`].
     pub fn recent() -> Result<Self, CgroupError> {
         static CACHE: Mutex<Option<(Instant, Hierarchies)>> = Mutex::new(None);
-        let mut cache = CACHE.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cache = CACHE.lock();
         cached(&mut cache, Instant::now(), Self::detect)
     }
 

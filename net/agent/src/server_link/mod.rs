@@ -16,7 +16,7 @@ mod tests;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::os::fd::OwnedFd;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use axum::body::Body;
@@ -29,6 +29,7 @@ use http_api::Api;
 use http_api::routes::{HEIR, heir_proof};
 use model::Secret;
 use model::link::{AllocPush, ClientMessage, LINK_VERSION, OLDEST_LINK_VERSION, ServerMessage};
+use parking_lot::{Mutex, MutexGuard};
 use server::{CLIENT_FRAME, FromServer, ToServer};
 use tokio::io::AsyncWriteExt;
 use tokio::net::unix::pipe;
@@ -168,7 +169,7 @@ impl QuicLink {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// Has this agent's own API find the data of an allocation, and writes it to `to`.

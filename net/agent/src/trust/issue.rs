@@ -3,7 +3,6 @@
 //! Limits: who gets a certificate is decided by `control::admission`; each one that is signed has a line in the log.
 
 use std::net::IpAddr;
-use std::sync::PoisonError;
 use std::time::SystemTime;
 
 use control::admission::{Applicant, GossipKey, Grounds, RequestedRole, follows_call};
@@ -106,7 +105,7 @@ impl Trust {
         let acls =
             wanted == RequestedRole::Server && key == GossipKey::None && self.asks_for_tokens().await?;
         let grounds = self.rules.decide(&applicant, acls).map_err(|refusal| refusal.to_string())?;
-        let mut pace = self.pace.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut pace = self.pace.lock();
         pace.admit(address, SystemTime::now().into()).map_err(|refusal| refusal.to_string())?;
         drop(pace);
 

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{MutexGuard, PoisonError};
 
+use parking_lot::MutexGuard;
 use wire::{Region, with_causes};
 
 use super::Trust;
@@ -18,7 +18,7 @@ const MAX_GUESTS: usize = 16;
 impl Trust {
     /// Authorities of other regions that no configuration names, PEM.
     pub(super) fn guests(&self) -> MutexGuard<'_, BTreeMap<Region, String>> {
-        self.guests.lock().unwrap_or_else(PoisonError::into_inner)
+        self.guests.lock()
     }
 
     fn federates_with(&self, address: IpAddr, region: &Region) -> bool {

@@ -26,10 +26,10 @@ mod seek;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use control::admission::{AdmissionRules, Founder, Pace};
+use parking_lot::{Mutex, MutexGuard};
 use server::Server;
 use tokio::sync::watch;
 use wire::{Endpoint, Region, Role};
@@ -188,7 +188,7 @@ impl Trust {
     }
 
     fn kept(&self) -> MutexGuard<'_, Option<Membership>> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner)
+        self.kept.lock()
     }
 
     /// Returns this server's description of itself for others that have no authority either.
@@ -241,6 +241,6 @@ impl Trust {
     }
 
     fn problem(&self) -> String {
-        self.problem.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.problem.lock().clone()
     }
 }

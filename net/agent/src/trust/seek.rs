@@ -52,7 +52,7 @@ impl Trust {
                 if started.elapsed() >= UNTOLD && !named.is_empty() {
                     tracing::warn!(problem, "this agent has no certificate yet");
                 }
-                *self.problem.lock().unwrap_or_else(std::sync::PoisonError::into_inner) = problem;
+                *self.problem.lock() = problem;
             }
             tokio::select! {
                 () = tokio::time::sleep(backoff.failed().min(PAUSE)) => {}

@@ -3,14 +3,13 @@
 //! Purpose: send a request on an idle HTTP/1.1 connection or on a new one.
 //! Limits: at most 8 idle connections; one that breaks before it has sent anything is replaced once.
 
-use std::sync::{Mutex, PoisonError};
-
 use bytes::Bytes;
 use http::{Request, Response};
 use http_body_util::Full;
 use hyper::body::Incoming;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
+use parking_lot::Mutex;
 
 use super::dial::{self, Tls};
 use super::quic::Quic;
@@ -84,7 +83,7 @@ impl Transport {
     }
 
     fn idle_sender(&self) -> Option<Sender> {
-        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut idle = self.idle.lock();
         idle.retain(|sender| !sender.is_closed());
         let ready = idle.iter().position(Sender::is_ready)?;
         Some(idle.swap_remove(ready))
@@ -92,7 +91,7 @@ impl Transport {
 
     /// Keeps a sender; it becomes ready once the answer's body was read.
     fn keep(&self, sender: Sender) {
-        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut idle = self.idle.lock();
         idle.retain(|sender| !sender.is_closed());
         if idle.len() < MAX_IDLE {
             idle.push(sender);

@@ -7,10 +7,11 @@
 //! that waits.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
 use http::{HeaderValue, header};
+use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
 use super::render::JSON;
@@ -60,16 +61,12 @@ pub(crate) struct Asker {
     slot: Arc<Slot>,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl SharedAnswers {
     /// Counts a request among those that ask the same, until the result is dropped.
     pub(crate) fn join(&self, target: &str, caller: &Caller, permit: Arc<dyn Permit>) -> Asker {
         let question =
             Question { target: target.to_owned(), token: caller.token.clone(), by_agent: caller.is_agent() };
-        let mut waiting = lock(&self.0);
+        let mut waiting = self.0.lock();
         if let Some(slot) = waiting.get(&question).and_then(Weak::upgrade) {
             return Asker { permit, slot };
         }
@@ -89,7 +86,7 @@ impl std::fmt::Debug for SharedAnswers {
 impl Asker {
     /// Returns the answer that another got, if it was made of the state of index `since` or a newer one.
     pub(crate) fn find(&self, since: u64) -> Option<Arc<SharedAnswer>> {
-        let answer = Arc::clone(lock(&self.slot.answer).as_ref()?);
+        let answer = Arc::clone(self.slot.answer.lock().as_ref()?);
         // The same token may be worth less now than when the other was checked.
         let same_rights = answer.permit.access() == self.permit.access()
             && answer.permit.is_management() == self.permit.is_management();
@@ -103,14 +100,14 @@ impl Asker {
             let (permit, filtered) = (Arc::clone(&self.permit), reply.filtered);
             let (json, packed) = (Bytes::copy_from_slice(json), OnceCell::new());
             let answer = SharedAnswer { state, permit, json, packed, meta: meta.clone(), filtered };
-            *lock(&self.slot.answer) = Some(Arc::new(answer));
+            *self.slot.answer.lock() = Some(Arc::new(answer));
         }
     }
 }
 
 impl Drop for Slot {
     fn drop(&mut self) {
-        let mut waiting = lock(&self.all);
+        let mut waiting = self.all.lock();
         // Somebody may have asked anew in the meantime.
         if waiting.get(&self.question).is_some_and(|slot| slot.strong_count() == 0) {
             waiting.remove(&self.question);
@@ -204,6 +201,6 @@ mod tests {
         assert!(second.find(7).is_some());
         assert!(second.find(8).is_none());
         drop(second);
-        assert!(lock(&all.0).is_empty());
+        assert!(all.0.lock().is_empty());
     }
 }

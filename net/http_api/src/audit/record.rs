@@ -1,12 +1,13 @@
 //! Writing the lines of requests.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
 
 use axum::extract::Request;
 use http::{StatusCode, header};
 use model::{EvalId, Timestamp};
+use parking_lot::Mutex;
 use serde_json::json;
 use telemetry::log::{FileSettings, LogFile};
 use wire::http::ListenerKind;
@@ -107,7 +108,7 @@ impl Recording {
             return Ok(());
         }
         let line = event.line(stage, &now(), response);
-        let written = audit.file.lock().unwrap_or_else(PoisonError::into_inner).write(&line);
+        let written = audit.file.lock().write(&line);
         match written {
             Err(error) if audit.enforced => {
                 tracing::error!(%error, "the audit log cannot be written: requests are refused");

@@ -12,13 +12,14 @@
 
 use std::collections::HashMap;
 use std::convert::Infallible;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use axum::body::Body;
 use axum::extract::ws::Message;
 use bytes::Bytes;
 use futures::{SinkExt as _, StreamExt as _, stream};
 use model::AllocId;
+use parking_lot::Mutex;
 use serde_json::json;
 use tokio::sync::mpsc;
 
@@ -48,15 +49,11 @@ struct Entry {
 
 impl Drop for Entry {
     fn drop(&mut self) {
-        self.sessions.inputs().remove(&self.id);
+        self.sessions.0.lock().remove(&self.id);
     }
 }
 
 impl Sessions {
-    fn inputs(&self) -> MutexGuard<'_, Inputs> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Opens a session with its first frames, and returns its output. Dropping that ends the command.
     pub(crate) fn open(
         &self,
@@ -68,7 +65,7 @@ impl Sessions {
     ) -> Body {
         let (input, mut later) = mpsc::channel::<Bytes>(1);
         let (mut to_client, output) = futures::channel::mpsc::channel::<Message>(0);
-        self.inputs().insert(id.clone(), (owner, input));
+        self.0.lock().insert(id.clone(), (owner, input));
         let bodies = stream::iter([first]).chain(stream::poll_fn(move |context| later.poll_recv(context)));
         let mut from_client = bodies.flat_map(|body| stream::iter(frames(&body))).boxed();
         tokio::spawn(async move {
@@ -89,7 +86,7 @@ impl Sessions {
     /// Passes frames on to a session.
     pub(crate) async fn send(&self, id: &str, owner: &Owner, frames: Bytes) -> Result<(), ApiError> {
         let ended = || ApiError::not_found("the session has ended");
-        let found = self.inputs().get(id).cloned();
+        let found = self.0.lock().get(id).cloned();
         let (_, input) = found.filter(|(opener, _)| opener == owner).ok_or_else(ended)?;
         input.send(frames).await.map_err(|_| ended())
     }
@@ -144,7 +141,7 @@ mod tests {
         assert_eq!(lines.next().await.unwrap().unwrap(), "{\"stdout\":{\"data\":\"Yg==\"}}\n");
         assert_eq!(lines.next().await.unwrap().unwrap(), "{}\n");
         drop(lines);
-        assert!(killed.await.is_err() && sessions.inputs().is_empty());
+        assert!(killed.await.is_err() && sessions.0.lock().is_empty());
     }
 
     #[tokio::test]

@@ -9,8 +9,8 @@
 use std::convert::Infallible;
 use std::future::poll_fn;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Poll, ready};
 use std::time::Duration;
 
@@ -20,6 +20,7 @@ use http::{HeaderValue, Method, Request, Uri, Version, header};
 use hyper::body::{Body as _, Incoming};
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
+use parking_lot::Mutex;
 use wire::http::ListenerKind;
 
 use super::any_service::{Answer, AnyService};
@@ -49,10 +50,6 @@ struct Requests {
     handover: Arc<Mutex<Handover>>,
 }
 
-fn lock(handover: &Mutex<Handover>) -> MutexGuard<'_, Handover> {
-    handover.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// Serves a connection until it ends.
 pub(super) async fn serve(mut stream: Box<Rewind>, service: AnyService, via: ListenerKind) {
     let handover = Arc::<Mutex<Handover>>::default();
@@ -74,7 +71,7 @@ pub(super) async fn serve(mut stream: Box<Rewind>, service: AnyService, via: Lis
                 return;
             }
         } else {
-            lock(&handover).response = Some(response);
+            handover.lock().response = Some(response);
             stream.put_back(STAND_IN);
         }
     }
@@ -98,7 +95,7 @@ async fn serve_until_parked(stream: Box<Rewind>, requests: Requests) -> Option<(
         // The end of an earlier response would be lost with hyper's buffers.
         Poll::Pending if is_writing.load(Relaxed) => Poll::Pending,
         Poll::Pending => {
-            lock(&handover).waiting.take().map_or(Poll::Pending, |answer| Poll::Ready(Some(answer)))
+            handover.lock().waiting.take().map_or(Poll::Pending, |answer| Poll::Ready(Some(answer)))
         }
     })
     .await?;
@@ -114,7 +111,7 @@ impl hyper::service::Service<Request<Incoming>> for Requests {
     type Future = Answer;
 
     fn call(&self, request: Request<Incoming>) -> Answer {
-        if let Some(response) = lock(&self.handover).response.take() {
+        if let Some(response) = self.handover.lock().response.take() {
             return Box::pin(std::future::ready(Ok(response)));
         }
         let mut request =
@@ -133,7 +130,7 @@ impl hyper::service::Service<Request<Incoming>> for Requests {
         if !parks {
             return answer;
         }
-        lock(&self.handover).waiting = Some(answer);
+        self.handover.lock().waiting = Some(answer);
         Box::pin(unless_parked(Arc::clone(&self.handover)))
     }
 }
@@ -157,7 +154,7 @@ async fn closing(answer: Answer) -> Result<Response, Infallible> {
 /// Waits for the answer where it can be taken away.
 async fn unless_parked(handover: Arc<Mutex<Handover>>) -> Result<Response, Infallible> {
     poll_fn(|cx| {
-        let mut held = lock(&handover);
+        let mut held = handover.lock();
         let Some(answer) = held.waiting.as_mut() else { return Poll::Pending };
         let response = ready!(answer.as_mut().poll(cx));
         held.waiting = None;

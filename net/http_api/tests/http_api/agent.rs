@@ -1,6 +1,6 @@
 //! An agent whose only endpoint says who asked.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use axum::extract::Request;
 use axum::response::Response;
@@ -12,6 +12,7 @@ use http_api::{
     Api, ApiConfig, ApiError, Backend, Call, Contact, Destination, Position, Reply, Route, RouteTable, Watch,
     forward,
 };
+use parking_lot::Mutex;
 use wire::http::ListenerKind;
 use wire::{Connection, Http};
 
@@ -49,7 +50,7 @@ impl Backend for Agent {
     }
 
     fn forward(&self, to: Destination, request: Request) -> BoxFuture<'_, Result<Response, ApiError>> {
-        let leader = self.leader.lock().unwrap().clone();
+        let leader = self.leader.lock().clone();
         Box::pin(async move {
             assert_eq!(to, Destination::Leader);
             forward::pass_on(&leader.ok_or_else(ApiError::no_leader)?, request).await

@@ -8,13 +8,14 @@
 //! A life begins as after a restart of the process: with what is on the disk, since after a failed write nobody knows what
 //! of the log is there. Limits: disks that never fill have one life only, and nobody watches that.
 
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures::FutureExt;
 use futures::channel::oneshot;
 use futures::future::Shared;
 use openraft::AsyncRuntime;
+use parking_lot::Mutex;
 
 use super::node::Node;
 use super::start::{Parts, start};
@@ -74,12 +75,12 @@ impl<Rt: AsyncRuntime> Stage<Rt> {
     }
 
     pub(super) fn present(&self) -> Present<Rt> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).0.clone()
+        self.0.lock().0.clone()
     }
 
     /// Shows how the server is from now on, unless it has ended.
     fn show(&self, node: Arc<Node<Rt>>, standing: RunStatus) {
-        let mut now = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut now = self.0.lock();
         if !matches!(now.0.standing, RunStatus::Ended(_)) {
             *now = Self::scene(node, standing);
         }

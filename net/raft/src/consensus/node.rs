@@ -3,14 +3,15 @@
 //! Limits: lives until it is stopped or its disk fails; it is never started again, but [another](super::lives) may follow.
 
 use std::pin::pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use futures::channel::oneshot;
 use futures::future::select;
 use openraft::AsyncRuntime;
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{Fatal, ForwardToLeader};
+use parking_lot::Mutex;
 
 use crate::engine::{Halted, Network, Raft, Types};
 use crate::group::Group;
@@ -112,7 +113,7 @@ impl<Rt: AsyncRuntime> Node<Rt> {
             tracing::warn!(%error, "consensus did not end in order");
         }
         self.wal.close();
-        let writer = self.writer.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let writer = self.writer.lock().take();
         if let Some(writer) = writer {
             // The sender is dropped without a word when the writer failed; it has ended all the same.
             let _ = writer.await;

@@ -4,7 +4,6 @@
 //! transfer at a time.
 
 use std::cmp::Ordering;
-use std::sync::PoisonError;
 
 use bytes::Bytes;
 use openraft::async_runtime::Instant;
@@ -90,7 +89,7 @@ impl<Rt: AsyncRuntime> Node<Rt> {
         let grew = !request.entries.is_empty();
         let answer = self.raft.append_entries(request).await.map_err(|_| Refusal::Stopped)?;
         if !matches!(answer, AppendEntriesResponse::HigherVote(_)) {
-            *self.heard.lock().unwrap_or_else(PoisonError::into_inner) = Some(Rt::Instant::now());
+            *self.heard.lock() = Some(Rt::Instant::now());
         }
         if grew {
             self.bound_log().await;

@@ -5,10 +5,11 @@
 
 use std::io;
 use std::sync::atomic::{AtomicU64, AtomicUsize};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 
 use futures::future::join;
 use openraft::AsyncRuntime;
+use parking_lot::Mutex;
 
 use super::node::Node;
 use crate::disk::{Disk, run_on};

@@ -2,7 +2,6 @@
 //!
 //! Limits: a moment's picture; only the leader knows how far the others are.
 
-use std::sync::PoisonError;
 use std::time::Duration;
 
 use openraft::async_runtime::{Instant, WatchReceiver};
@@ -105,7 +104,7 @@ pub struct MemberStatus {
 
 impl<Rt: AsyncRuntime> Node<Rt> {
     fn last_heard(&self) -> Option<Duration> {
-        let heard = *self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        let heard = *self.heard.lock();
         heard.map(|at| at.elapsed())
     }
 

@@ -7,11 +7,12 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::marker::PhantomData;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
 use openraft::AsyncRuntime;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::pages::{Content, Fate};
 use super::{Disk, DiskFile, Done};
@@ -130,48 +131,48 @@ impl<Rt: AsyncRuntime> ModelDisk<Rt> {
 
     /// Ends the present process: every handle fails from now on, and unsynced data meets its fate.
     pub fn cut(&self, how: PowerCut) {
-        self.lock_any().cut(how);
+        self.shared.lock().cut(how);
     }
 
     /// Returns a handle for the next process on the same platter.
     #[must_use]
     pub fn reopen(&self) -> Self {
-        let mut platter = self.lock_any();
+        let mut platter = self.shared.lock();
         platter.fail_at = None;
         Self { shared: self.shared.clone(), boot: platter.boot, runtime: PhantomData }
     }
 
     /// Lets every operation after the next `operations` changing ones fail, as if the disk were unplugged.
     pub fn fail_after(&self, operations: u64) {
-        let mut platter = self.lock_any();
+        let mut platter = self.shared.lock();
         platter.fail_at = Some(platter.operations + operations);
     }
 
     /// Returns how many operations changed or synced something so far.
     #[must_use]
     pub fn operations(&self) -> u64 {
-        self.lock_any().operations
+        self.shared.lock().operations
     }
 
     /// Returns how many syncs were asked for so far.
     #[must_use]
     pub fn syncs(&self) -> u64 {
-        self.lock_any().syncs
+        self.shared.lock().syncs
     }
 
     /// Changes how long syncs take from now on.
     pub fn set_latency(&self, latency: Latency) {
-        self.lock_any().latency = latency;
+        self.shared.lock().latency = latency;
     }
 
     /// Lets the disk claim syncs that it does not do, as broken ones do; to prove that a test would notice.
     pub fn lie(&self) {
-        self.lock_any().lying = true;
+        self.shared.lock().lying = true;
     }
 
     /// Lets the disk claim syncs of names that it does not do, as if nobody asked for them.
     pub fn lie_about_names(&self) {
-        self.lock_any().unsynced_names = true;
+        self.shared.lock().unsynced_names = true;
     }
 
     /// Flips the lowest bit of the byte at `at` of the file `name`, behind everybody's back.
@@ -179,7 +180,7 @@ impl<Rt: AsyncRuntime> ModelDisk<Rt> {
     /// # Panics
     /// Panics when there is no such byte: a test that flips nothing proves nothing.
     pub fn flip(&self, name: &str, at: u64) {
-        let mut platter = self.lock_any();
+        let mut platter = self.shared.lock();
         let file = *platter.names.get(name).expect("the file to damage exists");
         let content = platter.files.get_mut(&file).expect("a name stands for a file");
         let byte = content.cached[at as usize] ^ 1;
@@ -188,12 +189,8 @@ impl<Rt: AsyncRuntime> ModelDisk<Rt> {
         content.sync(token);
     }
 
-    fn lock_any(&self) -> MutexGuard<'_, Platter> {
-        self.shared.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn lock(&self) -> io::Result<MutexGuard<'_, Platter>> {
-        let platter = self.lock_any();
+        let platter = self.shared.lock();
         platter.check(self.boot)?;
         Ok(platter)
     }

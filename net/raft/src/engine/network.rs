@@ -4,7 +4,7 @@
 //! refuses, counts as unreachable, so that openraft backs off instead of asking again at once.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -16,6 +16,7 @@ use openraft::raft::{
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::{AsyncRuntime, OptionalSend, Snapshot};
+use parking_lot::Mutex;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -98,7 +99,7 @@ impl<Rt: AsyncRuntime> Network<Rt> {
 
     /// Notes a sign of life of another server.
     pub(crate) fn hear(&self, id: ServerId) {
-        let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut heard = self.heard.lock();
         if heard.len() >= MAX_HEARD && !heard.contains_key(&id) {
             heard.pop_first();
         }
@@ -107,7 +108,7 @@ impl<Rt: AsyncRuntime> Network<Rt> {
 
     /// Returns how long ago another server gave a sign of life.
     pub(crate) fn last_heard(&self, id: ServerId) -> Option<Duration> {
-        let heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        let heard = self.heard.lock();
         heard.get(&id).map(|at| at.elapsed())
     }
 }

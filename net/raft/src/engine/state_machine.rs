@@ -7,11 +7,12 @@
 //! will never be.
 
 use std::io;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use futures::{Stream, TryStreamExt};
 use openraft::storage::{ApplyResponder, EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::{AsyncRuntime, OptionalSend, Snapshot};
+use parking_lot::Mutex;
 
 use super::Types;
 use super::read_ahead::each_entry;
@@ -301,7 +302,7 @@ impl<Rt: AsyncRuntime> RaftSnapshotBuilder<Types<Rt>> for Builder {
     type SnapshotData = Stored;
 
     async fn build_snapshot(&mut self) -> io::Result<StoredSnapshot> {
-        let state = self.state.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let state = self.state.lock().take();
         let state = state.ok_or_else(|| io::Error::other("a snapshot is built once"))?;
         let saved = self.snapshots.save(self.meta.clone(), state).await;
         let stored = match (saved, self.snapshots.newest()) {

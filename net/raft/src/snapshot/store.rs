@@ -7,8 +7,10 @@
 //! Limits: one file counts; building and receiving may run side by side, publishing is one at a time.
 
 use std::io::{self, Read};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 use super::content::{Content, Output};
 use super::format;
@@ -85,7 +87,7 @@ impl Snapshots {
 
     /// Returns the newest snapshot.
     pub(crate) fn newest(&self) -> Option<Stored> {
-        self.newest.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.newest.lock().clone()
     }
 
     /// Returns where the log stood, in bytes, when the state of the newest snapshot was frozen or came.
@@ -161,7 +163,7 @@ impl Snapshots {
         // What is only half there would keep a full disk full.
         self.settle(&stored, &name).await.inspect_err(|_| self.discard(&stored.name))?;
         let stored = Stored { name, ..stored };
-        *self.newest.lock().unwrap_or_else(PoisonError::into_inner) = Some(stored.clone());
+        *self.newest.lock() = Some(stored.clone());
         if let Some(older) = newest {
             self.disk.remove(&older.name)?;
         }

@@ -5,9 +5,10 @@
 //! bounded in bytes, replication and votes come one request at a time.
 
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Poll, Waker};
 
+use parking_lot::{Mutex, MutexGuard};
 use std::collections::BTreeMap;
 
 use super::entry::{LogId, Payload, Vote};
@@ -65,7 +66,7 @@ impl Shared {
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock()
     }
 
     /// Queues what `change` returns and completes `waiting` when it is durable; without anybody waiting the records

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use futures::FutureExt;
 use futures::future::BoxFuture;
+use parking_lot::Mutex;
 use raft::{
     Config, Consensus, Encoded, Frozen, Machine, Member, NodeInfo, ProposeError, RealDisk, Reply, ServerId,
     StartError, Transport, Unreachable,
@@ -32,15 +33,15 @@ pub(crate) struct Ledger {
 
 impl Ledger {
     pub(crate) fn commands(&self) -> Vec<Bytes> {
-        self.state.lock().unwrap().1.clone()
+        self.state.lock().1.clone()
     }
 
     pub(crate) fn index(&self) -> u64 {
-        self.state.lock().unwrap().0
+        self.state.lock().0
     }
 
     pub(crate) fn shown(&self) -> Vec<usize> {
-        self.shown.lock().unwrap().clone()
+        self.shown.lock().clone()
     }
 
     pub(crate) fn decoded_ahead(&self) -> usize {
@@ -53,7 +54,7 @@ impl Machine for Ledger {
         if self.old && command.bytes == NEWER {
             return Err(io::Error::other(format!("entry {index} is of a newer version")));
         }
-        let mut state = self.state.lock().unwrap();
+        let mut state = self.state.lock();
         state.0 = index;
         state.1.push(command.bytes.clone());
         if let Some(decoded) = command.decoded::<Bytes>() {
@@ -68,16 +69,16 @@ impl Machine for Ledger {
     }
 
     fn applied(&self, index: u64) {
-        self.state.lock().unwrap().0 = index;
+        self.state.lock().0 = index;
     }
 
     fn publish(&self) {
-        let count = self.state.lock().unwrap().1.len();
-        self.shown.lock().unwrap().push(count);
+        let count = self.state.lock().1.len();
+        self.shown.lock().push(count);
     }
 
     fn freeze(&self) -> Box<dyn Frozen> {
-        let state = self.state.lock().unwrap();
+        let state = self.state.lock();
         Box::new(FrozenLedger(state.0, state.1.clone()))
     }
 
@@ -85,12 +86,12 @@ impl Machine for Ledger {
         let mut bytes = Vec::new();
         from.read_to_end(&mut bytes)?;
         let (index, commands): (u64, Vec<Vec<u8>>) = msgpack::from_slice(&bytes).map_err(io::Error::other)?;
-        *self.state.lock().unwrap() = (index, commands.into_iter().map(Bytes::from).collect());
+        *self.state.lock() = (index, commands.into_iter().map(Bytes::from).collect());
         Ok(())
     }
 
     fn begin_anew(&self) -> bool {
-        *self.state.lock().unwrap() = (0, Vec::new());
+        *self.state.lock() = (0, Vec::new());
         true
     }
 }
@@ -112,11 +113,11 @@ pub(crate) struct Switch {
 
 impl Switch {
     pub(crate) fn plug(&self, server: &Consensus) {
-        self.servers.lock().unwrap().insert(server.id(), server.clone());
+        self.servers.lock().insert(server.id(), server.clone());
     }
 
     pub(crate) fn unplug(&self, id: ServerId) {
-        self.servers.lock().unwrap().remove(&id);
+        self.servers.lock().remove(&id);
     }
 }
 
@@ -129,8 +130,8 @@ impl Transport for Port {
     fn call<'a>(&'a self, target: &'a Member, request: Bytes) -> BoxFuture<'a, Result<Bytes, Unreachable>> {
         async move {
             let server = {
-                let servers = self.switch.servers.lock().unwrap();
-                let from = *self.from.lock().unwrap();
+                let servers = self.switch.servers.lock();
+                let from = *self.from.lock();
                 let plugged = from.is_none_or(|from| servers.contains_key(&from));
                 servers.get(&target.id).filter(|_| plugged).cloned()
             };
@@ -196,7 +197,7 @@ impl Rig {
         let from = port.from.clone();
         let info = config.info.clone();
         let raft = Consensus::start(config, disk.clone(), Arc::new(ledger.clone()), Arc::new(port)).await?;
-        *from.lock().unwrap() = Some(raft.id());
+        *from.lock() = Some(raft.id());
         self.switch.plug(&raft);
         Ok(Server { raft, ledger, disk, dir, info })
     }

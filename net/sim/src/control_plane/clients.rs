@@ -3,10 +3,10 @@
 //! Limits: as in `net/server`, whose connections wake a push; here clients come and ask.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use control::alloc_watch::{Dirty, changed_allocs};
 use model::NodeId;
+use parking_lot::Mutex;
 use state::{News, State};
 
 /// The clients of a server, each with what it has to be told of.
@@ -14,18 +14,14 @@ use state::{News, State};
 pub(super) struct Clients(Mutex<BTreeMap<NodeId, Dirty>>);
 
 impl Clients {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<NodeId, Dirty>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Takes a client on, which knows nothing yet.
     pub(super) fn connect(&self, node: NodeId) {
-        self.lock().insert(node, Dirty::Anything);
+        self.0.lock().insert(node, Dirty::Anything);
     }
 
     /// Notes what is new.
     pub(super) fn tell(&self, state: &State, news: &News) {
-        let mut clients = self.lock();
+        let mut clients = self.0.lock();
         let Some(changed) = changed_allocs(state, news) else {
             clients.values_mut().for_each(|dirty| *dirty = Dirty::Anything);
             return;
@@ -39,6 +35,6 @@ impl Clients {
 
     /// Takes what a client has to be told of.
     pub(super) fn take(&self, node: NodeId) -> Dirty {
-        self.lock().get_mut(&node).map_or(Dirty::Anything, Dirty::take)
+        self.0.lock().get_mut(&node).map_or(Dirty::Anything, Dirty::take)
     }
 }

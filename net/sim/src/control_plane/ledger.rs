@@ -4,9 +4,9 @@
 //! out or not; a later one that was acknowledged settles it.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use model::JobKey;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::processes::Processes;
 
@@ -39,54 +39,50 @@ pub struct Ledger {
 }
 
 impl Ledger {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<JobKey, Promise>> {
-        self.jobs.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// A request is sent: from now on it may be carried out.
     pub(crate) fn sent(&self, job: &JobKey, wish: DesiredJob) {
-        self.lock().entry(job.clone()).or_default().open.push(wish);
+        self.jobs.lock().entry(job.clone()).or_default().open.push(wish);
     }
 
     /// A request was acknowledged.
     pub(crate) fn acknowledge(&self, job: &JobKey, wish: DesiredJob) {
-        self.lock().insert(job.clone(), Promise { acknowledged: Some(wish), open: Vec::new() });
+        self.jobs.lock().insert(job.clone(), Promise { acknowledged: Some(wish), open: Vec::new() });
     }
 
     /// A request was surely not carried out.
     pub(crate) fn refused(&self, job: &JobKey, wish: DesiredJob) {
-        if let Some(promise) = self.lock().get_mut(job) {
+        if let Some(promise) = self.jobs.lock().get_mut(job) {
             promise.open.retain(|open| *open != wish);
         }
     }
 
     /// Returns what a job may be.
     pub(crate) fn promise(&self, job: &JobKey) -> Promise {
-        self.lock().get(job).cloned().unwrap_or_default()
+        self.jobs.lock().get(job).cloned().unwrap_or_default()
     }
 
     /// Records the index of the newest record that the reader of a part of the state has seen.
     pub(crate) fn saw(&self, part: &'static str, newest: u64) {
-        self.seen.lock().unwrap_or_else(PoisonError::into_inner).insert(part, newest);
+        self.seen.lock().insert(part, newest);
     }
 
     /// Returns what who follows a part of the state saw last.
     pub(crate) fn seen(&self, part: &str) -> u64 {
-        self.seen.lock().unwrap_or_else(PoisonError::into_inner).get(part).copied().unwrap_or(0)
+        self.seen.lock().get(part).copied().unwrap_or(0)
     }
 
     /// Returns the processes of all hosts.
     pub(crate) fn processes(&self) -> MutexGuard<'_, Processes> {
-        self.processes.lock().unwrap_or_else(PoisonError::into_inner)
+        self.processes.lock()
     }
 
     /// Returns every job that was sent, with what it may be.
     pub(crate) fn promises(&self) -> BTreeMap<JobKey, Promise> {
-        self.lock().clone()
+        self.jobs.lock().clone()
     }
 
     /// Returns how many jobs were acknowledged.
     pub(crate) fn acknowledged(&self) -> u64 {
-        self.lock().values().filter(|promise| promise.acknowledged.is_some()).count() as u64
+        self.jobs.lock().values().filter(|promise| promise.acknowledged.is_some()).count() as u64
     }
 }

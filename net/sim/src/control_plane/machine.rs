@@ -4,12 +4,13 @@
 
 use std::collections::BTreeSet;
 use std::io::{self, Read, Write};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use control::event_ring::EventRing;
 use futures::channel::mpsc::{UnboundedReceiver, UnboundedSender, unbounded};
 use model::{JobKey, Nanos, NodeId};
+use parking_lot::{Mutex, MutexGuard};
 use raft::{Encoded, Frozen, Machine, Reply};
 use state::{Applied, Change, Entry, Snapshot, State, Working, codec};
 
@@ -98,12 +99,12 @@ impl ControlPlane {
 
     /// Returns the newest state that readers see.
     pub(crate) fn snapshot(&self) -> Snapshot {
-        Arc::clone(&lock(&self.newest))
+        Arc::clone(&self.newest.lock())
     }
 
     /// Looks at the state after the last entry, which readers may not see yet.
     pub(super) fn look<T>(&self, look: impl FnOnce(&State) -> T) -> T {
-        look(lock(&self.working).state())
+        look(self.working.lock().state())
     }
 
     /// Hands something to the control loop.
@@ -114,23 +115,23 @@ impl ControlPlane {
 
     /// Returns what the control loop reads; only the first call gets it.
     pub(super) fn inbox(&self) -> Option<UnboundedReceiver<Input>> {
-        lock(&self.receiver).take()
+        self.receiver.lock().take()
     }
 
     /// Returns what the last entry touched, once.
     pub(super) fn take_touched(&self) -> Touched {
-        std::mem::take(&mut lock(&self.effect).0)
+        std::mem::take(&mut self.effect.lock().0)
     }
 
     /// Returns the hash of what the last entry did, and whether it changed anything, once.
     pub(super) fn take_effect(&self) -> (u64, bool) {
-        let mut effect = lock(&self.effect);
+        let mut effect = self.effect.lock();
         (std::mem::take(&mut effect.1), std::mem::take(&mut effect.2))
     }
 
     /// Returns the last entries, for who reads the event stream.
     pub(super) fn events(&self) -> MutexGuard<'_, EventRing> {
-        lock(&self.events)
+        self.events.lock()
     }
 
     /// Returns the index of the last entry that changed something, if it was not part of a snapshot.
@@ -139,18 +140,14 @@ impl ControlPlane {
     }
 
     fn apply_entry(&self, index: u64, entry: &Entry, level: u8) -> Arc<Applied> {
-        let applied = lock(&self.working).apply(index, entry, level);
+        let applied = self.working.lock().apply(index, entry, level);
         let (touched, changed) = (Touched::of(&applied), !applied.changes.is_empty());
-        *lock(&self.effect) = (touched, model::folded(applied.hash()), changed);
+        *self.effect.lock() = (touched, model::folded(applied.hash()), changed);
         if changed {
             self.newest_event.store(index, Ordering::Relaxed);
         }
         applied
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Machine for ControlPlane {
@@ -162,10 +159,10 @@ impl Machine for ControlPlane {
             None => Arc::new(codec::decode_logged(index, &command.bytes).map_err(io::Error::other)?),
         };
         if self.plant == Plant::OldSnapshots {
-            *lock(&self.before) = Some(Arc::new(self.look(State::clone)));
+            *self.before.lock() = Some(Arc::new(self.look(State::clone)));
         }
         if foreign && self.plant == Plant::SkippedEntries && index.is_multiple_of(SKIPPED) {
-            lock(&self.working).advance(index);
+            self.working.lock().advance(index);
             return Ok(Reply::empty());
         }
         let entry = if self.plant == Plant::LocalClock {
@@ -181,28 +178,28 @@ impl Machine for ControlPlane {
     }
 
     fn applied(&self, index: u64) {
-        lock(&self.working).advance(index);
+        self.working.lock().advance(index);
     }
 
     fn publish(&self) {
         if self.plant == Plant::LateReaders && !self.is_late.fetch_not(Ordering::Relaxed) {
             return;
         }
-        let (snapshot, news) = lock(&self.working).publish();
-        *lock(&self.newest) = snapshot;
+        let (snapshot, news) = self.working.lock().publish();
+        *self.newest.lock() = snapshot;
         if !news.is_empty() {
             self.tell(Input::News(news));
         }
     }
 
     fn freeze(&self) -> Box<dyn Frozen> {
-        let before = lock(&self.before).clone();
+        let before = self.before.lock().clone();
         Box::new(FrozenState(before.unwrap_or_else(|| self.snapshot())))
     }
 
     fn restore(&self, from: &mut dyn Read) -> io::Result<()> {
         let state = State::read_snapshot(from).map_err(io::Error::other)?;
-        lock(&self.working).replace(state);
+        self.working.lock().replace(state);
         Ok(())
     }
 }

@@ -4,9 +4,9 @@
 //! who went away is forgotten when its ticket fires.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
 use futures::channel::oneshot;
+use parking_lot::Mutex;
 use state::watch::{Ticket, WatchKey, Watches};
 use state::{News, State};
 
@@ -25,7 +25,7 @@ impl Default for Watching {
 impl Watching {
     /// Waits for a change of `keys`.
     pub(super) fn register(&self, keys: &[WatchKey]) -> oneshot::Receiver<()> {
-        let mut waiting = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut waiting = self.0.lock();
         let (waker, woken) = oneshot::channel();
         let ticket = waiting.0.register(keys.to_vec()).expect("there are few readers");
         waiting.1.insert(ticket, waker);
@@ -34,7 +34,7 @@ impl Watching {
 
     /// Wakes who waits for what is new in `state`.
     pub(super) fn tell(&self, state: &State, news: &News) {
-        let mut waiting = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut waiting = self.0.lock();
         for ticket in waiting.0.tell(state, news) {
             // Whoever went away in the meantime needs no waking.
             let _ = waiting.1.remove(&ticket).map(|waker| waker.send(()));

@@ -1,7 +1,8 @@
 //! Following the log while it is written.
 
-use std::sync::{Arc, LazyLock, Mutex, PoisonError};
+use std::sync::{Arc, LazyLock};
 
+use parking_lot::Mutex;
 use tokio::sync::broadcast;
 use tokio::sync::broadcast::error::RecvError;
 
@@ -63,7 +64,7 @@ impl Drop for Follower {
 
 /// Changes who follows, and has events made or not made accordingly.
 fn change(edit: impl FnOnce(&mut Vec<Level>)) {
-    let mut levels = LEVELS.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut levels = LEVELS.lock();
     edit(&mut levels);
     let most = levels.iter().max().copied().unwrap_or(Level::Off);
     if WANTED.get() != most {

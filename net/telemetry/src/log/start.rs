@@ -1,7 +1,8 @@
 //! Starting the log, and changing how much it says.
 
 use std::path::PathBuf;
-use std::sync::Mutex;
+
+use parking_lot::Mutex;
 
 use super::file::LogFile;
 use super::subscriber::{OWN, Sinks};

@@ -1,8 +1,9 @@
 //! From the events of `tracing` to lines.
 
 use std::io::Write as _;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tracing::level_filters::LevelFilter;
 use tracing::span::{Attributes, Id, Record};
 use tracing::subscriber::Interest;
@@ -82,7 +83,7 @@ impl Sinks {
             return Some(line);
         }
         let place = line.place.unwrap_or((line.target, 0));
-        let mut repeats = self.repeats.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut repeats = self.repeats.lock();
         match repeats.judge(line.time, place, &line.content()) {
             Verdict::Write { left_out: 0 } => Some(line),
             Verdict::Write { left_out } => {
@@ -99,7 +100,7 @@ impl Sinks {
         let text = if self.json { line.json(self.place) } else { line.text(self.place) };
         let _ = std::io::stderr().write_all(format!("{text}\n").as_bytes());
         if let Some(file) = &self.file {
-            let _ = file.lock().unwrap_or_else(PoisonError::into_inner).write(&text);
+            let _ = file.lock().write(&text);
         }
         if let Some(syslog) = &self.syslog {
             let _ = syslog.write(line, &text);

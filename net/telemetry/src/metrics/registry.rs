@@ -1,8 +1,10 @@
 //! The registry of metrics.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
-use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use super::{Gauge, Measured, Report, Series};
 
@@ -134,7 +136,7 @@ impl Registry {
 
     /// The figures, after a new interval was begun if it is time.
     fn turned(&self, now: Instant) -> MutexGuard<'_, Inner> {
-        let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut inner = self.inner.lock();
         let passed = now.saturating_duration_since(inner.since);
         if passed >= INTERVAL {
             let Inner { since, has_turned, counters, times } = &mut *inner;

@@ -4,9 +4,10 @@
 //! Limits: no retry when the port is taken: the caller names the owner.
 
 use std::net::SocketAddr;
-use std::sync::{Arc, OnceLock, PoisonError, RwLock};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use parking_lot::RwLock;
 use quinn::Runtime as _;
 use quinn::crypto::rustls::QuicServerConfig;
 
@@ -158,7 +159,7 @@ impl Endpoint {
             }
             self.quic.set_server_config(Some(server));
         }
-        *self.secrets.write().unwrap_or_else(PoisonError::into_inner) = secrets;
+        *self.secrets.write() = secrets;
         Ok(())
     }
 
@@ -196,7 +197,7 @@ impl Endpoint {
     }
 
     pub(super) fn secrets(&self) -> Arc<Secrets> {
-        self.secrets.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.secrets.read().clone()
     }
 }
 

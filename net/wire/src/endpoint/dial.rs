@@ -271,7 +271,7 @@ mod tests {
         };
         let (identity, regions) = (endpoint.identity(), endpoint.secrets().regions.clone());
         let [joining, asking] = [config(Alpn::Gossip), config(Alpn::Http)];
-        *endpoint.secrets.write().unwrap() = Arc::new(Secrets {
+        *endpoint.secrets.write() = Arc::new(Secrets {
             identity,
             regions,
             client: Alpn::ALL.map(config),

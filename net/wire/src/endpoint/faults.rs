@@ -8,10 +8,11 @@
 use std::collections::BTreeSet;
 use std::io;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
+use parking_lot::RwLock;
 use quinn::AsyncUdpSocket;
 use quinn::udp::Transmit;
 
@@ -31,7 +32,7 @@ struct Wrong {
 
 impl Faults {
     fn change(&self, change: impl FnOnce(&mut Wrong)) {
-        change(&mut self.0.write().unwrap_or_else(PoisonError::into_inner));
+        change(&mut self.0.write());
     }
 
     /// Loses everything from now on, as a machine without power does.
@@ -56,7 +57,7 @@ impl Faults {
 
     /// Returns the delay of a packet to an address; `None` if the packet is lost.
     fn fate(&self, to: &SocketAddr) -> Option<Duration> {
-        let wrong = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        let wrong = self.0.read();
         (!wrong.silent && !wrong.cut.contains(to)).then_some(wrong.delay)
     }
 }

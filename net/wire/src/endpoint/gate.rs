@@ -10,9 +10,10 @@
 use std::collections::BTreeSet;
 use std::io::IoSliceMut;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use quinn::udp::RecvMeta;
 
 use super::queue::LATE;
@@ -41,14 +42,10 @@ impl State {
 }
 
 impl Gate {
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Notes that a protocol is spoken with an address. Servers dial from the port at which they are dialled.
     pub(super) fn note(&self, addr: SocketAddr, alpn: Alpn) {
         if matches!(alpn, Alpn::Raft | Alpn::Peer) {
-            let mut state = self.state();
+            let mut state = self.0.lock();
             if state.servers.len() >= MAX_SERVERS {
                 state.servers.clear();
             }
@@ -58,17 +55,17 @@ impl Gate {
 
     /// Whether another server of the region was met at this address. It proves nothing: the handshake does.
     pub(super) fn is_server(&self, addr: SocketAddr) -> bool {
-        self.state().servers.contains(&canonical(addr))
+        self.0.lock().servers.contains(&canonical(addr))
     }
 
     /// Returns an upper bound on the time that the next packet to be read has waited.
     pub(super) fn behind(&self, now: Instant) -> Duration {
-        self.state().behind(now)
+        self.0.lock().behind(now)
     }
 
     /// Says whether enough newcomers wait for their handshake.
     pub(super) fn set_crowded(&self, is_crowded: bool) {
-        self.state().is_crowded = is_crowded;
+        self.0.lock().is_crowded = is_crowded;
     }
 
     /// Empties the datagrams that are not let through, among the first `count` that a read has put into `bufs`.
@@ -86,7 +83,7 @@ impl Gate {
 
     /// Notes a read of the socket, and returns whether new connections are dropped.
     fn read(&self, is_empty: bool, now: Instant) -> bool {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         state.behind_since = if is_empty { None } else { state.behind_since.or(Some(now)) };
         state.is_crowded || state.behind(now) > LATE
     }

@@ -13,9 +13,10 @@
 //! Limits: [`MOST`] turns; a turn ends after [`LONGEST_TURN`] at the latest, a wait after [`LONGEST_WAIT`].
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 /// Newcomers that are worked on at a time, at the most: 256 turns of 200 ms let 1,280 in each second.
@@ -49,7 +50,7 @@ impl<T> Queue<T> {
 
     /// Returns the number of newcomers that are waiting or being handled.
     pub(super) fn len(&self) -> usize {
-        self.waiting.len() + self.turns.pace().taken
+        self.waiting.len() + self.turns.pace.lock().taken
     }
 
     /// Whether more than `few` wait, and the first of them for long.
@@ -116,15 +117,11 @@ impl Default for Turns {
 }
 
 impl Turns {
-    fn pace(&self) -> MutexGuard<'_, Pace> {
-        self.pace.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Waits for a turn. Only the queue does, so that one place for a notification is enough.
     async fn take(turns: &Arc<Turns>) -> Turn {
         loop {
             {
-                let mut pace = turns.pace();
+                let mut pace = turns.pace.lock();
                 if pace.taken < pace.most {
                     pace.taken += 1;
                     return Turn(Arc::new(Mutex::new(Some(TurnPermit(Arc::clone(turns))))));
@@ -141,7 +138,7 @@ struct TurnPermit(Arc<Turns>);
 
 impl Drop for TurnPermit {
     fn drop(&mut self) {
-        self.0.pace().taken -= 1;
+        self.0.pace.lock().taken -= 1;
         self.0.changed.notify_one();
     }
 }
@@ -151,13 +148,9 @@ impl Drop for TurnPermit {
 pub(crate) struct Turn(Arc<Mutex<Option<TurnPermit>>>);
 
 impl Turn {
-    fn place(&self) -> MutexGuard<'_, Option<TurnPermit>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Ends it now.
     pub(crate) fn end(&self) {
-        self.place().take();
+        self.0.lock().take();
     }
 
     /// Lets everything go first that is ready to be worked on, and learns from how long that takes, and from how far
@@ -169,8 +162,8 @@ impl Turn {
     }
 
     fn learn(&self, late: Duration) {
-        if let Some(TurnPermit(turns)) = &*self.place() {
-            turns.pace().learn(late);
+        if let Some(TurnPermit(turns)) = &*self.0.lock() {
+            turns.pace.lock().learn(late);
             turns.changed.notify_one();
         }
     }
@@ -248,7 +241,7 @@ mod tests {
         let mut queue = Queue::new(1);
         assert!(queue.push(0, Instant::now() + LONGEST_WAIT * 100).is_empty());
         turn(&mut queue).await.0.begin(LATE * 2).await;
-        assert!(queue.turns.pace().most < FIRST);
+        assert!(queue.turns.pace.lock().most < FIRST);
     }
 
     #[test]

@@ -5,9 +5,10 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::Backoff;
@@ -111,11 +112,11 @@ impl<P: Protocol> Pool<P> {
 
     /// Forgets a peer; its connection ends when the last user drops it.
     pub fn forget(&self, target: &Target) {
-        self.slots.lock().unwrap_or_else(PoisonError::into_inner).remove(target);
+        self.slots.lock().remove(target);
     }
 
     fn slot(&self, target: &Target) -> Arc<tokio::sync::Mutex<SlotState<P>>> {
-        let mut slots = self.slots.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut slots = self.slots.lock();
         if let Some(slot) = slots.get_mut(target) {
             slot.used = Instant::now();
             return slot.state.clone();

@@ -28,7 +28,7 @@ impl Request for Ask {
 
 /// Answers, and says when a hanging handler was dropped.
 struct Answers {
-    hanging: std::sync::Mutex<Option<(oneshot::Sender<()>, oneshot::Sender<()>)>>,
+    hanging: parking_lot::Mutex<Option<(oneshot::Sender<()>, oneshot::Sender<()>)>>,
 }
 
 impl Handler<Ask> for Answers {
@@ -44,7 +44,7 @@ impl Handler<Ask> for Answers {
             }
             Ask::Refuse => Err(Refusal::new(42, "not today")),
             Ask::Hang => {
-                let (started, _dropped_with_the_handler) = self.hanging.lock().unwrap().take().unwrap();
+                let (started, _dropped_with_the_handler) = self.hanging.lock().take().unwrap();
                 started.send(()).unwrap();
                 std::future::pending().await
             }
@@ -67,7 +67,7 @@ async fn pair() -> Pair {
     let Accepted::Client(accepted) = accepted else { panic!("{accepted:?}") };
     let (start, started) = oneshot::channel();
     let (drop, dropped) = oneshot::channel();
-    let handler = Arc::new(Answers { hanging: std::sync::Mutex::new(Some((start, drop))) });
+    let handler = Arc::new(Answers { hanging: parking_lot::Mutex::new(Some((start, drop))) });
     tokio::spawn(frame::serve(accepted, CAP, handler));
     Pair { client, started, dropped, _agents: (server, agent) }
 }

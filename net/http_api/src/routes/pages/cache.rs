@@ -3,9 +3,10 @@
 //! Limits: besides the pages that somebody waits for, at most [`MAX_IDLE`] are kept, compressed.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
+use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 use web::{Account, Question};
@@ -96,7 +97,7 @@ pub(super) struct Cache(Mutex<HashMap<Address, Arc<Slot>>>);
 impl Cache {
     /// Returns the place of a page. When a policy has changed, its readers get a new one.
     pub(super) fn slot(&self, address: Address, permit: Option<&acl::Permit>) -> Arc<Slot> {
-        let mut slots = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut slots = self.0.lock();
         if let Some(slot) = slots.get(&address).filter(|slot| slot.permit.as_ref() == permit) {
             return Arc::clone(slot);
         }

@@ -3,11 +3,12 @@
 //! Limits: with [`MANY`] jobs or more it is kept current all the time, since building it would hold up the first page.
 //! With fewer it is dropped when no page has used it for [`KEPT`].
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use model::Timestamp;
+use parking_lot::{Mutex, MutexGuard};
 use state::State;
 use tokio::time::{Instant, sleep};
 use web::JobIndex;
@@ -36,15 +37,13 @@ impl SharedJobIndex {
 
     fn updated(&self, state: &State, now: Timestamp) -> MutexGuard<'_, JobIndex> {
         // After an update that panicked, the next one begins anew.
-        let mut index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut index = self.index.lock();
         index.update(state, now);
         index
     }
 
     fn clear(&self) {
-        // A page may have panicked while it held the lock.
-        self.index.clear_poison();
-        if let Ok(mut index) = self.index.try_lock() {
+        if let Some(mut index) = self.index.try_lock() {
             *index = JobIndex::default();
         }
     }

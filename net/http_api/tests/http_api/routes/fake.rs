@@ -1,6 +1,6 @@
 //! A server of one: what it is asked to agree on is applied at once.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::Request;
@@ -25,6 +25,7 @@ use http_api::{
 use keyring::{KeySource, Keyring};
 use model::document::GoMap;
 use model::{JobKind, NodeId, RootKeyId, Sealed, Timestamp, VariableKey};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use state::apply::KeyringCommand;
 use state::watch::WatchKey;
@@ -73,7 +74,7 @@ impl Fake {
 
     /// Seals gossip with a key, as `server.encrypt` does.
     pub(super) fn encrypt(&self, key: &str) {
-        *self.gossip_keys.lock().unwrap() = gossip::Keyring::new(key).unwrap();
+        *self.gossip_keys.lock() = gossip::Keyring::new(key).unwrap();
     }
 
     /// Takes back everything since a state; the log of events stays.
@@ -86,7 +87,7 @@ impl Fake {
         let mut state = State::clone(&self.state.borrow());
         state.index += 1;
         let snapshot = Arc::new(state);
-        self.log.lock().unwrap().record(&snapshot, &News { applied: Vec::new(), gap: true });
+        self.log.lock().record(&snapshot, &News { applied: Vec::new(), gap: true });
         self.state.send_replace(snapshot);
     }
 
@@ -97,7 +98,7 @@ impl Fake {
         let applied = Arc::new(state.apply(index, &Entry { now: self.now(), command }));
         let snapshot = Arc::new(state);
         let news = News { applied: vec![Arc::clone(&applied)], gap: false };
-        self.log.lock().unwrap().record(&snapshot, &news);
+        self.log.lock().record(&snapshot, &news);
         self.state.send_replace(snapshot);
         applied
     }
@@ -188,7 +189,7 @@ impl Cluster for Fake {
     }
 
     fn random_id(&self) -> u128 {
-        let mut ids = self.ids.lock().unwrap();
+        let mut ids = self.ids.lock();
         *ids += 1;
         model::EvalId::derive(&[*ids]).0
     }
@@ -261,11 +262,11 @@ impl Cluster for Fake {
 
     fn follow_events(&self, index: u64) -> (Events, Option<Missed>) {
         let (log, newest) = (Arc::clone(&self.log), self.state.subscribe());
-        let (reader, missed) = log.lock().unwrap().open(index);
+        let (reader, missed) = log.lock().open(index);
         let events = futures::stream::unfold((log, newest), move |(log, mut newest)| async move {
             loop {
                 newest.mark_unchanged();
-                let next = log.lock().unwrap().next(reader).transpose();
+                let next = log.lock().next(reader).transpose();
                 if let Some(next) = next {
                     return Some((next, (log, newest)));
                 }
@@ -432,7 +433,7 @@ impl Operations for Fake {
     }
 
     fn gossip_keys(&self, order: KeyOrder) -> BoxFuture<'_, Result<KeyReport, ApiError>> {
-        let answer = self.gossip_keys.lock().unwrap().obey(&order);
+        let answer = self.gossip_keys.lock().obey(&order);
         let mut report = KeyReport { servers: 1, ..KeyReport::default() };
         match answer {
             Ok(keys) => report.keys = keys.into_iter().map(|key| (key, 1)).collect(),
