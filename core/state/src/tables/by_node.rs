@@ -1,21 +1,17 @@
 //! Entering new allocations by their nodes: into the columns and the index.
 //!
 //! For a large plan that is half of the work, and it needs no other table, so a thread of rayon does it meanwhile.
-//! Limits: nobody waits for a thread to become free. What none has begun in time, the caller does itself.
 
 use std::mem::take;
 use std::sync::Arc;
 
 use model::{Alloc, NodeId};
-use parking_lot::{Mutex, MutexGuard};
 
 use super::alloc::filling;
+use super::hand_over::{PARALLEL_FROM, hand_over};
 use crate::State;
 use crate::columns::{NodeColumns, Room};
 use crate::id_set::AllocIndex;
-
-/// Below this many allocations waking a thread would cost more than it saves.
-pub(super) const PARALLEL_FROM: usize = 128;
 
 /// The tables that are taken out of the state, and the allocations that they still lack.
 #[derive(Default)]
@@ -39,21 +35,14 @@ impl State {
             return;
         }
         let (columns, index) = (take(&mut self.columns), take(&mut self.allocs_by_node));
-        let lent = Arc::new(Mutex::new(Lent { columns, index, lacking: allocs.clone() }));
-        let theirs = Arc::clone(&lent);
-        rayon::spawn(move || drop(complete(&theirs)));
-        rest(self, &allocs);
-        let Lent { columns, index, .. } = take(&mut *complete(&lent));
-        (self.columns, self.allocs_by_node) = (columns, index);
+        let lent = Lent { columns, index, lacking: allocs.clone() };
+        let (lent, ()) = hand_over(lent, enter_lacking, || rest(self, &allocs));
+        (self.columns, self.allocs_by_node) = (lent.columns, lent.index);
     }
 }
 
-/// Enters what is lacking. Whoever comes second finds nothing to do.
-fn complete(lent: &Mutex<Lent>) -> MutexGuard<'_, Lent> {
-    let mut guard = lent.lock();
-    let Lent { columns, index, lacking } = &mut *guard;
+fn enter_lacking(Lent { columns, index, lacking }: &mut Lent) {
     enter(columns, index, take(lacking));
-    guard
 }
 
 fn enter(columns: &mut NodeColumns, index: &mut AllocIndex<NodeId>, mut allocs: Vec<Arc<Alloc>>) {

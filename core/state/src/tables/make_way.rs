@@ -1,7 +1,6 @@
 //! Making way for new allocations: copying the leaves of their table that snapshots share, while the records are built.
 //!
 //! Ids are random, so each goes into another leaf, and a copy counts a reference to every allocation in it.
-//! Limits: nobody waits for a thread to become free. What none has begun in time, the caller does itself.
 
 use std::collections::BTreeSet;
 use std::mem::take;
@@ -9,9 +8,8 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 use model::{Alloc, AllocId, Placement};
-use parking_lot::{Mutex, MutexGuard};
 
-use super::by_node::PARALLEL_FROM;
+use super::hand_over::{PARALLEL_FROM, hand_over};
 use crate::State;
 
 /// The table that is taken out of the state, the ids that are still to be looked up, and those that it has.
@@ -35,24 +33,16 @@ impl State {
             return (ids.filter(|id| self.alloc(*id).is_some()).collect(), build(self));
         }
         let lent = Lent { table: take(&mut self.allocs), unchecked: ids.collect(), taken: BTreeSet::new() };
-        let lent = Arc::new(Mutex::new(lent));
-        let theirs = Arc::clone(&lent);
-        rayon::spawn(move || drop(complete(&theirs)));
-        let built = build(self);
-        let Lent { table, taken, .. } = take(&mut *complete(&lent));
-        self.allocs = table;
-        (taken, built)
+        let (lent, built) = hand_over(lent, look_up, || build(self));
+        self.allocs = lent.table;
+        (lent.taken, built)
     }
 }
 
-/// Looks up what is unchecked. Whoever comes second finds nothing to do.
-fn complete(lent: &Mutex<Lent>) -> MutexGuard<'_, Lent> {
-    let mut guard = lent.lock();
-    let Lent { table, unchecked, taken } = &mut *guard;
+fn look_up(Lent { table, unchecked, taken }: &mut Lent) {
     unchecked.sort_unstable();
     // Looking for a value to change copies the path to its leaf, whether or not it is there.
     taken.extend(take(unchecked).into_iter().filter(|id| table.get_mut(id).is_some()));
-    guard
 }
 
 #[cfg(test)]

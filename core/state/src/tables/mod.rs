@@ -10,6 +10,7 @@ mod csi_queue;
 mod deployment;
 mod eval;
 mod group_counts;
+mod hand_over;
 mod job;
 mod job_record;
 mod job_work;
