@@ -1,7 +1,7 @@
 //! The computed class: nodes that are alike for every constraint on non-unique attributes.
 
 use crate::id::splitmix;
-use crate::{Node, TypedValue};
+use crate::{Name, Node, PortRange, TypedValue};
 
 /// The class of a node: a hash over datacenter, node class, pool, attributes and metadata whose keys do not
 /// begin with `unique.`, and its device groups. Never 0, so that 0 can mean "not computed".
@@ -29,29 +29,79 @@ pub fn computed_class(node: &Node) -> u64 {
     hash.0.max(1)
 }
 
+/// The part of an offer that most nodes share. [`offer_class`] and [`offers_alike`] both take it apart without `..`, so
+/// that neither compiles when it leaves out a field.
+struct BaseOffer<'n, Drivers, Networks> {
+    drivers: Drivers,
+    networks: Networks,
+    dynamic_ports: PortRange,
+    reserved_ports: &'n [u16],
+    /// Whether no host network reserves ports of its own.
+    keeps_none: bool,
+}
+
+/// The name of a driver, whether it is detected, and whether it is healthy.
+type OfferedDriver<'n> = (&'n Name, bool, bool);
+/// The mode and alias of a network, and whether it lacks an address.
+type OfferedNetwork<'n> = (&'n Name, &'n Name, bool);
+
+#[inline]
+fn base_offer(
+    node: &Node,
+) -> BaseOffer<
+    '_,
+    impl ExactSizeIterator<Item = OfferedDriver<'_>>,
+    impl ExactSizeIterator<Item = OfferedNetwork<'_>>,
+> {
+    let has = &node.resources;
+    BaseOffer {
+        drivers: node.drivers.iter().map(|(name, driver)| (name, driver.detected, driver.healthy)),
+        networks: has.networks.iter().map(|network| (&network.mode, &network.alias, network.ip.is_empty())),
+        dynamic_ports: has.dynamic_ports,
+        reserved_ports: &node.reserved.ports,
+        keeps_none: has.host_networks.iter().all(|network| network.reserved_ports.is_empty()),
+    }
+}
+
+/// Whether two nodes have the same drivers, networks and ports. All that is compared is in [`offer_class`]; that also has
+/// the ids of devices, which give every node with a GPU an offer of its own.
+#[must_use]
+#[inline] // The scheduler, which is compiled for speed, calls it for each such node.
+pub fn offers_alike(one: &Node, other: &Node) -> bool {
+    let BaseOffer { drivers, networks, dynamic_ports, reserved_ports, keeps_none } = base_offer(one);
+    let other = base_offer(other);
+    drivers.len() == other.drivers.len()
+        && drivers.eq(other.drivers)
+        && networks.len() == other.networks.len()
+        && networks.eq(other.networks)
+        && dynamic_ports == other.dynamic_ports
+        && reserved_ports == other.reserved_ports
+        && keeps_none == other.keeps_none
+}
+
 /// Returns a hash of a node's offer beyond its class: drivers and whether they work, networks and which ports they have,
 /// host volumes, storage plugins and device instances. Nodes of one class and one offer pass the same filters, unless those
 /// look at something unique.
 #[must_use]
 pub fn offer_class(node: &Node) -> u64 {
     let mut hash = Hasher(0x6f66_6665_7200_0001);
-    for (name, driver) in &node.drivers {
+    let BaseOffer { drivers, networks, dynamic_ports, reserved_ports, keeps_none } = base_offer(node);
+    for (name, detected, healthy) in drivers {
         hash.text(name);
-        hash.number(u64::from(driver.detected) | u64::from(driver.healthy) << 1);
+        hash.number(u64::from(detected) | u64::from(healthy) << 1);
     }
-    hash.number(node.resources.networks.len() as u64);
-    for network in &node.resources.networks {
-        hash.text(&network.mode);
-        hash.text(&network.alias);
-        hash.number(u64::from(network.ip.is_empty()));
+    hash.number(networks.len() as u64);
+    for (mode, alias, lacks_address) in networks {
+        hash.text(mode);
+        hash.text(alias);
+        hash.number(u64::from(lacks_address));
     }
-    let (range, host_networks) = (node.resources.dynamic_ports, &node.resources.host_networks);
-    hash.number(u64::from(range.min) << 16 | u64::from(range.max));
-    hash.number(node.reserved.ports.len() as u64);
-    for port in &node.reserved.ports {
+    hash.number(u64::from(dynamic_ports.min) << 16 | u64::from(dynamic_ports.max));
+    hash.number(reserved_ports.len() as u64);
+    for port in reserved_ports {
         hash.number(u64::from(*port));
     }
-    hash.number(u64::from(host_networks.iter().all(|network| network.reserved_ports.is_empty())));
+    hash.number(u64::from(keeps_none));
     for (name, volume) in &node.host_volumes {
         hash.text(name);
         hash.number(u64::from(volume.read_only) | u64::from(volume.id.is_empty()) << 1);

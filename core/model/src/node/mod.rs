@@ -5,7 +5,7 @@ mod device;
 mod node_record;
 mod resources;
 
-pub use class::{computed_class, offer_class};
+pub use class::{computed_class, offer_class, offers_alike};
 pub use device::{DeviceInstance, NodeDevice, TypedValue};
 pub use node_record::{
     DrainNote, DrainStatus, DrainStrategy, DriverInfo, HostVolume, LastDrain, Node, NodeEvent, NodeStatus,

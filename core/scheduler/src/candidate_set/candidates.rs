@@ -6,13 +6,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{Job, Name, Node, NodeId, folded, splitmix};
+use model::{Job, Name, Node, NodeId, folded, offers_alike, splitmix};
 use state::State;
 use state::columns::{Memo, NodeRow, Room};
 
 use super::Recent;
 use super::stamps::Stamps;
-use crate::feasible::{Kind, Rows, in_scope, offers_alike};
+use crate::feasible::{Kind, Rows, in_scope};
 use crate::usage::Amounts;
 
 /// The row of a slot whose node is no candidate.

@@ -25,5 +25,5 @@ pub(crate) use datacenter::{in_datacenters, in_scope};
 pub(crate) use device::{Rule as DeviceRule, is_named, matches_name};
 pub(crate) use distinct::{DistinctHosts, DistinctProperty};
 pub(crate) use network::{host_network, names_networks_plainly};
-pub(crate) use rows::{Kind, Rows, offers_alike};
+pub(crate) use rows::{Kind, Rows};
 pub(crate) use target::Target;

@@ -15,27 +15,8 @@ pub(crate) struct Kind {
     pub(crate) class: u64,
     /// The first kind of the same class, which may be this one.
     pub(crate) same_class: u32,
-    /// This kind or an earlier one with the same drivers and networks ([`offers_alike`]).
+    /// This kind or an earlier one with the same drivers and networks ([`model::offers_alike`]).
     pub(crate) same_offer: u32,
-}
-
-/// Whether two nodes have the same drivers, networks and ports. All that is compared is in [`model::offer_class`]; that
-/// also has the ids of devices, which give every node with a GPU an offer of its own.
-pub(crate) fn offers_alike(one: &Node, other: &Node) -> bool {
-    let (left, right) = (&one.resources, &other.resources);
-    let keeps_none =
-        |node: &Node| node.resources.host_networks.iter().all(|host| host.reserved_ports.is_empty());
-    one.drivers.len() == other.drivers.len()
-        && one.drivers.iter().zip(&other.drivers).all(|((name, info), (other_name, other_info))| {
-            name == other_name && (info.detected, info.healthy) == (other_info.detected, other_info.healthy)
-        })
-        && left.networks.len() == right.networks.len()
-        && left.networks.iter().zip(&right.networks).all(|(left, right)| {
-            left.mode == right.mode && left.alias == right.alias && left.ip.is_empty() == right.ip.is_empty()
-        })
-        && left.dynamic_ports == right.dynamic_ports
-        && one.reserved.ports == other.reserved.ports
-        && keeps_none(one) == keeps_none(other)
 }
 
 /// The candidate nodes, and which kind each is of.

@@ -247,7 +247,7 @@ impl GroupFeasibility {
 }
 
 /// Counts the free ports of a node on which nothing runs, provided that the group could have its ports there. All that is
-/// read of the node here has to be compared by [`crate::feasible::offers_alike`].
+/// read of the node here has to be compared by [`model::offers_alike`].
 fn free_when_idle(node: &Node, group: &TaskGroup) -> u32 {
     let simple = node.resources.host_networks.iter().all(|network| network.reserved_ports.is_empty());
     let range = node.resources.dynamic_ports;
