@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hint::black_box;
+use std::iter::once;
 use std::sync::Arc;
 
 use model::{
@@ -237,6 +238,8 @@ impl<'a> Verifier<'a> {
 
     /// Whether all `count` placements are certain to be accepted where they are. What fits on a node together fits in any
     /// order, so each node is looked at once, in the order of the tables, and nothing is kept of it.
+    ///
+    /// It may say yes only where [`Self::rule`] would accept each, which a test tries on seeded plans.
     fn takes_all(mut self, count: usize) -> bool {
         let (state, plan) = (self.state, self.plan);
         let mut placed = Vec::with_capacity(count);
@@ -265,20 +268,17 @@ impl<'a> Verifier<'a> {
         })
     }
 
-    /// Whether a node has room for all of these; it is forgotten afterwards.
+    /// Whether a node has room for all of these, which mount no volume of a plugin; it is forgotten afterwards.
     fn has_room_for_all(&mut self, id: NodeId, placed: &[Incoming<'_>]) -> bool {
-        let state = self.state;
-        let Some(node) = state.node(id).filter(|node| node.is_ready()) else { return false };
-        let used = self.node_use(id);
-        for one in placed {
-            used.known.add(&one.claim());
-        }
-        let fits = used.fits(state, node);
+        let fits = self.has_room(id, placed.iter().map(Incoming::claim), &Mounts::default());
         self.used.remove(&id);
         fits
     }
 
     /// Takes a placement if the quota of its namespace allows it and a node has room.
+    ///
+    /// Large plans get here only if [`Self::takes_all`] says no. A new check of a node belongs in [`Self::has_room`], which
+    /// both ask; any other also needs a line in `takes_all`, and a case in `seeded` of the tests.
     fn rule(&mut self, job: &Job, task_group: &TaskGroup, placement: &Placement) -> Ruling {
         if !self.quota.exceeded(task_group).is_empty() {
             return Ruling::Rejected;
@@ -300,7 +300,7 @@ impl<'a> Verifier<'a> {
         let mounts = Mounts::of(&self.csi, job, task_group, placement.index);
         let (id, index, assigned) = (placement.id, placement.index, &placement.assigned);
         let claim = Claim { id, ask, group: Some(task_group), assigned, index };
-        if self.has_room(placement.node, &claim, &mounts) {
+        if self.has_room(placement.node, once(claim), &mounts) {
             return Ruling::Accepted;
         }
         let evicts = placement.rare.as_ref().is_some_and(|rare| !rare.preempted.is_empty());
@@ -329,7 +329,7 @@ impl<'a> Verifier<'a> {
                 Assigned::default()
             };
             let assigned = Assigned { memory_max: placement.assigned.memory_max, ..picked };
-            if self.has_room(runner_up, &Claim { assigned: &assigned, ..claim }, &mounts) {
+            if self.has_room(runner_up, once(Claim { assigned: &assigned, ..claim }), &mounts) {
                 self.planned().insert(runner_up);
                 return Ruling::Repaired(runner_up, assigned);
             }
@@ -361,19 +361,28 @@ impl<'a> Verifier<'a> {
         self.planned.get_or_insert_with(|| placements.map(|placement| placement.node).collect())
     }
 
-    /// Takes what an allocation holds, if the node has it and can mount its volumes.
-    fn has_room(&mut self, id: NodeId, claim: &Claim<'_>, mounts: &Mounts) -> bool {
+    /// Takes what allocations hold, if the node has all of it and can mount their volumes.
+    fn has_room<'c>(
+        &mut self,
+        id: NodeId,
+        claims: impl Iterator<Item = Claim<'c>> + Clone,
+        mounts: &Mounts,
+    ) -> bool {
         let state = self.state;
         let Some(node) = state.node(id) else { return false };
         if !node.is_ready() || mounts.reason(&self.csi, node).is_some() {
             return false;
         }
         let used = self.node_use(id);
-        used.known.add(claim);
+        for claim in claims.clone() {
+            used.known.add(&claim);
+        }
         if used.fits(state, node) {
             return true;
         }
-        used.known.remove(claim);
+        for claim in claims {
+            used.known.remove(&claim);
+        }
         false
     }
 
@@ -427,29 +436,4 @@ fn incoming<'a>(state: &'a State, plans: &'a [Plan]) -> BTreeMap<NodeId, Vec<Inc
 }
 
 #[cfg(test)]
-mod tests {
-    use model::NodeStatus;
-    use state::Builder;
-
-    use super::*;
-
-    #[test]
-    fn a_large_plan_loses_only_what_finds_no_room() {
-        let (job, other) = (testkit::job("web"), testkit::job("other"));
-        let nodes = (0..8).map(testkit::node).chain([Node { status: NodeStatus::Down, ..testkit::node(8) }]);
-        let state = Builder::new().nodes(nodes).job(job.clone()).job(other.clone()).build();
-        // Eight allocations fill a node.
-        let full: Vec<NodeId> = (0..8).map(testkit::node_id).cycle().take(MANY).collect();
-        let rejected = |more: &[NodeId], in_flight: &[Plan]| {
-            let plan = testkit::plan(&testkit::eval(1, &job), &job, &[full.as_slice(), more].concat());
-            verify(&state, plan, in_flight).rejected
-        };
-        assert!(rejected(&[], &[]).is_empty());
-        // One that is full, one that is down, and one that is unknown.
-        for node in [3, 8, 9].map(testkit::node_id) {
-            assert_eq!(rejected(&[node], &[]), BTreeMap::from([(node, 1)]));
-        }
-        let earlier = testkit::plan(&testkit::eval(2, &other), &other, &full[..1]);
-        assert_eq!(rejected(&[], &[earlier]), BTreeMap::from([(full[0], 1)]));
-    }
-}
+mod tests;
