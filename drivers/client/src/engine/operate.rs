@@ -123,6 +123,7 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, task: &N
         return failed(error.to_string(), false);
     }
     let id = config.id.clone();
+    let starting = shared.db.starting();
     match driver.start(config).await {
         Ok(handle) => shared.db.put_handle(context.id, task, &handle),
         Err(driver::StartError::Config(errors)) => {
@@ -132,6 +133,7 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, task: &N
         }
         Err(error) => return failed(chain(&error), error.is_recoverable()),
     }
+    drop(starting);
     learn_address(shared, context, task, &*driver).await;
     match shared.db.synced().await {
         Ok(()) => task::Event::Started,

@@ -12,6 +12,7 @@ mod mount;
 mod names;
 mod network;
 mod open;
+mod pace;
 mod read;
 mod run;
 mod show;

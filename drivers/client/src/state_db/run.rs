@@ -13,6 +13,7 @@ use model::Name;
 use tokio::time::Instant;
 
 use super::file::Writes;
+use super::pace::PACE;
 use super::write::{Inner, NotRecorded, StateDb, Waiting};
 use crate::background::spawn_blocking;
 
@@ -27,6 +28,7 @@ impl StateDb {
         let Some(inner) = self.0 else { return };
         // Once a write has failed: when everything is tried again.
         let mut retry_at: Option<Instant> = None;
+        let mut gather_until = Instant::now();
         loop {
             let lazy = async {
                 inner.lazy.notified().await;
@@ -41,8 +43,10 @@ impl StateDb {
                 tell(inner.take_waiting(), Err(NotRecorded));
                 continue;
             }
+            inner.starts.gather(gather_until).await;
             let (writes, waiting) = inner.take(retry_at.is_some());
             let written = inner.write(writes).await;
+            gather_until = Instant::now() + PACE;
             retry_at = written.is_err().then(|| Instant::now() + RETRY);
             tell(waiting, written);
         }

@@ -18,6 +18,7 @@ use crate::node_record::Dynamic;
 
 use super::file::{Entries, StateFile, Writes};
 use super::open::StateError;
+use super::pace::{Starting, Starts};
 use super::read::{
     Recorded, StoredAlloc, StoredRestarts, cluster, cluster_key, csi_mounts, networks, recorded, volumes,
 };
@@ -39,6 +40,7 @@ pub(super) struct Inner {
     pub(super) file: Arc<Mutex<StateFile>>,
     pub(super) urgent: Notify,
     pub(super) lazy: Notify,
+    pub(super) starts: Starts,
     /// The error that currently prevents writing.
     pub(super) problem: watch::Sender<Option<Name>>,
 }
@@ -68,6 +70,7 @@ impl StateDb {
             file: Arc::new(Mutex::new(file)),
             urgent: Notify::new(),
             lazy: Notify::new(),
+            starts: Starts::new(),
             problem: watch::Sender::new(None),
         }))))
     }
@@ -233,6 +236,11 @@ impl StateDb {
         if let Some(job) = job {
             self.put(job_key(job), None);
         }
+    }
+
+    /// Says that a task is being started, so that commits may wait a moment for its handle.
+    pub(crate) fn starting(&self) -> Option<Starting<'_>> {
+        self.0.as_ref().map(|inner| inner.starts.begin())
     }
 
     /// Waits until everything that was written so far is on disk.
