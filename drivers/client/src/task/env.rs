@@ -5,6 +5,8 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::path::Path;
+use std::sync::LazyLock;
 
 use driver::{FsIsolation, Resources, TaskDirs};
 use model::lean::LeanCollect as _;
@@ -40,6 +42,15 @@ pub(crate) const DENIED_ENVIRONMENT: [&str; 19] = [
     "GOOGLE_OAUTH_ACCESS_TOKEN",
 ];
 
+/// The agent's own environment, which never changes, without what no task gets to see.
+static HOST: LazyLock<Env> = LazyLock::new(|| {
+    // What is not text cannot be handed on as such.
+    std::env::vars_os()
+        .filter_map(|(key, value)| Some((key.into_string().ok()?, value.into_string().ok()?)))
+        .filter(|(key, _)| !DENIED_ENVIRONMENT.contains(&key.as_str()))
+        .collect_map()
+});
+
 /// The inputs from which a task's environment is derived.
 pub(super) struct Inputs<'a> {
     pub(super) alloc: &'a AllocContext,
@@ -57,21 +68,21 @@ pub(super) struct Inputs<'a> {
     pub(super) network: Option<&'a NetworkStatus>,
 }
 
-/// Returns the whole environment of a task; `host` is what it may inherit of the agent's own.
-pub(super) fn environment(inputs: &Inputs<'_>, host: Vec<(String, String)>) -> Env {
+/// Returns the whole environment of a task; `denied` are further variables of the agent that it must not inherit.
+pub(super) fn environment(inputs: &Inputs<'_>, denied: &[String]) -> Env {
     let mut env = Env::new();
     names(inputs, &mut env);
     limits(inputs, &mut env);
     env.extend(inputs.csi_endpoint.clone().map(|endpoint| ("CSI_ENDPOINT".to_owned(), endpoint)));
     add_ports(inputs.alloc, inputs.group, inputs.task, inputs.network, &mut env);
     metadata(inputs.alloc, inputs.group, inputs.task, (inputs.node, inputs.region), &mut env);
-    if inputs.isolation != FsIsolation::Image {
-        // Of two with one name the last counts.
-        for (key, value) in host.into_iter().rev() {
-            if !DENIED_ENVIRONMENT.contains(&key.as_str()) {
-                env.entry(key).or_insert(value);
-            }
+    if inputs.alloc.paths.is_some() && inputs.isolation != FsIsolation::Image {
+        let mut inherited = Env::clone(&HOST);
+        for key in denied {
+            inherited.remove(key);
         }
+        inherited.extend(env);
+        env = inherited;
     }
     let devices = variables(&inputs.alloc.assigned, &inputs.task.name);
     env.extend(devices.clone());
@@ -108,8 +119,10 @@ pub(crate) fn service_environment(
 fn names(inputs: &Inputs<'_>, env: &mut Env) {
     let Inputs { alloc, dirs, isolation, .. } = inputs;
     let (shared, local, secrets) = match isolation {
-        FsIsolation::None => (dirs.shared.clone(), dirs.local.clone(), dirs.secrets.clone()),
-        FsIsolation::Chroot | FsIsolation::Image => ("/alloc".into(), "/local".into(), "/secrets".into()),
+        FsIsolation::None => (dirs.shared.as_path(), dirs.local.as_path(), dirs.secrets.as_path()),
+        FsIsolation::Chroot | FsIsolation::Image => {
+            (Path::new("/alloc"), Path::new("/local"), Path::new("/secrets"))
+        }
     };
     let mut put = |key: &str, value: String| {
         if !value.is_empty() {
@@ -119,7 +132,7 @@ fn names(inputs: &Inputs<'_>, env: &mut Env) {
     put("NOMAD_ALLOC_DIR", shared.to_string_lossy().into_owned());
     put("NOMAD_TASK_DIR", local.to_string_lossy().into_owned());
     put("NOMAD_SECRETS_DIR", secrets.to_string_lossy().into_owned());
-    for (key, value) in alloc.given.environment(inputs.task, &secrets) {
+    for (key, value) in alloc.given.environment(inputs.task, secrets) {
         put(&key, value);
     }
     put("NOMAD_PARENT_CGROUP", inputs.cgroup_parent.unwrap_or_default().to_owned());

@@ -97,8 +97,6 @@ fn job_environment(
     let no_such_task = || ResolveError::NoSuchTask(name.to_owned());
     let group = alloc.task_group().ok_or_else(no_such_task)?;
     let task = group.task(name).ok_or_else(no_such_task)?;
-    let host =
-        if alloc.paths.is_some() && isolation != FsIsolation::Image { host_env(config) } else { Vec::new() };
     let inputs = Inputs {
         alloc,
         group,
@@ -112,7 +110,7 @@ fn job_environment(
         csi_endpoint: csi::endpoint_variable(&config.state_dir, alloc, task, isolation),
         network: network.and_then(|network| network.status.as_ref()),
     };
-    Ok(environment(&inputs, host))
+    Ok(environment(&inputs, &config.drivers.denied_environment))
 }
 
 /// Adds what templates rendered for the environment of a task.
@@ -269,15 +267,6 @@ fn for_ever() -> driver::ConfigMap {
 fn nowhere() -> TaskDirs {
     let none = PathBuf::new;
     TaskDirs { alloc: none(), shared: none(), task: none(), local: none(), secrets: none() }
-}
-
-fn host_env(config: &Config) -> Vec<(String, String)> {
-    let denied = &config.drivers.denied_environment;
-    // What is not text cannot be handed on as such.
-    std::env::vars_os()
-        .filter_map(|(key, value)| Some((key.into_string().ok()?, value.into_string().ok()?)))
-        .filter(|(key, _)| !denied.contains(key))
-        .collect()
 }
 
 fn resources(task: &Task, alloc: &AllocContext, node: &Node) -> Resources {
