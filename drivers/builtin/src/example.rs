@@ -103,7 +103,7 @@ impl ProcessKind for ExampleKind {
         Box::pin(async move {
             let config = Config::decode(&task.config)?;
             let settings = self.settings.clone();
-            tasks.start(task, move |task| launch_spec(settings, config, task)).await
+            tasks.start(task, move |task| launch_spec(settings, config, &task)).await
         })
     }
 

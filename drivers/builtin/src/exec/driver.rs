@@ -81,7 +81,7 @@ impl ProcessKind for ExecKind {
         Box::pin(async move {
             let config = (self.kind.decode)(&task.config)?;
             let options = self.options.clone();
-            tasks.start(task, move |task| spec::of(&options, &config, task)).await
+            tasks.start(task, move |task| spec::of(&options, &config, &task)).await
         })
     }
 

@@ -65,7 +65,7 @@ impl Tasks {
     pub(crate) async fn start(
         &self,
         task: TaskConfig,
-        spec: impl FnOnce(&TaskConfig) -> Result<LaunchSpec, StartError> + Send + 'static,
+        spec: impl FnOnce(TaskConfig) -> Result<LaunchSpec, StartError> + Send + 'static,
     ) -> Result<TaskHandle, StartError> {
         if self.get(&task.id).is_ok() {
             return Err(StartError::Fatal(format!("task {} is already started", task.id)));
@@ -75,7 +75,7 @@ impl Tasks {
         let (program, state_dir, id) = (self.executor.clone(), self.state_dir(&task.id), task.id.clone());
         let dir = state_dir.clone();
         let launched = tokio::task::spawn_blocking(move || {
-            link::launch(&program, &dir, &spec(&task)?).map_err(start_error)
+            link::launch(&program, &dir, &spec(task)?).map_err(start_error)
         });
         let executor = launched.await.map_err(|error| StartError::Recoverable(error.to_string()))??;
         drop(permit);

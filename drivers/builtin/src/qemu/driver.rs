@@ -81,7 +81,7 @@ impl ProcessKind for QemuKind {
         Box::pin(async move {
             let config = Config::decode(&task.config)?;
             let settings = self.settings.clone();
-            tasks.start(task, move |task| spec::of(&settings, &config, task)).await
+            tasks.start(task, move |task| spec::of(&settings, &config, &task)).await
         })
     }
 

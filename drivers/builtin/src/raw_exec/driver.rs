@@ -60,7 +60,7 @@ impl ProcessKind for RawExecKind {
                 return Err(StartError::Fatal("driver raw_exec is disabled on this node".to_owned()));
             }
             let options = self.options.clone();
-            tasks.start(task, move |task| spec::of(&options, &config, task)).await
+            tasks.start(task, move |task| spec::of(&options, config, task)).await
         })
     }
 

@@ -1,5 +1,7 @@
 //! From a task and its block to what an executor starts.
 
+use std::collections::BTreeMap;
+
 use driver::{StartError, TaskConfig};
 use executor::{CgroupPlan, LaunchSpec, chain};
 use sandbox::cgroup::Hierarchies;
@@ -16,25 +18,31 @@ use crate::process::{DeniedIds, check_user, host_command, limits, logs, network,
 /// [`StartError::Fatal`] for what this host does not have or does not allow.
 pub(super) fn of(
     options: &RawExecOptions,
-    config: &Config,
-    task: &TaskConfig,
+    config: Config,
+    task: TaskConfig,
 ) -> Result<LaunchSpec, StartError> {
-    let program =
-        host_command::resolve(&config.command, task).map_err(|error| StartError::Fatal(error.to_string()))?;
+    let program = host_command::resolve(&config.command, &task)
+        .map_err(|error| StartError::Fatal(error.to_string()))?;
     let patterns: Vec<&String> = options.denied_envvars.iter().chain(&config.denied_envvars).collect();
-    let allowed = |name: &str| !patterns.iter().any(|pattern| matches_wildcard(pattern, name));
     Ok(LaunchSpec {
         program: text(&program),
-        args: config.args.clone(),
-        env: task.env.iter().filter(|(k, _)| allowed(k)).map(|(k, v)| (k.clone(), v.clone())).collect(),
         cwd: text(config.work_dir.as_deref().unwrap_or(&task.dirs.task)),
         identity: identity(options, task.user.as_deref())?,
         oom_score_adj: config.oom_score_adj,
-        cgroup: cgroup(config, task)?,
-        logs: logs(task),
-        network: network(task),
+        cgroup: cgroup(&config, &task)?,
+        logs: logs(&task),
+        network: network(&task),
+        args: config.args,
+        env: allowed(task.env, &patterns),
         isolation: None,
     })
+}
+
+/// Returns the variables whose names match none of the patterns.
+fn allowed(env: BTreeMap<String, String>, denied: &[&String]) -> Vec<(String, String)> {
+    let mut env: Vec<(String, String)> = env.into_iter().collect();
+    env.retain(|(name, _)| !denied.iter().any(|pattern| matches_wildcard(pattern, name)));
+    env
 }
 
 fn identity(options: &RawExecOptions, user: Option<&str>) -> Result<Option<Identity>, StartError> {
