@@ -48,6 +48,9 @@ fn allowed(env: BTreeMap<String, String>, denied: &[&String]) -> Vec<(String, St
 fn identity(options: &RawExecOptions, user: Option<&str>) -> Result<Option<Identity>, StartError> {
     let denied = DeniedIds { uids: &options.denied_host_uids, gids: &options.denied_host_gids };
     let user = user.filter(|user| !user.is_empty());
+    if user.is_none() && denied.uids.is_empty() && denied.gids.is_empty() {
+        return Ok(None);
+    }
     // Without a user the task runs as the agent, to which the same rules apply.
     let wanted = check_user(&denied, user)?;
     Ok(user.map(|_| wanted))
