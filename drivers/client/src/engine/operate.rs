@@ -67,10 +67,11 @@ pub(super) async fn prepare_alloc(
                 && migrate
             {
                 shared.allocs.show_wait(context.id, Some(AllocWait::Migrating));
-                migrate::fetch(shared, context.id, previous, &names, interrupted).await;
+                Box::pin(migrate::fetch(shared, context.id, previous, &names, interrupted)).await;
                 shared.allocs.show_wait(context.id, None);
             }
-            match network::prepare(shared, &context).await {
+            // On the heap, so that allocations which wait for their directories stay small.
+            match Box::pin(network::prepare(shared, &context)).await {
                 Ok(network) => Event::Prepared { network },
                 Err(error) => failed(error.to_string()),
             }

@@ -36,13 +36,14 @@ pub(crate) async fn run(
         }
         // A simulated node has no files.
         _ if context.paths.is_none() => Ok(()),
-        Step::Volumes => crate::csi::mount_all(shared, context, notes).await,
-        Step::Identities => fetch_identities(shared, context, notes).await,
-        Step::Tokens => fetch_tokens(shared, context, notes).await,
-        Step::Payload => payload::write(shared, context, task).await,
-        Step::Secrets => fetch_secrets(shared, context, notes).await,
-        Step::Artifacts => artifacts::fetch(shared, context, task).await,
-        Step::Templates => templates::render_first(shared, context, notes).await,
+        // On the heap, or every operation on any task would be as large as the largest of them.
+        Step::Volumes => Box::pin(crate::csi::mount_all(shared, context, notes)).await,
+        Step::Identities => Box::pin(fetch_identities(shared, context, notes)).await,
+        Step::Tokens => Box::pin(fetch_tokens(shared, context, notes)).await,
+        Step::Payload => Box::pin(payload::write(shared, context, task)).await,
+        Step::Secrets => Box::pin(fetch_secrets(shared, context, notes)).await,
+        Step::Artifacts => Box::pin(artifacts::fetch(shared, context, task)).await,
+        Step::Templates => Box::pin(templates::render_first(shared, context, notes)).await,
     };
     match done {
         Ok(()) => task::Event::Prepared,
