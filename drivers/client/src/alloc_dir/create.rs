@@ -53,13 +53,14 @@ pub(crate) fn create_alloc(paths: &AllocPaths) -> Result<(), CreateError> {
     Ok(())
 }
 
-/// Makes the directories of a task, its secrets on a tmpfs of `secrets_mb` MB. The user of the task gets the secrets.
+/// Makes the directories of a task, its secrets on a tmpfs of `secrets_mb` MB. The user of the task gets the secrets,
+/// whose directory is returned.
 pub(crate) fn create_task(
     paths: &AllocPaths,
     task: &str,
     user: Option<&str>,
     secrets_mb: u32,
-) -> Result<(), CreateError> {
+) -> Result<Root, CreateError> {
     check_task_name(task)?;
     let root = open(paths)?;
     // It is where the task begins, and many programs write to where they are.
@@ -68,13 +69,13 @@ pub(crate) fn create_task(
         open_to_all(&own, name)?;
     }
     secrets::create(&paths.task(task).secrets, secrets_mb).map_err(io_error("secrets"))?;
+    let secrets = own.open_dir(Path::new("secrets"), Links::Refused).map_err(io_error("secrets"))?;
     if let Some(user) = user {
         let user = sandbox::user::lookup(user)?;
-        let secrets = own.open_dir(Path::new("secrets"), Links::Refused).map_err(io_error("secrets"))?;
         let owner = (Some(Uid::from_raw(user.uid)), Some(Gid::from_raw(user.gid)));
         fchown(&secrets, owner.0, owner.1).map_err(|error| io_error("secrets")(error.into()))?;
     }
-    Ok(())
+    Ok(secrets)
 }
 
 /// Opens the secrets of a task to the users of its image, whom the host does not know. No user of the host gets there:

@@ -14,16 +14,15 @@ use crate::task::AllocContext;
 /// Opens the socket of a task, in the place of one that an earlier agent or run left, and has the API served there.
 pub(super) async fn open(shared: &Arc<Shared>, context: &AllocContext, task: &str) -> io::Result<()> {
     let Some(paths) = &context.paths else { return Ok(()) };
-    let (root, name) = (paths.root.clone(), task.to_owned());
-    let bound = shared.block(move || bind(&root, &name)).await;
+    let (root, place) = (paths.root.clone(), Path::new(task).join("secrets"));
+    let bound = shared.block(move || bind(&Root::open(&root)?.open_dir(&place, Links::Refused)?)).await;
     let listener = bound.unwrap_or_else(|| Err(io::ErrorKind::Interrupted.into()))?;
     serve(shared, context, task, listener)
 }
 
-/// Makes the socket of a task below the directory of its allocation. Blocks.
-pub(crate) fn bind(root: &Path, task: &str) -> io::Result<UnixListener> {
-    let place = Path::new(task).join("secrets");
-    let listener = Root::open(root)?.open_dir(&place, Links::Refused)?.bind_socket(SOCKET)?;
+/// Makes the socket of a task in the directory of its secrets. Blocks.
+pub(crate) fn bind(secrets: &Root) -> io::Result<UnixListener> {
+    let listener = secrets.bind_socket(SOCKET)?;
     listener.set_nonblocking(true)?;
     Ok(listener)
 }

@@ -86,17 +86,18 @@ fn make_now(alloc: &AllocContext, name: &str, users: Users) -> Result<Option<Uni
         return Err(DirectoryError::Unsupported(text));
     }
     let Some(paths) = &alloc.paths else { return Ok(None) };
-    match users {
+    let secrets = match users {
         Users::OfHost { default } => {
             let user = Some(task.user.as_str()).filter(|user| !user.is_empty()).or(default);
-            create_task(paths, name, user, secrets_mb(task))?;
+            create_task(paths, name, user, secrets_mb(task))?
         }
         Users::OfImage => {
-            create_task(paths, name, None, secrets_mb(task))?;
+            let secrets = create_task(paths, name, None, secrets_mb(task))?;
             open_inside(paths, name)?;
+            secrets
         }
-    }
-    bind_socket(&paths.root, name).map(Some).map_err(DirectoryError::Socket)
+    };
+    bind_socket(&secrets).map(Some).map_err(DirectoryError::Socket)
 }
 
 fn secrets_mb(task: &Task) -> u32 {
