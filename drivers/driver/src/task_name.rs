@@ -15,7 +15,7 @@ impl TaskId {
     /// Never: text grows.
     #[must_use]
     pub fn plain_name(&self) -> String {
-        let mut name = String::new();
+        let mut name = String::with_capacity(self.alloc.len() + 1 + self.task.len());
         escape(&self.alloc, &mut name);
         name.push('.');
         escape(&self.task, &mut name);

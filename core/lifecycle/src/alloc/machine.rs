@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use model::{
     AllocId, AllocUpdate, ClientStatus, Job, Name, NetworkStatus, RunState, TaskEvent, TaskEventKind,
-    TaskState, Timestamp,
+    TaskState, TaskStates, Timestamp,
 };
 
 use super::stopping::{Hold, stop};
@@ -389,7 +389,10 @@ impl AllocMachine {
 
     fn report(&mut self, actions: &mut Vec<Action>) {
         let (status, description) = self.status();
-        let tasks = self.tasks.iter().map(|task| (task.rules().name.clone(), task.state().clone())).collect();
+        let mut tasks = TaskStates::with_capacity(self.tasks.len());
+        for task in &self.tasks {
+            tasks.insert(task.rules().name.clone(), task.state().clone());
+        }
         let update = AllocUpdate {
             id: self.rules.id,
             status,
