@@ -61,7 +61,7 @@ pub fn changed_allocs(state: &State, news: &News) -> Option<impl Iterator<Item =
         }
     };
     let changes = news.applied.iter().flat_map(|applied| &applied.changes);
-    (!news.gap).then(|| changes.flat_map(changed).flatten())
+    (!news.incomplete).then(|| changes.flat_map(changed).flatten())
 }
 
 /// The watch of one connection of a client.

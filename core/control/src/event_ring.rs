@@ -72,7 +72,7 @@ impl EventRing {
         if self.kept == 0 {
             return;
         }
-        if news.gap {
+        if news.incomplete {
             self.events.clear();
             self.changes = 0;
             let first =

@@ -131,7 +131,7 @@ impl Watches {
     /// forgets them.
     pub fn tell(&mut self, state: &State, news: &News) -> Vec<Ticket> {
         let before = std::mem::replace(&mut self.told, state.indexes);
-        if news.gap {
+        if news.incomplete {
             self.waiting.clear();
             return std::mem::take(&mut self.tickets).into_keys().collect();
         }

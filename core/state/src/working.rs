@@ -16,14 +16,14 @@ const MAX_PENDING: usize = 65_536;
 pub struct News {
     /// Entries in order.
     pub applied: Vec<Arc<Applied>>,
-    /// Whether entries are missing: a state was restored, or too many came at once.
-    pub gap: bool,
+    /// Whether entries are missing: a state was restored, or too many came at once. The listener then reads the whole state again.
+    pub incomplete: bool,
 }
 
 impl News {
     /// Adds what came later.
     pub fn extend(&mut self, later: Self) {
-        if later.gap {
+        if later.incomplete {
             self.skip();
         }
         later.applied.into_iter().for_each(|applied| self.add(applied));
@@ -32,7 +32,7 @@ impl News {
     /// Whether there is nothing new.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
-        self.applied.is_empty() && !self.gap
+        self.applied.is_empty() && !self.incomplete
     }
 
     fn add(&mut self, applied: Arc<Applied>) {
@@ -46,7 +46,7 @@ impl News {
     /// Something changed that is not known entry by entry.
     fn skip(&mut self) {
         self.applied.clear();
-        self.gap = true;
+        self.incomplete = true;
     }
 }
 
@@ -105,7 +105,7 @@ mod tests {
             let (cause, changes) = (Cause::Other, vec![Change::Config]);
             Arc::new(Applied { index, cause, reply: Ok(Reply::Done), changes })
         };
-        News { applied: indexes.map(applied).collect(), gap: false }
+        News { applied: indexes.map(applied).collect(), incomplete: false }
     }
 
     #[test]
@@ -113,9 +113,9 @@ mod tests {
         let mut pending = news(0..3);
         pending.extend(news(3..5));
         assert_eq!(pending.applied.iter().map(|applied| applied.index).collect::<Vec<_>>(), [0, 1, 2, 3, 4]);
-        assert!(!pending.gap);
+        assert!(!pending.incomplete);
         pending.extend(news(5..MAX_PENDING as u64 + 2));
-        assert!(pending.gap);
+        assert!(pending.incomplete);
         assert!(pending.applied.len() < 3);
     }
 
@@ -129,6 +129,6 @@ mod tests {
         assert_eq!(snapshot.index, 2);
         assert!(news.is_empty(), "nothing has changed");
         working.replace(State::new());
-        assert!(working.publish().1.gap);
+        assert!(working.publish().1.incomplete);
     }
 }

@@ -31,7 +31,7 @@ impl Removals {
     /// Notes what has led to the state at `index`.
     pub(crate) fn note(&mut self, index: u64, news: &News) {
         let mut changes = news.applied.iter().flat_map(|applied| &applied.changes);
-        if news.gap || changes.any(|change| matches!(change, Change::NodeRemoved(_))) {
+        if news.incomplete || changes.any(|change| matches!(change, Change::NodeRemoved(_))) {
             self.0 = Some(index);
         }
     }
@@ -71,12 +71,12 @@ mod tests {
         let news = |change| {
             let applied =
                 Applied { index: 9, cause: Cause::Other, reply: Ok(Reply::Done), changes: vec![change] };
-            News { applied: vec![Arc::new(applied)], gap: false }
+            News { applied: vec![Arc::new(applied)], incomplete: false }
         };
         let mut removals = Removals::default();
         removals.note(9, &news(Change::Node(NodeId(1))));
         assert!(!removals.are_due(9));
-        for news in [news(Change::NodeRemoved(NodeId(1))), News { applied: Vec::new(), gap: true }] {
+        for news in [news(Change::NodeRemoved(NodeId(1))), News { applied: Vec::new(), incomplete: true }] {
             removals.note(9, &news);
             assert_eq!([8, 9, 9].map(|index| removals.are_due(index)), [true, true, false]);
         }

@@ -290,7 +290,7 @@ impl Running {
     fn follow(&mut self, snapshot: Snapshot, news: News) {
         self.shell.clients.notify(&snapshot, &news);
         self.tell_operators(&snapshot, &news);
-        self.handle(if news.gap {
+        self.handle(if news.incomplete {
             Event::Replaced(self.start())
         } else {
             Event::Applied { snapshot, applied: news.applied }
@@ -300,7 +300,7 @@ impl Running {
     /// Writes to the log what operators should know; the leader does, so that it is there once.
     fn tell_operators(&mut self, snapshot: &Snapshot, news: &News) {
         let before = std::mem::replace(&mut self.told, Arc::clone(snapshot));
-        if !*self.shell.leading.borrow() || news.gap {
+        if !*self.shell.leading.borrow() || news.incomplete {
             return;
         }
         for notice in notices(&before, snapshot, &news.applied) {

@@ -228,7 +228,7 @@ mod tests {
         assert!(nobody_waits(&watchers));
         let mut waiting = pin!(watchers.changed(&store, &seen, &nodes));
         assert!(waiting.as_mut().now_or_never().is_none());
-        watchers.notify(&seen, &News { applied: Vec::new(), gap: true });
+        watchers.notify(&seen, &News { applied: Vec::new(), incomplete: true });
         assert!(waiting.now_or_never().is_some());
         assert!(nobody_waits(&watchers));
     }

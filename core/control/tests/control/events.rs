@@ -9,7 +9,7 @@ use state::{Applied, Cause, Change, News, Reply, State};
 const LATE: u64 = MAX_LATE as u64;
 
 /// Records entries of so many changes each.
-fn record(ring: &mut EventRing, indexes: RangeInclusive<u64>, changes: usize, gap: bool) {
+fn record(ring: &mut EventRing, indexes: RangeInclusive<u64>, changes: usize, incomplete: bool) {
     let applied = |index| {
         let changes = vec![Change::Config; changes];
         Arc::new(Applied { index, cause: Cause::Other, reply: Ok(Reply::Done), changes })
@@ -17,7 +17,7 @@ fn record(ring: &mut EventRing, indexes: RangeInclusive<u64>, changes: usize, ga
     let mut state = State::new();
     state.index = *indexes.end();
     let snapshot = Arc::new(state);
-    ring.record(&snapshot, &News { applied: indexes.map(applied).collect(), gap });
+    ring.record(&snapshot, &News { applied: indexes.map(applied).collect(), incomplete });
 }
 
 /// Everything that a reader gets now.
@@ -98,7 +98,7 @@ fn entries_that_stay_of_a_long_run_have_their_own_records_and_no_others() {
         Arc::new(Applied { index, cause: Cause::Other, reply: Ok(Reply::Done), changes })
     };
     let mut ring = EventRing::new(2);
-    ring.record(&Arc::new(state), &News { applied: (1..=5).map(applied).collect(), gap: false });
+    ring.record(&Arc::new(state), &News { applied: (1..=5).map(applied).collect(), incomplete: false });
     let (reader, _) = ring.open(0);
     for index in [4, 5] {
         let event = ring.next(reader).expect("valid in a test").expect("it is kept");

@@ -303,7 +303,7 @@ impl Shell {
         if !forgets {
             self.boot.machine.subject().watching.tell(&snapshot, &news);
         }
-        self.handle(if news.gap {
+        self.handle(if news.incomplete {
             Event::Replaced(self.start())
         } else {
             Event::Applied { snapshot, applied: news.applied }

@@ -87,7 +87,7 @@ impl Fake {
         let mut state = State::clone(&self.state.borrow());
         state.index += 1;
         let snapshot = Arc::new(state);
-        self.log.lock().record(&snapshot, &News { applied: Vec::new(), gap: true });
+        self.log.lock().record(&snapshot, &News { applied: Vec::new(), incomplete: true });
         self.state.send_replace(snapshot);
     }
 
@@ -97,7 +97,7 @@ impl Fake {
         let index = state.index + 1;
         let applied = Arc::new(state.apply(index, &Entry { now: self.now(), command }));
         let snapshot = Arc::new(state);
-        let news = News { applied: vec![Arc::clone(&applied)], gap: false };
+        let news = News { applied: vec![Arc::clone(&applied)], incomplete: false };
         self.log.lock().record(&snapshot, &news);
         self.state.send_replace(snapshot);
         applied
