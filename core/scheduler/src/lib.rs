@@ -9,7 +9,7 @@
 //!
 //! Modules import only from earlier lines of this list, and from their left:
 //!
-//! 1. `parallel`, `usage`, `fits`, `reason`, `claims`, `options`, `dispatch_limit`, `quota`, `triggers`, `plain`
+//! 1. `parallel`, `usage`, `fits`, `reason`, `in_flight`, `options`, `dispatch_limit`, `quota`, `triggers`, `plain`
 //! 2. `reconcile`, `feasible`, `rank`, `assign_task`, `assign`
 //! 3. `candidate_set`, `sparse`, `lazy_use`, `cluster`
 //! 4. `place`, `plan_builder`, `kind`
@@ -24,12 +24,12 @@
 mod assign;
 mod assign_task;
 mod candidate_set;
-mod claims;
 mod cluster;
 mod dispatch_limit;
 mod explain;
 mod feasible;
 mod fits;
+mod in_flight;
 mod kind;
 mod lazy_use;
 mod options;
@@ -47,13 +47,13 @@ mod triggers;
 mod usage;
 mod verify;
 
-pub use claims::{Claims, Receipt};
 pub use dispatch_limit::DispatchLimit;
 pub use explain::{
     Change, Explanation, Fill, GroupExplained, NodeExplained, Question, Resource, explain, explain_group,
 };
 pub use feasible::unmet;
 pub use fits::{Misfit, fits};
+pub use in_flight::{InFlightPlans, PlanHandle};
 pub use options::Options;
 pub use place::NodeVerdict;
 pub use plain::is_plain;

@@ -2,7 +2,7 @@
 
 use model::Timestamp;
 
-use crate::claims::Claims;
+use crate::in_flight::InFlightPlans;
 
 /// The inputs of a run besides the snapshot and the evaluation.
 #[derive(Debug, Clone, Copy, Default)]
@@ -14,5 +14,5 @@ pub struct Options<'a> {
     /// Whether the plan says what was wanted, by group.
     pub annotate: bool,
     /// Placements of other workers that are not committed yet.
-    pub claims: Option<&'a Claims>,
+    pub in_flight: Option<&'a InFlightPlans>,
 }

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use control::{Delivery, PlanError, Worker, WorkerAction, WorkerEvent};
 use model::{Eval, EvalStatus, JobKind, Name, Nanos, Outcome, Plan, Timestamp};
 use parking_lot::Mutex;
-use scheduler::{Claims, Receipt, ScheduleError};
+use scheduler::{InFlightPlans, PlanHandle, ScheduleError};
 use state::Snapshot;
 use telemetry::metrics;
 use tokio::sync::{Semaphore, oneshot};
@@ -29,7 +29,7 @@ const MAX_PANIC: usize = 300;
 /// Evaluations in work for each that is scheduled: their plans wait for one commit together.
 const IN_WORK: usize = 16;
 /// Placements of a plan that other workers keep clear of; those of a larger one they may collide with.
-const MAX_CLAIMED: usize = 1_000;
+const MAX_RESERVED: usize = 1_000;
 
 /// The state shared by the workers of one server.
 pub(crate) struct WorkerPool {
@@ -38,7 +38,7 @@ pub(crate) struct WorkerPool {
     /// The kinds of evaluations to take, and the number to schedule at a time.
     settings: Mutex<WorkerSettings>,
     /// Placements that are on their way to the leader.
-    claims: Mutex<Arc<Claims>>,
+    in_flight: Mutex<Arc<InFlightPlans>>,
     /// Of small evaluations.
     pace: Pace,
 }
@@ -55,7 +55,7 @@ pub struct WorkerSettings {
 impl WorkerPool {
     pub(crate) fn new(settings: WorkerSettings) -> Self {
         let free = Arc::new(Semaphore::new(settings.seats));
-        Self { free, settings: Mutex::new(settings), claims: Mutex::default(), pace: Pace::default() }
+        Self { free, settings: Mutex::new(settings), in_flight: Mutex::default(), pace: Pace::default() }
     }
 
     /// Evaluations that may be in work for so many seats.
@@ -88,23 +88,23 @@ impl WorkerPool {
     }
 
     /// Has the others keep clear of a plan's placements, unless they are too many.
-    fn claim(&self, store: &Store, plan: &Plan) -> Option<Receipt> {
+    fn reserve(&self, store: &Store, plan: &Plan) -> Option<PlanHandle> {
         let placements: usize = plan.placements.iter().map(|run| run.placements.len()).sum();
-        let wanted = (1..=MAX_CLAIMED).contains(&placements);
-        wanted.then(|| Arc::make_mut(&mut self.claims.lock()).add(&store.snapshot(), plan))
+        let wanted = (1..=MAX_RESERVED).contains(&placements);
+        wanted.then(|| Arc::make_mut(&mut self.in_flight.lock()).add(&store.snapshot(), plan))
     }
 }
 
-/// A plan's claims, until it is committed or refused.
-struct Claimed<'a> {
+/// The room that other workers leave to a plan, until it is committed or refused.
+struct Reservation<'a> {
     pool: &'a WorkerPool,
-    receipt: Option<Receipt>,
+    handle: Option<PlanHandle>,
 }
 
-impl Drop for Claimed<'_> {
+impl Drop for Reservation<'_> {
     fn drop(&mut self) {
-        if let Some(receipt) = &self.receipt {
-            Arc::make_mut(&mut self.pool.claims.lock()).remove(receipt);
+        if let Some(handle) = &self.handle {
+            Arc::make_mut(&mut self.pool.in_flight.lock()).remove(handle);
         }
     }
 }
@@ -189,7 +189,7 @@ async fn carry_out(
             Some(scheduled)
         }
         WorkerAction::Submit { token, outcome } => {
-            let _claimed = Claimed { pool, receipt: pool.claim(store, &outcome.plan) };
+            let _reservation = Reservation { pool, handle: pool.reserve(store, &outcome.plan) };
             let answer = calls.leader(PeerRequest::Submit { token, outcome }).await;
             metrics::time_all(&["nomad.nomad.worker.submit_plan", "nomad.nomad.plan.submit"], start);
             Some(WorkerEvent::Answered(match answer {
@@ -242,7 +242,7 @@ fn until(at: Timestamp) -> Duration {
 }
 
 async fn dequeue(calls: &Calls, pool: &WorkerPool) -> WorkerEvent {
-    let WorkerSettings { seats, kinds } = pool.locked().clone();
+    let WorkerSettings { seats, kinds } = pool.settings.lock().clone();
     if seats == 0 || kinds.is_empty() {
         tokio::time::sleep(DEQUEUE_WAIT.to_duration()).await;
         return WorkerEvent::Delivered(None);
@@ -270,17 +270,17 @@ async fn await_index(store: &Store, index: u64, deadline: Timestamp) -> WorkerEv
 /// Runs the scheduler where it holds up nobody; a panic fails only this evaluation.
 async fn schedule(store: &Store, pool: &WorkerPool, eval: Arc<Eval>) -> WorkerEvent {
     let Ok(_seat) = pool.free.acquire().await else { return WorkerEvent::Lagging };
-    // In this order: what is claimed no more is in the snapshot.
-    let claims = Arc::clone(&pool.claims.lock());
+    // In this order: a committed plan that has left the list is in the snapshot.
+    let in_flight = Arc::clone(&pool.in_flight.lock());
     let snapshot = store.snapshot();
     let is_small = small_evals::is_small(&snapshot, &eval);
     let (event, took) = if is_small && pool.pace.is_quick() {
-        schedule_here(&snapshot, &eval, &claims)
+        schedule_here(&snapshot, &eval, &in_flight)
     } else {
         let (answer, result) = oneshot::channel();
         rayon::spawn(move || {
             // The worker waits unless the server stops.
-            let _ = answer.send(schedule_here(&snapshot, &eval, &claims));
+            let _ = answer.send(schedule_here(&snapshot, &eval, &in_flight));
         });
         let Ok(scheduled) = result.await else { return WorkerEvent::Lagging };
         scheduled
@@ -292,9 +292,9 @@ async fn schedule(store: &Store, pool: &WorkerPool, eval: Arc<Eval>) -> WorkerEv
 }
 
 /// Runs the scheduler on this thread; returns what came of it, and how long it took.
-fn schedule_here(snapshot: &Snapshot, eval: &Eval, claims: &Claims) -> (WorkerEvent, Duration) {
+fn schedule_here(snapshot: &Snapshot, eval: &Eval, in_flight: &InFlightPlans) -> (WorkerEvent, Duration) {
     let options =
-        scheduler::Options { now: now(), annotate: true, claims: Some(claims), ..Default::default() };
+        scheduler::Options { now: now(), annotate: true, in_flight: Some(in_flight), ..Default::default() };
     let start = Instant::now();
     let mut event = guarded(eval, || scheduler::schedule(snapshot, eval, &options));
     let took = start.elapsed();

@@ -55,8 +55,8 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, batch
     let cluster = Cluster::new(snapshot, &job);
     let mut placer = Placer::new(snapshot, cluster, &job, eval, options.seed);
     placer.know_ruled_out(ruled_out);
-    if let Some(claims) = options.claims {
-        placer.claim(claims);
+    if let Some(plans) = options.in_flight {
+        placer.reserve(plans);
     }
     let mut writer = Writer {
         snapshot,

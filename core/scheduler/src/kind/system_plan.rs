@@ -35,8 +35,8 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
     let deployments =
         if sysbatch { Deployments::default() } else { Deployments::of(snapshot, eval, Some(&job)) };
     let mut placer = Placer::new(snapshot, cluster, &job, eval, options.seed);
-    if let Some(claims) = options.claims {
-        placer.claim(claims);
+    if let Some(plans) = options.in_flight {
+        placer.reserve(plans);
     }
     let mut writer = SystemWriter {
         snapshot,

@@ -15,9 +15,9 @@ use super::preempt::{Evicted, PreemptingSelection};
 use super::request::Request;
 use super::select::{Detail, Selection};
 use super::tally::Verdict;
-use crate::claims::Claims;
 use crate::cluster::Cluster;
 use crate::feasible::Feasibility;
+use crate::in_flight::InFlightPlans;
 use crate::quota::QuotaLedger;
 use crate::rank::Algorithm;
 use crate::usage::Claim;
@@ -390,9 +390,9 @@ impl<'a> Placer<'a> {
         Placed { id: request.id, node, assigned, scores, runners_up, evicted, pass }
     }
 
-    /// Takes room that other workers claimed.
-    pub(crate) fn claim(&mut self, claims: &Claims) {
-        for (node, (id, ask, assigned)) in claims.open(self.cluster.snapshot()) {
+    /// Counts the room of other workers' plans as taken.
+    pub(crate) fn reserve(&mut self, plans: &InFlightPlans) {
+        for (node, (id, ask, assigned)) in plans.uncommitted(self.cluster.snapshot()) {
             if let Some(row) = self.cluster.row(node) {
                 self.cluster.add(row, &Claim { id: *id, ask: *ask, group: None, assigned, index: 0 });
             }

@@ -1,7 +1,7 @@
 //! The scan: a first look at all rows.
 //!
 //! Cohorts are scanned in single precision if they say all that matters to a group. Only rows that differ from their
-//! cohort are then looked at one by one: those that the plan or claims changed, those with allocations of the group,
+//! cohort are then looked at one by one: those that this plan or one in flight changed, those with allocations of the group,
 //! those whose ports are contended or whose devices are in use. Other groups look at every row.
 
 use std::sync::Arc;
