@@ -198,17 +198,17 @@ impl Drivers {
         None
     }
 
-    /// Returns the drivers that a sweep asks: of those that share a directory, only the first.
-    fn sweepers(&self) -> Vec<Arc<dyn Driver>> {
+    /// Returns the drivers that are asked to remove leftovers: of those that share a directory, only the first.
+    fn one_per_state_dir(&self) -> Vec<Arc<dyn Driver>> {
         let (mut drivers, mut dirs) = (self.all(), BTreeSet::new());
         drivers.retain(|driver| driver.shared_state_dir().is_none_or(|dir| dirs.insert(dir.to_owned())));
         drivers
     }
 
     /// Kills every task of allocations that `keep` does not want.
-    pub(crate) async fn sweep(&self, keep: impl Fn(AllocId) -> bool + Send + Sync + 'static) {
+    pub(crate) async fn remove_leftovers(&self, keep: impl Fn(AllocId) -> bool + Send + Sync + 'static) {
         let keep: KeepAlloc = Arc::new(move |alloc: &str| alloc.parse().is_ok_and(&keep));
-        for driver in self.sweepers() {
+        for driver in self.one_per_state_dir() {
             match driver.remove_leftovers(Arc::clone(&keep)).await {
                 Ok(report) => {
                     for name in report.removed {
@@ -273,15 +273,15 @@ mod tests {
     }
 
     #[test]
-    fn the_executors_are_swept_once() {
+    fn one_driver_removes_the_leftovers_of_all_executors() {
         let dir = tempfile::tempdir().expect("a directory");
         let mut config = Config::new(dir.path().join("state"), dir.path().join("alloc"));
         for row in DRIVERS.iter().filter(|row| !["exec", "java", "qemu"].contains(&row.keys.driver)) {
             config.drivers.switch_off(row.keys.driver);
         }
         config.drivers.set("mock_driver", MockOptions::default());
-        let sweepers = Drivers::new(&config).sweepers();
-        assert_eq!(Vec::from_iter(sweepers.iter().map(|driver| driver.name())), ["exec", "mock_driver"]);
+        let asked = Drivers::new(&config).one_per_state_dir();
+        assert_eq!(Vec::from_iter(asked.iter().map(|driver| driver.name())), ["exec", "mock_driver"]);
     }
 
     #[test]

@@ -115,7 +115,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
         link,
         node: NodeRecord::new(node, fixed, dynamic),
         networks,
-        may_sweep: !opened.identity.fresh,
+        may_remove_leftovers: !opened.identity.fresh,
         rebooted: opened.rebooted,
     }));
     let restored = recover(&shared, recorded).await;

@@ -110,7 +110,7 @@ impl<K: ProcessKind> Driver for ProcessDriver<K> {
     }
 
     fn remove_leftovers(&self, keep: KeepAlloc) -> BoxFuture<'_, io::Result<Leftovers>> {
-        Box::pin(self.tasks.sweep(keep))
+        Box::pin(self.tasks.remove_leftovers(keep))
     }
 
     fn recover<'a>(&'a self, handle: &'a TaskHandle) -> BoxFuture<'a, Result<(), RecoverError>> {

@@ -42,12 +42,12 @@ impl Tasks {
 
     /// Kills and forgets every task under an executor whose allocation `keep` refuses, whichever driver started it: that one may
     /// be switched off by now.
-    pub(crate) async fn sweep(&self, keep: KeepAlloc) -> std::io::Result<Leftovers> {
+    pub(crate) async fn remove_leftovers(&self, keep: KeepAlloc) -> std::io::Result<Leftovers> {
         let state_root = self.state_root.clone();
         // Names begin with the id of the allocation, whose characters are never escaped.
         let keeps = move |name: &str| name.split_once('.').is_some_and(|(alloc, _)| keep(alloc));
-        let swept = tokio::task::spawn_blocking(move || link::sweep(&state_root, keeps)).await;
-        let report = swept.map_err(std::io::Error::other)??;
+        let removed = tokio::task::spawn_blocking(move || link::sweep(&state_root, keeps)).await;
+        let report = removed.map_err(std::io::Error::other)??;
         let failed = report.failed.into_iter().map(|(name, error)| (name, error.to_string())).collect();
         Ok(Leftovers { removed: report.removed, failed })
     }

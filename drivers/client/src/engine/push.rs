@@ -61,8 +61,11 @@ impl Engine {
         if push.complete {
             self.confirm();
         }
-        if push.complete && !std::mem::replace(&mut self.swept, true) && self.shared.may_sweep {
-            self.sweep();
+        if push.complete
+            && !std::mem::replace(&mut self.had_complete_push, true)
+            && self.shared.may_remove_leftovers
+        {
+            self.remove_leftovers();
         }
     }
 
@@ -216,21 +219,21 @@ impl Engine {
     }
 
     /// Ends executors of tasks that nobody wants any more, beside the loop: killing may take seconds.
-    fn sweep(&mut self) {
+    fn remove_leftovers(&mut self) {
         let known: BTreeSet<AllocId> = self.runners.keys().copied().collect_set();
         let shared = Arc::clone(&self.shared);
-        let sweeping = async move {
+        let removing = async move {
             // What is assigned while this goes on is shown before its first task is started.
             let later = Arc::clone(&shared);
             let keep = move |alloc: AllocId| known.contains(&alloc) || later.allocs.seen(alloc).is_some();
             let orphans = shared.networks.allocs().into_iter().filter(|alloc| !keep(*alloc));
             let orphans: Vec<AllocId> = orphans.collect();
-            shared.drivers.sweep(keep).await;
+            shared.drivers.remove_leftovers(keep).await;
             for alloc in orphans {
                 network::release(&shared, alloc).await;
             }
         };
-        self.operations.spawn(sweeping.boxed());
+        self.operations.spawn(removing.boxed());
     }
 }
 

@@ -36,7 +36,8 @@ pub(crate) struct Engine {
     /// False only while no allocation is stopping, so that a new one need not look at all others.
     pub(super) may_be_stopping: bool,
     pub(super) connected: bool,
-    pub(super) swept: bool,
+    /// Leftovers are removed once, after the first push that names all allocations of the node.
+    pub(super) had_complete_push: bool,
     /// Id of the cluster whose servers the client met last; empty before the first.
     pub(super) cluster: Name,
     leaving: Option<oneshot::Sender<()>>,
@@ -56,7 +57,7 @@ impl Engine {
             wakes: BTreeSet::new(),
             may_be_stopping: true,
             connected: true,
-            swept: false,
+            had_complete_push: false,
             leaving: None,
         }
     }

@@ -61,7 +61,7 @@ pub(crate) struct Shared {
     pub(crate) postponed: watch::Sender<Vec<AllocPaths>>,
     pub(crate) networks: Networks,
     /// Whether executors of tasks that the servers have forgotten are ours to end: not after the identity was lost.
-    pub(crate) may_sweep: bool,
+    pub(crate) may_remove_leftovers: bool,
     /// Whether the host was started anew since the last agent.
     pub(crate) rebooted: bool,
 }
@@ -75,7 +75,7 @@ pub(crate) struct Parts {
     pub(crate) link: Arc<dyn ServerLink>,
     pub(crate) node: NodeRecord,
     pub(crate) networks: Networks,
-    pub(crate) may_sweep: bool,
+    pub(crate) may_remove_leftovers: bool,
     pub(crate) rebooted: bool,
 }
 
@@ -101,7 +101,7 @@ impl Shared {
             checks: Results::default(),
             consul,
             networks: parts.networks,
-            may_sweep: parts.may_sweep,
+            may_remove_leftovers: parts.may_remove_leftovers,
             rebooted: parts.rebooted,
         }
     }
