@@ -58,7 +58,7 @@ pub(crate) struct Leader {
     pub(super) locks: Locks,
     pub(super) gc: GcOptions,
     pub(super) next_gc: Timestamp,
-    pub(super) next_sweep: Timestamp,
+    pub(super) next_slow_check: Timestamp,
     pub(super) proposals: Proposals,
     /// Proposals that are committed at an index that the snapshot has not reached, in the order of indexes.
     pub(super) settling: VecDeque<(u64, Purpose)>,
@@ -98,7 +98,7 @@ impl Leader {
             locks: Locks::default(),
             gc: options.gc,
             next_gc: Timestamp::NEVER,
-            next_sweep: Timestamp::NEVER,
+            next_slow_check: Timestamp::NEVER,
             proposals: Proposals::new(high),
             settling: VecDeque::new(),
             retries: Retries::default(),
@@ -116,7 +116,7 @@ impl Leader {
     pub(crate) fn restore(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
         let snapshot = Arc::clone(&self.snapshot);
         self.next_gc = now + self.gc.interval;
-        self.next_sweep = now + super::sweep::INTERVAL;
+        self.next_slow_check = now + super::timers::INTERVAL;
         if snapshot.cluster_id.is_empty() {
             let id = model::cluster_id(now, model::EvalId::derive(&[self.seed, 0x1d]).0);
             self.insist(now, Command::InitCluster { id }, actions);
@@ -192,7 +192,7 @@ impl Leader {
             }
             Event::Leaving { node, back_in } => self.leaving(now, node, back_in, actions),
             Event::ForceGc => self.collect_garbage(now, &GcOptions::force(), actions),
-            Event::Tick => self.sweep(now, actions),
+            Event::Tick => self.run_timers(now, actions),
         }
         self.wake_due(now);
         self.serve_waiters(now, actions);
@@ -213,7 +213,7 @@ impl Leader {
         }
     }
 
-    /// Returns the next deadline, which is no later than the next sweep.
+    /// Returns the next deadline, which is no later than the next slow check.
     pub(crate) fn next_deadline(&self, now: Timestamp) -> Timestamp {
         let waiters = self.waiters.values().map(|waiter| waiter.until).min();
         [
@@ -231,7 +231,7 @@ impl Leader {
         ]
         .into_iter()
         .flatten()
-        .fold(self.next_sweep, Timestamp::min)
+        .fold(self.next_slow_check, Timestamp::min)
     }
 
     pub(crate) fn stats(&self) -> ServerStats {

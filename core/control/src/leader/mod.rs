@@ -9,8 +9,8 @@ mod plans;
 mod proposals;
 mod purged;
 mod retries;
-mod sweep;
 mod system_jobs;
+mod timers;
 mod updates;
 
 pub(crate) use leadership::Leader;

@@ -15,7 +15,7 @@ use crate::server::Action;
 pub(super) const INTERVAL: Nanos = Nanos::from_secs(30);
 
 impl Leader {
-    pub(super) fn sweep(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
+    pub(super) fn run_timers(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
         self.retry_due(now, actions);
         self.broker.tick(now);
         self.blocked.tick(now);
@@ -31,8 +31,8 @@ impl Leader {
         for command in self.locks.tick(now) {
             self.insist(now, command, actions);
         }
-        if self.next_sweep <= now {
-            self.next_sweep = now + INTERVAL;
+        if self.next_slow_check <= now {
+            self.next_slow_check = now + INTERVAL;
             self.give_up_absent_nodes(now, actions);
         }
         if self.next_gc <= now {
