@@ -9,9 +9,9 @@ use crate::config::{AgentConfig, ConfigError};
 /// Time between two looks whether the host still has its address.
 const LOOK: Duration = Duration::from_secs(30);
 
-/// Addresses that a door binds, one at least; the API may listen on several.
-pub(crate) fn bind(config: &AgentConfig, door: &str, port: u16) -> Result<Vec<SocketAddr>, ConfigError> {
-    let given = config.addresses.get(door).map_or_else(|| config.bind_address(), String::as_str);
+/// Addresses that a listener binds, one at least; the API may listen on several.
+pub(crate) fn bind(config: &AgentConfig, listener: &str, port: u16) -> Result<Vec<SocketAddr>, ConfigError> {
+    let given = config.addresses.get(listener).map_or_else(|| config.bind_address(), String::as_str);
     let hosts = expand(given)?;
     let address = |host: &str| {
         let is_bare_v6 = host.contains(':') && !host.starts_with('[');
@@ -20,16 +20,20 @@ pub(crate) fn bind(config: &AgentConfig, door: &str, port: u16) -> Result<Vec<So
     };
     let addresses: Vec<SocketAddr> = hosts.split_whitespace().map(address).collect::<Result<_, _>>()?;
     match addresses.len() {
-        0 => Err(ConfigError::Invalid(format!("addresses.{door} is empty"))),
+        0 => Err(ConfigError::Invalid(format!("addresses.{listener} is empty"))),
         1 => Ok(addresses),
-        _ if door == "http" => Ok(addresses),
-        _ => Err(ConfigError::Invalid(format!("addresses.{door}: one address is needed, not {hosts:?}"))),
+        _ if listener == "http" => Ok(addresses),
+        _ => Err(ConfigError::Invalid(format!("addresses.{listener}: one address is needed, not {hosts:?}"))),
     }
 }
 
-/// Address that others are told for a door that is bound to `bound`.
-pub(crate) fn advertise(config: &AgentConfig, door: &str, bound: SocketAddr) -> Result<String, ConfigError> {
-    if let Some(given) = config.advertise.get(door) {
+/// Address that others are told for a listener that is bound to `bound`.
+pub(crate) fn advertise(
+    config: &AgentConfig,
+    listener: &str,
+    bound: SocketAddr,
+) -> Result<String, ConfigError> {
+    if let Some(given) = config.advertise.get(listener) {
         let given = expand(given)?;
         let has_port = given.parse::<SocketAddr>().is_ok()
             || given.split_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
@@ -48,7 +52,7 @@ pub(crate) fn advertise(config: &AgentConfig, door: &str, bound: SocketAddr) -> 
     let address = private.map(|ip| SocketAddr::new(ip, bound.port()).to_string());
     address.ok_or_else(|| {
         ConfigError::Invalid(format!(
-            "the agent listens on every address and has no private one: say with advertise.{door} which others should use"
+            "the agent listens on every address and has no private one: say with advertise.{listener} which others should use"
         ))
     })
 }
@@ -78,9 +82,9 @@ mod tests {
     #[test]
     fn the_api_may_listen_on_several_addresses_and_agents_on_one() {
         let mut config = AgentConfig::default();
-        let mut bound = |door: &str, text: &str| {
-            config.addresses.insert(door.to_owned(), text.to_owned());
-            bind(&config, door, 7).map(|all| format!("{all:?}")).map_err(|error| error.to_string())
+        let mut bound = |listener: &str, text: &str| {
+            config.addresses.insert(listener.to_owned(), text.to_owned());
+            bind(&config, listener, 7).map(|all| format!("{all:?}")).map_err(|error| error.to_string())
         };
         assert_eq!(bound("http", "127.0.0.1 ::1"), Ok("[127.0.0.1:7, [::1]:7]".to_owned()));
         assert_eq!(bound("http", "here"), Err("cannot bind \"here\": it is no IP address".to_owned()));

@@ -39,7 +39,7 @@ impl AgentBackend {
 
     /// Joins the server at an address: its cluster when it is of this region, its gossip in any case.
     async fn join_one(&self, address: &str) -> Result<(), String> {
-        let address = &self.config.door_of(address);
+        let address = &self.config.rpc_address_of(address);
         let gossip = self.gossip.as_ref().ok_or("this agent is no server")?;
         if let Some(trust) = &self.trust {
             trust.meet(address).await?;

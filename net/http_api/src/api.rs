@@ -193,7 +193,7 @@ impl<B: Backend + ?Sized> Api<B> {
 
     async fn reply(&self, mut request: Request, wishes: &mut ResponseFormat) -> Result<Reply, ApiError> {
         let via = request.extensions().get::<ListenerKind>().cloned();
-        let via = via.ok_or_else(|| ApiError::internal("the request came through no known door"))?;
+        let via = via.ok_or_else(|| ApiError::internal("the request came through no known listener"))?;
         let guard = &self.0.config.guard;
         if let Err(refusal) = guard.check(&via, request.method(), request.uri(), request.headers()) {
             self.excuse(Token::from_headers(request.headers()), &refusal).await?;

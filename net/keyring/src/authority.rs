@@ -18,7 +18,7 @@ impl Keyring {
     /// Its file cannot be read or is damaged.
     pub fn authority(&self) -> Result<Option<Zeroizing<Vec<u8>>>, KeyringError> {
         let sealed = self.files.read(AUTHORITY).map_err(|source| self.unusable(AUTHORITY, source))?;
-        sealed.map(|sealed| self.door.open(AUTHORITY.as_bytes(), &sealed)).transpose()
+        sealed.map(|sealed| self.sealing_key.open(AUTHORITY.as_bytes(), &sealed)).transpose()
     }
 
     /// Keeps an authority in the place of the one before.
@@ -26,7 +26,7 @@ impl Keyring {
     /// # Errors
     /// It cannot be written to disk.
     pub fn keep_authority(&self, authority: &[u8]) -> Result<(), KeyringError> {
-        let sealed = seal_for(self.door.public(), AUTHORITY.as_bytes(), authority)?;
+        let sealed = seal_for(self.sealing_key.public(), AUTHORITY.as_bytes(), authority)?;
         self.files.write(AUTHORITY, &sealed).map_err(|source| self.unusable(AUTHORITY, source))
     }
 
@@ -34,9 +34,9 @@ impl Keyring {
     ///
     /// # Errors
     /// It cannot be read, or the sealing key is invalid.
-    pub fn hand_over_authority(&self, door: &Blob) -> Result<Option<Blob>, KeyringError> {
+    pub fn hand_over_authority(&self, recipient: &Blob) -> Result<Option<Blob>, KeyringError> {
         let Some(authority) = self.authority()? else { return Ok(None) };
-        Ok(Some(seal_for(&door.0, AUTHORITY.as_bytes(), &authority)?.into()))
+        Ok(Some(seal_for(&recipient.0, AUTHORITY.as_bytes(), &authority)?.into()))
     }
 
     /// Opens an authority that another server sealed for this one.
@@ -44,6 +44,6 @@ impl Keyring {
     /// # Errors
     /// It is damaged, or was sealed for another one.
     pub fn open_authority(&self, sealed: &Blob) -> Result<Zeroizing<Vec<u8>>, KeyringError> {
-        self.door.open(AUTHORITY.as_bytes(), &sealed.0)
+        self.sealing_key.open(AUTHORITY.as_bytes(), &sealed.0)
     }
 }

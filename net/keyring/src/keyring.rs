@@ -17,7 +17,7 @@ use crate::sealing_key::{SealingKey, seal_for};
 use crate::token;
 
 /// Name of the file of the server's own key pair.
-const DOOR: &str = "door";
+const SEALING_KEY_FILE: &str = "door";
 
 /// An error from a keyring operation.
 #[derive(Debug, thiserror::Error)]
@@ -41,7 +41,7 @@ pub enum KeyringError {
 /// The root keys of a server.
 pub struct Keyring {
     pub(crate) files: Files,
-    pub(crate) door: SealingKey,
+    pub(crate) sealing_key: SealingKey,
     roots: RwLock<BTreeMap<RootKeyId, Arc<Root>>>,
 }
 
@@ -59,27 +59,27 @@ impl Keyring {
     pub fn open(dir: &Path) -> Result<Self, KeyringError> {
         let at = |path: PathBuf| move |source| KeyringError::File { path, source };
         let files = Files::open(dir).map_err(at(dir.to_owned()))?;
-        let path = files.path(DOOR);
-        let door = match files.read(DOOR).map_err(at(path.clone()))? {
+        let path = files.path(SEALING_KEY_FILE);
+        let sealing_key = match files.read(SEALING_KEY_FILE).map_err(at(path.clone()))? {
             Some(bytes) => {
                 SealingKey::from_bytes(&bytes).ok_or_else(|| at(path)(io::ErrorKind::InvalidData.into()))?
             }
             None => {
-                let door = SealingKey::new()?;
-                files.write(DOOR, &door.to_bytes()).map_err(at(path))?;
-                door
+                let sealing_key = SealingKey::new()?;
+                files.write(SEALING_KEY_FILE, &sealing_key.to_bytes()).map_err(at(path))?;
+                sealing_key
             }
         };
         let mut roots = BTreeMap::new();
         for id in files.names().map_err(at(dir.to_owned()))?.iter().filter_map(|name| name.parse().ok()) {
             // What is damaged is fetched from another server, as if it had never been there.
             if let Ok(Some(sealed)) = files.read(&name_of(id))
-                && let Ok(root) = unseal(&door, id, &sealed)
+                && let Ok(root) = unseal(&sealing_key, id, &sealed)
             {
                 roots.insert(id, Arc::new(root));
             }
         }
-        Ok(Self { files, door, roots: RwLock::new(roots) })
+        Ok(Self { files, sealing_key, roots: RwLock::new(roots) })
     }
 
     /// Whether a key is here.
@@ -101,16 +101,16 @@ impl Keyring {
 
     /// The public key for which others seal what this server asks them for.
     #[must_use]
-    pub fn door(&self) -> Blob {
-        Blob::from(self.door.public().to_vec())
+    pub fn public_sealing_key(&self) -> Blob {
+        Blob::from(self.sealing_key.public().to_vec())
     }
 
     /// Seals a root key for the server with that public sealing key.
     ///
     /// # Errors
     /// The key is not here, or the sealing key is invalid.
-    pub fn hand_over(&self, id: RootKeyId, door: &Blob) -> Result<Blob, KeyringError> {
-        Ok(seal_for(&door.0, &about_root(id), self.root(id)?.bytes())?.into())
+    pub fn hand_over(&self, id: RootKeyId, recipient: &Blob) -> Result<Blob, KeyringError> {
+        Ok(seal_for(&recipient.0, &about_root(id), self.root(id)?.bytes())?.into())
     }
 
     /// Keeps a root key that another server sealed for this one.
@@ -118,7 +118,7 @@ impl Keyring {
     /// # Errors
     /// It is damaged or another key, or it cannot be written to disk.
     pub fn take(&self, id: RootKeyId, sealed: &Blob) -> Result<(), KeyringError> {
-        let root = unseal(&self.door, id, &sealed.0)?;
+        let root = unseal(&self.sealing_key, id, &sealed.0)?;
         self.keep(id, &sealed.0, Arc::new(root))
     }
 
@@ -176,7 +176,7 @@ impl Keyring {
 
     /// Keeps a root key that nobody sealed for this server yet.
     pub(crate) fn keep_own(&self, id: RootKeyId, root: Arc<Root>) -> Result<(), KeyringError> {
-        let sealed = seal_for(self.door.public(), &about_root(id), root.bytes())?;
+        let sealed = seal_for(self.sealing_key.public(), &about_root(id), root.bytes())?;
         self.keep(id, &sealed, root)
     }
 
@@ -190,8 +190,8 @@ impl Keyring {
     }
 }
 
-fn unseal(door: &SealingKey, id: RootKeyId, sealed: &[u8]) -> Result<Root, KeyringError> {
-    Root::from_bytes(door.open(&about_root(id), sealed)?)
+fn unseal(sealing_key: &SealingKey, id: RootKeyId, sealed: &[u8]) -> Result<Root, KeyringError> {
+    Root::from_bytes(sealing_key.open(&about_root(id), sealed)?)
 }
 
 fn name_of(id: RootKeyId) -> String {

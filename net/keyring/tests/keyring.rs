@@ -26,7 +26,7 @@ fn a_key_is_handed_over_to_the_server_that_asks_and_to_no_other() {
     let dirs = [(); 3].map(|()| tempfile::tempdir().unwrap());
     let [one, two, other] = dirs.each_ref().map(|dir| Keyring::open(dir.path()).unwrap());
     one.make(KEY).unwrap();
-    let sealed = one.hand_over(KEY, &two.door()).unwrap();
+    let sealed = one.hand_over(KEY, &two.public_sealing_key()).unwrap();
     assert!(other.take(KEY, &sealed).is_err());
     assert!(two.take(RootKeyId(8), &sealed).is_err());
     two.take(KEY, &sealed).unwrap();

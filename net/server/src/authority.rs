@@ -88,7 +88,7 @@ async fn take(calls: &Calls, address: &str) -> bool {
         return false;
     }
     let keyring = &calls.local.keyring;
-    let asked = calls.peer(address, &PeerRequest::Authority { door: keyring.door() }).await;
+    let asked = calls.peer(address, &PeerRequest::Authority { door: keyring.public_sealing_key() }).await;
     let Ok(PeerResponse::Authority(Some(sealed))) = asked else { return false };
     match keyring.open_authority(&sealed).and_then(|opened| keyring.keep_authority(&opened)) {
         Ok(()) => {

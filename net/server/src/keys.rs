@@ -168,7 +168,7 @@ pub(crate) async fn fetch(calls: &Calls, id: RootKeyId) -> Fetched {
     let local = &calls.local;
     let mut result = Fetched::Nowhere;
     for address in calls.addresses().into_iter().filter(|address| *address != local.this.address) {
-        let request = PeerRequest::RootKey { id, door: local.keyring.door() };
+        let request = PeerRequest::RootKey { id, door: local.keyring.public_sealing_key() };
         match calls.peer(&address, &request).await {
             Ok(PeerResponse::RootKey(Some(sealed))) => match local.keyring.take(id, &sealed) {
                 Ok(()) => return Fetched::Here,

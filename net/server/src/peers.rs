@@ -109,7 +109,7 @@ impl Local {
             PeerRequest::Hello(other) => self.greet(&other),
             PeerRequest::HasNode(node) => PeerResponse::Is(self.clients.connection(node).is_some()),
             PeerRequest::Join(other) => self.join(other).await,
-            PeerRequest::RootKeyDoor => PeerResponse::RootKeyDoor(self.keyring.door()),
+            PeerRequest::RootKeyDoor => PeerResponse::RootKeyDoor(self.keyring.public_sealing_key()),
             PeerRequest::KeepRootKey { id, sealed } => match self.keyring.take(id, &sealed) {
                 Ok(()) => PeerResponse::Done,
                 Err(error) => PeerResponse::Refused(wire::with_causes(&error)),

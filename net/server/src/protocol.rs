@@ -140,13 +140,13 @@ pub(crate) enum PeerRequest {
     NodeEvents { node: NodeId, events: Vec<NodeEvent> },
     /// Whether a node is connected to this server.
     HasNode(NodeId),
-    /// Wants the door to seal root keys for, so that only this server can read them.
+    /// Wants the public sealing key ("door"): what is sealed for it only this server can read.
     RootKeyDoor,
     /// Keeps a root key that was sealed for this server.
     KeepRootKey { id: RootKeyId, sealed: Blob },
-    /// Wants a root key, sealed for that door.
+    /// Wants a root key, sealed for that public sealing key.
     RootKey { id: RootKeyId, door: Blob },
-    /// Wants the authority of the region, sealed for that door.
+    /// Wants the authority of the region, sealed for that public sealing key.
     Authority { door: Blob },
     /// Keeps the authority of the region as the leader has it, sealed for this server.
     KeepAuthority { sealed: Blob },
@@ -167,7 +167,7 @@ pub(crate) enum PeerResponse {
     Plan(PlanResult),
     /// Yes or no.
     Is(bool),
-    /// The door to seal root keys for.
+    /// The public sealing key to seal root keys for.
     RootKeyDoor(Blob),
     /// A sealed root key; none if it is not here.
     RootKey(Option<Blob>),

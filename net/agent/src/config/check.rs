@@ -114,8 +114,9 @@ impl AgentConfig {
     fn check_addresses(&self) -> Result<(), ConfigError> {
         let data_dir = self.data_dir.as_deref().unwrap_or(Path::new(""));
         let client = self.client.enabled.then(|| client_config(self, data_dir).err()).flatten();
-        let doors = ["http", "rpc"].into_iter().filter_map(|door| addresses::bind(self, door, 0).err());
-        doors
+        let listeners =
+            ["http", "rpc"].into_iter().filter_map(|listener| addresses::bind(self, listener, 0).err());
+        listeners
             .chain(client)
             .min_by_key(|error| matches!(error, ConfigError::NoSuchAddress(_)))
             .map_or(Ok(()), Err)

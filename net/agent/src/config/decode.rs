@@ -40,16 +40,16 @@ pub(super) fn apply(mut root: Section<'_>, config: &mut AgentConfig) -> Result<(
         ports.number("rpc", PORT, &mut config.ports.rpc)?;
         ports.number("serf", PORT, &mut config.ports.serf)
     })?;
-    for (key, doors, addresses) in [
+    for (key, listeners, addresses) in [
         ("addresses", &["http", "rpc", "serf"][..], &mut config.addresses),
         ("advertise", &["http", "rpc"], &mut config.advertise),
     ] {
         root.block(key, |block| {
-            for &door in doors {
-                let mut address = addresses.get(door).cloned().unwrap_or_default();
-                block.text(door, &mut address)?;
+            for &listener in listeners {
+                let mut address = addresses.get(listener).cloned().unwrap_or_default();
+                block.text(listener, &mut address)?;
                 if !address.is_empty() {
-                    addresses.insert(door.to_owned(), address);
+                    addresses.insert(listener.to_owned(), address);
                 }
             }
             Ok(())

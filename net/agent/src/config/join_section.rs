@@ -38,12 +38,12 @@ impl AgentConfig {
     /// Addresses of the servers to join.
     #[must_use]
     pub fn to_join(&self) -> Vec<String> {
-        self.server.join.addresses().map(|address| self.door_of(address)).collect()
+        self.server.join.addresses().map(|address| self.rpc_address_of(address)).collect()
     }
 
     /// Returns the address at which to contact a server, replacing Nomad's gossip port with the `rpc` port.
     #[must_use]
-    pub fn door_of(&self, address: &str) -> String {
+    pub fn rpc_address_of(&self, address: &str) -> String {
         let PortsSection { rpc, serf, .. } = self.ports;
         let host = address.strip_suffix(&format!(":{serf}")).filter(|_| rpc != serf);
         host.map_or_else(|| address.to_owned(), |host| format!("{host}:{rpc}"))

@@ -60,7 +60,7 @@ impl AgentConfig {
 
     /// The same where nothing says which address it binds.
     fn by_itself(&self) -> Openness {
-        let told = |door| self.advertise.contains_key(door);
+        let told = |listener| self.advertise.contains_key(listener);
         if self.data_dir.as_ref().is_some_and(|dir| dir.join(OWN_CA).exists()) {
             Openness::AsBefore
         } else if !(told("rpc") && told("http")) && expand("{{ GetPrivateIP }}").is_err() {

@@ -41,10 +41,10 @@ fn redacted(secret: &str) -> &'static str {
 }
 
 fn show(config: &AgentConfig, dev: bool) -> Value {
-    let address = |door: &str| {
-        config.addresses.get(door).map_or_else(|| config.bind_address().to_owned(), Clone::clone)
+    let address = |listener: &str| {
+        config.addresses.get(listener).map_or_else(|| config.bind_address().to_owned(), Clone::clone)
     };
-    let advertised = |door: &str| config.advertise.get(door).cloned().unwrap_or_default();
+    let advertised = |listener: &str| config.advertise.get(listener).cloned().unwrap_or_default();
     let [text, background, colour] = &config.ui.label;
     let policy = Some(&config.ui.content_security_policy).filter(|policy| !policy.is_empty());
     let mut shown = settings(config, dev);

@@ -57,7 +57,7 @@ pub(super) struct Application {
     /// The key to seal the authority for, if the applicant is a server.
     #[serde(default)]
     pub(super) door: Option<Blob>,
-    /// Proofs of its gossip keys, over request and door.
+    /// Proofs of its gossip keys, over `request` and `door`.
     #[serde(default)]
     pub(super) proofs: Vec<Blob>,
 }

@@ -149,7 +149,7 @@ impl Trust {
             region: self.region.clone(),
             role: self.role,
             request,
-            door: self.server.as_ref().map(|server| server.keyring().door()),
+            door: self.server.as_ref().map(|server| server.keyring().public_sealing_key()),
             proofs: Vec::new(),
         };
         application.proofs =

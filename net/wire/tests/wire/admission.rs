@@ -1,4 +1,4 @@
-//! Roles, regions and protocols at the door.
+//! Admission of connections by role, region and protocol.
 
 use wire::{Accepted, Client, DialError, Expect, Gossip, Http, Peer, Protocol, Raft, Role};
 
