@@ -1,4 +1,4 @@
-//! Every route of the first tier against recordings of the real thing, without a socket.
+//! Tests of the routes, without a socket; many compare the answers with recordings of Nomad's.
 //!
 //! [`fake`] is a server whose log is a plain function call, [`populate`] runs the jobs of the recordings on it,
 //! [`replay`] sends a recorded request and compares the answer with the recorded one.
