@@ -1,4 +1,7 @@
 //! Node affinities: the share of the weights whose rule a node meets.
+//!
+//! Limits: the term is between -1 and 1, or the quick path may leave out the best node. It is computed once for each computed
+//! class and kept between evaluations, so it depends on nothing but the weights and the rules that a node meets.
 
 use model::{Affinity, Job, Node, TaskGroup};
 
@@ -29,7 +32,13 @@ impl NodeAffinity {
 
     /// The terms for all nodes.
     pub(crate) fn scores(&self, rows: Rows<'_>) -> Vec<f64> {
-        if self.unique { rows.each(|node| self.score(node)) } else { rows.by_class(|node| self.score(node)) }
+        let scores = if self.unique {
+            rows.each(|node| self.score(node))
+        } else {
+            rows.by_class(|node| self.score(node))
+        };
+        debug_assert!(scores.iter().all(|score| (-1.0..=1.0).contains(score)), "a term is between -1 and 1");
+        scores
     }
 
     /// The term for a node: -1 to 1.

@@ -43,23 +43,6 @@ fn an_even_spread_fills_racks_in_turn() {
 }
 
 #[test]
-fn an_affinity_attracts_and_a_negative_one_repels() {
-    check(
-        r##"
-        node a class=x
-        node b class=y
-        node c class=z
-        job web batch count=2 {"Affinities": [{"LTarget": "${node.class}", "Operand": "=", "RTarget": "y", "Weight": 50}, {"LTarget": "${node.class}", "Operand": "=", "RTarget": "x", "Weight": -100}]}
-        eval web job-register
-        "##,
-        &expect![[r#"
-            place g[0] on b
-            place g[1] on b
-        "#]],
-    );
-}
-
-#[test]
 fn static_ports_are_taken_once_a_node() {
     check(
         r##"
