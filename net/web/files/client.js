@@ -41,11 +41,10 @@ widgets.failingChecks = (place, signal) => {
     for (const id of place.dataset.allocs.split(" ")) {
       if (signal.aborted || document.hidden) return;
       const checks = await get(`/v1/client/allocation/${id}/checks`, AbortSignal.timeout(2000)).catch(() => null);
+      await sleep(100);
       const failing = Object.values(checks ?? {}).find((check) => check.Status === "failure");
       const textContent = failing && `check "${failing.Check}" fails in ${id.slice(0, 8)}: ${failing.Output.slice(0, 200)}`;
-      if (failing) Object.assign(place, { hidden: false, textContent });
-      await sleep(100);
-      if (failing) return;
+      if (failing) return Object.assign(place, { hidden: false, textContent });
     }
     place.hidden = true;
   };

@@ -2,16 +2,14 @@
 
 widgets.items = async (place, signal) => {
   const [rows, json] = [$(".rows", place), $("[name=Items]", place)];
-  const addRow = ([key, value]) => {
-    const row = rows.appendChild($("template", place).content.firstChild.cloneNode(true));
+  const rowOf = ([key, value]) => {
+    const row = document.importNode($("template", place).content.firstChild, true);
     // A text area changes line endings, so a value that was not edited is kept as it came.
     [row.children[0].value, row.children[1].value, row.original] = [key, value, value];
     row.children[1].oninput = () => delete row.original;
+    return row;
   };
-  const toRows = (items) => {
-    rows.replaceChildren();
-    Object.entries(items).forEach(addRow);
-  };
+  const toRows = (items) => rows.replaceChildren(...Object.entries(items).map(rowOf));
   rows.oninput = () => {
     const items = [...rows.children].map(({ children: [key, value], original }) => [key.value, original ?? value.value]);
     const problem = ([key, value], at) => (key ? items.findIndex(([other]) => other === key) < at : value);
@@ -20,7 +18,7 @@ widgets.items = async (place, signal) => {
   };
   const clicked = async ({ target }) => {
     say(place, "");
-    if (target.matches(".add")) addRow(["", ""]);
+    if (target.matches(".add")) rows.append(rowOf(["", ""]));
     if (target.matches(".remove")) target.parentNode.remove();
     if (target.matches(".as-json")) toRows(JSON.parse(json.value));
     if (target.matches(".as-json")) [rows.hidden, json.hidden] = [target.checked, !target.checked];
