@@ -32,6 +32,7 @@ pub(super) fn rows_appear() {
     browser.until("!document.body.innerText.includes('job-000029')");
     assert_eq!(browser.eval(position).as_array().unwrap()[..3], before.as_array().unwrap()[..3]);
     only_unused_rows_are_rewritten(&browser);
+    the_selection_does_not_cover_the_next_link(&browser);
     browser.assert_clean(&[]);
 }
 
@@ -47,6 +48,15 @@ fn only_unused_rows_are_rewritten(browser: &Browser) {
     assert_eq!(browser.eval("earlier.some((row) => row.isConnected)"), true);
     let whole = "(row) => row.id === `row-${row.querySelector('.pick').dataset.id}@default` && row.id.includes(row.cells[2].textContent)";
     assert_eq!(browser.eval(&format!("$$('tbody tr').filter({whole}).length")), 10);
+}
+
+fn the_selection_does_not_cover_the_next_link(browser: &Browser) {
+    browser.open("jobs?sort=job&rows=40");
+    browser.click("Select job-000000");
+    let next = "$('[rel=next]').getBoundingClientRect()";
+    // The link is brought to where the bar sticks.
+    browser.eval(&format!("scrollBy(0, {next}.bottom - innerHeight + 24)"));
+    assert_eq!(browser.eval(&format!("document.elementFromPoint({next}.x + 5, {next}.y + 5).rel")), "next");
 }
 
 /// Established connections on the server's side of an address.

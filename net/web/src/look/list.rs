@@ -269,8 +269,9 @@ impl<'a> Grid<'a> {
                 @else if let Some(problem) = &problem { p .error { (problem) } }
                 @else if rows.is_empty() { p .none { "No " (self.noun) " match. " a href="?" { "Show all" } } }
                 @else { (self.table(cut(&rows, question))) }
-                (pager(self.total(&rows), question))
+                // The bar sticks to the foot of the window, where it covers only what comes before it.
                 @if let Some((_, actions)) = &self.selection { div #selection { b {} (actions) } }
+                (pager(self.total(&rows), question))
             }
         }
     }

@@ -121,3 +121,10 @@ fn a_draining_client_says_what_is_left_and_offers_no_room() {
         assert!(ready.contains(offer) && !draining.contains(offer), "{ready}{draining}");
     }
 }
+
+#[test]
+fn the_links_to_other_pages_come_after_the_bar_that_would_cover_them() {
+    let state = fleet(25);
+    let html = read(&|_| true, |reader| web::clients(&state, reader, &ask(&[("rows", "10")]))).html;
+    assert!(html.find("id=\"selection\"").unwrap() < html.find("rel=\"next\"").unwrap(), "{html}");
+}
