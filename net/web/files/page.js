@@ -129,8 +129,11 @@ function reloadFor(build) {
 function draw(title, html, place) {
   const isNew = place !== shown;
   if (isNew) $$("#main, body > dialog:not([id])").forEach((old) => old.remove());
-  const focused = document.activeElement;
+  const [focused, ticked] = [document.activeElement, $$(".pick:checked")];
   updateChildren($("#page"), parse(html));
+  // A row that leaves takes its tick along, and the reader must not believe that it is still selected.
+  const [lost, tally] = [ticked.filter((box) => !box.isConnected).length, $("#lost-ticks")];
+  if (lost && tally) tally.value = Number(tally.value) + lost;
   if (isNew && shown) scrollTo(0, 0);
   (isNew && shown ? $("#main") : focused).focus({ preventScroll: true });
   [shown, document.title] = [place, title];

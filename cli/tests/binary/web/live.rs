@@ -31,9 +31,20 @@ pub(super) fn rows_appear() {
     site.cli("job stop -purge -detach job-000029");
     browser.until("!document.body.innerText.includes('job-000029')");
     assert_eq!(browser.eval(position).as_array().unwrap()[..3], before.as_array().unwrap()[..3]);
+    a_selected_row_that_leaves_is_reported(&site, &browser);
     only_unused_rows_are_rewritten(&browser);
     the_selection_does_not_cover_the_next_link(&browser);
     browser.assert_clean(&[]);
+}
+
+/// Begins with `job-000030` as the only selected row.
+fn a_selected_row_that_leaves_is_reported(site: &Site, browser: &Browser) {
+    assert_eq!(browser.eval("$('#lost-ticks').checkVisibility()"), false);
+    site.cli("job stop -purge -detach job-000030");
+    browser.see("left this page and are not included: 1");
+    assert_eq!(browser.eval("$$('#selection > button').some((one) => one.checkVisibility())"), false);
+    browser.click("Dismiss");
+    browser.until("!$('#selection').checkVisibility()");
 }
 
 /// A selection must not pass to the job that takes the place of its row.

@@ -270,7 +270,7 @@ impl<'a> Grid<'a> {
                 @else if rows.is_empty() { p .none { "No " (self.noun) " match. " a href="?" { "Show all" } } }
                 @else { (self.table(cut(&rows, question))) }
                 // The bar sticks to the foot of the window, where it covers only what comes before it.
-                @if let Some((_, actions)) = &self.selection { div #selection { b {} (actions) } }
+                @if let Some((_, actions)) = &self.selection { (selection_bar(actions)) }
                 (pager(self.total(&rows), question))
             }
         }
@@ -326,6 +326,19 @@ impl<'a> Grid<'a> {
             (None, column.name.as_str())
         };
         html! { th class=[column.class()] aria-sort=[order] { a href=(self.question.with("sort", next)) { (column.title) } } }
+    }
+}
+
+/// The actions for the selected rows. The style counts those rows, and the script counts the ones that left the page.
+fn selection_bar(actions: &Markup) -> Markup {
+    html! {
+        div #selection {
+            b {} (actions)
+            p .signed.wait {
+                "Selected rows that left this page and are not included: " output #lost-ticks data-widget="" {}
+                button .aside type="button" data-click="forgetLostTicks" { "Dismiss" }
+            }
+        }
     }
 }
 

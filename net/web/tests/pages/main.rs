@@ -135,6 +135,7 @@ fn jobs_that_need_attention_come_first_with_the_reason() {
             ◆waiting for room render Not enough memory on client n1; that client is 96 MiB short service default 50 0 of 1 –
             ●running web service default 50 1 of 1 –
             Restart Start Stop Scale
+            Selected rows that left this page and are not included: Dismiss
         "#]],
     );
 }
@@ -175,6 +176,7 @@ fn a_job_has_buttons_only_for_those_who_may_change_it() {
             Status Allocation Group Client Version Modified
             ●running 2428586e Logs web[0] node-1 0 –
             Restart Reschedule
+            Selected rows that left this page and are not included: Dismiss
         "#]],
     );
 }
