@@ -3,8 +3,8 @@
 //! Limits: one function decides, and every page uses it, so that no two contradict each other.
 
 use model::{
-    Alloc, ClientStatus, DeploymentStatus, Job, JobStatus, Nanos, RunState, Service, TaskEventKind,
-    TaskState, Timestamp,
+    Alloc, ClientStatus, Deployment, DeploymentStatus, Job, JobStatus, Nanos, RunState, Service,
+    TaskEventKind, TaskState, Timestamp,
 };
 use state::State;
 use state::tables::JobWork;
@@ -14,6 +14,9 @@ use crate::why;
 
 /// The time for which a restart counts as trouble.
 const RECENT: Nanos = Nanos::from_mins(10);
+
+/// The word for a job whose current version could not be deployed.
+pub(crate) const DEPLOYMENT_FAILED: &str = "deployment failed";
 
 /// Numbers of a job's allocations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -69,6 +72,9 @@ pub(crate) fn condition_of(state: &State, work: JobWork<'_>, now: Timestamp) -> 
         return if counts.children > 0 { (Mark::Ok, "running") } else { (Mark::Ok, "waiting for launch") };
     }
     if work.allocs().any(|alloc| fails(job, alloc, now)) {
+        if work.latest_deployment().is_some_and(|one| has_failed_for(one, job)) {
+            return (Mark::Bad, DEPLOYMENT_FAILED);
+        }
         let is_over = job.kind().is_batch() && job.status == JobStatus::Dead.as_str();
         return (Mark::Bad, if is_over { "failed" } else { "failing" });
     }
@@ -78,9 +84,7 @@ pub(crate) fn condition_of(state: &State, work: JobWork<'_>, now: Timestamp) -> 
     }
     match work.latest_deployment() {
         Some(one) if one.status.is_active() => return (Mark::Busy, "deploying"),
-        Some(one) if one.status == DeploymentStatus::Failed && one.job_version == job.version => {
-            return (Mark::Bad, "deployment failed");
-        }
+        Some(one) if has_failed_for(one, job) => return (Mark::Bad, DEPLOYMENT_FAILED),
         Some(_) | None => {}
     }
     if work.allocs().any(|alloc| is_unhealthy(alloc)) {
@@ -99,6 +103,11 @@ pub(crate) fn condition_of(state: &State, work: JobWork<'_>, now: Timestamp) -> 
         return (Mark::Busy, "starting");
     }
     (Mark::Ok, "running")
+}
+
+/// Tells whether a deployment is that of the job's current version, and has failed.
+fn has_failed_for(deployment: &Deployment, job: &Job) -> bool {
+    deployment.status == DeploymentStatus::Failed && deployment.job_version == job.version
 }
 
 /// Tells whether the condition of a job may change by the clock alone.

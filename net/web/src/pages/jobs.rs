@@ -8,10 +8,10 @@ use model::{ClientStatus, Job, JobKey, Timestamp};
 use state::State;
 
 use super::job_actions;
-use crate::condition::{checked_services, condition, counts, sentence};
+use crate::condition::{DEPLOYMENT_FAILED, checked_services, condition, counts, sentence};
 use crate::frame::{Section, page};
 use crate::job_index::{JobIndex, Pick, Row};
-use crate::look::{List, Mark, bar, heading, job_link, status};
+use crate::look::{List, Mark, bar, heading, job_link, job_path, status};
 use crate::{Page, Question, Reader, Record, Right};
 
 /// The list of jobs. Launched jobs appear only when it is filtered by text.
@@ -94,11 +94,18 @@ fn chips(question: &Question, rows: &[Row<'_>]) -> Markup {
     }
 }
 
-/// A job's name, with the reason for its condition.
+/// A job's name, with the reason for its condition and the way to a deployment that failed.
 pub(super) fn name(state: &State, reader: &Reader<'_>, row: &Row<'_>) -> Markup {
-    let why = sentence(state, row.job, row.mark, reader.now)
-        .filter(|_| reader.may(Right::ReadJob(&row.job.namespace)));
-    html! { (job_link(&row.job.key(), &row.job.name)) @if let Some(why) = why { span .why title=(why) { (why) } } (failing_checks(state, reader, row.job)) }
+    let (key, may_read) = (row.job.key(), reader.may(Right::ReadJob(&row.job.namespace)));
+    let why = sentence(state, row.job, row.mark, reader.now).filter(|_| may_read);
+    html! {
+        (job_link(&key, &row.job.name))
+        @if let Some(why) = why { span .why title=(why) { (why) } }
+        @if may_read && row.word == DEPLOYMENT_FAILED {
+            a href={ (job_path(&key)) "/deployments" } { "Deployment of version " (row.job.version) }
+        }
+        (failing_checks(state, reader, row.job))
+    }
 }
 
 /// The place for a health check that fails now. Only clients know the results, so the script asks them, for a few allocations.

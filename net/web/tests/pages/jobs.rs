@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use model::{Check, DeploymentHealth, Job, Name, Service, TaskEvent, TaskEventKind};
+use model::{
+    Check, Deployment, DeploymentHealth, DeploymentStatus, Job, Name, Service, TaskEvent, TaskEventKind,
+};
 use serde_json::json;
 use state::Builder;
 use web::Right;
@@ -102,4 +104,23 @@ fn a_terminal_in_a_task_of_any_unconfined_driver_needs_the_right_to_the_host() {
     };
     assert!(is_offered(false, false) && is_offered(true, true));
     assert!(!is_offered(true, false));
+}
+
+#[test]
+fn the_overview_tells_a_failed_deployment_from_a_crash_and_leads_to_it() {
+    let overview = |job_version: u64, may: &dyn Fn(Right<'_>) -> bool| {
+        let running = testkit::deployment(1, &testkit::job("billing"));
+        let failed = Deployment { status: DeploymentStatus::Failed, job_version, ..running };
+        let state = Builder::from_state(super::cluster()).deployment(failed).build();
+        read(may, |reader| web::overview(&state, reader))
+    };
+    let link = "href=\"/ui/jobs/billing@default/deployments\"";
+    let page = overview(0, &|_| true);
+    let row = "✕deployment failed billing task \"web\" exited with code 1 Deployment of version 0";
+    assert!(text(&page).contains(row) && page.html.contains(link), "{}", page.html);
+    assert!(!overview(0, &|right| matches!(right, Right::ListJobs(_))).html.contains(link));
+    let of_another_version = overview(1, &|_| true);
+    assert!(
+        text(&of_another_version).contains("✕failing billing") && !of_another_version.html.contains(link)
+    );
 }
