@@ -91,7 +91,7 @@ pub(crate) fn flags_first(command: &Command, words: &[String]) -> Vec<String> {
 struct Flags {
     /// Flags that may be repeated, in their order.
     words: Vec<String>,
-    /// Of all others the last; `None` for a boolean that was switched off.
+    /// The last value of every other flag; `None` for a boolean that was switched off.
     single: BTreeMap<String, Option<String>>,
 }
 

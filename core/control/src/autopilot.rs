@@ -55,7 +55,7 @@ pub struct ServerHealth {
     pub answers: bool,
     /// Whether it answers soon enough and its log is near enough to the leader's.
     pub healthy: bool,
-    /// Since when that has not changed.
+    /// The time at which that last changed.
     pub stable_since: Timestamp,
 }
 

@@ -49,9 +49,9 @@ pub struct Authorities {
 pub struct Holding {
     /// The authority that signed it.
     pub signed_by: String,
-    /// From when it is valid.
+    /// The start of its validity.
     pub begins: Timestamp,
-    /// Until when.
+    /// The end of its validity.
     pub ends: Timestamp,
     /// The authorities that its holder trusts, as far as they are known.
     pub trusts: BTreeSet<String>,

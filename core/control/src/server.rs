@@ -32,11 +32,11 @@ pub const MAX_QUEUED_UPDATES: usize = 131_072;
 /// The server's settings that operators may change.
 #[derive(Debug, Clone)]
 pub struct ServerOptions {
-    /// Of the broker.
+    /// The options of the broker.
     pub broker: BrokerOptions,
-    /// Of the heartbeats.
+    /// The options of the heartbeats.
     pub heartbeat: HeartbeatOptions,
-    /// Of the garbage collection.
+    /// The options of the garbage collection.
     pub gc: GcOptions,
     /// Workers of other servers get evaluations when more than this many are ready.
     pub remote_threshold: usize,

@@ -75,7 +75,7 @@ pub enum WorkerAction {
     AwaitIndex {
         /// The index.
         index: u64,
-        /// Until when.
+        /// The time at which the wait ends.
         deadline: Timestamp,
     },
     /// Run the scheduler on the newest local snapshot, then [`WorkerEvent::Scheduled`], `NotScheduled` or `Panicked`.

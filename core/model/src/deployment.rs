@@ -113,9 +113,9 @@ pub struct DeploymentGroup {
     pub desired_total: u32,
     /// Allocations placed.
     pub placed: u32,
-    /// Of those healthy.
+    /// Placed allocations that are healthy.
     pub healthy: u32,
-    /// Of those unhealthy.
+    /// Placed allocations that are unhealthy.
     pub unhealthy: u32,
 }
 

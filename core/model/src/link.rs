@@ -46,7 +46,7 @@ pub enum ClientMessage {
         newest: u16,
         /// The node; its status and indexes are the server's.
         node: Box<Node>,
-        /// By which an operator introduces a new client.
+        /// The token with which an operator introduces a new client.
         #[serde(default)]
         introduction: Option<Secret>,
     },
@@ -199,11 +199,11 @@ pub struct AllocPush {
     pub jobs: Vec<Arc<Job>>,
     /// The allocations.
     pub allocs: Vec<Assignment>,
-    /// Of a complete push: further ones that the servers still know, which have ended.
+    /// Further allocations that the servers still know, which have ended. Only a complete push has them.
     pub ended: Vec<AllocId>,
     /// Allocations that the servers have forgotten.
     pub removed: Vec<AllocId>,
-    /// Of a complete push: id of the cluster whose allocations these are. What the client runs for another one is none
+    /// A complete push has the id of the cluster whose allocations these are. What the client runs for another one is none
     /// of its business. Empty from servers of the first release.
     pub cluster: Name,
     /// Whether the next message goes on with this push, which counts only as a whole. Never said to clients of version 1.

@@ -34,9 +34,9 @@ pub struct ProcessStats {
 pub struct CpuStats {
     /// All of it, in nanoseconds.
     pub total_ns: u64,
-    /// In user mode, in nanoseconds.
+    /// Processor time in user mode, in nanoseconds.
     pub user_ns: u64,
-    /// In the kernel, in nanoseconds.
+    /// Processor time in the kernel, in nanoseconds.
     pub system_ns: u64,
     /// Periods in which the task was throttled.
     pub throttled_periods: u64,

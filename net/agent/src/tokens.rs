@@ -33,7 +33,7 @@ pub(crate) struct Tokens {
     pub(crate) logins: login::Pending,
     /// The time for which a server's answer is cached.
     remembered_for: Duration,
-    /// By which an operator allows another first token.
+    /// The file with which an operator allows another first token.
     pub(crate) reset: ResetFile,
     known: Mutex<HashMap<SecretHash, (Instant, Access)>>,
 }

@@ -50,7 +50,7 @@ pub enum Event {
 pub enum Action {
     /// Send a datagram; it may get lost.
     Send {
-        /// To whom.
+        /// The receiver.
         to: Identity,
         /// The payload.
         datagram: Bytes,

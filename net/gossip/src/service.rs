@@ -51,7 +51,7 @@ pub struct JoinError(String);
 /// The result of a key operation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KeyReport {
-    /// On how many servers each key is installed.
+    /// The number of servers on which each key is installed.
     pub keys: BTreeMap<String, usize>,
     /// The errors that servers reported, by server name.
     pub complaints: BTreeMap<String, String>,

@@ -33,7 +33,7 @@ pub struct Schedulers {
 pub struct JournalQuery {
     /// The unit of the service manager that writes it.
     pub unit: String,
-    /// From when on, in seconds since the epoch.
+    /// The start of the period, in seconds since the epoch.
     pub since_s: i64,
     /// Goes on with what is written later.
     pub follow: bool,

@@ -44,7 +44,7 @@ const OTHER_KEY: &str = "its gossip key (server.encrypt) is not the one that the
 #[derive(Clone)]
 pub(crate) struct Local {
     pub(crate) consensus: Consensus,
-    /// Of registrations of jobs.
+    /// Collects registrations of jobs into batches.
     pub(crate) batches: WriteBatches,
     pub(crate) store: Arc<Store>,
     pub(crate) levels: Levels,

@@ -164,9 +164,9 @@ struct Running {
     reports: mpsc::Sender<Report>,
     /// Proposals in flight, as many as the machine has open, and the preparation of a term.
     tasks: JoinSet<()>,
-    /// In which they reach consensus.
+    /// Keeps the proposals in order on their way to consensus.
     turns: Turns,
-    /// Up to which the log says what operators should know.
+    /// The state up to which the log says what operators should know.
     told: Snapshot,
     shell: Shell,
 }

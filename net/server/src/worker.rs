@@ -39,7 +39,7 @@ pub(crate) struct WorkerPool {
     settings: Mutex<WorkerSettings>,
     /// Placements that are on their way to the leader.
     in_flight: Mutex<Arc<InFlightPlans>>,
-    /// Of small evaluations.
+    /// Whether the last small evaluation was quick.
     pace: Pace,
 }
 

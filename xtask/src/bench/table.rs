@@ -13,7 +13,7 @@ pub(crate) enum Unit {
     Megabytes,
     /// 1,000 bytes.
     Kilobytes,
-    /// Of one core, or of what is named.
+    /// Per cent of one core, or of what is named.
     Percent,
     /// So many a second.
     PerSecond,

@@ -41,7 +41,7 @@ document! {
         expiration_leeway: Nanos = "ExpirationLeeway" val show,
         /// The time for which a token is already accepted before it becomes valid.
         not_before_leeway: Nanos = "NotBeforeLeeway" val show,
-        /// By how much clocks may differ.
+        /// The amount by which clocks may differ.
         clock_skew_leeway: Nanos = "ClockSkewLeeway" val show,
         /// Public keys, PEM.
         public_keys: Vec<String> = "JWTValidationPubKeys" val show,

@@ -28,7 +28,7 @@ document! {
         hash: String = "Hash" val show,
         /// The creation time.
         create_time: Timestamp = "CreateTime" val show,
-        /// From when on it is worth nothing.
+        /// The time at which it expires.
         expiration_time: Option<Timestamp> = "ExpirationTime" ptr show,
         /// Index that created it.
         create_index: u64 = "CreateIndex" val show,
@@ -68,7 +68,7 @@ pub struct OneTimeToken {
     pub secret: Secret,
     /// Public id of the token that it stands for.
     pub accessor: String,
-    /// From when on it is worth nothing.
+    /// The time at which it expires.
     pub expires: Timestamp,
     /// Index that created it.
     pub create_index: u64,

@@ -38,11 +38,11 @@ impl NearMiss {
 pub enum Lack {
     /// There is too little of something.
     Short {
-        /// By how much.
+        /// The missing amount.
         by: u64,
         /// The requested amount.
         asked: u64,
-        /// Of what both are: `MHz`, `MiB`, `cores`, `allocations`.
+        /// The unit of both amounts: `MHz`, `MiB`, `cores`, `allocations`.
         unit: Name,
     },
     /// The node says something else than the job wants.

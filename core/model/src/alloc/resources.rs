@@ -39,7 +39,7 @@ pub struct AssignedPort {
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Exclusive {
-    /// By task, in the order of the group.
+    /// The resources of each task, in the order of the group.
     pub tasks: Vec<AssignedTask>,
 }
 

@@ -23,7 +23,7 @@ document! {
         topologies: Vec<CsiTopology> = "Topologies" val show,
         /// The topologies in which it can be mounted, as given at registration.
         requested_topologies: Option<CsiTopologyRequest> = "RequestedTopologies" ptr show,
-        /// In which ways it may be used.
+        /// The ways in which it may be used.
         capabilities: Vec<VolumeCapability> = "RequestedCapabilities" val show,
         /// The default mount options, for those that a job does not set.
         mount_options: Option<MountOptions> = "MountOptions" ptr show,

@@ -47,7 +47,7 @@ document! {
         health_check: String = "HealthCheck" ptr show,
         /// The time for which an allocation must stay healthy.
         min_healthy_time: Nanos = "MinHealthyTime" ptr show,
-        /// Until when it must be healthy.
+        /// The time within which an allocation must become healthy.
         healthy_deadline: Nanos = "HealthyDeadline" ptr show,
         /// Until when a deployment must make progress; 0 fails it at the first unhealthy allocation.
         progress_deadline: Nanos = "ProgressDeadline" ptr show,
@@ -69,7 +69,7 @@ document! {
         health_check: String = "HealthCheck" ptr show,
         /// The time for which a replacement must stay healthy.
         min_healthy_time: Nanos = "MinHealthyTime" ptr show,
-        /// Until when it must be healthy.
+        /// The time within which an allocation must become healthy.
         healthy_deadline: Nanos = "HealthyDeadline" ptr show,
     }
 }

@@ -79,7 +79,7 @@ pub enum VariableCommand {
 /// Items that were sealed anew.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Resealed {
-    /// Of which variable.
+    /// The key of the variable.
     pub key: VariableKey,
     /// Index at which it was last changed.
     pub modify_index: u64,

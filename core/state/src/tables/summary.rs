@@ -12,7 +12,7 @@ use crate::{State, Table};
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct JobSummary {
-    /// By group.
+    /// The counts of each group.
     pub groups: GroupCounts,
     /// Children of a parent job.
     pub children: ChildrenSummary,

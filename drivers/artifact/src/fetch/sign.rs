@@ -19,7 +19,7 @@ const NO_BODY: &str = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7
 pub(super) struct Credentials {
     pub(super) key_id: String,
     pub(super) secret: String,
-    /// Of temporary credentials; empty otherwise.
+    /// The session token of temporary credentials; empty otherwise.
     pub(super) session: String,
     pub(super) region: String,
 }

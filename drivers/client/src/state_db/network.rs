@@ -17,7 +17,7 @@ pub(crate) struct Network {
     pub(crate) hostname: Option<String>,
     pub(crate) hosts: Option<PathBuf>,
     pub(crate) resolv_conf: Option<PathBuf>,
-    /// On the bridge.
+    /// Its address on the bridge.
     pub(crate) address: Option<Ipv4Addr>,
     pub(crate) ports: Vec<PortMap>,
     pub(crate) cni: Option<Made>,

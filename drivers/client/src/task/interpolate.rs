@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use model::Node;
 use serde_json::Value;
 
-/// Of what has no secrets, such as services: they are shown to everybody.
+/// The empty set of secrets, for what is shown to everybody, such as services.
 pub(crate) static NO_SECRETS: BTreeMap<String, String> = BTreeMap::new();
 
 /// The values that references resolve to.

@@ -36,7 +36,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 const WAIT: &str = "60s";
 /// Documents that are read one by one and stored together.
 const WHOLE: usize = 256;
-/// Of them so many at a time.
+/// The number of those documents that are read at a time.
 const AT_ONCE: usize = 16;
 
 /// Follows all kinds until the agent stops.

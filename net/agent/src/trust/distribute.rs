@@ -38,7 +38,7 @@ struct ClientCertificate {
     number: u64,
     /// The certificate that it holds now; its connection may show an older one.
     holding: Holding,
-    /// For which revision it was asked last, and why it did not follow.
+    /// The revision that it was last asked to follow, and why it did not.
     refused: Option<(u64, String)>,
 }
 

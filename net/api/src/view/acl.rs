@@ -127,7 +127,7 @@ pub struct AclTokenView {
     pub roles: Vec<AclLink>,
     /// The creation time.
     pub create_time: String,
-    /// From when on it is worth nothing.
+    /// The time at which it expires.
     #[serde(deserialize_with = "crate::view::or_default")]
     pub expiration_time: String,
     /// Index that created it.

@@ -36,7 +36,7 @@ view! {
 
     /// Keys that gossip is sealed with.
     GossipKeys {
-        /// On how many servers each is installed.
+        /// The number of servers on which each key is installed.
         keys: BTreeMap<String, u64>,
         /// Servers that were asked.
         num_nodes: u64,

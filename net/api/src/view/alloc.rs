@@ -128,9 +128,9 @@ view! {
 
     /// Resources of an allocation.
     AllocatedResources {
-        /// By task.
+        /// The resources of each task.
         tasks: BTreeMap<String, TaskResourcesView>,
-        /// Of the group.
+        /// The resources that the group shares.
         shared: SharedResources,
     }
 
@@ -207,7 +207,7 @@ view! {
         restarts: u64,
         /// The time of the last restart, RFC 3339.
         last_restart: String,
-        /// Since when, RFC 3339.
+        /// The time of its start, RFC 3339.
         started_at: String,
         /// The time at which it ended, RFC 3339.
         finished_at: String,
@@ -222,7 +222,7 @@ view! {
         kind: String,
         /// The time of the event.
         time: i64,
-        /// For people.
+        /// The message for people.
         display_message: String,
         /// Arguments.
         details: BTreeMap<String, String>,

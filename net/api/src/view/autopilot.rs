@@ -64,7 +64,7 @@ view! {
         last_term: u64,
         /// Index of its last entry.
         last_index: u64,
-        /// Since when its health has not changed.
+        /// The time at which its health last changed.
         stable_since: String,
     }
 

@@ -34,9 +34,9 @@ view! {
         nodes_healthy: u64,
         /// Nodes that should be able to mount it.
         nodes_expected: u64,
-        /// By whom it is used at the same time.
+        /// The access mode, which says who may use it at the same time.
         access_mode: String,
-        /// As what it is used.
+        /// The attachment mode: file system or block device.
         attachment_mode: String,
         /// Size.
         capacity: u64,

@@ -21,7 +21,7 @@ view! {
         status: String,
         /// The reason for the status.
         status_description: String,
-        /// By group.
+        /// The progress of each group.
         task_groups: BTreeMap<String, DeploymentGroup>,
         /// Index of its making.
         create_index: u64,

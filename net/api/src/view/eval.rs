@@ -79,7 +79,7 @@ view! {
 
     /// A summary of a plan's changes.
     PlanAnnotations {
-        /// By group.
+        /// The changes that are wanted in each group.
         #[serde(rename = "DesiredTGUpdates")]
         desired_tg_updates: BTreeMap<String, TaskGroupUpdate>,
         /// Allocations that make room.

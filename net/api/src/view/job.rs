@@ -171,9 +171,9 @@ view! {
 
     /// The counts of a job's allocations by status.
     JobSummary {
-        /// By group.
+        /// The summary of each group.
         summary: BTreeMap<String, GroupSummary>,
-        /// Of the children.
+        /// The summary of the job's children.
         children: Option<ChildrenSummary>,
     }
 
@@ -228,7 +228,7 @@ view! {
 
     /// The counts of a job's groups.
     ScaleStatusView {
-        /// By group.
+        /// The scale of each group.
         task_groups: BTreeMap<String, GroupScaleView>,
     }
 

@@ -230,9 +230,9 @@ view! {
         /// Its name.
         #[serde(rename = "CPU")]
         cpu: String,
-        /// In programs.
+        /// The share spent in user mode.
         user: f64,
-        /// In the system.
+        /// The share spent in the kernel.
         system: f64,
         /// Unused.
         idle: f64,
@@ -272,7 +272,7 @@ view! {
     ResourceUsage {
         /// All tasks together.
         resource_usage: UsageParts,
-        /// By task.
+        /// The usage of each task.
         tasks: BTreeMap<String, TaskUsage>,
     }
 
@@ -298,9 +298,9 @@ view! {
         total_ticks: f64,
         /// Per cent of one core.
         percent: f64,
-        /// Of that in programs.
+        /// The part of `percent` spent in user mode.
         user_mode: f64,
-        /// Of that in the system.
+        /// The part of `percent` spent in the kernel.
         system_mode: f64,
         /// The number of periods in which the limit was reached.
         throttled_periods: u64,

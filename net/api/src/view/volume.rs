@@ -34,9 +34,9 @@ view! {
 
     /// A way to use a volume.
     VolumeCapabilityView {
-        /// By whom at the same time.
+        /// The access mode, which says who may use it at the same time.
         access_mode: String,
-        /// As what.
+        /// The attachment mode: file system or block device.
         attachment_mode: String,
     }
 

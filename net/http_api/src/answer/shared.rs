@@ -46,7 +46,7 @@ pub(crate) struct SharedAnswers(Arc<Questions>);
 pub(crate) struct SharedAnswer {
     /// Index of the state that it was made of.
     state: u64,
-    /// Of the request that it was made for.
+    /// The permit of the request that it was made for.
     permit: Arc<dyn Permit>,
     json: Bytes,
     /// The same for those who take gzip; `None` inside when that is not worth it.

@@ -48,7 +48,7 @@ pub struct Access {
     pub permit: acl::Permit,
     /// Public id of the token; empty for anonymous callers and workloads.
     pub accessor: String,
-    /// From when on it is worth nothing.
+    /// The time at which it expires.
     pub ends: Option<Timestamp>,
 }
 
@@ -57,7 +57,7 @@ pub struct Access {
 pub struct Identity {
     /// The task.
     pub workload: Workload,
-    /// From when on it is worth nothing.
+    /// The time at which it expires.
     pub ends: Option<Timestamp>,
 }
 

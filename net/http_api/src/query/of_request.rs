@@ -18,7 +18,7 @@ pub const ALL_NAMESPACES: &str = "*";
 /// Longest wait of a blocking query, and the wait when none is given.
 const MAX_WAIT: Duration = Duration::from_secs(300);
 
-/// From whom a read may be answered.
+/// The consistency of a read, which decides who may answer it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Consistency {
     /// The leader, which holds a lease.
@@ -45,7 +45,7 @@ pub struct Query {
     pub bad_index: bool,
     /// The longest wait for that index.
     pub wait: Duration,
-    /// From whom to answer.
+    /// The consistency that the answer must have.
     pub consistency: Consistency,
     /// Prefix of ids or names.
     pub prefix: String,

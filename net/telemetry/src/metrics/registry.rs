@@ -82,11 +82,11 @@ type Table = HashMap<Series, Figures>;
 
 #[derive(Debug, Default)]
 struct Figures {
-    /// Of the interval that runs.
+    /// The figures of the current interval.
     now: Measured,
-    /// Of the last whole interval.
+    /// The figures of the last whole interval.
     last: Measured,
-    /// Since the start.
+    /// The figures since the start.
     total: Measured,
     recent: Recent,
 }

@@ -30,7 +30,7 @@ pub(super) struct Gate(Arc<Mutex<State>>);
 #[derive(Debug, Default)]
 struct State {
     servers: BTreeSet<(IpAddr, u16)>,
-    /// Since when the socket was never found empty.
+    /// The time since which the socket was never found empty.
     behind_since: Option<Instant>,
     is_crowded: bool,
 }

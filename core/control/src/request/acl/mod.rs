@@ -21,9 +21,9 @@ pub struct AclError(pub String);
 /// The minimum and maximum lifetime of anything that expires.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Lifetimes {
-    /// At least.
+    /// The lower bound.
     pub shortest: Nanos,
-    /// At most.
+    /// The upper bound.
     pub longest: Nanos,
 }
 

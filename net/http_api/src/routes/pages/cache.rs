@@ -35,7 +35,7 @@ pub(super) struct Rendered {
     pub(super) body: Compressed,
     /// The same as a part of a stream.
     pub(super) frame: Bytes,
-    /// Since when the page has had this hash.
+    /// The time at which the page got this hash.
     pub(super) since: Instant,
     /// Whether it had the one before only briefly.
     pub(super) is_busy: bool,
