@@ -128,13 +128,13 @@ impl AdmissionRules {
 
 /// Counts who was admitted in the present minute.
 #[derive(Debug, Default)]
-pub struct Pace {
+pub struct RateLimiter {
     since: Timestamp,
     total: usize,
     of_one: BTreeMap<IpAddr, u32>,
 }
 
-impl Pace {
+impl RateLimiter {
     /// Counts a host that is about to be admitted.
     ///
     /// # Errors
@@ -286,14 +286,14 @@ mod tests {
 
     #[test]
     fn a_minute_has_room_for_so_many() {
-        let mut pace = Pace::default();
+        let mut limiter = RateLimiter::default();
         let now = Timestamp(1_800_000_000_000_000_000);
         let address = |number: u32| IpAddr::V4(std::net::Ipv4Addr::from(0x0a00_0000 + number));
-        let admitted = (0..1_000).filter(|_| pace.admit(address(0), now).is_ok()).count();
+        let admitted = (0..1_000).filter(|_| limiter.admit(address(0), now).is_ok()).count();
         assert_eq!(admitted, 120);
-        let admitted = (1..5_000).filter(|number| pace.admit(address(*number), now).is_ok()).count();
+        let admitted = (1..5_000).filter(|number| limiter.admit(address(*number), now).is_ok()).count();
         assert_eq!(admitted, 1_080);
-        assert_eq!(pace.admit(address(0), now + MINUTE), Ok(()));
+        assert_eq!(limiter.admit(address(0), now + MINUTE), Ok(()));
     }
 
     #[test]

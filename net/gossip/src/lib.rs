@@ -21,22 +21,22 @@ mod links;
 mod machine;
 #[cfg(test)]
 mod names;
-mod pace;
 mod profile;
 mod running;
 mod service;
 mod shared_keys;
 mod swap;
 mod timers;
+mod timing;
 
 pub use identity::{Identity, IdentityError};
 pub use keyring::{KeyError, KeyOrder, Keyring};
 pub use machine::{Action, Event, Machine, Member, Status};
-pub use pace::Pace;
 pub use profile::Profile;
 pub use service::{Gossip, GossipConfig, JoinError, KeyReport};
 pub use shared_keys::SharedKeys;
 pub use swap::View;
+pub use timing::Timing;
 
 /// Longest datagram in bytes: QUIC promises 1,200 a packet, less its own headers.
 pub const MAX_DATAGRAM: usize = 1_100;

@@ -23,7 +23,7 @@ use rand::seq::IndexedRandom as _;
 
 use crate::profile::{MAX_PROFILE, Profiles};
 use crate::timers::{FocaRuntime, Timers};
-use crate::{Identity, Pace, Profile, View};
+use crate::{Identity, Profile, Timing, View};
 
 /// The time for which reports that a forgotten server is gone are ignored: other servers forget it a little later.
 const STAYS_FORGOTTEN: Nanos = Nanos::from_secs(3_600);
@@ -103,7 +103,7 @@ pub struct Machine {
     profiles: Profiles,
     timers: Timers,
     random: SmallRng,
-    pace: Pace,
+    timing: Timing,
     swap_at: Timestamp,
     leaving: bool,
     /// The times at which long-gone servers were forgotten.
@@ -113,20 +113,20 @@ pub struct Machine {
 impl Machine {
     /// A pool that has only this server.
     #[must_use]
-    pub fn new(this: Identity, profile: &Profile, pace: Pace, seed: u64, now: Timestamp) -> Self {
+    pub fn new(this: Identity, profile: &Profile, timing: Timing, seed: u64, now: Timestamp) -> Self {
         let profiles = Profiles::new(this.id);
         let random = SmallRng::seed_from_u64(seed);
         let foca = Foca::with_custom_broadcast(
             this,
-            pace.config(),
+            timing.config(),
             SmallRng::seed_from_u64(seed ^ u64::MAX),
             PostcardCodec,
             profiles.clone(),
         );
-        let swap_at = now + pace.swap_every;
+        let swap_at = now + timing.swap_every;
         let timers = Timers::default();
         let forgotten = BTreeMap::new();
-        let mut machine = Self { foca, profiles, timers, random, pace, swap_at, leaving: false, forgotten };
+        let mut machine = Self { foca, profiles, timers, random, timing, swap_at, leaving: false, forgotten };
         // It fits: the service has checked it.
         let _ = machine.publish(profile);
         machine
@@ -158,7 +158,7 @@ impl Machine {
             let _ = self.foca.gossip(notes);
         }
         if now >= self.swap_at && !self.leaving {
-            self.swap_at = now + self.pace.swap_every;
+            self.swap_at = now + self.timing.swap_every;
             self.forgotten.retain(|_, since| now.since(*since) < STAYS_FORGOTTEN);
             self.look_around(&mut actions);
         }

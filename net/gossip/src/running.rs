@@ -17,7 +17,7 @@ use crate::links::{self, Line, Links, SendOutcome};
 use crate::service;
 use crate::shared_keys::SharedKeys;
 use crate::swap::Swap;
-use crate::{Action, Event, Identity, Machine, Member, Pace, Profile, Status};
+use crate::{Action, Event, Identity, Machine, Member, Profile, Status, Timing};
 
 /// Dials and swaps at a time; a further one is left to the next round.
 const TASKS: usize = 64;
@@ -115,7 +115,7 @@ impl Running {
     pub(crate) fn new(
         this: Identity,
         profile: &Profile,
-        (lan, wan): (Pace, Pace),
+        (lan, wan): (Timing, Timing),
         endpoint: Endpoint,
         keys: SharedKeys,
         inputs: mpsc::Sender<Input>,

@@ -19,7 +19,7 @@ use crate::links::{self, Line};
 use crate::running::{Input, Pool, Running};
 use crate::shared_keys::SharedKeys;
 use crate::swap::{GossipResponse, Question, Swap};
-use crate::{Identity, IdentityError, MAX_DATAGRAM, Member, Pace, Profile, Status};
+use crate::{Identity, IdentityError, MAX_DATAGRAM, Member, Profile, Status, Timing};
 
 /// Messages that wait for the loop.
 const QUEUE: usize = 1_024;
@@ -86,7 +86,7 @@ impl Gossip {
         let running = Running::new(
             this,
             &profile,
-            (Pace::LAN, Pace::WAN),
+            (Timing::LAN, Timing::WAN),
             endpoint.clone(),
             keyring.clone(),
             inputs.clone(),

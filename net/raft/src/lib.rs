@@ -23,9 +23,9 @@ pub mod offline;
 mod parts;
 mod recover;
 mod rpc;
+mod sequencer;
 mod snapshot;
 mod transport;
-mod turns;
 mod wal;
 
 pub use command::{ENTRY_BYTES, Encoded, MAX_COMMAND_BYTES, Reply};
@@ -39,5 +39,5 @@ pub use identity::{FORMAT, Identity};
 pub use machine::{Frozen, Machine};
 pub use member::{GroupMember, Member, NodeInfo, ServerId};
 pub use recover::recover;
+pub use sequencer::{Sequencer, Turn};
 pub use transport::{Transport, Unreachable};
-pub use turns::{Turn, Turns};

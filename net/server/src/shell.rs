@@ -15,7 +15,7 @@ use control::{
 };
 use futures::{FutureExt as _, StreamExt as _};
 use model::{Nanos, NodeId, PlanResult, Timestamp};
-use raft::{Consensus, Encoded, Leadership, Turn, Turns};
+use raft::{Consensus, Encoded, Leadership, Sequencer, Turn};
 use rayon::iter::{IntoParallelIterator as _, ParallelIterator as _};
 use state::{Applied, Command, News, Snapshot, codec};
 use telemetry::metrics;
@@ -106,7 +106,7 @@ impl Shell {
             wake_at: None,
             reports,
             tasks: JoinSet::new(),
-            turns: Turns::default(),
+            sequencer: Sequencer::default(),
             told: self.store.snapshot(),
             shell: self,
         };
@@ -165,7 +165,7 @@ struct Running {
     /// Proposals in flight, as many as the machine has open, and the preparation of a term.
     tasks: JoinSet<()>,
     /// Keeps the proposals in order on their way to consensus.
-    turns: Turns,
+    sequencer: Sequencer,
     /// The state up to which the log says what operators should know.
     told: Snapshot,
     shell: Shell,
@@ -326,7 +326,7 @@ impl Running {
         let (consensus, store, reports) =
             (self.shell.consensus.clone(), Arc::clone(&self.shell.store), self.reports.clone());
         let levels = self.shell.levels.clone();
-        let turn = self.turns.take();
+        let turn = self.sequencer.take();
         let commit = async move {
             let ids: Vec<u64> = run.iter().map(|proposal| proposal.id).collect();
             let applied = propose(&consensus, &levels, turn, run).await;

@@ -21,9 +21,9 @@ const QUICK: Duration = Duration::from_millis(1);
 
 /// Whether small evaluations are quick at present. They are not while nodes keep changing.
 #[derive(Debug, Default)]
-pub(crate) struct Pace(AtomicBool);
+pub(crate) struct RecentLatency(AtomicBool);
 
-impl Pace {
+impl RecentLatency {
     /// Notes how long a small evaluation took, on whichever thread.
     pub(crate) fn note(&self, took: Duration) {
         self.0.store(took < QUICK, Ordering::Relaxed);
@@ -86,11 +86,11 @@ mod tests {
 
     #[test]
     fn a_slow_evaluation_sends_the_next_ones_away_until_one_is_quick() {
-        let pace = Pace::default();
-        assert!(!pace.is_quick(), "the first one finds nothing prepared");
+        let latency = RecentLatency::default();
+        assert!(!latency.is_quick(), "the first one finds nothing prepared");
         for (took, is_quick) in [(QUICK / 10, true), (QUICK * 3, false), (QUICK / 2, true)] {
-            pace.note(took);
-            assert_eq!(pace.is_quick(), is_quick);
+            latency.note(took);
+            assert_eq!(latency.is_quick(), is_quick);
         }
     }
 }

@@ -18,7 +18,7 @@ use tokio::sync::{Semaphore, oneshot};
 use crate::leader_call::Calls;
 use crate::protocol::{PeerRequest, PeerResponse};
 use crate::seed::now;
-use crate::small_evals::{self, Pace};
+use crate::small_evals::{self, RecentLatency};
 use crate::store::Store;
 
 /// The time a dequeue waits for an evaluation.
@@ -40,7 +40,7 @@ pub(crate) struct WorkerPool {
     /// Placements that are on their way to the leader.
     in_flight: Mutex<Arc<InFlightPlans>>,
     /// Whether the last small evaluation was quick.
-    pace: Pace,
+    latency: RecentLatency,
 }
 
 /// The settings of a server's workers.
@@ -55,7 +55,12 @@ pub struct WorkerSettings {
 impl WorkerPool {
     pub(crate) fn new(settings: WorkerSettings) -> Self {
         let free = Arc::new(Semaphore::new(settings.seats));
-        Self { free, settings: Mutex::new(settings), in_flight: Mutex::default(), pace: Pace::default() }
+        Self {
+            free,
+            settings: Mutex::new(settings),
+            in_flight: Mutex::default(),
+            latency: RecentLatency::default(),
+        }
     }
 
     /// Evaluations that may be in work for so many seats.
@@ -274,7 +279,7 @@ async fn schedule(store: &Store, pool: &WorkerPool, eval: Arc<Eval>) -> WorkerEv
     let in_flight = Arc::clone(&pool.in_flight.lock());
     let snapshot = store.snapshot();
     let is_small = small_evals::is_small(&snapshot, &eval);
-    let (event, took) = if is_small && pool.pace.is_quick() {
+    let (event, took) = if is_small && pool.latency.is_quick() {
         schedule_here(&snapshot, &eval, &in_flight)
     } else {
         let (answer, result) = oneshot::channel();
@@ -286,7 +291,7 @@ async fn schedule(store: &Store, pool: &WorkerPool, eval: Arc<Eval>) -> WorkerEv
         scheduled
     };
     if is_small {
-        pool.pace.note(took);
+        pool.latency.note(took);
     }
     event
 }

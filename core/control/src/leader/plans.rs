@@ -25,7 +25,7 @@ const CATCH_UP: Nanos = Nanos::from_millis(100);
 const MAX_NODES: usize = 4_096;
 
 /// The order of turns, as the broker knows it.
-struct Turns<'a> {
+struct PriorityGate<'a> {
     now: Timestamp,
     /// The state on which plans are verified.
     snapshot: &'a Snapshot,
@@ -33,7 +33,7 @@ struct Turns<'a> {
     blocked: &'a BlockedEvals,
 }
 
-impl Turns<'_> {
+impl PriorityGate<'_> {
     /// Whether a better evaluation has a claim to what became free up to an index.
     fn ahead(&self, plan: &QueuedPlan, index: u64) -> Ahead {
         match self.broker.ahead(self.now, plan.outcome.eval.id, index) {
@@ -58,7 +58,7 @@ impl Turns<'_> {
     }
 }
 
-impl Gate for Turns<'_> {
+impl Gate for PriorityGate<'_> {
     fn admit(&mut self, plan: &QueuedPlan) -> Admission {
         let own = &plan.outcome.plan;
         let latest = plan.since + PATIENCE;
@@ -114,9 +114,9 @@ impl Leader {
     pub(super) fn advance_plans(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
         let Self { applier, proposals, snapshot, broker, blocked, .. } = self;
         let snapshot: &Snapshot = snapshot;
-        let mut turns = Turns { now, snapshot, broker, blocked };
+        let mut gate = PriorityGate { now, snapshot, broker, blocked };
         let next_proposal = || proposals.open(Purpose::Plans);
-        let (commands, answers) = applier.advance(snapshot, now, next_proposal, &mut turns);
+        let (commands, answers) = applier.advance(snapshot, now, next_proposal, &mut gate);
         actions.extend(
             commands
                 .into_iter()

@@ -11,7 +11,7 @@ use super::group_pass::GroupPass;
 use super::roster::Single;
 use super::score::{Last, Scored};
 use super::tally::Verdict;
-use super::ties::{RUN, Turns};
+use super::ties::{RUN, RunOrder};
 use crate::candidate_set::index;
 use crate::rank::{Bounds, Key, Reach, Sieve};
 use crate::sparse::Sparse;
@@ -106,7 +106,7 @@ pub(super) struct Supply<'p> {
 impl Supply<'_> {
     /// Offers every open row, by the mean of its terms.
     pub(super) fn all(&mut self, sieve: &mut Sieve) {
-        let (roster, turns) = (&self.pass.roster, self.pass.ties.turns());
+        let (roster, run_order) = (&self.pass.roster, self.pass.ties.run_order());
         let reach = roster.bounds.reach(sieve.wanted(), |cohort| roster.left_in(cohort));
         let near = sieve.start_at(reach);
         for single in roster.singles() {
@@ -115,18 +115,18 @@ impl Supply<'_> {
             }
         }
         let numbers = roster.bounds.from(near);
-        let mut large = Vec::with_capacity(if turns.is_some() { numbers.len() } else { 0 });
+        let mut large = Vec::with_capacity(if run_order.is_some() { numbers.len() } else { 0 });
         for (number, cohorts, cohort) in roster.cohorts(numbers) {
             let scored = self.pass.score_cohort(cohorts, cohort, &mut self.scores.last);
             let score = scored.with_tie(0).mean_key(0).score;
             let (members, stranded) = (cohorts.members(cohort), scored.stranded);
-            if turns.is_some() && members.len() >= LARGE {
+            if run_order.is_some() && members.len() >= LARGE {
                 large.push(Near { number, members, score, stranded });
             } else {
                 self.members(members, score, stranded, sieve);
             }
         }
-        let Some(turns) = turns else { return };
+        let Some(run_order) = run_order else { return };
         large.sort_unstable_by(|left, right| {
             right.score.total_cmp(&left.score).then(left.stranded.cmp(&right.stranded))
         });
@@ -135,7 +135,7 @@ impl Supply<'_> {
         }) {
             let rows: usize = tied.iter().map(|near| near.members.len() - roster.gone(near.number)).sum();
             if MEMBERS_PER_ROW * (sieve.wanted() * roster.candidate_set().len() / rows + RUN) < rows {
-                self.first_runs(tied, turns, sieve);
+                self.first_runs(tied, run_order, sieve);
             } else {
                 tied.iter().for_each(|near| self.members(near.members, near.score, near.stranded, sieve));
             }
@@ -157,13 +157,13 @@ impl Supply<'_> {
 
     /// Offers the rows of cohorts that tie, run by run, until the sieve has had more than it keeps: it then knows that
     /// worse ones are missing.
-    fn first_runs(&self, tied: &[Near<'_>], turns: Turns, sieve: &mut Sieve) {
+    fn first_runs(&self, tied: &[Near<'_>], run_order: RunOrder, sieve: &mut Sieve) {
         let GroupPass { roster, feasible, ties, .. } = self.pass;
         let Near { score, stranded, .. } = tied[0];
         let mut is_tied = vec![false; roster.bounds.places()];
         tied.iter().for_each(|near| is_tied[near.number] = true);
         let mut offered = 0;
-        for run in turns.runs() {
+        for run in run_order.runs() {
             for (row, node) in run.clone().zip(&roster.candidate_set().rows[run]) {
                 if feasible.verdicts[row] == Verdict::Open
                     && is_tied[roster.cohort_of(node.slot as usize)]

@@ -22,12 +22,12 @@ const RUNS_FROM: usize = 2_048;
 pub(super) struct Ties {
     eval: u64,
     packs: bool,
-    turns: Option<Turns>,
+    run_order: Option<RunOrder>,
 }
 
 /// A permutation of the runs: turn `t` is that of run `first + t · step`, modulo a power of two.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Turns {
+pub(super) struct RunOrder {
     rows: usize,
     first: u32,
     /// Odd, so that every run has a turn.
@@ -41,16 +41,16 @@ impl Ties {
     /// For so many rows. With spreads the best of each set are wanted, and runs would not help to find them.
     pub(super) fn new(eval: EvalId, algorithm: Algorithm, rows: usize, spreads: bool) -> Self {
         let eval = folded(eval.0);
-        let turns = (rows >= RUNS_FROM && !spreads).then(|| Turns::new(splitmix(eval), rows));
-        Self { eval, packs: algorithm == Algorithm::Pack, turns }
+        let run_order = (rows >= RUNS_FROM && !spreads).then(|| RunOrder::new(splitmix(eval), rows));
+        Self { eval, packs: algorithm == Algorithm::Pack, run_order }
     }
 
     /// The tie-break of a row; `mixed` is the hash of its node's id. Larger wins.
     #[inline(always)]
     pub(super) fn of(&self, row: u32, mixed: u64, stranded: u8) -> u64 {
         let mut hash = splitmix(mixed ^ self.eval);
-        if let Some(turns) = &self.turns {
-            hash = (u64::from(!turns.of(row)) << 32) | (hash >> 32);
+        if let Some(run_order) = &self.run_order {
+            hash = (u64::from(!run_order.of(row)) << 32) | (hash >> 32);
         }
         self.of_hash(hash, stranded)
     }
@@ -67,12 +67,12 @@ impl Ties {
     }
 
     /// The order of the runs, where there are any.
-    pub(super) const fn turns(&self) -> Option<Turns> {
-        self.turns
+    pub(super) const fn run_order(&self) -> Option<RunOrder> {
+        self.run_order
     }
 }
 
-impl Turns {
+impl RunOrder {
     #[expect(clippy::cast_possible_truncation, reason = "each half of the seed is wanted")]
     fn new(seed: u64, rows: usize) -> Self {
         let step = (seed >> 32) as u32 | 1;
@@ -119,7 +119,7 @@ mod tests {
             let ties = Ties::new(EvalId(eval), Algorithm::Pack, rows, false);
             let tie = |row: usize| ties.of(index(row), splitmix(row as u64), 0);
             let (mut seen, mut least) = (Vec::new(), u64::MAX);
-            for run in ties.turns().unwrap().runs() {
+            for run in ties.run_order().unwrap().runs() {
                 assert!(run.clone().all(|row| tie(row) < least), "{run:?} of {rows}");
                 least = run.clone().map(tie).min().unwrap();
                 seen.extend(run);

@@ -105,9 +105,9 @@ impl Trust {
         let acls =
             wanted == RequestedRole::Server && key == GossipKey::None && self.asks_for_tokens().await?;
         let grounds = self.rules.decide(&applicant, acls).map_err(|refusal| refusal.to_string())?;
-        let mut pace = self.pace.lock();
-        pace.admit(address, SystemTime::now().into()).map_err(|refusal| refusal.to_string())?;
-        drop(pace);
+        let mut limiter = self.limiter.lock();
+        limiter.admit(address, SystemTime::now().into()).map_err(|refusal| refusal.to_string())?;
+        drop(limiter);
 
         let mut request = authority::request(*role, region);
         request.unproven = grounds == Grounds::AclsOff;

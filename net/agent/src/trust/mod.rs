@@ -28,7 +28,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
-use control::admission::{AdmissionRules, Founder, Pace};
+use control::admission::{AdmissionRules, Founder, RateLimiter};
 use parking_lot::{Mutex, MutexGuard};
 use server::Server;
 use tokio::sync::watch;
@@ -62,7 +62,7 @@ pub(crate) struct Trust {
     /// Whether tokens are asked for here, and whether another region says who has one.
     acls: (bool, bool),
     rules: AdmissionRules,
-    pace: Mutex<Pace>,
+    limiter: Mutex<RateLimiter>,
     /// The membership that this agent has, or had at startup: it stays with the first authority that it saw.
     kept: Mutex<Option<Membership>>,
     /// Servers that the configuration names.
@@ -103,7 +103,7 @@ impl Trust {
             expect: config.server.bootstrap_expect,
             acls: (config.acl.enabled, crate::federation::authority(config)?.is_some()),
             rules: AdmissionRules { networks: config.tls.admit.clone() },
-            pace: Mutex::default(),
+            limiter: Mutex::default(),
             kept: Mutex::new(start.bond(role, region)),
             told: places.clone(),
             regions: config.tls.regions.clone(),

@@ -4,7 +4,7 @@
 #![no_main]
 
 use bytes::Bytes;
-use gossip::{Event, Identity, Machine, Pace, Profile};
+use gossip::{Event, Identity, Machine, Profile, Timing};
 use libfuzzer_sys::fuzz_target;
 use model::{Nanos, Timestamp};
 
@@ -22,7 +22,7 @@ fuzz_target!(|datagram: &[u8]| {
         expect: 1,
         left: false,
     };
-    let mut machine = Machine::new(this, &profile, Pace::LAN, 1, now);
+    let mut machine = Machine::new(this, &profile, Timing::LAN, 1, now);
     machine.handle(now, Event::Datagram(Bytes::copy_from_slice(datagram)));
     machine.handle(now + Nanos::from_secs(30), Event::Tick);
     assert!(machine.members().iter().any(|member| member.profile.id == 1));

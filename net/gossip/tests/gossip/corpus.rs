@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use bytes::Bytes;
-use gossip::{Action, Event, Identity, Machine, Pace, Profile};
+use gossip::{Action, Event, Identity, Machine, Profile, Timing};
 use model::{Nanos, Timestamp};
 
 const NOW: Timestamp = Timestamp(1_000_000_000_000_000_000);
@@ -22,7 +22,7 @@ fn machine(id: u64) -> Machine {
         expect: 1,
         left: false,
     };
-    Machine::new(this, &profile, Pace::LAN, id, NOW)
+    Machine::new(this, &profile, Timing::LAN, id, NOW)
 }
 
 /// Has a machine take hostile bytes and go on for a minute.

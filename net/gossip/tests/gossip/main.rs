@@ -7,7 +7,7 @@ mod world;
 use std::time::Duration;
 
 use expect_test::expect;
-use gossip::Pace;
+use gossip::Timing;
 
 use world::World;
 
@@ -108,8 +108,8 @@ fn a_server_that_is_pruned_is_listed_by_nobody_until_it_comes_back() {
 fn a_server_that_is_gone_for_a_day_is_forgotten_by_everybody() {
     const HOUR: i64 = 3_600_000;
     let slow =
-        Pace { probe_every: Duration::from_secs(60), suspect_for: Duration::from_secs(90), ..Pace::LAN };
-    let mut world = World::with_pace(slow, 3, 7);
+        Timing { probe_every: Duration::from_secs(60), suspect_for: Duration::from_secs(90), ..Timing::LAN };
+    let mut world = World::with_timing(slow, 3, 7);
     world.all_join(0);
     world.run(60_000);
     // Each notices by itself, and so forgets at another time than the other.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gossip::{Action, Event, Identity, Machine, Pace, Profile};
+use gossip::{Action, Event, Identity, Machine, Profile, Timing};
 use model::{Nanos, Timestamp};
 use rand::rngs::SmallRng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -19,7 +19,7 @@ enum Happening {
 
 pub(crate) struct World {
     now: Timestamp,
-    pace: Pace,
+    timing: Timing,
     machines: BTreeMap<u64, Machine>,
     plan: BTreeMap<(Timestamp, u64), Happening>,
     planned: u64,
@@ -31,7 +31,7 @@ pub(crate) struct World {
     pub(crate) longest: usize,
 }
 
-fn machine(id: u64, seed: u64, now: Timestamp, pace: Pace) -> Machine {
+fn machine(id: u64, seed: u64, now: Timestamp, timing: Timing) -> Machine {
     let generation = now.0.unsigned_abs() / 1_000_000;
     let address = format!("10.0.0.{id}:4647");
     let this = Identity::new(id, generation, "east", &address).unwrap();
@@ -46,19 +46,19 @@ fn machine(id: u64, seed: u64, now: Timestamp, pace: Pace) -> Machine {
         expect: 3,
         left: false,
     };
-    Machine::new(this, &profile, pace, seed ^ id, now)
+    Machine::new(this, &profile, timing, seed ^ id, now)
 }
 
 impl World {
     pub(crate) fn new(servers: u64, seed: u64) -> World {
-        World::with_pace(Pace::LAN, servers, seed)
+        World::with_timing(Timing::LAN, servers, seed)
     }
 
-    pub(crate) fn with_pace(pace: Pace, servers: u64, seed: u64) -> World {
+    pub(crate) fn with_timing(timing: Timing, servers: u64, seed: u64) -> World {
         let mut world = World {
             now: START,
-            pace,
-            machines: (0..servers).map(|id| (id, machine(id, seed, START, pace))).collect(),
+            timing,
+            machines: (0..servers).map(|id| (id, machine(id, seed, START, timing))).collect(),
             plan: BTreeMap::new(),
             planned: 0,
             wakes: BTreeMap::new(),
@@ -90,7 +90,7 @@ impl World {
     }
 
     pub(crate) fn restart(&mut self, id: u64) {
-        self.machines.insert(id, machine(id, 99, self.now, self.pace));
+        self.machines.insert(id, machine(id, 99, self.now, self.timing));
         self.wakes.remove(&id);
         self.plan(0, Happening::Wake(id));
     }

@@ -13,7 +13,7 @@ use futures::channel::oneshot;
 use model::{Nanos, Outcome, PlanResult, Timestamp};
 use openraft::AsyncRuntime;
 use openraft_rt_sim::SimRuntime;
-use raft::{Barrier, Encoded, Leadership, ProposeError, Turns};
+use raft::{Barrier, Encoded, Leadership, ProposeError, Sequencer};
 use state::apply::{PlanCommit, PlanGroup};
 use state::{Applied, Command, Entry, News, codec};
 
@@ -61,7 +61,7 @@ pub(super) struct Shell {
     calls: BTreeMap<CallId, oneshot::Sender<LeaderAnswer>>,
     next_call: u64,
     wake: u64,
-    turns: Turns,
+    sequencer: Sequencer,
     held: News,
     holding: bool,
 }
@@ -74,7 +74,7 @@ impl Shell {
             calls: BTreeMap::new(),
             next_call: 0,
             wake: 0,
-            turns: Turns::default(),
+            sequencer: Sequencer::default(),
             held: News::default(),
             holding: false,
         }
@@ -259,7 +259,7 @@ impl Shell {
 
     /// Proposes a run beside the loop, in its order and after all runs before.
     fn propose(&mut self, run: Vec<Proposal>) {
-        let (boot, turn) = (self.boot.clone(), self.turns.take());
+        let (boot, turn) = (self.boot.clone(), self.sequencer.take());
         drop(SimRuntime::spawn(async move {
             let (ids, commands): (Vec<u64>, Vec<Encoded>) =
                 run.into_iter().map(|one| (one.id, encode(one.entry).expect("plans are split"))).unzip();

@@ -5,7 +5,7 @@
 //! and whole: a client agent keeps its turn until it is registered. The others wait, and who would soon give up by itself
 //! is refused, which costs next to nothing.
 //!
-//! The number of those follows from how late the server is with its work ([`Pace`]): 256 at a time are right for distant
+//! The number of those follows from how late the server is with its work ([`AdaptiveLimit`]): 256 at a time are right for distant
 //! peers, whose turns are spent waiting for packets, and far too many for a server that has a tenth of a core to itself.
 //! It is late when tasks wait for a thread, and when packets wait in its socket.
 //! The time that handshakes take says less: silent peers, which may mean it, would keep all others out.
@@ -37,7 +37,7 @@ const LONGEST_TURN: Duration = Duration::from_secs(10);
 /// Newcomers in the order in which they came.
 #[derive(Debug)]
 pub(super) struct Queue<T> {
-    turns: Arc<Turns>,
+    limiter: Arc<ConcurrencyLimiter>,
     waiting: VecDeque<(Instant, T)>,
     longest: usize,
 }
@@ -45,12 +45,12 @@ pub(super) struct Queue<T> {
 impl<T> Queue<T> {
     /// An empty queue that takes `longest` newcomers.
     pub(super) fn new(longest: usize) -> Queue<T> {
-        Queue { turns: Arc::default(), waiting: VecDeque::new(), longest }
+        Queue { limiter: Arc::default(), waiting: VecDeque::new(), longest }
     }
 
     /// Returns the number of newcomers that are waiting or being handled.
     pub(super) fn len(&self) -> usize {
-        self.waiting.len() + self.turns.pace.lock().taken
+        self.waiting.len() + self.limiter.limit.lock().taken
     }
 
     /// Whether more than `few` wait, and the first of them for long.
@@ -76,7 +76,7 @@ impl<T> Queue<T> {
         if self.waiting.is_empty() {
             return std::future::pending().await;
         }
-        let turn = Turns::take(&self.turns).await;
+        let turn = ConcurrencyLimiter::take(&self.limiter).await;
         match self.waiting.pop_front() {
             Some((since, newcomer)) => {
                 let is_late = since.elapsed() > LONGEST_WAIT;
@@ -90,12 +90,12 @@ impl<T> Queue<T> {
 
 /// The number of newcomers being handled, and the limit on it.
 #[derive(Debug)]
-struct Pace {
+struct AdaptiveLimit {
     taken: usize,
     most: usize,
 }
 
-impl Pace {
+impl AdaptiveLimit {
     /// Learns at each newcomer how late the server is: one more at a time while it keeps up, and a sixteenth fewer when it
     /// does not.
     fn learn(&mut self, late: Duration) {
@@ -105,40 +105,43 @@ impl Pace {
 }
 
 #[derive(Debug)]
-struct Turns {
-    pace: Mutex<Pace>,
+struct ConcurrencyLimiter {
+    limit: Mutex<AdaptiveLimit>,
     changed: Notify,
 }
 
-impl Default for Turns {
-    fn default() -> Turns {
-        Turns { pace: Mutex::new(Pace { taken: 0, most: FIRST }), changed: Notify::new() }
+impl Default for ConcurrencyLimiter {
+    fn default() -> ConcurrencyLimiter {
+        ConcurrencyLimiter {
+            limit: Mutex::new(AdaptiveLimit { taken: 0, most: FIRST }),
+            changed: Notify::new(),
+        }
     }
 }
 
-impl Turns {
+impl ConcurrencyLimiter {
     /// Waits for a turn. Only the queue does, so that one place for a notification is enough.
-    async fn take(turns: &Arc<Turns>) -> Turn {
+    async fn take(limiter: &Arc<ConcurrencyLimiter>) -> Turn {
         loop {
             {
-                let mut pace = turns.pace.lock();
-                if pace.taken < pace.most {
-                    pace.taken += 1;
-                    return Turn(Arc::new(Mutex::new(Some(TurnPermit(Arc::clone(turns))))));
+                let mut limit = limiter.limit.lock();
+                if limit.taken < limit.most {
+                    limit.taken += 1;
+                    return Turn(Arc::new(Mutex::new(Some(TurnPermit(Arc::clone(limiter))))));
                 }
             }
-            turns.changed.notified().await;
+            limiter.changed.notified().await;
         }
     }
 }
 
 /// One of the limited number of turns; dropping it frees the turn.
 #[derive(Debug)]
-struct TurnPermit(Arc<Turns>);
+struct TurnPermit(Arc<ConcurrencyLimiter>);
 
 impl Drop for TurnPermit {
     fn drop(&mut self) {
-        self.0.pace.lock().taken -= 1;
+        self.0.limit.lock().taken -= 1;
         self.0.changed.notify_one();
     }
 }
@@ -162,9 +165,9 @@ impl Turn {
     }
 
     fn learn(&self, late: Duration) {
-        if let Some(TurnPermit(turns)) = &*self.0.lock() {
-            turns.pace.lock().learn(late);
-            turns.changed.notify_one();
+        if let Some(TurnPermit(limiter)) = &*self.0.lock() {
+            limiter.limit.lock().learn(late);
+            limiter.changed.notify_one();
         }
     }
 
@@ -241,7 +244,7 @@ mod tests {
         let mut queue = Queue::new(1);
         assert!(queue.push(0, Instant::now() + LONGEST_WAIT * 100).is_empty());
         turn(&mut queue).await.0.begin(LATE * 2).await;
-        assert!(queue.turns.pace.lock().most < FIRST);
+        assert!(queue.limiter.limit.lock().most < FIRST);
     }
 
     #[test]

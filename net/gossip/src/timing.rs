@@ -19,7 +19,7 @@ const REMEMBERED: Duration = Duration::from_secs(24 * 3600);
 
 /// The timing of a pool's failure detection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Pace {
+pub struct Timing {
     /// Time between two probes of some server.
     pub probe_every: Duration,
     /// The time a probed server has to answer before others are asked.
@@ -30,7 +30,7 @@ pub struct Pace {
     pub swap_every: Nanos,
 }
 
-impl Pace {
+impl Timing {
     /// For the servers of one region: a silent one is noticed within five seconds or so.
     pub const LAN: Self = Self {
         probe_every: Duration::from_secs(1),

@@ -10,7 +10,7 @@ use futures::channel::oneshot;
 
 /// Hands out turns.
 #[derive(Debug, Default)]
-pub struct Turns {
+pub struct Sequencer {
     last: Option<oneshot::Receiver<()>>,
 }
 
@@ -21,7 +21,7 @@ pub struct Turn {
     over: oneshot::Sender<()>,
 }
 
-impl Turns {
+impl Sequencer {
     /// Returns the turn after all that were handed out.
     #[must_use]
     pub fn take(&mut self) -> Turn {
@@ -56,8 +56,8 @@ mod tests {
     #[tokio::test]
     async fn who_is_ready_later_is_still_handed_over_first() {
         let order = RefCell::new(Vec::new());
-        let mut turns = Turns::default();
-        let (first, second, third) = (turns.take(), turns.take(), turns.take());
+        let mut sequencer = Sequencer::default();
+        let (first, second, third) = (sequencer.take(), sequencer.take(), sequencer.take());
         let (encoded, encoding) = oneshot::channel::<()>();
         let order_of = &order;
         let hand_over = |turn: Turn, name| turn.hand_over(async move { order_of.borrow_mut().push(name) });
@@ -72,8 +72,8 @@ mod tests {
 
     #[tokio::test]
     async fn who_gives_its_turn_up_holds_nobody_up_and_nobody_waits_for_an_end() {
-        let mut turns = Turns::default();
-        let (given_up, endless, last) = (turns.take(), turns.take(), turns.take());
+        let mut sequencer = Sequencer::default();
+        let (given_up, endless, last) = (sequencer.take(), sequencer.take(), sequencer.take());
         drop(given_up);
         let endless = endless.hand_over(std::future::pending::<()>());
         let mut endless = pin!(endless);
