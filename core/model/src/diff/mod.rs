@@ -1,4 +1,4 @@
-//! Differences between two versions of a job, as `job plan` and `/v1/job/:id/versions` show them.
+//! Differences between two versions of a job, as `job plan` and `/v1/job/*id/versions` show them.
 //!
 //! The walk is generic: documents become JSON, and [`shape`] says of each which fields count, which nested
 //! documents are shown under which name, and how their lists are matched. A nested object shows its unchanged

@@ -5,7 +5,7 @@
 //! * the canonical struct (`Job`): every field set, what the state holds and the scheduler reads;
 //! * its draft (`JobDraft`): every field optional, what job files and the API accept;
 //! * JSON both ways in the shape of the HTTP API: `JobDraft::to_json` is what `/v1/jobs/parse` returns,
-//!   `Job::to_json` what `/v1/job/:id` returns, `JobDraft::from_json` accepts either, with Go's
+//!   `Job::to_json` what `/v1/job/*id` returns, `JobDraft::from_json` accepts either, with Go's
 //!   case-insensitive field names (never applied to the keys of user maps such as `Env`);
 //! * the table of fields ([`FieldDef`]) which the writer of job files, the web interface and tests walk;
 //! * the compact form for log and snapshots: serde, fields that hold their default left out.

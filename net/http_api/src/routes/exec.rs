@@ -1,4 +1,4 @@
-//! `/v1/client/allocation/:id/exec` and `/v1/job/:id/action`: commands in running tasks, over a WebSocket.
+//! `/v1/client/allocation/:id/exec` and `/v1/job/*id/action`: commands in running tasks, over a WebSocket.
 //!
 //! The agent that is asked accepts the WebSocket, checks the caller and finds the node; what is wrong is said in the
 //! close frame, since clients read no other answer. It ends the session when the caller loses the right to it.
@@ -83,7 +83,7 @@ fn exec<C: Cluster>(call: &Call<C>) -> Result<SessionRequest, ApiError> {
     wanted(call, alloc_id(call.param("id"))?, command)
 }
 
-/// `GET /v1/job/:id/action?action=…&allocID=…&group=…&task=…&tty=…`
+/// `GET /v1/job/*id/action?action=…&allocID=…&group=…&task=…&tty=…`
 fn action<C: Cluster>(call: &Call<C>) -> Result<SessionRequest, ApiError> {
     let raw = &call.query.raw;
     let (name, group, task) = (raw.text("action"), raw.text("group"), raw.text("task"));

@@ -58,7 +58,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     ]
 }
 
-/// `GET /v1/job/:id/explain?group=G&node=N`
+/// `GET /v1/job/*id/explain?group=G&node=N`
 async fn of_job<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let subject = Subject::Job(job_key(&call));
     answer(call, subject).await

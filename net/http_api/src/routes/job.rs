@@ -1,4 +1,4 @@
-//! `/v1/job/:id` and what is below it.
+//! `/v1/job/*id` and what is below it.
 
 use crate::Route;
 use crate::authorize::{Capability, Scope};

@@ -41,7 +41,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     ]
 }
 
-/// `PUT /v1/job/:id/periodic/force`
+/// `PUT /v1/job/*id/periodic/force`
 async fn force<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let eval = call.backend.eval_id();
     let state = call.backend.snapshot();
@@ -54,7 +54,7 @@ async fn force<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     Ok(Reply::json(&body)?.with_meta(Meta::write(applied.index)))
 }
 
-/// `PUT /v1/job/:id/dispatch`
+/// `PUT /v1/job/*id/dispatch`
 async fn dispatch<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let body = call.take_optional_json().await?.unwrap_or(Value::Null);
     let named = field(&body, "JobID").and_then(Value::as_str).unwrap_or("");
@@ -68,7 +68,7 @@ async fn dispatch<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     make_child(&call, &body, &payload).await
 }
 
-/// `PUT /v1/job/:id/dispatch/payload`: the body is the payload.
+/// `PUT /v1/job/*id/dispatch/payload`: the body is the payload.
 async fn dispatch_payload<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let payload = call.take_body().await?;
     make_child(&call, &Value::Null, &payload).await

@@ -12,7 +12,7 @@ use crate::cluster::Cluster;
 use crate::query::{Parameters, parse_uint};
 use crate::{ApiError, Call, Read, Reply, views};
 
-/// `GET /v1/job/:id`
+/// `GET /v1/job/*id`
 pub(super) async fn job<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
     object(&call, &[Table::Jobs], &mut |state| {
@@ -24,7 +24,7 @@ pub(super) async fn job<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     .await
 }
 
-/// `GET /v1/job/:id/allocations`: those of the present incarnation of the job, or all.
+/// `GET /v1/job/*id/allocations`: those of the present incarnation of the job, or all.
 pub(super) async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
     let all = call.query.raw.boolean("all")?.unwrap_or(false);
@@ -41,7 +41,7 @@ pub(super) async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiE
     .await
 }
 
-/// `GET /v1/job/:id/evaluations`
+/// `GET /v1/job/*id/evaluations`
 pub(super) async fn evaluations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
     object(&call, &[Table::Evals], &mut |state| {
@@ -53,7 +53,7 @@ pub(super) async fn evaluations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiE
     .await
 }
 
-/// `/v1/job/:id/summary`
+/// `/v1/job/*id/summary`
 pub(super) async fn summary<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
     object(&call, &[Table::JobSummaries], &mut |state| {
@@ -64,7 +64,7 @@ pub(super) async fn summary<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError
     .await
 }
 
-/// `GET /v1/job/:id/deployment`: the newest one, or null.
+/// `GET /v1/job/*id/deployment`: the newest one, or null.
 pub(super) async fn deployment<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
     object(&call, &[Table::Deployments], &mut |state| {
@@ -76,7 +76,7 @@ pub(super) async fn deployment<C: Cluster>(call: Call<C>) -> Result<Reply, ApiEr
     .await
 }
 
-/// `GET /v1/job/:id/deployments`: those of the present incarnation of the job, or all.
+/// `GET /v1/job/*id/deployments`: those of the present incarnation of the job, or all.
 pub(super) async fn deployments<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
     let all = call.query.raw.boolean("all")?.unwrap_or(false);
@@ -95,7 +95,7 @@ pub(super) async fn deployments<C: Cluster>(call: Call<C>) -> Result<Reply, ApiE
     .await
 }
 
-/// `/v1/job/:id/versions`, newest first; with `diffs=true` what each changed.
+/// `/v1/job/*id/versions`, newest first; with `diffs=true` what each changed.
 pub(super) async fn versions<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
     let with_diffs = call.query.raw.boolean("diffs")?.unwrap_or(false);
@@ -156,7 +156,7 @@ fn diffs(versions: &[&Arc<Job>], against: Option<&Against>) -> Result<Value, Api
     versions.iter().map(|job| diff(base, job)).collect()
 }
 
-/// `GET /v1/job/:id/submission?version=N`
+/// `GET /v1/job/*id/submission?version=N`
 pub(super) async fn submission<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
     let version: u64 = call

@@ -1,4 +1,4 @@
-//! `/v1/job/:id/scale`: the count of a group, and what was said about it.
+//! `/v1/job/*id/scale`: the count of a group, and what was said about it.
 
 use std::collections::HashMap;
 
@@ -38,7 +38,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     ]
 }
 
-/// `GET /v1/job/:id/scale`
+/// `GET /v1/job/*id/scale`
 async fn status<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
     object(&call, &[Table::Jobs, Table::Allocs], &mut |state| {
@@ -99,7 +99,7 @@ fn event(event: &ScalingEvent) -> Value {
     })
 }
 
-/// `PUT /v1/job/:id/scale`
+/// `PUT /v1/job/*id/scale`
 async fn scale<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let body = call.take_json().await?;
     let key = job_key(&call);

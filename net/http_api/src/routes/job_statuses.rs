@@ -148,7 +148,7 @@ fn status(state: &Snapshot, job: &Job) -> Value {
     })
 }
 
-/// `GET /v1/job/:id/actions`
+/// `GET /v1/job/*id/actions`
 async fn actions<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let state = call.backend.snapshot();
     let job = state.job(&job_key(&call));

@@ -40,7 +40,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     ]
 }
 
-/// `PUT /v1/job/:id/revert`
+/// `PUT /v1/job/*id/revert`
 async fn revert<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let body = call.take_json().await?;
     let key = named_job(&call, &body)?;
@@ -63,7 +63,7 @@ async fn revert<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     Ok(Reply::json(&body)?.with_meta(Meta::read(answer.index, contact)))
 }
 
-/// `PUT /v1/job/:id/stable`
+/// `PUT /v1/job/*id/stable`
 async fn stable<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let body = call.take_json().await?;
     let key = named_job(&call, &body)?;
@@ -76,7 +76,7 @@ async fn stable<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     Ok(Reply::json(&answer)?.with_meta(call.read_meta(index)))
 }
 
-/// `PUT /v1/job/:id/versions/:name/tag`
+/// `PUT /v1/job/*id/versions/:name/tag`
 async fn tag<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let body = call.take_json().await?;
     let key = job_key(&call);
@@ -101,7 +101,7 @@ async fn tag<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     }))
 }
 
-/// `DELETE /v1/job/:id/versions/:name/tag`
+/// `DELETE /v1/job/*id/versions/:name/tag`
 async fn untag<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let tag = Name::from(call.param("name"));
     let index = propose(&call, Command::UntagJobVersion { key: job_key(&call), tag }).await?;

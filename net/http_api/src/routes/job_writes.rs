@@ -15,7 +15,7 @@ use crate::cluster::Cluster;
 use crate::query::parse_bool;
 use crate::{ApiError, Call, Meta, Reply};
 
-/// `PUT /v1/job/:id`
+/// `PUT /v1/job/*id`
 pub(super) async fn update<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let body = take_job(&mut call).await?;
     let draft = job_draft(&body)?;
@@ -66,7 +66,7 @@ pub(super) async fn register<C: Cluster>(
     Ok(Reply::json(&body)?.with_meta(Meta::write(answer.index)))
 }
 
-/// `DELETE /v1/job/:id`
+/// `DELETE /v1/job/*id`
 pub(super) async fn stop<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
     let raw = &call.query.raw;
@@ -104,7 +104,7 @@ pub(super) async fn stop<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     Ok(Reply::json(&body)?.with_meta(Meta::write(answer.index)))
 }
 
-/// `PUT /v1/job/:id/evaluate`
+/// `PUT /v1/job/*id/evaluate`
 pub(super) async fn evaluate<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let body = call.take_optional_json().await?.unwrap_or(Value::Null);
     let options = field(&body, "EvalOptions").cloned().unwrap_or(Value::Null);
@@ -120,7 +120,7 @@ pub(super) async fn evaluate<C: Cluster>(mut call: Call<C>) -> Result<Reply, Api
     Ok(Reply::json(&body)?.with_meta(Meta::write(answer.index)))
 }
 
-/// `PUT /v1/job/:id/plan`
+/// `PUT /v1/job/*id/plan`
 pub(super) async fn plan<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let body = take_job(&mut call).await?;
     let mut draft = job_draft(&body)?;

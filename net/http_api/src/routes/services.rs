@@ -163,7 +163,7 @@ impl Choice {
     }
 }
 
-/// `GET /v1/job/:id/services`
+/// `GET /v1/job/*id/services`
 async fn of_job<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key: JobKey = job_key(&call);
     object(&call, &[Table::Services], &mut |state| {

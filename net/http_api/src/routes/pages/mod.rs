@@ -110,7 +110,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     ]
 }
 
-/// `PUT /v1/ui/plan/:id`: what `/v1/job/:id/plan` says, for people.
+/// `PUT /v1/ui/plan/:id`: what `/v1/job/*id/plan` says, for people.
 async fn plan<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let reply = job_writes::plan(call).await?;
     // The job belongs to another region, which has answered already.
