@@ -36,7 +36,8 @@ impl Fixture for ExampleFixture {
             Script::BadConfig => json!({ "script": "true", "no_such_key": 1 }),
             other => {
                 // Text for `/bin/sh -c`, with quotes and `$` in it. A task in another language replaces itself with that
-                // shell (`exec`), so that signals reach it, and is best given the text as an argument.
+                // shell (`exec`), so that signals reach it, and is best given the text as an argument. A task that cannot
+                // execute a shell needs a small program of its own for each `Script`, or `None`: see `qemu.rs`.
                 let text = self.0.shell_script(other)?;
                 json!({ "script": text })
             }
