@@ -21,7 +21,7 @@ pub(crate) enum Install {
 }
 
 /// The programs that the tests of the drivers and of the real binary use, as (program, Debian package).
-const NEEDED: [(&str, &str); 16] = [
+const NEEDED: &[(&str, &str)] = &[
     ("python3", "python3"),
     ("curl", "curl"),
     ("chromium", "chromium"),
