@@ -41,8 +41,9 @@ Usage: cargo xtask <tool>
   dist               a tarball and a Debian package below target/dist, the same bytes for the same commit
   bench client       tasks, commands in them and logs of one node, beside the goals
   nightly [PART ...] 100,000 cases of each property, the last release beside this version, drivers on cgroup v2,
-                     planted bugs, 3,000 seeds of ten minutes, 20 courses of each drill, 500 crash points, 200 killed
-                     servers, an hour of churn; in parts of less than an hour, whose names a wrong one lists
+                     planted bugs, 3,000 seeds of ten minutes, 20 seeds of each drill (a test that kills or damages
+                     agents), 500 crash points, 200 killed servers, an hour of churn; in parts of less than an hour,
+                     whose names a wrong one lists
   crash [--points N | --kills N]
                      kills a real server at N of the first 500 system calls of its disk, or N servers under load,
                      and looks for what they had acknowledged

@@ -111,7 +111,7 @@ fn simulation(seeds: &str) -> Result<()> {
     sim::sim(&["--seeds", seeds, "--for", "10m"])
 }
 
-/// Has every drill take another course for each seed.
+/// Runs every drill once for each seed, which decides its timings and orders.
 fn drills(drills: &[&[&str]]) -> Result<()> {
     let names = drills.concat();
     let mut command = tests("binary", names[0]);

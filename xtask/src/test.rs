@@ -50,6 +50,8 @@ const BINARY: &str = "binary";
 const MISSING: u8 = 3;
 
 /// Runs every test in three lanes: the real binary; unit and property tests, then drills; a hundred simulations and lints.
+///
+/// Drills are the tests of the binary that kill, damage or replace agents.
 pub(crate) fn test(install: Install) -> Result<ExitCode> {
     let missing: Vec<&str> =
         NEEDED.iter().filter(|(program, _)| !is_installed(program)).map(|(_, package)| *package).collect();

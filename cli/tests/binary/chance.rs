@@ -1,4 +1,4 @@
-//! Timings and orders that follow from a seed, for drills that take another course each time and can be repeated.
+//! Timings and orders that follow from a seed, for drills that differ from seed to seed and can be repeated.
 //!
 //! `NOMADCTL_SEEDS=1..20` has every test run once for each of these seeds, both included; without it they run once.
 

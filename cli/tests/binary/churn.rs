@@ -2,7 +2,7 @@
 //! has exactly its processes, counted on the host.
 //!
 //! Limits: runs for `NOMADCTL_CHURN_SECONDS` only, since it takes minutes to begin and to end; `NOMADCTL_CHURN_SEED` asks for
-//! another course of it.
+//! other timings and orders.
 
 mod agents;
 mod jobs;

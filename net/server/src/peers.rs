@@ -86,6 +86,7 @@ impl Local {
     pub(crate) async fn propose(&self, command: Command) -> Result<Arc<Applied>, ProposeFailure> {
         let entry = Entry { now: now(), command };
         let bytes = codec::encode(&entry).map_err(|error| ProposeFailure::Encode(error.to_string()))?;
+        // A command is refused while some server is too old to apply it.
         self.levels.permit(codec::level_of(&bytes)).await?;
         let start = Instant::now();
         let is_job = matches!(entry.command, Command::RegisterJob(_));

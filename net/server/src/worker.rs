@@ -33,7 +33,7 @@ const MAX_RESERVED: usize = 1_000;
 
 /// The state shared by the workers of one server.
 pub(crate) struct WorkerPool {
-    /// A seat for each evaluation that may be scheduled at a time.
+    /// The seats that are free. A worker holds one while it schedules, but not while it waits for a commit.
     free: Arc<Semaphore>,
     /// The kinds of evaluations to take, and the number to schedule at a time.
     settings: Mutex<WorkerSettings>,
@@ -46,7 +46,7 @@ pub(crate) struct WorkerPool {
 /// The settings of a server's workers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WorkerSettings {
-    /// Evaluations scheduled at a time.
+    /// The number of evaluations that may be scheduled at a time.
     pub seats: usize,
     /// Kinds of jobs whose evaluations are taken.
     pub kinds: Vec<JobKind>,
