@@ -121,8 +121,6 @@ handlers.change = async (form) => {
     response = await send(fill(path, { ...body, ...row.dataset }), body, form);
     row.checked = false;
   }
-  // Rows that left after the dialog was opened were changed with the others.
-  if (form.rows) handlers.forgetLostTicks();
   form.closest("dialog")?.close();
   if (then) go(address(fill(then, { ...body, ...response })));
 };

@@ -132,7 +132,9 @@ function draw(title, html, place) {
   const [focused, ticked] = [document.activeElement, $$(".pick:checked")];
   updateChildren($("#page"), parse(html));
   // A row that leaves takes its tick along, and the reader must not believe that it is still selected.
-  const [lost, tally] = [ticked.filter((box) => !box.isConnected).length, $("#lost-ticks")];
+  // An open dialog keeps the rows that it was opened for.
+  const kept = $("dialog[open] form")?.rows ?? [];
+  const [lost, tally] = [ticked.filter((box) => !box.isConnected && !kept.includes(box)).length, $("#lost-ticks")];
   if (lost && tally) tally.value = Number(tally.value) + lost;
   if (isNew && shown) scrollTo(0, 0);
   (isNew && shown ? $("#main") : focused).focus({ preventScroll: true });
