@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, HashMap};
 
 use model::{AllocId, Name, Timestamp};
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 
 /// The status of a check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,7 +77,7 @@ impl Results {
         self.lock().get(&alloc).map(|results| results.values().cloned().collect()).unwrap_or_default()
     }
 
-    pub(crate) fn lock(&self) -> parking_lot::MutexGuard<'_, HashMap<AllocId, BTreeMap<Name, CheckResult>>> {
+    pub(crate) fn lock(&self) -> MutexGuard<'_, HashMap<AllocId, BTreeMap<Name, CheckResult>>> {
         self.0.lock()
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use model::AllocId;
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::state_db::{Network, StateDb};
 
@@ -45,7 +45,7 @@ impl Networks {
         self.changing.lock().await
     }
 
-    pub(crate) fn lock(&self) -> parking_lot::MutexGuard<'_, BTreeMap<AllocId, Network>> {
+    pub(crate) fn lock(&self) -> MutexGuard<'_, BTreeMap<AllocId, Network>> {
         self.known.lock()
     }
 }

@@ -1,9 +1,10 @@
 //! The client's database: assignments, states and handles of tasks.
 //!
 //! Writes are collected, the last one of a key counts, and one commit takes all that came while the one before was
-//! being synced. [`StateDb::synced`] waits for the commit of what was written before it. The executors' own files are
-//! the truth about processes: a lost or broken database costs restarts counted so far, never a running task. All of it is
-//! in memory, too, so that a file whose disk was full can be written anew.
+//! being synced; while tasks are starting it waits a moment for more (`pace`). [`StateDb::synced`] waits for the commit of
+//! what was written before it. The executors' own files are the truth about processes: a lost or broken database costs
+//! restarts counted so far, never a running task. All of it is in memory, too, so that a file whose disk was full can be
+//! written anew.
 
 mod file;
 mod identity;

@@ -77,12 +77,12 @@ impl StateDb {
 
     /// Returns every allocation that is recorded. An entry that cannot be read is left out, and said.
     pub(crate) fn read(&self) -> Vec<Recorded> {
-        self.0.as_ref().map(|inner| recorded(&inner.lock().entries)).unwrap_or_default()
+        self.0.as_ref().map(|inner| recorded(&inner.content.lock().entries)).unwrap_or_default()
     }
 
     /// Returns the dynamic volumes that are recorded, by id.
     pub(crate) fn read_volumes(&self) -> BTreeMap<String, NodeVolume> {
-        self.0.as_ref().map(|inner| volumes(&inner.lock().entries)).unwrap_or_default()
+        self.0.as_ref().map(|inner| volumes(&inner.content.lock().entries)).unwrap_or_default()
     }
 
     /// Follows why nothing can be written; none while all is well.
@@ -100,7 +100,7 @@ impl StateDb {
 
     /// Returns the networks that are recorded, by allocation.
     pub(crate) fn read_networks(&self) -> BTreeMap<AllocId, Network> {
-        self.0.as_ref().map(|inner| networks(&inner.lock().entries)).unwrap_or_default()
+        self.0.as_ref().map(|inner| networks(&inner.content.lock().entries)).unwrap_or_default()
     }
 
     /// Records the network of an allocation, or forgets it.
@@ -110,7 +110,7 @@ impl StateDb {
 
     /// Returns the mounts of CSI volumes that are recorded, by target.
     pub(crate) fn read_csi_mounts(&self) -> BTreeMap<String, MountRecord> {
-        self.0.as_ref().map(|inner| csi_mounts(&inner.lock().entries)).unwrap_or_default()
+        self.0.as_ref().map(|inner| csi_mounts(&inner.content.lock().entries)).unwrap_or_default()
     }
 
     /// Records the mount of a CSI volume, or forgets it.
@@ -120,7 +120,7 @@ impl StateDb {
 
     /// Records which boot of the host this is; returns the one that was recorded.
     pub(crate) fn swap_boot(&self, boot: &str) -> Option<String> {
-        let before = self.0.as_ref()?.lock().entries.get("boot").cloned();
+        let before = self.0.as_ref()?.content.lock().entries.get("boot").cloned();
         self.put("boot".to_owned(), Some(boot.as_bytes().to_vec()));
         before.and_then(|bytes| String::from_utf8(bytes).ok())
     }
@@ -132,7 +132,7 @@ impl StateDb {
 
     /// Returns what was said of the node.
     pub(crate) fn metadata(&self) -> Dynamic {
-        let stored = self.0.as_ref().and_then(|inner| inner.lock().entries.get("metadata").cloned());
+        let stored = self.0.as_ref().and_then(|inner| inner.content.lock().entries.get("metadata").cloned());
         stored.and_then(|bytes| msgpack::from_slice(&bytes).ok()).unwrap_or_default()
     }
 
@@ -141,7 +141,7 @@ impl StateDb {
         let Some(inner) = &self.0 else { return };
         let key = job_key(job);
         // Each job is encoded once, however many allocations run it.
-        let is_known = inner.lock().entries.contains_key(&key);
+        let is_known = inner.content.lock().entries.contains_key(&key);
         if !is_known {
             self.put(key.clone(), encode(job));
         }
@@ -156,7 +156,7 @@ impl StateDb {
 
     /// Returns the cluster whose servers the client met last; empty before the first.
     pub(crate) fn last_cluster(&self) -> Name {
-        self.0.as_ref().map(|inner| cluster(&inner.lock().entries, None)).unwrap_or_default()
+        self.0.as_ref().map(|inner| cluster(&inner.content.lock().entries, None)).unwrap_or_default()
     }
 
     /// Records the states of an allocation's tasks.
@@ -202,7 +202,7 @@ impl StateDb {
 
     /// Returns what changed templates still owe a task.
     pub(crate) fn owed<T: DeserializeOwned>(&self, alloc: AllocId, task: &str) -> Option<T> {
-        let content = self.0.as_ref()?.lock();
+        let content = self.0.as_ref()?.content.lock();
         msgpack::from_slice(content.entries.get(&format!("owed/{alloc}/{task}"))?).ok()
     }
 
@@ -213,7 +213,7 @@ impl StateDb {
 
     /// Returns recorded tokens.
     pub(crate) fn tokens<T: DeserializeOwned>(&self, key: &str) -> Option<T> {
-        serde_json::from_slice(self.0.as_ref()?.lock().entries.get(&format!("tokens/{key}"))?).ok()
+        serde_json::from_slice(self.0.as_ref()?.content.lock().entries.get(&format!("tokens/{key}"))?).ok()
     }
 
     /// Forgets how a task is found again.
@@ -250,7 +250,7 @@ impl StateDb {
     pub(crate) async fn synced(&self) -> Result<(), NotRecorded> {
         let Some(inner) = &self.0 else { return Ok(()) };
         let (sender, receiver) = oneshot::channel();
-        inner.lock().waiting.push(sender);
+        inner.content.lock().waiting.push(sender);
         inner.urgent.notify_one();
         match receiver.await {
             Ok(result) => result,
@@ -260,7 +260,7 @@ impl StateDb {
 
     fn put(&self, key: String, value: Option<Vec<u8>>) {
         let Some(inner) = &self.0 else { return };
-        let mut content = inner.lock();
+        let mut content = inner.content.lock();
         match value {
             Some(value) => drop(content.entries.insert(key.clone(), value)),
             None => drop(content.entries.remove(&key)),
@@ -272,13 +272,9 @@ impl StateDb {
 }
 
 impl Inner {
-    fn lock(&self) -> parking_lot::MutexGuard<'_, Content> {
-        self.content.lock()
-    }
-
     /// Takes what is to be written, or everything there is, and who waits for that.
     pub(super) fn take(&self, everything: bool) -> (Writes, Vec<Waiting>) {
-        let mut content = self.lock();
+        let mut content = self.content.lock();
         let changed = std::mem::take(&mut content.changed);
         let waiting = std::mem::take(&mut content.waiting);
         let writes = if everything {
@@ -295,7 +291,7 @@ impl Inner {
 
     /// Takes those who wait, to be told that nothing can be written.
     pub(super) fn take_waiting(&self) -> Vec<Waiting> {
-        std::mem::take(&mut self.lock().waiting)
+        std::mem::take(&mut self.content.lock().waiting)
     }
 }
 

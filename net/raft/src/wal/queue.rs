@@ -4,12 +4,12 @@
 //! one; a lone writer waits for nothing. Limits: the queue itself has none, its feeders do: proposals in flight are
 //! bounded in bytes, replication and votes come one request at a time.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 use std::task::{Poll, Waker};
 
 use parking_lot::{Mutex, MutexGuard};
-use std::collections::BTreeMap;
 
 use super::entry::{LogId, Payload, Vote};
 use super::replay::LogState;

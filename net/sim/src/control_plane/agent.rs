@@ -33,7 +33,7 @@ pub(super) struct Agent {
     pub(super) reports: BTreeMap<AllocId, AllocUpdate>,
     connected: bool,
     /// Whether it has ended processes of which neither it nor its servers know.
-    swept: bool,
+    leftovers_removed: bool,
     /// Whether processes may still fail by themselves.
     pub(super) fallible: bool,
     /// It is killed after so many more actions.
@@ -101,7 +101,7 @@ impl Agent {
             runners: BTreeMap::new(),
             reports: BTreeMap::new(),
             connected: true,
-            swept: false,
+            leftovers_removed: false,
             fallible: true,
             fuse: None,
         };
@@ -225,13 +225,13 @@ impl Agent {
                 }
             }
         }
-        if push.complete && !std::mem::replace(&mut self.swept, true) {
-            self.sweep();
+        if push.complete && !std::mem::replace(&mut self.leftovers_removed, true) {
+            self.remove_leftovers();
         }
     }
 
     /// Ends processes of an earlier agent that nobody wants any more.
-    fn sweep(&self) {
+    fn remove_leftovers(&self) {
         self.processes(|processes| {
             for id in processes.on(self.node).into_iter().filter(|id| !self.runners.contains_key(id)) {
                 processes.destroy(self.node, id);
