@@ -5,6 +5,7 @@
 #![expect(unsafe_code, reason = "a global allocator cannot be written without")]
 
 use std::alloc::{GlobalAlloc, Layout, System};
+use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use mimalloc::MiMalloc;
@@ -66,6 +67,14 @@ pub(crate) fn unmap_program() {
         // that every address reads the same afterwards. When the call fails, the pages stay.
         unsafe { libc::madvise(start, range.len(), libc::MADV_DONTNEED) };
     }
+}
+
+/// Tells the kernel whether new memory in `range` is to come in huge pages.
+pub(crate) fn advise_huge_pages(range: &Range<usize>, wanted: bool) {
+    let start = std::ptr::without_provenance_mut::<libc::c_void>(range.start);
+    let advice = if wanted { libc::MADV_HUGEPAGE } else { libc::MADV_NOHUGEPAGE };
+    // SAFETY: neither advice changes what any address reads as. When the call fails, the pages stay as they are.
+    unsafe { libc::madvise(start, range.len(), advice) };
 }
 
 fn is_executor() -> bool {

@@ -110,7 +110,7 @@ fn unchanged_mapping(smaps: &str, address: usize) -> Option<Range<usize>> {
 }
 
 /// Reads addresses and rights from the first line of a mapping.
-fn mapping(line: &str) -> Option<(Range<usize>, &str)> {
+pub(crate) fn mapping(line: &str) -> Option<(Range<usize>, &str)> {
     let mut words = line.split(' ');
     let (start, end) = words.next()?.split_once('-')?;
     let (start, end) = (usize::from_str_radix(start, 16).ok()?, usize::from_str_radix(end, 16).ok()?);

@@ -18,6 +18,7 @@ fn main() -> ExitCode {
         collect_heap: allocator::collect_heap,
         unmap_program: allocator::unmap_program,
     });
+    nomadctl::allow_huge_pages(allocator::advise_huge_pages);
     exit_code(nomadctl::run(&Invocation::from_process(), &Ui::standard()))
 }
 

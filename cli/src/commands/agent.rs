@@ -1,5 +1,6 @@
 //! `agent`: a server or client agent, or both, until a signal ends it.
 
+use std::cell::Cell;
 use std::path::PathBuf;
 
 use ::agent::config::{AgentConfig, ConfigError, load};
@@ -10,6 +11,7 @@ use super::agent_vault::VaultFlags;
 use super::dev::failed;
 use super::ignored_flags::IgnoredFlags;
 use crate::context::Context;
+use crate::huge_pages::HugePages;
 use crate::{CommandError, CommandResult, Exit};
 
 /// Run an agent: a server, a client, or both
@@ -181,9 +183,12 @@ impl AgentArgs {
         let reload = Reload::new(move || args.configuration());
         let leave = (config.leave_on_interrupt, config.leave_on_terminate);
         let runtime = super::runtime::many_threads()?;
-        let signal = runtime
-            .block_on(run_agent(config, reload, &|report| context.ui.print(&describe(report))))
-            .map_err(|error| failed(&error))?;
+        let while_loading = Cell::new(HugePages::for_snapshot(agent::recovery::snapshot_bytes(&config)));
+        let started = |report: &AgentReport| {
+            drop(while_loading.take());
+            context.ui.print(&describe(report));
+        };
+        let signal = runtime.block_on(run_agent(config, reload, &started)).map_err(|error| failed(&error))?;
         if self.dev {
             // Whatever is left belongs to nobody.
             let _ = agent::remove_tree(&dev_dir());

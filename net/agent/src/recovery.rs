@@ -30,6 +30,12 @@ pub fn log_dir(config: &AgentConfig) -> Result<PathBuf, ConfigError> {
     }
 }
 
+/// Returns the size of the snapshot that this agent's server would load; 0 without one.
+#[must_use]
+pub fn snapshot_bytes(config: &AgentConfig) -> u64 {
+    log_dir(config).map_or(0, |dir| raft::offline::snapshot_bytes(&dir))
+}
+
 /// Looks which other servers of a group answer. Without a configuration they can be met, but not asked who they are unless
 /// they take anybody's certificate.
 ///

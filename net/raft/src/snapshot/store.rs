@@ -216,10 +216,15 @@ fn name_of(id: Option<LogId>) -> String {
     format!("snapshot-{term:016x}-{index:016x}-{server:016x}.snap")
 }
 
+/// Tells whether a file of this name is a snapshot that was written to its end.
+pub(crate) fn is_finished(name: &str) -> bool {
+    name.starts_with("snapshot-") && name.ends_with(".snap")
+}
+
 /// Finds and checks the newest snapshot, and changes nothing.
 pub(crate) fn newest_on(disk: &dyn Disk) -> Result<Option<Stored>, OpenError> {
     let names = disk.list().map_err(OpenError::io("list", "."))?;
-    let newest = names.iter().rfind(|name| name.starts_with("snapshot-") && name.ends_with(".snap"));
+    let newest = names.iter().rfind(|name| is_finished(name));
     newest.map(|name| load(disk, name)).transpose()
 }
 
