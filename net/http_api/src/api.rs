@@ -81,8 +81,7 @@ impl<B: Backend + ?Sized> Service<Request> for Api<B> {
     }
 
     fn call(&mut self, request: Request) -> Self::Future {
-        let api = self.clone();
-        Box::pin(async move { Ok(api.answer(request).await) })
+        self.answer(request)
     }
 }
 
@@ -102,7 +101,8 @@ impl<B: Backend + ?Sized> Api<B> {
     /// Answers a request of this agent itself, as if it had come by its unix socket.
     pub async fn ask(&self, mut request: Request) -> Response {
         request.extensions_mut().insert(ListenerKind::Unix);
-        self.answer(request).await
+        let Ok(response) = self.answer(request).await;
+        response
     }
 
     /// Ends the streams of events, since the agent stops; waits for their readers up to `limit`.
@@ -127,49 +127,67 @@ impl<B: Backend + ?Sized> Api<B> {
             },
         };
         match known {
-            Ok(()) => self.answer(request).await,
+            Ok(()) => {
+                let Ok(response) = self.answer(request).await;
+                response
+            }
             Err(error) => render_error(&error, ResponseFormat::of(request.headers())).await,
         }
     }
 
-    async fn answer(&self, request: Request) -> Response {
+    /// Answers a request. What a blocking query keeps during its wait is out of the processor's cache when it is woken,
+    /// so this future is small: the steps before and after the handler are on the heap, each for a moment.
+    pub(crate) fn answer(&self, request: Request) -> BoxFuture<'static, Result<Response, Infallible>> {
         let (start, method) = (Instant::now(), request.method().clone());
         let target = request.uri().path_and_query().cloned();
         let is_events = request.uri().path() == EVENT_STREAM;
         requests::count(&method);
-        let response = self.answer_now(request).await;
-        requests::note(&method, target.as_ref().map_or("", PathAndQuery::as_str), response.status(), start);
-        if is_events { self.0.streams.ends(response) } else { response }
-    }
-
-    async fn answer_now(&self, request: Request) -> Response {
         let mut wishes = ResponseFormat::of(request.headers());
         let below_v1 = request.uri().path().starts_with("/v1/");
         let follows = request.uri().query().is_some_and(|query| query.contains("follow=true"));
         let streams_to_browser = follows && crate::guard::may_be_browser(request.headers());
         let sharing = cors::Sharing::of(&request);
-        let outcome = match self.record(&request).await {
-            Ok(None) => self.reply(request, &mut wishes).await,
-            Ok(Some(recording)) => recording.complete(self.reply(request, &mut wishes).await),
-            Err(error) => Err(error),
-        };
-        let mut response = match outcome {
-            Ok(reply) => render(reply, wishes).await,
-            Err(error) => render_error(&error, wishes).await,
-        };
-        if let Some(sharing) = sharing {
-            sharing.put(&mut response);
-        }
-        if streams_to_browser {
-            // Otherwise nginx holds the stream back until its buffer is full.
-            response.headers_mut().insert("x-accel-buffering", HeaderValue::from_static("no"));
-        }
-        if below_v1 {
-            for (name, value) in &self.0.config.response_headers {
-                response.headers_mut().insert(name, value.clone());
+        let api = self.clone();
+        Box::pin(async move {
+            let mut recording: Option<Box<Recording>> = None;
+            let routed = Box::pin(api.admit(request, &mut wishes, &mut recording)).await;
+            let outcome = match routed {
+                Ok(Routed::Running(running, measured)) => api.finish(running, measured).await,
+                Ok(Routed::Replied(reply)) => Ok(reply),
+                Err(error) => Err(error),
+            };
+            let mut response = Box::pin(respond(outcome, recording, wishes)).await;
+            if let Some(sharing) = sharing {
+                sharing.put(&mut response);
             }
-        }
-        response
+            if streams_to_browser {
+                // Otherwise nginx holds the stream back until its buffer is full.
+                response.headers_mut().insert("x-accel-buffering", HeaderValue::from_static("no"));
+            }
+            if below_v1 {
+                for (name, value) in &api.0.config.response_headers {
+                    response.headers_mut().insert(name, value.clone());
+                }
+            }
+            requests::note(
+                &method,
+                target.as_ref().map_or("", PathAndQuery::as_str),
+                response.status(),
+                start,
+            );
+            Ok(if is_events { api.0.streams.ends(response) } else { response })
+        })
+    }
+
+    /// Does all that comes before the handler. The recording is left to the caller, who completes it for errors too.
+    async fn admit(
+        &self,
+        request: Request,
+        wishes: &mut ResponseFormat,
+        recording: &mut Option<Box<Recording>>,
+    ) -> Result<Routed<'_, B>, ApiError> {
+        *recording = self.record(&request).await?.map(Box::new);
+        self.reply(request, wishes).await
     }
 
     /// Writes a request down before it is carried out, unless the server that passed it on has done so.
@@ -191,7 +209,11 @@ impl<B: Backend + ?Sized> Api<B> {
         }
     }
 
-    async fn reply(&self, mut request: Request, wishes: &mut ResponseFormat) -> Result<Reply, ApiError> {
+    async fn reply(
+        &self,
+        mut request: Request,
+        wishes: &mut ResponseFormat,
+    ) -> Result<Routed<'_, B>, ApiError> {
         let via = request.extensions().get::<ListenerKind>().cloned();
         let via = via.ok_or_else(|| ApiError::internal("the request came through no known listener"))?;
         let guard = &self.0.config.guard;
@@ -207,20 +229,18 @@ impl<B: Backend + ?Sized> Api<B> {
                 let reads = [Method::GET, Method::HEAD].contains(request.method());
                 let status =
                     if reads { StatusCode::MOVED_PERMANENTLY } else { StatusCode::TEMPORARY_REDIRECT };
-                return redirect(status, &path, &request);
+                return redirect(status, &path, &request).map(Routed::Replied);
             }
             Cleaned::Broken => return Err(ApiError::bad_request("invalid URL escape")),
         };
         match &*path {
-            "/" => return redirect(StatusCode::TEMPORARY_REDIRECT, "/ui/", &request),
+            "/" => return redirect(StatusCode::TEMPORARY_REDIRECT, "/ui/", &request).map(Routed::Replied),
             // Relative, so that it stays below the path of a proxy.
-            "/ui" => return redirect(StatusCode::MOVED_PERMANENTLY, "ui/", &request),
+            "/ui" => return redirect(StatusCode::MOVED_PERMANENTLY, "ui/", &request).map(Routed::Replied),
             _ => {}
         }
         let RouteMatch { route, params } = self.0.routes.find(request.method(), &path)?;
-        // Whatever is kept during a wait is cold when it is freed, which delays the answers.
-        drop(path);
-        let _measured = Measured::new(request.method(), route.path);
+        let measured = Measured::new(request.method(), route.path);
         let query = Query::parse(request.uri().query().unwrap_or_default())?;
         wishes.pretty = query.pretty;
 
@@ -235,7 +255,7 @@ impl<B: Backend + ?Sized> Api<B> {
                 forward::name_region(&mut request, region);
             }
             let response = backend.forward(destination, request).await?;
-            return Ok(Reply::new(ReplyBody::Response(Box::new(response))));
+            return Ok(Routed::Replied(Reply::new(ReplyBody::Response(Box::new(response)))));
         }
         if route.reach == Reach::Region {
             backend.prepare_read(query.consistency).await?;
@@ -248,7 +268,8 @@ impl<B: Backend + ?Sized> Api<B> {
             *request.extensions_mut() = Extensions::new();
         }
         let (parts, body) = request.into_parts();
-        self.carry_out(route, MatchedRequest { caller, params, query, parts }, body).await
+        let running = self.begin(route, MatchedRequest { caller, params, query, parts }, body).await?;
+        Ok(Routed::Running(running, measured))
     }
 
     /// Refuses what a web page may have sent, unless it carries a token that is worth something: any page can make one up.
@@ -260,35 +281,32 @@ impl<B: Backend + ?Sized> Api<B> {
         if is_known { Ok(()) } else { Err(ApiError::new(StatusCode::FORBIDDEN, refusal.to_string())) }
     }
 
-    /// Checks and answers a request here. What waits or goes on ends with the rights of its caller.
-    async fn carry_out(
-        &self,
-        route: &Route<B>,
-        mut asked: MatchedRequest,
-        mut body: Body,
+    /// Waits for the reply of a handler. What waits or goes on ends with the rights of its caller.
+    async fn finish<'a>(
+        &'a self,
+        mut running: Running<'a, B>,
+        _measured: Option<Measured>,
     ) -> Result<Reply, ApiError> {
-        let waits = asked.parts.method == Method::GET && asked.query.index > 0;
         loop {
-            let authorized = self.check(route, &asked).await?;
-            // A read that waits has no body: it is checked and begun anew when the rights of its token change.
-            let again = (waits && authorized.access().is_some()).then(|| Box::new(asked.clone()));
-            let (answer, revoked) = self.begin(route, asked, authorized, std::mem::take(&mut body));
+            let Running { route, answer, revoked, again } = running;
             let Some(again) = again else { return Ok(end_with(checked(route, answer.await?), revoked)) };
-            match futures::future::select(answer, revoked).await {
-                Either::Left((reply, revoked)) => return Ok(end_with(checked(route, reply?), revoked)),
-                Either::Right(((), _)) => asked = *again,
+            if let Either::Left((reply, revoked)) = futures::future::select(answer, revoked).await {
+                return Ok(end_with(checked(route, reply?), revoked));
             }
+            running = Box::pin(self.begin(route, *again, Body::empty())).await?;
         }
     }
 
-    /// Hands a request to its handler; returns the answer, and what completes when the rights of its caller change.
-    fn begin(
+    /// Checks a request and hands it to its handler.
+    async fn begin<'a>(
         &self,
-        route: &Route<B>,
+        route: &'a Route<B>,
         asked: MatchedRequest,
-        authorized: Authorized,
         body: Body,
-    ) -> (HandlerFuture, BoxFuture<'static, ()>) {
+    ) -> Result<Running<'a, B>, ApiError> {
+        let authorized = self.check(route, &asked).await?;
+        let waits = asked.parts.method == Method::GET && asked.query.index > 0;
+        let again = (waits && authorized.access().is_some()).then(|| Box::new(asked.clone()));
         let call = Call {
             backend: Arc::clone(&self.0.backend),
             params: asked.params,
@@ -299,7 +317,7 @@ impl<B: Backend + ?Sized> Api<B> {
             answers: Arc::clone(&self.0.answers),
         };
         let revoked = call.revoked();
-        ((route.handler)(call), revoked)
+        Ok(Running { route, answer: (route.handler)(call), revoked, again })
     }
 
     /// Finds out who asks, and whether they may.
@@ -349,6 +367,39 @@ struct MatchedRequest {
     params: Params,
     query: Query,
     parts: Parts,
+}
+
+/// A request that has found who answers it.
+enum Routed<'a, B: ?Sized> {
+    /// It was redirected, or answered by another agent.
+    Replied(Reply),
+    /// Its handler has it.
+    Running(Running<'a, B>, Option<Measured>),
+}
+
+/// A request that its handler has.
+struct Running<'a, B: ?Sized> {
+    route: &'a Route<B>,
+    answer: HandlerFuture,
+    /// Completes when the rights of the caller change.
+    revoked: BoxFuture<'static, ()>,
+    /// A read that waits has no body: it is checked and begun anew when the rights of its token change.
+    again: Option<Box<MatchedRequest>>,
+}
+
+/// Records what became of a request, and makes its response.
+async fn respond(
+    mut outcome: Result<Reply, ApiError>,
+    recording: Option<Box<Recording>>,
+    wishes: ResponseFormat,
+) -> Response {
+    if let Some(recording) = recording {
+        outcome = recording.complete(outcome);
+    }
+    match outcome {
+        Ok(reply) => render(reply, wishes).await,
+        Err(error) => render_error(&error, wishes).await,
+    }
 }
 
 /// Checks that a list was filtered.
