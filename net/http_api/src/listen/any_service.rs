@@ -12,6 +12,8 @@ use axum::response::Response;
 use futures::future::BoxFuture;
 use tower::{Service, ServiceExt};
 
+use crate::{Api, Backend};
+
 /// The response to a request, once it is there.
 pub(super) type Answer = BoxFuture<'static, Result<Response, Infallible>>;
 
@@ -25,6 +27,11 @@ impl AnyService {
         S::Future: Send,
     {
         Self(Arc::new(move |request: Request| -> Answer { Box::pin(service.clone().oneshot(request)) }))
+    }
+
+    /// The API is always ready and its answers are boxed, so they need no second box.
+    pub(super) fn of_api<B: Backend + ?Sized>(api: Api<B>) -> Self {
+        Self(Arc::new(move |request: Request| -> Answer { api.answer(request) }))
     }
 
     pub(super) fn answer(&self, request: Request) -> Answer {

@@ -3,27 +3,23 @@
 //! Purpose: accept connections, with TLS when it is configured.
 //! Limits: see [`Limits`]; a client above its cap gets a raw 429. A TLS handshake has its own limit there.
 
-use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::body::Body;
-use axum::response::Response;
-use http::Request;
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
-use tower::Service;
 use wire::http::ListenerKind;
 use wire::limit::{Counter, Limits, Permit};
 
 use super::any_service::AnyService;
 use super::connection;
 use super::rewind::Rewind;
+use crate::{Api, Backend};
 
 /// Pause after `accept` failed, typically for want of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
@@ -42,12 +38,8 @@ pub struct TcpConfig {
 }
 
 /// Serves a TCP listener for ever.
-pub async fn serve_tcp<S>(listener: TcpListener, config: TcpConfig, service: S)
-where
-    S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
-    S::Future: Send,
-{
-    let service = AnyService::new(service);
+pub async fn serve_tcp<B: Backend + ?Sized>(listener: TcpListener, config: TcpConfig, api: Api<B>) {
+    let service = AnyService::of_api(api);
     let counter = Counter::default();
     let mut connections = JoinSet::new();
     loop {
