@@ -8,7 +8,7 @@
 
 use std::convert::Infallible;
 use std::future::poll_fn;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::task::{Poll, ready};
@@ -21,6 +21,7 @@ use hyper::body::{Body as _, Incoming};
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use parking_lot::Mutex;
+use tokio::time::Instant;
 use wire::http::ListenerKind;
 
 use super::any_service::{Answer, AnyService};
@@ -53,11 +54,14 @@ struct Requests {
 /// Serves a connection until it ends.
 pub(super) async fn serve(mut stream: Box<Rewind>, service: AnyService, via: ListenerKind) {
     let handover = Arc::<Mutex<Handover>>::default();
+    let mut idle = pin!(tokio::time::sleep(HEAD_LIMIT));
     loop {
         let requests =
             Requests { service: service.clone(), via: via.clone(), handover: Arc::clone(&handover) };
         let Some((parked, answer)) = Box::pin(serve_until_parked(stream, requests)).await else { return };
         stream = parked;
+        // Set before the wait: moving a timer that runs takes no lock, for which thousands would queue when woken together.
+        idle.as_mut().reset(Instant::now() + HEAD_LIMIT);
         let answered: Result<Response, Infallible> = tokio::select! {
             biased;
             answered = answer => answered,
@@ -66,8 +70,16 @@ pub(super) async fn serve(mut stream: Box<Rewind>, service: AnyService, via: Lis
         let Ok(response) = answered;
         if direct::is_plain(&response) {
             // On the heap, where it is for a moment; or every connection would have room for it.
-            let is_sent = Box::pin(direct::send(&mut *stream, response)).await.is_ok();
-            if !is_sent || !matches!(tokio::time::timeout(HEAD_LIMIT, stream.has_more()).await, Ok(true)) {
+            if Box::pin(direct::send(stream.writer(), response)).await.is_err() {
+                return;
+            }
+            idle.as_mut().reset(Instant::now() + HEAD_LIMIT);
+            let has_more = tokio::select! {
+                biased;
+                has_more = stream.has_more() => has_more,
+                () = idle.as_mut() => false,
+            };
+            if !has_more {
                 return;
             }
         } else {
@@ -293,9 +305,24 @@ mod tests {
                 response.push(client.read_u8().await.unwrap());
             }
         }
-        let start = tokio::time::Instant::now();
+        let start = Instant::now();
         assert!(client.read_u8().await.is_err());
         assert_eq!(start.elapsed().as_secs(), HEAD_LIMIT.as_secs());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_idle_time_of_a_parked_connection_counts_from_its_response() {
+        for wait in [HEAD_LIMIT / 2, HEAD_LIMIT * 2] {
+            let (mut client, mut requests) = connect();
+            client.write_all(PAGE.as_bytes()).await.unwrap();
+            let (_, sender) = requests.recv().await.unwrap();
+            tokio::time::sleep(wait).await;
+            sender.send("one".to_owned()).unwrap();
+            let (start, mut all) = (Instant::now(), String::new());
+            client.read_to_string(&mut all).await.unwrap();
+            assert!(all.ends_with("one"));
+            assert_eq!(start.elapsed().as_secs(), HEAD_LIMIT.as_secs());
+        }
     }
 
     #[tokio::test]

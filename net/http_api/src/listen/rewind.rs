@@ -34,6 +34,11 @@ impl Rewind {
         Box::new(Self { io: Box::new(io), unread: Bytes::new(), is_writing: Arc::default() })
     }
 
+    /// Returns the stream itself, for a writer that flushes before anybody asks whether it has.
+    pub(super) fn writer(&mut self) -> &mut (dyn AsyncWrite + Unpin + Send) {
+        &mut self.io
+    }
+
     /// Has a copy of these bytes read next.
     pub(super) fn put_back(&mut self, bytes: &[u8]) {
         self.unread = Bytes::from([bytes, &self.unread[..]].concat());
