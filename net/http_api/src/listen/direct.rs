@@ -4,8 +4,9 @@
 //! no buffers of their own.
 //! Limits: successes with a known length, to a GET of HTTP/1.1 on a connection that stays open; the bytes are hyper's.
 
+use std::cell::RefCell;
 use std::io::{self, Write as _};
-use std::time::SystemTime;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use axum::response::Response;
 use http::StatusCode;
@@ -18,6 +19,11 @@ use tokio::io::{AsyncWrite, AsyncWriteExt};
 const HEAD: usize = 512;
 /// Bytes of a body that are copied behind the head, to be sent with it.
 const WITH_HEAD: usize = 16 << 10;
+
+thread_local! {
+    /// The second of the last response, and its date as text.
+    static LAST_DATE: RefCell<(Option<u64>, String)> = const { RefCell::new((None, String::new())) };
+}
 
 /// Tells whether a response is whole and has no header that hyper would act on. One that was passed on has some.
 pub(super) fn is_plain(response: &Response) -> bool {
@@ -40,10 +46,38 @@ pub(super) async fn send(stream: &mut (dyn AsyncWrite + Unpin + Send), response:
             bytes.extend_from_slice(part);
         }
     }
-    let (length, date) = (body.len(), HttpDate::from(SystemTime::now()));
-    write!(bytes, "content-length: {length}\r\ndate: {date}\r\n\r\n")?;
+    write!(bytes, "content-length: {}\r\ndate: ", body.len())?;
+    put_date(&mut bytes, SystemTime::now());
+    bytes.extend_from_slice(b"\r\n\r\n");
     bytes.extend_from_slice(start);
     stream.write_all(&bytes).await?;
     stream.write_all(rest).await?;
     stream.flush().await
+}
+
+/// Appends a date, which is formatted once a second.
+fn put_date(bytes: &mut Vec<u8>, now: SystemTime) {
+    let second = Some(now.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs());
+    LAST_DATE.with_borrow_mut(|last| {
+        if last.0 != second {
+            *last = (second, HttpDate::from(now).to_string());
+        }
+        bytes.extend_from_slice(last.1.as_bytes());
+    });
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn the_date_follows_the_clock_in_both_directions() {
+        for millis in [0, 999, 1_000, 500] {
+            let (mut bytes, now) = (Vec::new(), UNIX_EPOCH + Duration::from_millis(millis));
+            put_date(&mut bytes, now);
+            assert_eq!(String::from_utf8(bytes).unwrap(), httpdate::fmt_http_date(now));
+        }
+    }
 }
