@@ -6,7 +6,7 @@
 //! ```
 //! Limits: knows nothing of requests; a token that is unknown, deleted or expired is refused, and never taken for none.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use acl::{Level, Rules, Workload};
@@ -23,6 +23,9 @@ use crate::cluster::Cluster;
 pub(crate) const ANONYMOUS: &str = "anonymous";
 /// A permit is looked at again this often at least, so that no clock that jumps keeps a token alive.
 const LOOK_AGAIN: Duration = Duration::from_secs(60);
+
+/// The permit of every request while ACLs are off.
+static WITHOUT_ACLS: LazyLock<Arc<dyn Permit>> = LazyLock::new(|| Arc::new(Management) as Arc<dyn Permit>);
 
 /// Settings of ACLs.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -125,7 +128,7 @@ fn policies_of(state: &State, token: &AclToken) -> Vec<Arc<Rules>> {
 /// 403 for a token that is worth nothing.
 pub fn authenticate<C: Cluster + ?Sized>(cluster: &C, caller: &Caller) -> Result<Arc<dyn Permit>, ApiError> {
     if !cluster.acl().enabled {
-        return Ok(Arc::new(Management));
+        return Ok(Arc::clone(&*WITHOUT_ACLS));
     }
     Ok(Arc::new(Access::resolve(cluster, &cluster.snapshot(), caller.token.as_ref())?))
 }

@@ -8,12 +8,11 @@ use std::sync::Arc;
 use super::{Access, Caller, Capability, On, Permit, Scope};
 use crate::{ApiError, Query};
 
-/// A checked request: who asks, in which namespace, and what else they may do.
+/// A checked request: who asks, and what else they may do.
 #[derive(Clone)]
 pub struct Authorized {
     caller: Caller,
     permit: Arc<dyn Permit>,
-    namespace: String,
     wanted: &'static [Capability],
 }
 
@@ -26,12 +25,6 @@ impl Authorized {
     #[must_use]
     pub fn caller(&self) -> &Caller {
         &self.caller
-    }
-
-    /// Returns the namespace of the query; `*` for all.
-    #[must_use]
-    pub fn namespace(&self) -> &str {
-        &self.namespace
     }
 
     /// Returns what was found out about the caller's token; nothing while ACLs are off.
@@ -69,7 +62,7 @@ impl Authorized {
 
     /// The same request with what its caller may do now.
     pub(super) fn renewed(&self, caller: Caller, permit: Arc<dyn Permit>) -> Authorized {
-        Authorized { caller, permit, namespace: self.namespace.clone(), wanted: self.wanted }
+        Authorized { caller, permit, wanted: self.wanted }
     }
 
     fn allows_wanted(&self, on: On<'_>) -> bool {
@@ -79,7 +72,7 @@ impl Authorized {
 
 impl std::fmt::Debug for Authorized {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Authorized").field("namespace", &self.namespace).finish_non_exhaustive()
+        f.debug_struct("Authorized").finish_non_exhaustive()
     }
 }
 
@@ -114,7 +107,7 @@ pub(crate) fn authorize(
     scope: Scope,
     query: &Query,
 ) -> Result<Authorized, ApiError> {
-    let authorized = Authorized { caller, permit, namespace: query.namespace.clone(), wanted };
+    let authorized = Authorized { caller, permit, wanted };
     match scope {
         Scope::Open | Scope::Object => {}
         Scope::Cluster => authorized.require(On::Cluster)?,
