@@ -25,7 +25,7 @@ use crate::answer::{ResponseFormat, SharedAnswers, render, render_error};
 use crate::audit::{Audit, Recording};
 use crate::authorize::{Authorized, Caller, Nothing, Permit, Scope, Token, authorize};
 use crate::query::Consistency;
-use crate::requests::Measured;
+use crate::requests::{Measured, Target};
 use crate::route::{Cleaned, Filter, HandlerFuture, Params, Reach, Route, RouteMatch, clean};
 use crate::routes::EVENT_STREAM;
 use crate::streams::Streams;
@@ -139,7 +139,7 @@ impl<B: Backend + ?Sized> Api<B> {
     /// so this future is small: the steps before and after the handler are on the heap, each for a moment.
     pub(crate) fn answer(&self, request: Request) -> BoxFuture<'static, Result<Response, Infallible>> {
         let (start, method) = (Instant::now(), request.method().clone());
-        let target = request.uri().path_and_query().cloned();
+        let target = Target::new(request.uri().path_and_query().map_or("", PathAndQuery::as_str));
         let is_events = request.uri().path() == EVENT_STREAM;
         requests::count(&method);
         let mut wishes = ResponseFormat::of(request.headers());
@@ -169,12 +169,7 @@ impl<B: Backend + ?Sized> Api<B> {
                     response.headers_mut().insert(name, value.clone());
                 }
             }
-            requests::note(
-                &method,
-                target.as_ref().map_or("", PathAndQuery::as_str),
-                response.status(),
-                start,
-            );
+            requests::note(&method, &target, response.status(), start);
             Ok(if is_events { api.0.streams.ends(response) } else { response })
         })
     }

@@ -10,6 +10,7 @@ use std::hash::{BuildHasher, Hasher};
 use std::time::Duration;
 
 use http::StatusCode;
+use smallvec::SmallVec;
 use tokio::time::Instant;
 
 use crate::{ApiError, Query, Watch};
@@ -47,7 +48,7 @@ where
         return read(&watch.snapshot());
     }
     let deadline = Instant::now() + query.wait + jitter(query.wait);
-    let topics: Vec<W::Topic> = topics.iter().cloned().map(Into::into).collect();
+    let topics: SmallVec<[W::Topic; 2]> = topics.iter().cloned().map(Into::into).collect();
     loop {
         let snapshot = watch.snapshot();
         // Not kept while waiting: thousands of documents would fill the memory, and freeing them would delay the answers.
@@ -57,7 +58,7 @@ where
                 return found;
             }
         }
-        if tokio::time::timeout_at(deadline, watch.changed(&snapshot, &topics)).await.is_err() {
+        if tokio::time::timeout_at(deadline, watch.changed(&snapshot, topics.as_slice())).await.is_err() {
             return read(&watch.snapshot());
         }
     }

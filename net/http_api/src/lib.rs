@@ -38,6 +38,7 @@ mod requests;
 pub mod route;
 pub mod routes;
 mod secrets;
+mod short_text;
 mod streams;
 pub mod views;
 pub mod what_if;

@@ -8,6 +8,8 @@ use std::time::Instant;
 use http::{Method, StatusCode};
 use telemetry::metrics;
 
+use crate::short_text::ShortText;
+
 /// An endpoint in the metrics.
 struct Endpoint {
     /// GET, DELETE, or PUT for all writes.
@@ -161,6 +163,9 @@ const ENDPOINTS: &[Endpoint] = endpoints! {
     PUT "client/volume/:action" "client_host_volume.write" "client.host_volume.create";
 };
 
+/// The path and query of a request.
+pub(crate) type Target = ShortText<88>;
+
 /// Counts a request when it arrives, as its endpoint does.
 pub(crate) fn count(method: &Method) {
     metrics::count("nomad.nomad.rpc.request", 1);
@@ -170,8 +175,8 @@ pub(crate) fn count(method: &Method) {
 }
 
 /// Notes a request that was answered.
-pub(crate) fn note(method: &Method, path: &str, status: StatusCode, start: Instant) {
-    tracing::debug!(%method, path, status = status.as_u16(), duration = ?start.elapsed(), "request complete");
+pub(crate) fn note(method: &Method, target: &Target, status: StatusCode, start: Instant) {
+    tracing::debug!(%method, path = target.as_str(), status = status.as_u16(), duration = ?start.elapsed(), "request complete");
     if status.is_server_error() {
         metrics::count("nomad.nomad.rpc.request_error", 1);
     }

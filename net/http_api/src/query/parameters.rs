@@ -4,18 +4,20 @@
 //! semicolon is dropped, the first value of a name wins.
 //! Limits: keeps the order; looks names up by scanning, queries are short.
 
+use smallvec::SmallVec;
 use text::percent_decode;
 
 use super::scalar::{ScalarError, parse_bool};
 use crate::ApiError;
+use crate::short_text::ShortText;
 
-/// Decoded names and values. They share one text, since a blocking query frees them before its answer goes out.
+/// Decoded names and values. A few need no allocation, which a blocking query would free before its answer goes out.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Parameters {
     /// All names and values, one after the other.
-    joined: String,
+    joined: ShortText<48>,
     /// For each pair, the offsets of its name, its value and its end.
-    offsets: Vec<[usize; 3]>,
+    offsets: SmallVec<[[usize; 3]; 3]>,
 }
 
 impl Parameters {
@@ -29,14 +31,15 @@ impl Parameters {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
             Some((percent_decode(name, true)?, percent_decode(value, true)?))
         };
-        let (mut joined, mut offsets) = (String::with_capacity(query.len()), Vec::new());
+        let (mut joined, mut offsets) =
+            (String::with_capacity(query.len()), SmallVec::<[[usize; 3]; 3]>::new());
         for (name, value) in query.split('&').filter_map(pair) {
             let start = joined.len();
             joined.push_str(&name);
             joined.push_str(&value);
             offsets.push([start, start + name.len(), joined.len()]);
         }
-        Parameters { joined, offsets }
+        Parameters { joined: ShortText::new(&joined), offsets }
     }
 
     /// Returns the first value of a name; `Some("")` when it is there without a value.
@@ -58,7 +61,8 @@ impl Parameters {
 
     /// Returns all names with their values.
     pub fn pairs(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.offsets.iter().map(|&[name, value, end]| (&self.joined[name..value], &self.joined[value..end]))
+        let joined = self.joined.as_str();
+        self.offsets.iter().map(move |&[name, value, end]| (&joined[name..value], &joined[value..end]))
     }
 
     /// Tells whether a name is there at all.

@@ -4,6 +4,10 @@
 //! hold slashes and what follows it is matched as a suffix.
 //! Limits: at most one `*name` a pattern; a parameter never matches the empty text.
 
+use smallvec::SmallVec;
+
+use crate::short_text::ShortText;
+
 /// A path with holes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pattern {
@@ -17,9 +21,9 @@ enum Segment {
     Many(&'static str),
 }
 
-/// The values of a pattern's holes, by name.
+/// The values of a pattern's holes, by name. Most patterns have one, and a UUID fits into its place.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Params(Vec<(&'static str, String)>);
+pub struct Params(SmallVec<[(&'static str, ShortText<40>); 1]>);
 
 impl Params {
     /// Returns a value. The name must be one of the route's pattern.
@@ -88,7 +92,7 @@ impl Pattern {
         let mut params = Params::default();
         for (at, segment) in self.segments.iter().enumerate() {
             if let Segment::One(name) | Segment::Many(name) = segment {
-                params.0.push((*name, taken(at).join("/")));
+                params.0.push((*name, ShortText::new(&taken(at).join("/"))));
             }
         }
         Some(params)

@@ -1,0 +1,39 @@
+//! Small-string optimisation.
+//!
+//! Purpose: the texts of a request lie in its future, so that a blocking query has less to fetch and free when it is woken.
+//! Limits: a longer text is on the heap; each read checks the encoding, so it suits texts that are read a few times.
+
+use smallvec::SmallVec;
+
+/// A text that needs no allocation up to `N` bytes.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub(crate) struct ShortText<const N: usize>(SmallVec<[u8; N]>);
+
+impl<const N: usize> ShortText<N> {
+    pub(crate) fn new(text: &str) -> Self {
+        Self(SmallVec::from_slice(text.as_bytes()))
+    }
+
+    pub(crate) fn as_str(&self) -> &str {
+        // The bytes are those of a text.
+        std::str::from_utf8(&self.0).unwrap_or_default()
+    }
+}
+
+impl<const N: usize> std::fmt::Debug for ShortText<N> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        std::fmt::Debug::fmt(self.as_str(), f)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_text_is_kept_whole_whether_it_fits_or_not() {
+        for text in ["", "web", "größer als acht"] {
+            assert_eq!(ShortText::<8>::new(text).as_str(), text);
+        }
+    }
+}
