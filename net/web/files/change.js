@@ -120,6 +120,8 @@ handlers.change = async (form) => {
     if (!form.isConnected) return;
     response = await send(fill(path, { ...body, ...row.dataset }), body, form);
     row.checked = false;
+    // It left the page after the dialog was opened, and is changed all the same.
+    if (row.isConnected === false) countLostTicks(-1);
   }
   form.closest("dialog")?.close();
   if (then) go(address(fill(then, { ...body, ...response })));

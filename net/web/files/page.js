@@ -126,16 +126,15 @@ function reloadFor(build) {
   location.reload();
 }
 
+// A row that leaves takes its tick along, and the reader must not believe that it is still selected.
+const countLostTicks = (more, tally = $("#lost-ticks")) => more && tally?.replaceChildren(Math.max(0, Number(tally.value) + more) || "");
+
 function draw(title, html, place) {
   const isNew = place !== shown;
   if (isNew) $$("#main, body > dialog:not([id])").forEach((old) => old.remove());
   const [focused, ticked] = [document.activeElement, $$(".pick:checked")];
   updateChildren($("#page"), parse(html));
-  // A row that leaves takes its tick along, and the reader must not believe that it is still selected.
-  // An open dialog keeps the rows that it was opened for.
-  const kept = $("dialog[open] form")?.rows ?? [];
-  const [lost, tally] = [ticked.filter((box) => !box.isConnected && !kept.includes(box)).length, $("#lost-ticks")];
-  if (lost && tally) tally.value = Number(tally.value) + lost;
+  countLostTicks(ticked.filter((box) => !box.isConnected).length);
   if (isNew && shown) scrollTo(0, 0);
   (isNew && shown ? $("#main") : focused).focus({ preventScroll: true });
   [shown, document.title] = [place, title];

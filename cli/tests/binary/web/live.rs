@@ -32,6 +32,7 @@ pub(super) fn rows_appear() {
     browser.until("!document.body.innerText.includes('job-000029')");
     assert_eq!(browser.eval(position).as_array().unwrap()[..3], before.as_array().unwrap()[..3]);
     a_selected_row_that_leaves_is_reported(&site, &browser);
+    a_row_that_its_dialog_changes_is_not_reported(&site, &browser);
     only_unused_rows_are_rewritten(&browser);
     the_selection_does_not_cover_the_next_link(&browser);
     browser.assert_clean(&[]);
@@ -44,6 +45,17 @@ fn a_selected_row_that_leaves_is_reported(site: &Site, browser: &Browser) {
     browser.see("left this page and are not included: 1");
     assert_eq!(browser.eval("$$('#selection > button').some((one) => one.checkVisibility())"), false);
     browser.click("Dismiss");
+    browser.until("!$('#selection').checkVisibility()");
+}
+
+fn a_row_that_its_dialog_changes_is_not_reported(site: &Site, browser: &Browser) {
+    browser.click("Select job-000031");
+    browser.click("Stop");
+    browser.until("!!$('dialog[open]')");
+    site.cli("job stop -purge -detach job-000031");
+    // The dialog could still be cancelled.
+    browser.until("$('#lost-ticks').value === '1'");
+    browser.submit();
     browser.until("!$('#selection').checkVisibility()");
 }
 
