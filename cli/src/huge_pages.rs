@@ -1,4 +1,4 @@
-//! Transparent huge pages for the heap, while a server loads a large state.
+//! Transparent huge pages for the heap of a server that loads a large state, until it has started.
 //!
 //! Purpose: a fifth of that work is page faults, and one huge page saves 511 of them. They are switched off afterwards, since the
 //! kernel would fill up again what the allocator gives back.

@@ -174,17 +174,6 @@ impl<B: Backend + ?Sized> Api<B> {
         })
     }
 
-    /// Does all that comes before the handler. The recording is left to the caller, who completes it for errors too.
-    async fn admit(
-        &self,
-        request: Request,
-        wishes: &mut ResponseFormat,
-        recording: &mut Option<Box<Recording>>,
-    ) -> Result<Routed<'_, B>, ApiError> {
-        *recording = self.record(&request).await?.map(Box::new);
-        self.reply(request, wishes).await
-    }
-
     /// Writes a request down before it is carried out, unless the server that passed it on has done so.
     fn record(
         &self,
@@ -204,11 +193,14 @@ impl<B: Backend + ?Sized> Api<B> {
         }
     }
 
-    async fn reply(
+    /// Does all that comes before the handler. The recording is left to the caller, who completes it for errors too.
+    async fn admit(
         &self,
         mut request: Request,
         wishes: &mut ResponseFormat,
+        recording: &mut Option<Box<Recording>>,
     ) -> Result<Routed<'_, B>, ApiError> {
+        *recording = self.record(&request).await?.map(Box::new);
         let via = request.extensions().get::<ListenerKind>().cloned();
         let via = via.ok_or_else(|| ApiError::internal("the request came through no known listener"))?;
         let guard = &self.0.config.guard;

@@ -1,7 +1,7 @@
 //! Small-string optimisation.
 //!
 //! Purpose: the texts of a request lie in its future, so that a blocking query has less to fetch and free when it is woken.
-//! Limits: a longer text is on the heap; each read checks the encoding, so it suits texts that are read a few times.
+//! Limits: a longer text is on the heap; each read checks the encoding, which takes nanoseconds for a short one.
 
 use smallvec::SmallVec;
 

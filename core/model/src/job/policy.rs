@@ -49,7 +49,7 @@ document! {
         min_healthy_time: Nanos = "MinHealthyTime" ptr show,
         /// The time within which an allocation must become healthy.
         healthy_deadline: Nanos = "HealthyDeadline" ptr show,
-        /// Until when a deployment must make progress; 0 fails it at the first unhealthy allocation.
+        /// The time within which a deployment must make progress; 0 fails it at the first unhealthy allocation.
         progress_deadline: Nanos = "ProgressDeadline" ptr show,
         /// Goes back to the last stable version when a deployment fails.
         auto_revert: bool = "AutoRevert" ptr show,

@@ -6,7 +6,7 @@
 //! With an enforced guarantee a request whose line cannot be written is not carried out, or its answer is withheld.
 //!
 //! Limits: bodies are never written, and of a query only values that cannot be secrets. A request that another server
-//! passed on was recorded there.
+//! passed on was recorded there. One whose client goes away before the answer has no `OperationComplete`.
 
 mod event;
 mod filter;

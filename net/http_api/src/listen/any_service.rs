@@ -1,7 +1,7 @@
 //! A service of any type.
 //!
 //! Purpose: hyper's server is compiled once for each type of service that it is given; listeners give it this one.
-//! Limits: always ready; the service behind it is asked whether it is when a request's answer is awaited.
+//! Limits: always ready; a service other than the API is asked whether it is when a request's answer is awaited.
 
 use std::convert::Infallible;
 use std::sync::Arc;

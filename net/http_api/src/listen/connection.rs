@@ -60,7 +60,7 @@ pub(super) async fn serve(mut stream: Box<Rewind>, service: AnyService, via: Lis
             Requests { service: service.clone(), via: via.clone(), handover: Arc::clone(&handover) };
         let Some((parked, answer)) = Box::pin(serve_until_parked(stream, requests)).await else { return };
         stream = parked;
-        // Set before the wait: moving a timer that runs takes no lock, for which thousands would queue when woken together.
+        // Set before the wait: while a timer runs it is moved without the lock, for which thousands would queue when woken together.
         idle.as_mut().reset(Instant::now() + HEAD_LIMIT);
         let answered: Result<Response, Infallible> = tokio::select! {
             biased;

@@ -11,7 +11,7 @@ use super::scalar::{ScalarError, parse_bool};
 use crate::ApiError;
 use crate::short_text::ShortText;
 
-/// Decoded names and values. A few need no allocation, which a blocking query would free before its answer goes out.
+/// Decoded names and values. A short query keeps no allocation, which a blocking query would free before its answer goes out.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Parameters {
     /// All names and values, one after the other.
