@@ -86,11 +86,11 @@ impl Servers {
     }
 
     pub(crate) fn assign_with(&self, job: &Arc<Job>, ids: &[AllocId], assigned: &Assigned) {
-        self.assign_quietly(job, ids, assigned);
+        self.assign_quietly(job, ids, assigned, AllocId::NONE);
         self.0.lock().push(ids, &[], false);
     }
 
-    fn assign_quietly(&self, job: &Arc<Job>, ids: &[AllocId], assigned: &Assigned) {
+    fn assign_quietly(&self, job: &Arc<Job>, ids: &[AllocId], assigned: &Assigned, previous: AllocId) {
         let mut state = self.0.lock();
         for (index, id) in (0..).zip(ids) {
             state.index += 1;
@@ -101,7 +101,7 @@ impl Servers {
                 index,
                 desired: DesiredStatus::Run,
                 assigned: assigned.clone(),
-                previous: AllocId::NONE,
+                previous,
                 deployment: None,
                 no_shutdown_delay: false,
                 alloc_modify_index: state.index,
@@ -115,8 +115,8 @@ impl Servers {
 
     /// Assigns an allocation that replaces another.
     pub(crate) fn assign_after(&self, job: &Arc<Job>, id: AllocId, previous: AllocId) {
-        self.assign_quietly(job, &[id], &Assigned::default());
-        self.change(id, |assignment, _| assignment.previous = previous);
+        self.assign_quietly(job, &[id], &Assigned::default(), previous);
+        self.0.lock().push(&[id], &[], false);
     }
 
     /// Changes an assignment and pushes it.
