@@ -1,7 +1,7 @@
 //! A service of any type.
 //!
 //! Purpose: hyper's server is compiled once for each type of service that it is given; listeners give it this one.
-//! Limits: always ready; a service other than the API is asked whether it is when a request's answer is awaited.
+//! Limits: always ready.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -10,9 +10,7 @@ use std::task::{Context, Poll};
 use axum::extract::Request;
 use axum::response::Response;
 use futures::future::BoxFuture;
-use tower::{Service, ServiceExt};
-
-use crate::{Api, Backend};
+use tower::Service;
 
 /// The response to a request, once it is there.
 pub(super) type Answer = BoxFuture<'static, Result<Response, Infallible>>;
@@ -21,17 +19,8 @@ pub(super) type Answer = BoxFuture<'static, Result<Response, Infallible>>;
 pub(super) struct AnyService(Arc<dyn Fn(Request) -> Answer + Send + Sync>);
 
 impl AnyService {
-    pub(super) fn new<S>(service: S) -> Self
-    where
-        S: Service<Request, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
-        S::Future: Send,
-    {
-        Self(Arc::new(move |request: Request| -> Answer { Box::pin(service.clone().oneshot(request)) }))
-    }
-
-    /// The API is always ready and its answers are boxed, so they need no second box.
-    pub(super) fn of_api<B: Backend + ?Sized>(api: Api<B>) -> Self {
-        Self(Arc::new(move |request: Request| -> Answer { api.answer(request) }))
+    pub(super) fn new(answer: impl Fn(Request) -> Answer + Send + Sync + 'static) -> Self {
+        Self(Arc::new(answer))
     }
 
     pub(super) fn answer(&self, request: Request) -> Answer {

@@ -202,12 +202,12 @@ mod tests {
     /// A connection through a narrow pipe; each request comes out with its path and the place for its response's body.
     fn connect() -> (DuplexStream, mpsc::UnboundedReceiver<(String, oneshot::Sender<String>)>) {
         let ((client, server), (requests, received)) = (tokio::io::duplex(1_024), mpsc::unbounded_channel());
-        let service = tower::service_fn(move |request: Request<Body>| {
+        let service = AnyService::new(move |request| {
             let (sender, body) = oneshot::channel::<String>();
             requests.send((request.uri().path().to_owned(), sender)).unwrap();
-            async move { Ok::<_, Infallible>(Response::new(Body::from(body.await.unwrap()))) }
+            Box::pin(async move { Ok(Response::new(Body::from(body.await.unwrap()))) })
         });
-        tokio::spawn(serve(Rewind::boxed(server), AnyService::new(service), ListenerKind::Unix));
+        tokio::spawn(serve(Rewind::boxed(server), service, ListenerKind::Unix));
         (client, received)
     }
 
@@ -254,11 +254,13 @@ mod tests {
     /// Answers two requests for `target` and a last one alike, none at once; returns what the client gets, without dates.
     async fn answered(target: &str, response: fn() -> Response) -> String {
         let (mut client, server) = tokio::io::duplex(1_024);
-        let service = tower::service_fn(move |_: Request<Body>| async move {
-            tokio::task::yield_now().await;
-            Ok::<_, Infallible>(response())
+        let service = AnyService::new(move |_| {
+            Box::pin(async move {
+                tokio::task::yield_now().await;
+                Ok(response())
+            })
         });
-        tokio::spawn(serve(Rewind::boxed(server), AnyService::new(service), ListenerKind::Unix));
+        tokio::spawn(serve(Rewind::boxed(server), service, ListenerKind::Unix));
         let request = format!("GET {target} HTTP/1.1\r\n\r\n");
         client.write_all(format!("{request}{request}{LAST}").as_bytes()).await.unwrap();
         let mut all = String::new();
@@ -329,10 +331,8 @@ mod tests {
     async fn a_query_that_waits_gives_up_its_place_in_hyper() {
         let (mut client, server) = tokio::io::duplex(1_024);
         client.write_all(b"GET /v1/jobs?index=1 HTTP/1.1\r\n\r\n").await.unwrap();
-        let service =
-            tower::service_fn(|_: Request<Body>| std::future::pending::<Result<Response, Infallible>>());
-        let requests =
-            Requests { service: AnyService::new(service), via: ListenerKind::Unix, handover: Arc::default() };
+        let service = AnyService::new(|_| Box::pin(std::future::pending()));
+        let requests = Requests { service, via: ListenerKind::Unix, handover: Arc::default() };
         assert!(serve_until_parked(Rewind::boxed(server), requests).await.is_some());
     }
 

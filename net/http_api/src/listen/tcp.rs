@@ -39,7 +39,7 @@ pub struct TcpConfig {
 
 /// Serves a TCP listener for ever.
 pub async fn serve_tcp<B: Backend + ?Sized>(listener: TcpListener, config: TcpConfig, api: Api<B>) {
-    let service = AnyService::of_api(api);
+    let service = AnyService::new(move |request| api.answer(request));
     let counter = Counter::default();
     let mut connections = JoinSet::new();
     loop {

@@ -3,24 +3,20 @@
 //! Purpose: serve the API to processes of the same user.
 //! Limits: the socket has mode 0600 before anybody can find it; at most [`MAX_CONNECTIONS`] connections.
 
-use std::convert::Infallible;
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use axum::body::Body;
-use axum::response::Response;
-use http::Request;
 use tokio::net::UnixListener;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
-use tower::Service;
 use wire::http::ListenerKind;
 
 use super::any_service::AnyService;
 use super::connection;
 use super::rewind::Rewind;
+use crate::{Api, Backend};
 
 /// Connections served at a time; further ones wait in the kernel's queue.
 const MAX_CONNECTIONS: usize = 1024;
@@ -63,15 +59,11 @@ pub fn bind_unix(path: &Path) -> Result<UnixListener, UnixError> {
 }
 
 /// Serves a unix socket for ever.
-pub async fn serve_unix<S>(listener: UnixListener, service: S)
-where
-    S: Service<Request<Body>, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
-    S::Future: Send,
-{
-    accept(listener, AnyService::new(service)).await;
+pub async fn serve_unix<B: Backend + ?Sized>(listener: UnixListener, api: Api<B>) {
+    accept(listener, AnyService::new(move |request| api.answer(request))).await;
 }
 
-async fn accept(listener: UnixListener, service: AnyService) {
+pub(super) async fn accept(listener: UnixListener, service: AnyService) {
     let slots = Arc::new(Semaphore::new(MAX_CONNECTIONS));
     let mut connections = JoinSet::new();
     loop {
