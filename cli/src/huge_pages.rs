@@ -7,47 +7,36 @@
 
 use std::fs;
 use std::ops::Range;
-use std::sync::OnceLock;
 
+use crate::MemoryHooks;
 use crate::idle::mapping;
 
 /// A smaller snapshot is loaded quickly anyway, and pages that stay half empty would double the server's memory.
 const LARGE_SNAPSHOT: u64 = 4 << 20;
 const HOST_SETTING: &str = "/sys/kernel/mm/transparent_hugepage/enabled";
 
-/// Tells the kernel whether memory is to get huge pages, which needs unsafe code.
-type Advise = fn(&Range<usize>, bool);
-
-static ADVISE: OnceLock<Advise> = OnceLock::new();
-
-/// Lets servers use huge pages while they load their state. The first call counts.
-pub fn allow_huge_pages(advise: Advise) {
-    // A second caller would want the same.
-    let _ = ADVISE.set(advise);
-}
-
 /// The heap gets huge pages until this is dropped. It keeps those that it has by then.
 pub(crate) struct HugePages {
     heap: Range<usize>,
-    advise: Advise,
+    hooks: &'static MemoryHooks,
 }
 
 impl HugePages {
     /// Switches them on if a snapshot of so many bytes is worth it.
     pub(crate) fn for_snapshot(bytes: u64) -> Option<Self> {
-        let advise = *ADVISE.get()?;
+        let hooks = MemoryHooks::registered()?;
         if bytes < LARGE_SNAPSHOT || !are_on_request(&fs::read_to_string(HOST_SETTING).ok()?) {
             return None;
         }
         let heap = heap()?;
-        advise(&heap, true);
-        Some(Self { heap, advise })
+        (hooks.advise_huge_pages)(&heap, true);
+        Some(Self { heap, hooks })
     }
 }
 
 impl Drop for HugePages {
     fn drop(&mut self) {
-        (self.advise)(&self.heap, false);
+        (self.hooks.advise_huge_pages)(&self.heap, false);
     }
 }
 
@@ -78,10 +67,15 @@ mod tests {
     #[test]
     fn a_large_snapshot_gets_huge_pages_for_a_while_and_a_small_one_never() {
         static ADVICE: Mutex<Vec<bool>> = Mutex::new(Vec::new());
-        allow_huge_pages(|heap, wanted| {
-            assert!(!heap.is_empty());
-            ADVICE.lock().push(wanted);
-        });
+        let hooks = MemoryHooks {
+            collect_heap: |_| {},
+            unmap_program: || {},
+            advise_huge_pages: |heap, wanted| {
+                assert!(!heap.is_empty());
+                ADVICE.lock().push(wanted);
+            },
+        };
+        hooks.register();
         assert!(HugePages::for_snapshot(LARGE_SNAPSHOT - 1).is_none());
         drop(HugePages::for_snapshot(LARGE_SNAPSHOT));
         let is_asked = fs::read_to_string(HOST_SETTING).is_ok_and(|setting| are_on_request(&setting));

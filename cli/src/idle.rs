@@ -8,13 +8,12 @@
 use std::cell::Cell;
 use std::fs;
 use std::ops::Range;
-use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use rustix::time::{ClockId, clock_gettime};
 
-use crate::PROGRAM;
+use crate::{MemoryHooks, PROGRAM};
 
 /// Time between two looks of a thread at its heap: each walks through it, which takes a millisecond for a gigabyte.
 const HEAP_EVERY: Duration = Duration::from_secs(10);
@@ -25,16 +24,6 @@ const IDLE_PARTS: u32 = 10;
 /// Mapped pages of files that are left alone, in KiB: an idle agent keeps touching 13 MB of them.
 const WORKING_SET_KIB: u64 = 16 << 10;
 
-/// The ways to give memory back, which need unsafe code.
-#[derive(Clone, Copy, Debug)]
-pub struct Cleanup {
-    /// Collects the heap of the calling thread; with `true` the system gets the memory at once.
-    pub collect_heap: fn(bool),
-    /// Unmaps the pages of [`program_mappings`].
-    pub unmap_program: fn(),
-}
-
-static CLEANUP: OnceLock<Cleanup> = OnceLock::new();
 /// The last look at the program, with the processor time used by then. It is one for all threads: to one that has slept
 /// for long, the beginning of a burst of work would look idle.
 static PROGRAM_LOOK: Mutex<Option<(Instant, Duration)>> = Mutex::new(None);
@@ -43,29 +32,23 @@ thread_local! {
     static HEAP_LOOK: Cell<Option<Instant>> = const { Cell::new(None) };
 }
 
-/// Has threads that wait for work clean up now and then. The first call counts.
-pub fn when_idle(cleanup: Cleanup) {
-    // A second caller would want the same.
-    let _ = CLEANUP.set(cleanup);
-}
-
 /// Called by the main thread before it hands over to a runtime: nobody else can give back what it has freed.
 pub(crate) fn before_runtime() {
-    if let Some(cleanup) = CLEANUP.get() {
-        (cleanup.collect_heap)(true);
+    if let Some(hooks) = MemoryHooks::registered() {
+        (hooks.collect_heap)(true);
     }
 }
 
 /// Called by a thread that is about to wait.
 pub(crate) fn about_to_wait() {
-    let Some(cleanup) = CLEANUP.get() else { return };
+    let Some(hooks) = MemoryHooks::registered() else { return };
     let now = Instant::now();
     if HEAP_LOOK.get().is_none_or(|last| now.duration_since(last) >= HEAP_EVERY) {
         HEAP_LOOK.set(Some(now));
-        (cleanup.collect_heap)(false);
+        (hooks.collect_heap)(false);
     }
     if has_been_idle(now) && is_mostly_files(&fs::read_to_string("/proc/self/status").unwrap_or_default()) {
-        (cleanup.unmap_program)();
+        (hooks.unmap_program)();
     }
 }
 

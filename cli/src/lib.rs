@@ -21,6 +21,7 @@ mod huge_pages;
 mod idle;
 mod job_file;
 mod manual;
+mod memory_hooks;
 mod run;
 mod session;
 mod ui;
@@ -28,8 +29,8 @@ mod ui;
 pub use commands::show;
 pub use environment::Environment;
 pub use error::{CommandError, CommandResult, ErrorKind, Exit};
-pub use huge_pages::allow_huge_pages;
-pub use idle::{Cleanup, program_mappings, when_idle};
+pub use idle::program_mappings;
+pub use memory_hooks::MemoryHooks;
 pub use run::{Invocation, NOMAD, run};
 pub use ui::{Captured, Ui};
 

@@ -8,17 +8,18 @@ mod before_main;
 
 use std::process::ExitCode;
 
-use nomadctl::{Cleanup, Invocation, Ui};
+use nomadctl::{Invocation, MemoryHooks, Ui};
 
 fn main() -> ExitCode {
     if artifact::is_getter(std::env::args_os()) {
         return exit_code(artifact::main());
     }
-    nomadctl::when_idle(Cleanup {
+    MemoryHooks {
         collect_heap: allocator::collect_heap,
         unmap_program: allocator::unmap_program,
-    });
-    nomadctl::allow_huge_pages(allocator::advise_huge_pages);
+        advise_huge_pages: allocator::advise_huge_pages,
+    }
+    .register();
     exit_code(nomadctl::run(&Invocation::from_process(), &Ui::standard()))
 }
 
