@@ -14,6 +14,15 @@ impl<const N: usize> ShortText<N> {
         Self(SmallVec::from_slice(text.as_bytes()))
     }
 
+    pub(crate) fn push_str(&mut self, text: &str) {
+        self.0.extend_from_slice(text.as_bytes());
+    }
+
+    /// Returns the length in bytes.
+    pub(crate) fn len(&self) -> usize {
+        self.0.len()
+    }
+
     pub(crate) fn as_str(&self) -> &str {
         // The bytes are those of a text.
         std::str::from_utf8(&self.0).unwrap_or_default()
@@ -35,5 +44,12 @@ mod tests {
         for text in ["", "web", "größer als acht"] {
             assert_eq!(ShortText::<8>::new(text).as_str(), text);
         }
+    }
+
+    #[test]
+    fn a_text_grows_beyond_its_place() {
+        let mut text = ShortText::<8>::new("größer");
+        text.push_str(" als acht");
+        assert_eq!((text.as_str(), text.len()), ("größer als acht", 17));
     }
 }

@@ -4,6 +4,8 @@
 //! semicolon is dropped, the first value of a name wins.
 //! Limits: keeps the order; looks names up by scanning, queries are short.
 
+use std::borrow::Cow;
+
 use smallvec::SmallVec;
 use text::percent_decode;
 
@@ -24,22 +26,15 @@ impl Parameters {
     /// Decodes a query string (without the question mark).
     #[must_use]
     pub fn parse(query: &str) -> Parameters {
-        let pair = |pair: &str| -> Option<(String, String)> {
-            if pair.is_empty() || pair.contains(';') {
-                return None;
-            }
-            let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-            Some((percent_decode(name, true)?, percent_decode(value, true)?))
-        };
-        let (mut joined, mut offsets) =
-            (String::with_capacity(query.len()), SmallVec::<[[usize; 3]; 3]>::new());
-        for (name, value) in query.split('&').filter_map(pair) {
+        let mut parameters = Parameters::default();
+        let Parameters { joined, offsets } = &mut parameters;
+        for (name, value) in query.split('&').filter_map(decode_pair) {
             let start = joined.len();
             joined.push_str(&name);
             joined.push_str(&value);
             offsets.push([start, start + name.len(), joined.len()]);
         }
-        Parameters { joined: ShortText::new(&joined), offsets }
+        parameters
     }
 
     /// Returns the first value of a name; `Some("")` when it is there without a value.
@@ -80,6 +75,24 @@ impl Parameters {
         parse_bool(value).map(Some).map_err(|error: ScalarError| {
             ApiError::internal(format!("Failed to parse value of \"{name}\" ({value}) as a bool: {error}"))
         })
+    }
+}
+
+/// Returns the name and the value of a pair; `None` for one that is dropped.
+fn decode_pair(pair: &str) -> Option<(Cow<'_, str>, Cow<'_, str>)> {
+    if pair.is_empty() || pair.contains(';') {
+        return None;
+    }
+    let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
+    Some((decode(name)?, decode(value)?))
+}
+
+/// Decodes a name or a value. Most have no escape, and need no copy.
+fn decode(text: &str) -> Option<Cow<'_, str>> {
+    if text.bytes().any(|byte| matches!(byte, b'%' | b'+')) {
+        percent_decode(text, true).map(Cow::Owned)
+    } else {
+        Some(Cow::Borrowed(text))
     }
 }
 

@@ -92,7 +92,7 @@ impl Pattern {
         let mut params = Params::default();
         for (at, segment) in self.segments.iter().enumerate() {
             if let Segment::One(name) | Segment::Many(name) = segment {
-                params.0.push((*name, ShortText::new(&taken(at).join("/"))));
+                params.0.push((*name, joined(taken(at))));
             }
         }
         Some(params)
@@ -107,6 +107,18 @@ impl Pattern {
         });
         Some(literals.collect::<String>() + "/")
     }
+}
+
+/// Joins segments with slashes.
+fn joined(segments: &[&str]) -> ShortText<40> {
+    let mut text = ShortText::default();
+    for (at, segment) in segments.iter().enumerate() {
+        if at > 0 {
+            text.push_str("/");
+        }
+        text.push_str(segment);
+    }
+    text
 }
 
 #[cfg(test)]
