@@ -28,12 +28,12 @@ impl AllocPaths {
 
     /// The directory that the tasks share.
     pub(crate) fn shared(&self) -> PathBuf {
-        join(&self.root, SHARED)
+        self.root.join(SHARED)
     }
 
     /// The directory of the logs.
     pub(crate) fn logs(&self) -> PathBuf {
-        join(&self.root, "alloc/logs")
+        self.root.join("alloc/logs")
     }
 
     /// Returns the paths at which data from another node is staged until it is complete. No task runs yet, so nobody sees it.
@@ -43,23 +43,15 @@ impl AllocPaths {
 
     /// The directories of a task whose name was [checked](check_task_name).
     pub(crate) fn task(&self, task: &str) -> TaskDirs {
-        let own = join(&self.root, task);
+        let own = self.root.join(task);
         TaskDirs {
             alloc: self.root.clone(),
             shared: self.shared(),
-            local: join(&own, "local"),
-            secrets: join(&own, "secrets"),
+            local: own.join("local"),
+            secrets: own.join("secrets"),
             task: own,
         }
     }
-}
-
-/// Joins as [`Path::join`] does, which allocates twice: every start takes a dozen of these paths.
-fn join(dir: &Path, name: &str) -> PathBuf {
-    let mut path = PathBuf::with_capacity(dir.as_os_str().len() + 1 + name.len());
-    path.push(dir);
-    path.push(name);
-    path
 }
 
 /// Checks that a task's name names one directory, and not the shared one.
