@@ -1,9 +1,13 @@
 //! ACLs as they were recorded: the documents, and who may do what.
 
+use std::pin::pin;
+use std::time::Duration;
+
 use http_api::Watch;
 use http_api::authorize::AclSettings;
 use model::JobKey;
-use serde_json::json;
+use serde_json::{Value, json};
+use tokio::time::timeout;
 
 use super::populate::World;
 use super::session::Session;
@@ -263,4 +267,39 @@ async fn a_read_that_waits_ends_with_its_token() {
     };
     let (waited, deleted) = tokio::join!(world.ask_as(&developer, "GET", &path, None), delete);
     assert_eq!((deleted.status, waited.status), (200, 403));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_read_that_is_still_allowed_waits_on_and_is_filtered_by_the_new_rights() {
+    let world = secured();
+    let session = begin(&world).await;
+    let (management, developer) = (session.here(MANAGEMENT), session.here(DEVELOPER));
+    let put = async |path: &str, body: Value| {
+        let answer = world.ask_as(&management, "PUT", path, Some(body.to_string())).await;
+        assert_eq!(answer.status, 200, "{}", answer.text);
+    };
+    let reading = |namespace: &str| {
+        let rules = format!(r#"namespace "{namespace}" {{ policy = "read" }}"#);
+        json!({ "Name": "dev", "Rules": rules })
+    };
+    let names = |list: Value| -> Vec<Value> {
+        list.as_array().unwrap().iter().map(|one| one["Name"].clone()).collect()
+    };
+    put("/v1/namespace", json!({ "Name": "old" })).await;
+    put("/v1/namespace", json!({ "Name": "new" })).await;
+    put("/v1/acl/policy/dev", reading("old")).await;
+    let before = world.ask_as(&developer, "GET", "/v1/namespaces", None).await;
+    assert_eq!(names(before.json()), ["old"]);
+
+    let path = format!("/v1/namespaces?index={}&wait=60s", before.index);
+    let mut waiting = pin!(world.ask_as(&developer, "GET", &path, None));
+    let moment = Duration::from_secs(1);
+    assert!(timeout(moment, &mut waiting).await.is_err());
+    put("/v1/acl/policy/dev", reading("new")).await;
+    assert!(timeout(moment, &mut waiting).await.is_err(), "other rights are no news");
+
+    put("/v1/namespace", json!({ "Name": "unseen" })).await;
+    let after = timeout(moment, waiting).await.unwrap();
+    assert_eq!(after.status, 200);
+    assert_eq!(names(after.json()), ["new"]);
 }
