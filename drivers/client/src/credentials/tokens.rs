@@ -51,7 +51,7 @@ pub(crate) async fn fetch(
     if let Some(block) = &task.vault
         && access.vault_token().is_none_or(|held| held.lease.expires <= clock::now())
     {
-        *access.renewer() = None;
+        *access.renewer.lock() = None;
         replace(&access, login.vault(block).await.map_err(failed)?);
     }
     access.take_new_token();
@@ -66,7 +66,7 @@ pub(crate) fn resume(shared: &Arc<Shared>, context: &Arc<AllocContext>, notes: &
     if block.is_some_and(|block| !block.allow_token_expiration) {
         let access = context.access(&shared.db, notes.task());
         let work = keep_valid(Arc::clone(shared), Arc::clone(context), notes.clone(), Arc::clone(&access));
-        access.renewer().get_or_insert_with(|| Background::spawn(Box::pin(work)));
+        access.renewer.lock().get_or_insert_with(|| Background::spawn(Box::pin(work)));
     }
 }
 

@@ -109,7 +109,7 @@ impl Networks {
         alloc: AllocId,
         wanted: &NetworkRequest,
     ) -> Result<Network, MakeError> {
-        let known = self.lock();
+        let known = self.known.lock();
         let before = known.get(&alloc);
         let address = match wanted.mode {
             Mode::Bridge => {
@@ -147,7 +147,7 @@ impl Networks {
 
     /// The ports of every network of the bridge; `None` without any such network.
     fn ports(&self) -> Option<Vec<PortMap>> {
-        let known = self.lock();
+        let known = self.known.lock();
         let bridged = known.values().filter(|network| network.address.is_some());
         let ports: Vec<&[PortMap]> = bridged.map(|network| network.ports.as_slice()).collect();
         (!ports.is_empty()).then(|| ports.concat())
@@ -233,7 +233,7 @@ pub(crate) async fn prepare(
 }
 
 fn keep(shared: &Shared, alloc: AllocId, network: &Network) {
-    shared.networks.lock().insert(alloc, network.clone());
+    shared.networks.known.lock().insert(alloc, network.clone());
     shared.db.put_network(alloc, Some(network));
 }
 
@@ -363,7 +363,7 @@ pub(crate) async fn release(shared: &Arc<Shared>, alloc: AllocId) {
 }
 
 async fn tear_down(shared: &Arc<Shared>, alloc: AllocId) {
-    let Some(network) = shared.networks.lock().remove(&alloc) else { return };
+    let Some(network) = shared.networks.known.lock().remove(&alloc) else { return };
     if let Some(made) = &network.cni {
         cni::remove(&shared.config.network, made).await;
     }

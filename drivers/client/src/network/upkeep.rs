@@ -17,7 +17,7 @@ pub(crate) async fn run(shared: Arc<Shared>) {
     let mut anew = true;
     loop {
         let looking = {
-            let _one_at_a_time = shared.networks.changing().await;
+            let _one_at_a_time = shared.networks.changing.lock().await;
             let owned = Arc::clone(&shared);
             shared.block(move || owned.networks.keep_rules(&owned.config.network, anew)).await
         };

@@ -47,7 +47,7 @@ impl Consul {
         of_consul: &BTreeMap<Name, OfConsul>,
         specs: &[CheckSpec],
     ) {
-        let mut wanted = self.lock();
+        let mut wanted = self.wanted.lock();
         if of_consul.is_empty() && !wanted.contains_key(&update.id) {
             return;
         }
@@ -113,7 +113,7 @@ pub(crate) async fn sync(shared: &Shared) -> Result<Vec<Said>, RemoteError> {
         look(shared, settings, &mut told).await?;
     }
     let wanted: BTreeMap<Name, (AllocId, ConsulService)> = {
-        let all = shared.consul.lock();
+        let all = shared.consul.wanted.lock();
         let of_alloc = |(alloc, own): (&AllocId, &Vec<ConsulService>)| {
             let alloc = *alloc;
             own.clone().into_iter().map(move |one| (Name::clone(&one.instance.id), (alloc, one)))

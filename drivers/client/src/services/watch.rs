@@ -89,7 +89,7 @@ impl Results {
             output,
             at,
         };
-        self.lock().entry(alloc).or_default().insert(Name::clone(&spec.id), result);
+        self.0.lock().entry(alloc).or_default().insert(Name::clone(&spec.id), result);
     }
 }
 

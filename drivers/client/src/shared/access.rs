@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{AllocId, Secret, Task};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use render::{Need, NeedValue};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
@@ -24,7 +24,8 @@ pub(crate) struct Access {
     pub(crate) denied: Notify,
     /// The last rendered lists of Consul services that have the task's own allocation in them.
     pub(crate) own_services: tokio::sync::Mutex<BTreeMap<Need, NeedValue>>,
-    renewer: Mutex<Option<Background>>,
+    /// The background task that renews the Vault token.
+    pub(crate) renewer: Mutex<Option<Background>>,
     /// None once the task is dead, so that a late answer is not recorded.
     tokens: Mutex<Option<Tokens>>,
     db: StateDb,
@@ -142,14 +143,9 @@ impl Access {
         message
     }
 
-    /// Locks the background task that renews the Vault token.
-    pub(crate) fn renewer(&self) -> MutexGuard<'_, Option<Background>> {
-        self.renewer.lock()
-    }
-
     /// Stops renewing and watching. The tokens stay recorded.
     pub(crate) fn stop(&self) {
-        *self.renewer() = None;
+        *self.renewer.lock() = None;
         self.watchers.close();
     }
 

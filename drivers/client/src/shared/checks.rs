@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, HashMap};
 
 use model::{AllocId, Name, Timestamp};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 /// The status of a check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,12 +59,12 @@ pub struct CheckResult {
 
 /// The last results of all checks.
 #[derive(Debug, Default)]
-pub(crate) struct Results(Mutex<HashMap<AllocId, BTreeMap<Name, CheckResult>>>);
+pub(crate) struct Results(pub(crate) Mutex<HashMap<AllocId, BTreeMap<Name, CheckResult>>>);
 
 impl Results {
     /// Forgets the results of an allocation but for these checks.
     pub(crate) fn keep(&self, alloc: AllocId, checks: &[Name]) {
-        let mut all = self.lock();
+        let mut all = self.0.lock();
         let Some(results) = all.get_mut(&alloc) else { return };
         results.retain(|id, _| checks.contains(id));
         if results.is_empty() {
@@ -74,10 +74,6 @@ impl Results {
 
     /// Returns the results of an allocation, by id of the check.
     pub(crate) fn of(&self, alloc: AllocId) -> Vec<CheckResult> {
-        self.lock().get(&alloc).map(|results| results.values().cloned().collect()).unwrap_or_default()
-    }
-
-    pub(crate) fn lock(&self) -> MutexGuard<'_, HashMap<AllocId, BTreeMap<Name, CheckResult>>> {
-        self.0.lock()
+        self.0.lock().get(&alloc).map(|results| results.values().cloned().collect()).unwrap_or_default()
     }
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::time::{Duration, Instant};
 
 use model::{AllocId, IdentityName, Name, ServiceInstance};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::consul_tokens::ConsulTokens;
@@ -13,7 +13,7 @@ use crate::state_db::StateDb;
 /// The services that the Consul agent should have, and those already registered with it.
 #[derive(Debug, Default)]
 pub(crate) struct Consul {
-    wanted: Mutex<HashMap<AllocId, Vec<ConsulService>>>,
+    pub(crate) wanted: Mutex<HashMap<AllocId, Vec<ConsulService>>>,
     pub(crate) changed: Notify,
     pub(crate) tokens: ConsulTokens,
     pub(crate) told: tokio::sync::Mutex<RegisteredState>,
@@ -79,9 +79,5 @@ impl Consul {
     /// Starts with the tokens that an earlier agent has recorded.
     pub(crate) fn new(db: &StateDb) -> Self {
         Self { tokens: ConsulTokens::load(db), ..Self::default() }
-    }
-
-    pub(crate) fn lock(&self) -> MutexGuard<'_, HashMap<AllocId, Vec<ConsulService>>> {
-        self.wanted.lock()
     }
 }

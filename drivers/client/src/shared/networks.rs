@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use model::AllocId;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use crate::state_db::{Network, StateDb};
 
@@ -12,7 +12,8 @@ use crate::state_db::{Network, StateDb};
 #[derive(Debug)]
 pub(crate) struct Networks {
     pub(crate) dir: PathBuf,
-    known: Mutex<BTreeMap<AllocId, Network>>,
+    pub(crate) known: Mutex<BTreeMap<AllocId, Network>>,
+    /// Held to keep others from changing networks meanwhile.
     pub(crate) changing: tokio::sync::Mutex<()>,
 }
 
@@ -25,28 +26,19 @@ impl Networks {
 
     /// The network of an allocation; `None` when it has the host's as it is.
     pub(crate) fn of(&self, alloc: AllocId) -> Option<Network> {
-        self.lock().get(&alloc).cloned()
+        self.known.lock().get(&alloc).cloned()
     }
 
     /// The allocations that have one.
     pub(crate) fn allocs(&self) -> Vec<AllocId> {
-        self.lock().keys().copied().collect()
+        self.known.lock().keys().copied().collect()
     }
 
     /// Leads no port to an allocation any more, from when the rules are written next.
     pub(crate) fn close_ports(&self, alloc: AllocId) {
-        if let Some(network) = self.lock().get_mut(&alloc) {
+        if let Some(network) = self.known.lock().get_mut(&alloc) {
             network.ports.clear();
         }
-    }
-
-    /// Keeps others from changing networks meanwhile.
-    pub(crate) async fn changing(&self) -> tokio::sync::MutexGuard<'_, ()> {
-        self.changing.lock().await
-    }
-
-    pub(crate) fn lock(&self) -> MutexGuard<'_, BTreeMap<AllocId, Network>> {
-        self.known.lock()
     }
 }
 

@@ -170,7 +170,7 @@ impl Trust {
         // Who has yet to get its first certificate asks for it, and one that was taken out of its group gets none any more.
         let is_member = server.view().status.members.iter().any(|one| one.member.id == server.id());
         let lack = || {
-            let kept = self.kept().clone()?;
+            let kept = self.kept.lock().clone()?;
             let certificate = CertInfo::from_pem(&kept.certificate).ok()?;
             authorities.lack(&holding(&certificate, &kept.authority), is_member, SystemTime::now().into())
         };

@@ -14,7 +14,7 @@ use super::{Trust, membership};
 impl Trust {
     /// Uses authorities, and perhaps a certificate, that a server of the region has sent over an authenticated connection.
     pub(crate) fn hold(&self, authorities: &str, certificate: Option<&str>) -> Result<(), String> {
-        let kept = self.kept().clone().ok_or("this agent belongs to no region yet")?;
+        let kept = self.kept.lock().clone().ok_or("this agent belongs to no region yet")?;
         let is_new = certificate.is_some();
         let next = Membership {
             authority: authorities.to_owned(),
@@ -46,7 +46,7 @@ impl Trust {
 
     /// The same for a server, which has the authority itself.
     pub(super) fn renew_itself(&self, authority: &Authority, needs_certificate: bool) -> Result<(), String> {
-        let kept = self.kept().clone().ok_or("this agent belongs to no region yet")?;
+        let kept = self.kept.lock().clone().ok_or("this agent belongs to no region yet")?;
         let renew = || {
             let presented = Presented::own(&kept.certificate).map_err(|error| error.to_string())?;
             authority.renew(&presented, SystemTime::now()).map_err(|error| error.to_string())

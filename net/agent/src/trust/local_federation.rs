@@ -3,10 +3,8 @@
 //! Limits: both run without ACLs and without a gossip key, and talk over loopback: whoever can ask so would be admitted as a
 //! server anyway. An authority vouches for its own region only and is forgotten at a restart; [`MAX_GUESTS`] at most.
 
-use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
-use parking_lot::MutexGuard;
 use wire::{Region, with_causes};
 
 use super::Trust;
@@ -16,11 +14,6 @@ use super::message::{Question, TrustResponse};
 const MAX_GUESTS: usize = 16;
 
 impl Trust {
-    /// Authorities of other regions that no configuration names, PEM.
-    pub(super) fn guests(&self) -> MutexGuard<'_, BTreeMap<Region, String>> {
-        self.guests.lock()
-    }
-
     fn federates_with(&self, address: IpAddr, region: &Region) -> bool {
         !self.acls.0
             && self.server.as_ref().is_some_and(|server| server.gossip_keys().is_empty())
@@ -57,11 +50,11 @@ impl Trust {
     }
 
     fn trust_guest(&self, region: &Region, authority: String) -> Result<(), String> {
-        let kept = self.kept().clone().ok_or("this agent has no certificate yet")?;
+        let kept = self.kept.lock().clone().ok_or("this agent has no certificate yet")?;
         // What cannot be used is not kept.
         let credentials = kept.credentials().map_err(|error| with_causes(&error))?;
         credentials.trusting(region.clone(), &authority).map_err(|error| with_causes(&error))?;
-        let mut guests = self.guests();
+        let mut guests = self.guests.lock();
         if guests.len() >= MAX_GUESTS && !guests.contains_key(region) {
             return Err(format!("this agent trusts {MAX_GUESTS} other regions already"));
         }

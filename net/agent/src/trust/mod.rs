@@ -29,7 +29,7 @@ use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
 use control::admission::{AdmissionRules, Founder, RateLimiter};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use server::Server;
 use tokio::sync::watch;
 use wire::{Endpoint, Region, Role};
@@ -69,7 +69,7 @@ pub(crate) struct Trust {
     told: Vec<String>,
     /// Files with the authorities of other regions.
     regions: BTreeMap<String, String>,
-    /// Authorities that servers of other regions on this host gave it.
+    /// Authorities that servers of other regions on this host gave it, PEM.
     guests: Mutex<BTreeMap<Region, String>>,
     /// The addresses of servers that may have an authority.
     places: watch::Sender<Vec<String>>,
@@ -165,14 +165,14 @@ impl Trust {
     /// Uses a certificate from now on, and keeps it.
     fn belong(&self, membership: &Membership) -> Result<(), AgentError> {
         let mut credentials = with_regions(membership.credentials()?, &self.regions)?;
-        let guests = self.guests().clone();
+        let guests = self.guests.lock().clone();
         for (region, authority) in guests {
             credentials = credentials.trusting(region, &authority).map_err(certificate_error)?;
         }
         // What cannot be used is not kept.
         self.endpoint.replace_credentials(&credentials).map_err(certificate_error)?;
         membership.save(&self.data_dir)?;
-        *self.kept() = Some(membership.clone());
+        *self.kept.lock() = Some(membership.clone());
         self.trusted.send_replace(true);
         Ok(())
     }
@@ -184,11 +184,7 @@ impl Trust {
 
     /// Its certificate, PEM, with those of others that are trusted while the region moves.
     pub(crate) fn authority(&self) -> Option<String> {
-        self.kept().as_ref().map(|kept| kept.authority.clone())
-    }
-
-    fn kept(&self) -> MutexGuard<'_, Option<Membership>> {
-        self.kept.lock()
+        self.kept.lock().as_ref().map(|kept| kept.authority.clone())
     }
 
     /// Returns this server's description of itself for others that have no authority either.

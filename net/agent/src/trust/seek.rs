@@ -104,7 +104,7 @@ impl Trust {
             without.map(|one| Founder { id: one.this.id, expect: one.this.expect }).collect()
         };
         let Some(this) = self.founder() else { return false };
-        if self.kept().is_some() || !makes_authority(this, &founders(met)) {
+        if self.kept.lock().is_some() || !makes_authority(this, &founders(met)) {
             return false;
         }
         let again = join_all(met.iter().map(|one| self.who(one.address))).await;
@@ -222,7 +222,7 @@ impl Trust {
 
     /// Says so if the server at an address belongs to another authority than this agent.
     pub(crate) async fn difference(&self, address: &str) -> Option<String> {
-        let kept = self.kept().clone()?;
+        let kept = self.kept.lock().clone()?;
         let ours = fingerprint(&kept.authority);
         let met = self.meet_all(address).await.into_iter().flatten().next()?;
         let is_home = met.this.region == self.region;
