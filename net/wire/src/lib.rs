@@ -25,6 +25,7 @@ mod protocol;
 mod regions;
 mod resolve;
 mod role;
+mod signature_cache;
 mod streams;
 mod tls;
 

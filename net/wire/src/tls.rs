@@ -22,7 +22,7 @@ use crate::ca::{CaError, ClusterCa, LeafRequest};
 use crate::chain_only::{ChainOnly, verify_chain};
 use crate::endpoint::ADMISSION;
 use crate::regions::Regions;
-use crate::{Alpn, IdentityError, PeerIdentity, Region};
+use crate::{Alpn, IdentityError, PeerIdentity, Region, signature_cache};
 
 /// This agent's identity, the certificate and key that prove it, and the authorities that it trusts.
 pub struct Credentials {
@@ -220,6 +220,7 @@ impl std::fmt::Debug for Credentials {
 pub(crate) fn provider() -> Arc<CryptoProvider> {
     let mut provider = rustls::crypto::aws_lc_rs::default_provider();
     provider.cipher_suites.sort_by_key(|suite| suite.suite() != CipherSuite::TLS13_AES_128_GCM_SHA256);
+    provider.signature_verification_algorithms.all = &signature_cache::ALGORITHMS;
     Arc::new(provider)
 }
 
