@@ -206,6 +206,7 @@ mod tests {
     use crate::ca::{CaRequest, ClusterCa, LeafRequest};
     use crate::{
         Accepted, Client, Credentials, DialError, Endpoint, EndpointConfig, Expect, Peer, Raft, Region, Role,
+        frame,
     };
 
     fn bind(ca: &ClusterCa, role: Role) -> (Endpoint, Listener) {
@@ -228,6 +229,23 @@ mod tests {
         send.stopped().await.unwrap();
         let sent = accepted.quic().stats().udp_tx;
         assert_eq!(sent.ios, sent.datagrams);
+    }
+
+    #[tokio::test]
+    async fn a_call_that_is_answered_stops_no_stream() {
+        let ca = ClusterCa::create(&CaRequest::default(), SystemTime::now()).unwrap();
+        let ((server, mut listener), (other, _)) = (bind(&ca, Role::Server), bind(&ca, Role::Server));
+        let (addr, expect) = (server.local_addr().unwrap(), Expect::server(Region::new("global").unwrap()));
+        let (dialled, accepted) = tokio::join!(other.dial::<Raft>(addr, &expect), listener.next());
+        let (dialled, Some(Accepted::Raft(accepted))) = (dialled.unwrap(), accepted) else {
+            panic!("nobody came")
+        };
+        tokio::spawn(frame::serve_bytes(accepted, 64, |body| std::future::ready(Ok(body))));
+        for _ in 0..3 {
+            assert_eq!(frame::call_bytes(&dialled, b"echo", 64).await.unwrap(), b"echo");
+        }
+        let stats = dialled.quic().stats();
+        assert_eq!((stats.frame_tx.stop_sending, stats.frame_rx.stop_sending), (0, 0));
     }
 
     #[tokio::test]

@@ -9,6 +9,8 @@ use std::time::Duration;
 
 use quinn::{Connection, ConnectionError};
 
+use crate::frame::read_end;
+
 /// Version of everything that this crate puts on a connection.
 pub(crate) const VERSION: u8 = 1;
 /// The timeout for the handshake, and again for the hello.
@@ -41,6 +43,7 @@ pub(super) async fn receive(connection: &Connection) -> Result<(), HelloError> {
         if stream.read_exact(&mut version).await.is_err() {
             return Err(HelloError::Closed(connection.close_reason().unwrap_or(ConnectionError::Reset)));
         }
+        read_end(&mut stream);
         if version != [VERSION] { Err(HelloError::Version(version[0])) } else { Ok(()) }
     };
     tokio::time::timeout(LIMIT, hello).await.unwrap_or(Err(HelloError::Silent))

@@ -19,7 +19,9 @@ pub async fn call_bytes<P: Protocol>(
     cap: usize,
 ) -> Result<Vec<u8>, CallError> {
     let mut stream = send(connection, body, cap).await?;
-    codec::read_answer(&mut stream, cap).await?.ok_or(CallError::NoAnswer)?.map_err(CallError::Refused)
+    let answer = codec::read_answer(&mut stream, cap).await?;
+    codec::read_end(&mut stream);
+    answer.ok_or(CallError::NoAnswer)?.map_err(CallError::Refused)
 }
 
 /// Sends a request and returns its single answer; request and answer have at most `cap` bytes encoded.
@@ -28,7 +30,10 @@ pub async fn call<R: Request>(
     request: &R,
     cap: usize,
 ) -> Result<R::Response, CallError> {
-    call_stream(connection, request, cap).await?.next().await?.ok_or(CallError::NoAnswer)
+    let mut answers = call_stream(connection, request, cap).await?;
+    let answer = answers.next().await?;
+    codec::read_end(&mut answers.stream);
+    answer.ok_or(CallError::NoAnswer)
 }
 
 /// Sends a request and returns its answers as they come; each has at most `cap` bytes encoded.

@@ -4,6 +4,8 @@
 //! Limits: the cap is checked before a body is read, and memory grows with the bytes that arrive, not with the
 //! length that the peer claims.
 
+use std::task::{Context, Waker};
+
 use quinn::{ReadExactError, RecvStream, SendStream};
 
 use super::{FrameError, Refusal};
@@ -111,4 +113,11 @@ fn truncated(error: ReadExactError) -> FrameError {
         ReadExactError::FinishedEarly(_) => FrameError::Truncated,
         ReadExactError::ReadError(error) => FrameError::Read(error),
     }
+}
+
+/// Reads the end of a stream if it has come, as it usually has with the last frame. Dropping a stream before its end asks the peer to
+/// stop sending, which costs a packet each way.
+pub(crate) fn read_end(stream: &mut RecvStream) {
+    // Whatever else there is, nobody wants it.
+    let _ = stream.poll_read(&mut Context::from_waker(Waker::noop()), &mut [0]);
 }

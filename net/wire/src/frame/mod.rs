@@ -21,6 +21,7 @@ mod request;
 mod serve;
 
 pub use call::{Answers, call, call_bytes, call_stream};
+pub(crate) use codec::read_end;
 pub use error::{CallError, FrameError, Refusal};
 pub use request::Request;
 pub use serve::{Handler, ResponseSender, serve, serve_bytes};

@@ -139,7 +139,9 @@ pub(super) async fn request(stream: &mut RecvStream, cap: usize) -> Result<Vec<u
         if version != VERSION {
             return Err(FrameError::Version { theirs: version, ours: VERSION });
         }
-        codec::read(stream, cap).await?.ok_or(FrameError::Truncated)
+        let body = codec::read(stream, cap).await?.ok_or(FrameError::Truncated)?;
+        codec::read_end(stream);
+        Ok(body)
     };
     tokio::time::timeout(REQUEST_LIMIT, read).await.unwrap_or(Err(FrameError::Slow))
 }
