@@ -16,12 +16,13 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use quinn::udp::RecvMeta;
 
-use super::queue::LATE;
 use super::reset::ID_BYTES;
 use crate::Alpn;
 
 /// Addresses of servers that are remembered; with one more, all are learned anew.
 const MAX_SERVERS: usize = 1_024;
+/// How far behind a server may be before it drops new connections.
+const LATE: Duration = Duration::from_millis(100);
 
 /// Decides which new connections an endpoint looks at. Clones share it.
 #[derive(Clone, Debug, Default)]
