@@ -9,7 +9,8 @@
 //!             unhealthy and will not be replaced ──▶ failed
 //! ```
 //!
-//! That a deployment is complete is decided by the scheduler, which sees all of it.
+//! That a deployment is complete is decided by the scheduler, which sees all of it. That takes the longer the larger it is, so
+//! a large one has a pause between two evaluations.
 //! Limits: one entry per active deployment of the state; one proposal per deployment at a time.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,11 +24,18 @@ use state::{Command, State};
 use crate::request::{eval_of, fail, follow_up, may_move};
 use crate::token::EvalIds;
 
+/// The pause between two evaluations of a deployment, for each of its allocations: about ten times what an evaluation takes.
+const PAUSE_FOR_EACH: Nanos = Nanos(20_000);
+/// The allocations of a deployment that is too small to need a pause.
+const SMALL: u32 = 1_000;
+
 /// The progress of a deployment that has been acted on.
 #[derive(Debug, Clone, Copy, Default)]
 struct DeploymentProgress {
     /// Healthy allocations at the last look.
     healthy: u32,
+    /// The end of the pause after its last evaluation.
+    paused_until: Option<Timestamp>,
     /// Its entry among the deadlines.
     deadline: Option<Timestamp>,
 }
@@ -81,7 +89,7 @@ impl DeploymentWatcher {
         }
     }
 
-    /// Returns the deployments whose progress deadline has passed.
+    /// Returns the deployments whose progress deadline or pause has passed.
     pub fn due(&mut self, now: Timestamp) -> Vec<DeploymentId> {
         let mut due = Vec::new();
         while let Some(&(at, id)) = self.deadlines.first() {
@@ -129,11 +137,15 @@ impl DeploymentWatcher {
             .filter(|group| !group.require_progress_by.is_never())
             .map(|group| group.require_progress_by)
             .min();
-        let seen = self.seen.entry(deployment.id).or_default();
+        self.look_again_at(deployment.id, next);
+    }
+
+    fn look_again_at(&mut self, id: DeploymentId, next: Option<Timestamp>) {
+        let seen = self.seen.entry(id).or_default();
         if let Some(old) = std::mem::replace(&mut seen.deadline, next) {
-            self.deadlines.remove(&(old, deployment.id));
+            self.deadlines.remove(&(old, id));
         }
-        self.deadlines.extend(next.map(|at| (at, deployment.id)));
+        self.deadlines.extend(next.map(|at| (at, id)));
     }
 
     /// Wakes the scheduler when more allocations are healthy than at the last look.
@@ -146,9 +158,18 @@ impl DeploymentWatcher {
     ) -> Option<Command> {
         let healthy = deployment.groups.values().map(|group| group.healthy).sum();
         let seen = self.seen.entry(deployment.id).or_default();
-        if healthy <= std::mem::replace(&mut seen.healthy, healthy) {
+        if healthy <= seen.healthy {
+            seen.healthy = healthy;
             return None;
         }
+        if let Some(end) = seen.paused_until.filter(|end| now < *end) {
+            let next = seen.deadline.map_or(end, |deadline| deadline.min(end));
+            self.look_again_at(deployment.id, Some(next));
+            return None;
+        }
+        let size: u32 = deployment.groups.values().map(|group| group.desired_total).sum();
+        seen.healthy = healthy;
+        seen.paused_until = (size > SMALL).then(|| now + Nanos(PAUSE_FOR_EACH.0 * i64::from(size)));
         let eval = follow_up(state, now, deployment.id, ids.next_id())?;
         Some(Command::UpsertEvals(vec![*eval]))
     }

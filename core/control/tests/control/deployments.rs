@@ -2,7 +2,7 @@
 
 use control::{Event, LeaderCall, request};
 use expect_test::expect;
-use model::{AllocUpdate, ClientStatus, Deployment, Job, JobKey, Nanos, Reschedule};
+use model::{AllocUpdate, ClientStatus, Deployment, EvalTrigger, Job, JobKey, Nanos, Reschedule};
 use state::Command;
 use testkit::{eval_id, node_id};
 
@@ -56,6 +56,29 @@ fn a_rollout_goes_on_after_consensus_lost_what_drives_it_on() {
     assert_eq!(cluster.state.allocs_of_deployment(deployment(&cluster).id).count(), 1);
     cluster.pass(Nanos::from_secs(1));
     assert_eq!(cluster.state.allocs_of_deployment(deployment(&cluster).id).count(), 2);
+}
+
+#[test]
+fn a_large_deployment_has_a_pause_between_two_evaluations_and_misses_nothing_in_it() {
+    for (count, at_once) in [(1_000, 3), (1_001, 1)] {
+        let mut cluster = Cluster::new(1);
+        add_node(&mut cluster, 1);
+        register(&mut cluster, counted("web", count), 1);
+        let driven_on = |cluster: &Cluster| {
+            cluster.state.evals().filter(|eval| eval.trigger == EvalTrigger::DeploymentWatcher).count()
+        };
+        let three: Vec<_> = cluster.state.allocs().take(3).map(|alloc| alloc.id).collect();
+        for id in three {
+            let healthy = AllocUpdate {
+                healthy: Some((true, cluster.now)),
+                ..testkit::update(id, ClientStatus::Running)
+            };
+            cluster.commit(Command::UpdateAllocs { updates: vec![healthy], evals: Vec::new() });
+        }
+        assert_eq!(driven_on(&cluster), at_once, "{count} allocations");
+        cluster.pass(Nanos::from_millis(100));
+        assert_eq!(driven_on(&cluster), at_once.max(2), "{count} allocations");
+    }
 }
 
 /// The first instance of a job is found unhealthy, whose client says that it is `client`; returns the cluster a minute later.
