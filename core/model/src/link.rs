@@ -27,7 +27,7 @@ pub const PIECES_SINCE: u16 = 2;
 /// The version since which clients ping less often when they are told to.
 pub const SLOW_PING_SINCE: u16 = 2;
 
-/// The clients of one server that ping every 1.6 s. Further ones are told to ping every [`SLOW_PING`].
+/// The clients of one server that ping every 1.6 s. Each further one is told to ping every [`SLOW_PING`], and so is an earlier one.
 pub const QUICK_CLIENTS: usize = 6_000;
 /// The longest time between two pings.
 pub const SLOW_PING: Nanos = Nanos::from_secs(10);
@@ -164,6 +164,8 @@ pub enum ServerMessage {
     NoLeader(Name),
     /// Between pushes: it has one again.
     LeaderAgain,
+    /// Between pushes: the server has so many clients that this one is to ping every [`SLOW_PING`] from now on.
+    SlowDown,
 }
 
 impl ServerMessage {
@@ -179,7 +181,7 @@ impl ServerMessage {
             | Self::Allocs(_)
             | Self::Found(_)
             | Self::Goodbye => 1,
-            Self::Claim(_) | Self::NoLeader(_) | Self::LeaderAgain => 2,
+            Self::Claim(_) | Self::NoLeader(_) | Self::LeaderAgain | Self::SlowDown => 2,
         }
     }
 }

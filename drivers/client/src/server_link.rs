@@ -20,8 +20,8 @@ pub trait ServerLink: Send + Sync + 'static {
     /// Registers the node, or its changes.
     fn register(&self, node: Node) -> BoxFuture<'_, Result<Registered, LinkError>>;
 
-    /// Says that the client is alive.
-    fn ping(&self) -> BoxFuture<'_, Result<(), LinkError>>;
+    /// Says that the client is alive; returns the time until it is to do so again.
+    fn ping(&self) -> BoxFuture<'_, Result<Duration, LinkError>>;
 
     /// Reports allocations, at most [`model::link::MAX_UPDATES`]; they are stored when it returns.
     fn update(&self, updates: Vec<AllocUpdate>) -> BoxFuture<'_, Result<(), LinkError>>;

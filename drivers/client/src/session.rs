@@ -24,6 +24,8 @@ const LONGEST_WAIT: Duration = Duration::from_secs(5);
 const FIRST_BUSY_WAIT: Duration = Duration::from_secs(1);
 const LONGEST_BUSY_WAIT: Duration = Duration::from_secs(16);
 const REFUSED_WAIT: Duration = Duration::from_secs(30);
+/// The shortest time between two pings, whatever a server asks for.
+const QUICKEST_PING: Duration = Duration::from_millis(10);
 
 /// Talks to the servers for ever.
 pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
@@ -93,16 +95,13 @@ async fn serve(shared: &Shared, engine: &mpsc::Sender<Message>, registered: Regi
     }
 }
 
-async fn ping(shared: &Shared, every: Duration) -> LinkError {
-    let mut ticks = tokio::time::interval(every.max(Duration::from_millis(10)));
-    ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-    // Registration says that we are alive now.
-    ticks.tick().await;
+async fn ping(shared: &Shared, mut every: Duration) -> LinkError {
     loop {
-        ticks.tick().await;
-        if let Err(error) = shared.link.ping().await {
-            return error;
-        }
+        tokio::time::sleep(every.max(QUICKEST_PING)).await;
+        every = match shared.link.ping().await {
+            Ok(every) => every,
+            Err(error) => return error,
+        };
         shared.contact.was_heard();
     }
 }

@@ -6,6 +6,7 @@
 use std::net::SocketAddr;
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::Duration;
 
 use client::{
     BoxFuture, Client, Config, LinkError, Registered, Registration, ServerLink, ShutdownMode, SimNode,
@@ -204,7 +205,7 @@ impl ServerLink for Idle {
         self.link.register(node)
     }
 
-    fn ping(&self) -> BoxFuture<'_, Result<(), LinkError>> {
+    fn ping(&self) -> BoxFuture<'_, Result<Duration, LinkError>> {
         self.link.ping()
     }
 

@@ -5,7 +5,7 @@
 //! every [`LOOK`]; a batch has each connected node once at most. A server that is cut off from the leader hangs up on its
 //! clients, which would be given up otherwise although other servers can be reached.
 //!
-//! In a crowd, clients ping less often. Their server passes each of their signs on several times, so that the leader, of whichever
+//! In a crowd, clients ping less often ([`quick_places`]). Their server passes each of their signs on several times, so that the leader, of whichever
 //! release, hears of all nodes equally often.
 
 use std::sync::Arc;
@@ -30,11 +30,19 @@ const SILENT_LOOKS: u8 = 20;
 /// The interval at which a quick client checks its connection.
 const QUICK_CHECK: Nanos = Nanos::from_millis(1_000);
 
+/// Returns how many of a server's clients may ping quickly. Beyond [`QUICK_CLIENTS`] each newcomer takes one place away: the
+/// quick ones cost more than 30,000 slow ones, and a crowd has a long grace anyway.
+pub(crate) const fn quick_places(clients: usize) -> usize {
+    (2 * QUICK_CLIENTS).saturating_sub(clients)
+}
+
 /// The signs of life of one client.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Signs {
     /// Whether it is expected to ping every [`SLOW_PING`].
     pub(crate) is_slow: bool,
+    /// Whether it can be told to.
+    may_be_slow: bool,
     /// Their number at the last look.
     counted: u64,
     silent_looks: u8,
@@ -45,8 +53,14 @@ pub(crate) struct Signs {
 impl Signs {
     /// For a client that knows this version of the protocol, and joins so many others at its server.
     pub(crate) const fn new(version: u16, others: usize) -> Self {
-        let is_slow = version >= SLOW_PING_SINCE && others >= QUICK_CLIENTS;
-        Self { is_slow, counted: 0, silent_looks: 0, repeat: None }
+        let may_be_slow = version >= SLOW_PING_SINCE;
+        Self {
+            is_slow: may_be_slow && others >= QUICK_CLIENTS,
+            may_be_slow,
+            counted: 0,
+            silent_looks: 0,
+            repeat: None,
+        }
     }
 
     /// Returns the interval that the client is told.
@@ -56,8 +70,20 @@ impl Signs {
 
     /// Notes that the client has announced its absence: a repeated sign would say that it is back.
     pub(crate) const fn leaves(&mut self) {
-        self.is_slow = false;
+        (self.is_slow, self.may_be_slow) = (false, false);
         self.repeat = None;
+    }
+
+    /// Gives a quick client one of the `places` that are left. Without one it counts as slow from now on, provided that `tell`
+    /// can let it know.
+    pub(crate) fn take_place(&mut self, places: &mut usize, tell: impl FnOnce() -> bool) {
+        if self.is_slow {
+            return;
+        }
+        match places.checked_sub(1) {
+            Some(left) => *places = left,
+            None => self.is_slow = self.may_be_slow && tell(),
+        }
     }
 
     /// Tells whether the leader is to hear of the client, given the number of its signs if that may have changed.
@@ -115,7 +141,28 @@ mod tests {
     }
 
     #[test]
-    fn that_of_any_other_is_passed_on_once_and_counts_for_five_seconds() {
+    fn the_larger_the_crowd_the_fewer_clients_stay_quick() {
+        for (clients, quick) in [(6_000, 6_000), (6_001, 5_999), (9_000, 3_000), (12_000, 0), (50_000, 0)] {
+            let mut all: Vec<Signs> =
+                (0..clients).map(|others| Signs::new(SLOW_PING_SINCE, others)).collect();
+            let mut places = quick_places(clients);
+            all.iter_mut().for_each(|signs| signs.take_place(&mut places, || true));
+            assert_eq!(all.iter().filter(|signs| !signs.is_slow).count(), quick, "of {clients}");
+        }
+    }
+
+    #[test]
+    fn a_client_that_is_old_leaves_or_cannot_be_told_stays_quick() {
+        let (early, mut leaving) = (Signs::new(SLOW_PING_SINCE, 0), SLOW);
+        leaving.leaves();
+        for (mut signs, is_told) in [(Signs::new(1, 0), true), (leaving, true), (early, false)] {
+            signs.take_place(&mut 0, || is_told);
+            assert!(!signs.is_slow);
+        }
+    }
+
+    #[test]
+    fn the_sign_of_a_quick_client_is_passed_on_once_and_counts_for_five_seconds() {
         let mut leaving = SLOW;
         leaving.leaves();
         let (old, early) = (Signs::new(1, QUICK_CLIENTS), Signs::new(SLOW_PING_SINCE, QUICK_CLIENTS - 1));

@@ -16,7 +16,7 @@ use wire::{Endpoint, Region, RegionError};
 
 use crate::address_book::AddressBook;
 use crate::authority::AuthorityDesk;
-use crate::clients::{ClientContext, Clients};
+use crate::clients::{ClientContext, Clients, PushWindow};
 use crate::config::ServerConfig;
 use crate::event_log::EventLog;
 use crate::identities::signs_as;
@@ -175,6 +175,7 @@ fn client_context(config: &ServerConfig, calls: &Calls, watchers: &Arc<Watchers>
         calls: calls.clone(),
         grace: config.heartbeat.grace,
         watchers: Arc::clone(watchers),
+        pushes: PushWindow::default(),
     }
 }
 

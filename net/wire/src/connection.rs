@@ -180,12 +180,12 @@ impl Connection<Client> {
         self.task.delay_long_timers(interval.min(SLOWEST_PING).saturating_sub(CLIENT_PING));
     }
 
-    /// Ends the connection when the server has left pings unanswered for 5 s; returns once it has ended. With slow pings,
-    /// QUIC's own timeout comes first.
+    /// Ends the connection when the server has left pings unanswered for 5 s; returns once it has ended, or pings are slow:
+    /// then QUIC's own timeout comes first.
     pub async fn close_when_silent(self) {
         let (mut counted, mut silent) = (self.signs_of_life(), 0);
         // Not a mere sleep: this clone would keep the socket of a stopped agent, and so its port, until the next look.
-        while tokio::time::timeout(LOOK + self.task.delay(), self.quic.closed()).await.is_err() {
+        while tokio::time::timeout(LOOK, self.quic.closed()).await.is_err() && self.task.delay().is_zero() {
             let before = std::mem::replace(&mut counted, self.signs_of_life());
             silent = if counted == before { silent + 1 } else { 0 };
             if silent >= SILENT_LOOKS {

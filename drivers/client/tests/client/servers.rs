@@ -18,6 +18,8 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::UnixListener;
 use tokio::sync::{mpsc, watch};
 
+const PING_EVERY: Duration = Duration::from_millis(50);
+
 #[derive(Default)]
 pub(crate) struct Servers(Mutex<State>);
 
@@ -255,12 +257,15 @@ impl ServerLink for Servers {
     fn register(&self, node: Node) -> BoxFuture<'_, Result<Registered, LinkError>> {
         self.answer(|state| {
             state.nodes.push(node);
-            Registered { ping_every: Duration::from_millis(50), grace: Duration::from_secs(10) }
+            Registered { ping_every: PING_EVERY, grace: Duration::from_secs(10) }
         })
     }
 
-    fn ping(&self) -> BoxFuture<'_, Result<(), LinkError>> {
-        self.answer(|state| state.pings += 1)
+    fn ping(&self) -> BoxFuture<'_, Result<Duration, LinkError>> {
+        self.answer(|state| {
+            state.pings += 1;
+            PING_EVERY
+        })
     }
 
     fn update(&self, updates: Vec<AllocUpdate>) -> BoxFuture<'_, Result<(), LinkError>> {

@@ -4,6 +4,7 @@
 
 use std::os::fd::OwnedFd;
 use std::sync::Arc;
+use std::time::Duration;
 
 use client::{BoxFuture, DataAnswer, DataRequest, LinkError, Registered, ServerLink};
 use futures::FutureExt as _;
@@ -52,11 +53,12 @@ impl ServerLink for Link {
         })
     }
 
-    fn ping(&self) -> BoxFuture<'_, Result<(), LinkError>> {
+    fn ping(&self) -> BoxFuture<'_, Result<Duration, LinkError>> {
         // The connection itself pings; what is left to find out is whether it is there.
-        let connected = self.0.state().connection.as_ref().is_some_and(|connection| !connection.is_closed());
+        let state = self.0.state();
+        let connected = state.connection.as_ref().is_some_and(|connection| !connection.is_closed());
         let lost = || LinkError::Unavailable("the connection has ended".to_owned());
-        Box::pin(std::future::ready(if connected { Ok(()) } else { Err(lost()) }))
+        Box::pin(std::future::ready(if connected { Ok(state.ping_every) } else { Err(lost()) }))
     }
 
     fn update(&self, updates: Vec<AllocUpdate>) -> BoxFuture<'_, Result<(), LinkError>> {

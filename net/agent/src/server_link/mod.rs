@@ -27,8 +27,8 @@ use futures::{FutureExt as _, StreamExt};
 use http::StatusCode;
 use http_api::Api;
 use http_api::routes::{HEIR, heir_proof};
-use model::Secret;
 use model::link::{AllocPush, ClientMessage, LINK_VERSION, OLDEST_LINK_VERSION, ServerMessage};
+use model::{Nanos, Secret};
 use parking_lot::{Mutex, MutexGuard};
 use server::{CLIENT_FRAME, FromServer, ToServer};
 use tokio::io::AsyncWriteExt;
@@ -83,6 +83,8 @@ struct State {
     connection: Option<Connection<Client>>,
     /// The newest version of the protocol that the connected server is known to know.
     version: u16,
+    /// The time between two pings that the connected server has asked for.
+    ping_every: Duration,
     traffic: Traffic,
 }
 
@@ -106,6 +108,7 @@ impl QuicLink {
             next: 0,
             connection: None,
             version: OLDEST_LINK_VERSION,
+            ping_every: Duration::ZERO,
             traffic: Traffic::default(),
         };
         Self {
@@ -323,13 +326,18 @@ impl QuicLink {
 
     fn learn(&self, connection: &Connection<Client>, registered: &ServerMessage) {
         let ServerMessage::Registered { ping_every, servers, newest, now, .. } = registered else { return };
-        connection.ping_every(ping_every.to_duration());
+        self.ping_every(connection, *ping_every);
         crate::clock_check::compare(*now);
         let mut state = self.state();
         state.version = (*newest).clamp(OLDEST_LINK_VERSION, LINK_VERSION);
         if !servers.is_empty() {
             state.servers = servers.iter().map(|server| server.to_string()).collect();
         }
+    }
+
+    fn ping_every(&self, connection: &Connection<Client>, interval: Nanos) {
+        connection.ping_every(interval.to_duration());
+        self.state().ping_every = interval.to_duration();
     }
 
     fn drop_connection(&self, connection: &Connection<Client>, reason: &str) {

@@ -1,4 +1,4 @@
-//! Notices that a server sends between pushes: that it has no leader, or has one again.
+//! Notices that a server sends between pushes: that it has no leader, has one again, or wants fewer pings.
 //!
 //! A leader that is cut off from the other servers keeps its clients, since it cannot know whether the others are dead. The
 //! clients can find out, and must do so before a new leader gives them up. The notice comes every few seconds, so the connections
@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use model::link::{ClientMessage, ServerMessage};
+use model::link::{ClientMessage, SLOW_PING, ServerMessage};
 use server::{CLIENT_FRAME, FromServer, ToServer};
 use wire::{Client, Connection};
 
@@ -40,6 +40,8 @@ impl QuicLink {
         } else if message == ServerMessage::LeaderAgain {
             candidates.0.clear();
             tracing::info!("the servers of this client have a leader again");
+        } else if message == ServerMessage::SlowDown {
+            self.ping_every(connection, SLOW_PING);
         } else {
             tracing::debug!(?message, "unexpected on the push stream");
         }

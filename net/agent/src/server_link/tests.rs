@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::SystemTime;
 
+use client::ServerLink as _;
+use model::link::SLOW_PING;
 use wire::ca::{CaRequest, ClusterCa, LeafRequest};
 use wire::frame::{Handler, Refusal, ResponseSender};
 use wire::{Accepted, Credentials, EndpointConfig, Role};
@@ -83,4 +85,13 @@ async fn a_client_without_a_leader_shakes_hands_with_another_server_once() {
     link.notice(&present, no_leader(), &mut candidates).await;
     assert_eq!(link.connection().await.unwrap().remote_address().to_string(), addresses[other]);
     assert_eq!(servers[other].handshakes.load(Ordering::SeqCst), 1);
+}
+
+#[tokio::test]
+async fn a_client_that_is_told_to_slow_down_looks_at_its_connection_less_often() {
+    let (_servers, addresses, endpoint) = two_servers();
+    let link = Link(Arc::new(QuicLink::new(endpoint, region(), addresses)));
+    let connection = link.0.connection().await.unwrap();
+    link.0.notice(&connection, ServerMessage::SlowDown, &mut Candidates::default()).await;
+    assert_eq!(link.ping().await.unwrap(), SLOW_PING.to_duration());
 }

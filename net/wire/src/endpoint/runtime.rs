@@ -44,7 +44,8 @@ impl ConnectionTask {
 
     /// Tells whether it has run since the last call, as it does for every packet.
     pub(crate) fn has_run(&self) -> bool {
-        self.0.has_run.swap(false, Ordering::Acquire)
+        // Most have not. A load can wait for its memory together with those of other connections; a swap cannot.
+        self.0.has_run.load(Ordering::Relaxed) && self.0.has_run.swap(false, Ordering::Acquire)
     }
 
     /// Says whether each packet has a system call of its own. At the first two that share one, which a handshake has, quinn

@@ -1,7 +1,9 @@
 //! Signs of life of a connection on which nobody says anything.
 
+use std::pin::pin;
 use std::time::{Duration, Instant};
 
+use futures::poll;
 use wire::endpoint::Faults;
 use wire::{Accepted, Client, Role};
 
@@ -75,9 +77,19 @@ async fn the_watch_for_silence_ends_with_its_connection() {
     let mut server = cluster.agent(Role::Server, "global");
     let client = cluster.agent(Role::Client, "global");
     let (dialled, _accepted) = connect::<Client>(&client.endpoint, &mut server).await;
-    dialled.ping_every(Duration::from_secs(10));
-    let watch = tokio::spawn(dialled.clone().close_when_silent());
-    tokio::task::yield_now().await;
+    let mut watch = pin!(dialled.clone().close_when_silent());
+    assert!(poll!(watch.as_mut()).is_pending());
     dialled.close("the client stops");
-    assert!(tokio::time::timeout(Duration::from_secs(5), watch).await.is_ok());
+    assert!(poll!(watch).is_ready());
+}
+
+#[tokio::test]
+async fn the_watch_for_silence_leaves_a_connection_with_slow_pings_to_quic() {
+    let cluster = Cluster::new();
+    let mut server = cluster.agent(Role::Server, "global");
+    let client = cluster.agent(Role::Client, "global");
+    let (dialled, _accepted) = connect::<Client>(&client.endpoint, &mut server).await;
+    dialled.ping_every(Duration::from_secs(10));
+    dialled.clone().close_when_silent().await;
+    assert!(!dialled.is_closed());
 }

@@ -1,202 +1,30 @@
-//! Connections of clients: registration, signs of life, reports, and the push of allocations.
+//! The session of one client: its registration, its reports and questions, and the push of its allocations.
 //!
-//! Limits: at most [`MAX_CLIENTS`] connections; a connection is one node's, fixed by registration.
+//! Limits: a connection is one node's, fixed by registration.
 
-use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Instant;
 
-use control::alloc_watch::{AllocWatch, Dirty, changed_allocs};
+use control::alloc_watch::AllocWatch;
 use model::link::{
-    AllocPush, ClientMessage, LINK_VERSION, MAX_UPDATES, OLDEST_LINK_VERSION, PIECES_SINCE, QUICK_CLIENTS,
-    ServerMessage,
+    AllocPush, ClientMessage, LINK_VERSION, MAX_UPDATES, OLDEST_LINK_VERSION, PIECES_SINCE, ServerMessage,
 };
-use model::{MAX_JOB_BYTES, Nanos, NodeId};
+use model::{MAX_JOB_BYTES, NodeId};
 use parking_lot::Mutex;
-use state::{News, State, codec};
+use state::codec;
 use telemetry::metrics;
-use tokio::sync::Notify;
 use wire::frame::{FrameError, Handler, Refusal, ResponseSender};
 use wire::{Connection, with_causes};
 
-use crate::authority::ConnectedClient;
-use crate::forgotten::{NodePresence, Removals};
+use super::{Clients, PushWindow, Registered};
 use crate::identities::{self, SignError};
 use crate::leader_call::Calls;
 use crate::look_up::look_up;
-use crate::pings::Signs;
 use crate::protocol::{CLIENT_FRAME, FromServer, PeerRequest, PeerResponse, ToServer};
 use crate::quorum::trouble;
 use crate::store::Store;
 use crate::watchers::Watchers;
-
-/// Clients connected to one server at a time.
-pub(crate) const MAX_CLIENTS: usize = 65_536;
-
-/// Slow clients that are hung up on at one look when the crowd has gone. They come back as quick ones, as the leader expects.
-const HURRIED_AT_ONCE: usize = 8;
-
-/// The reason given for closing the connection of a node that was purged or garbage-collected.
-const FORGOTTEN: &str = "the node was forgotten: register again";
-
-/// Wakes the push of one client, which finds here what it has to look at.
-struct Wake {
-    arrived: Notify,
-    dirty: Mutex<Dirty>,
-    /// An additional message for the client; only the latest is kept.
-    notice: Mutex<Option<ServerMessage>>,
-}
-
-/// A client that is connected to this server.
-#[derive(Clone)]
-struct Connected {
-    connection: Connection<wire::Client>,
-    wake: Arc<Wake>,
-    signs: Signs,
-    standing: NodePresence,
-    /// Tells this connection from a later one of the same node.
-    number: u64,
-}
-
-/// The clients connected to this server.
-#[derive(Default)]
-pub(crate) struct Clients {
-    table: Mutex<Table>,
-}
-
-#[derive(Default)]
-struct Table {
-    by_node: BTreeMap<NodeId, Connected>,
-    next_number: u64,
-    removals: Removals,
-}
-
-impl Clients {
-    /// The connection of a node, for requests in the other direction.
-    pub(crate) fn connection(&self, node: NodeId) -> Option<Connection<wire::Client>> {
-        self.table.lock().by_node.get(&node).map(|one| one.connection.clone())
-    }
-
-    /// Every connection with its node.
-    pub(crate) fn connected(&self) -> Vec<ConnectedClient> {
-        let table = self.table.lock();
-        let client = |(node, one): (&NodeId, &Connected)| ConnectedClient {
-            node: *node,
-            number: one.number,
-            connection: one.connection.clone(),
-        };
-        table.by_node.iter().map(client).collect()
-    }
-
-    /// Wakes the pushes of nodes whose allocations changed.
-    pub(crate) fn notify(&self, state: &State, news: &News) {
-        let mut table = self.table.lock();
-        table.removals.note(state.index, news);
-        let Some(changed) = changed_allocs(state, news) else {
-            for one in table.by_node.values() {
-                *one.wake.dirty.lock() = Dirty::Anything;
-                one.wake.arrived.notify_one();
-            }
-            return;
-        };
-        for (node, alloc) in changed {
-            if let Some(one) = table.by_node.get(&node) {
-                one.wake.dirty.lock().note(alloc);
-                one.wake.arrived.notify_one();
-            }
-        }
-    }
-
-    /// The nodes from which something came since the last look. Hangs up on those that the state has forgotten: a
-    /// client that still lives registers anew.
-    pub(crate) fn alive(&self, state: &State) -> Vec<NodeId> {
-        let mut alive = Vec::new();
-        let mut table = self.table.lock();
-        let are_due = table.removals.are_due(state.index);
-        let mut to_hurry = if table.by_node.len() <= QUICK_CLIENTS { HURRIED_AT_ONCE } else { 0 };
-        let now = Instant::now();
-        for (node, one) in &mut table.by_node {
-            if (are_due || !one.standing.known)
-                && one.standing.is_forgotten(state.node(*node).is_some(), state.restored)
-            {
-                one.connection.close(FORGOTTEN);
-                continue;
-            }
-            if one.signs.look(now, one.connection.was_active().then(|| one.connection.signs_of_life())) {
-                alive.push(*node);
-                // Right after a sign, so that it has the most time to come back.
-                if one.signs.is_slow && to_hurry > 0 {
-                    to_hurry -= 1;
-                    one.connection.close("this server has few clients again: register again");
-                }
-            } else if one.signs.have_ceased() {
-                one.connection.close("nothing was heard of the client");
-            }
-        }
-        alive
-    }
-
-    /// Sends all clients a notice between their pushes, as far as their version knows the message.
-    pub(crate) fn tell(&self, notice: &ServerMessage) {
-        for one in self.table.lock().by_node.values() {
-            *one.wake.notice.lock() = Some(notice.clone());
-            one.wake.arrived.notify_one();
-        }
-    }
-
-    /// Hangs up on all clients.
-    pub(crate) fn hang_up(&self) {
-        for one in self.table.lock().by_node.values() {
-            one.connection.close("this server hears of no leader");
-        }
-    }
-
-    /// Takes a client on; `restored` is when the state was last restored, as its server knows it.
-    fn add(
-        &self,
-        node: NodeId,
-        connection: Connection<wire::Client>,
-        version: u16,
-        restored: u64,
-    ) -> Option<Registered> {
-        let mut table = self.table.lock();
-        if table.by_node.len() >= MAX_CLIENTS && !table.by_node.contains_key(&node) {
-            return None;
-        }
-        table.next_number += 1;
-        let number = table.next_number;
-        let wake = Arc::new(Wake {
-            arrived: Notify::new(),
-            dirty: Mutex::new(Dirty::Anything),
-            notice: Mutex::new(None),
-        });
-        let signs = Signs::new(version, table.by_node.len());
-        let ping_every = signs.ping_every();
-        let one = Connected {
-            connection,
-            wake: Arc::clone(&wake),
-            signs,
-            standing: NodePresence { known: false, restored },
-            number,
-        };
-        table.by_node.insert(node, one);
-        Some(Registered { node, number, wake, version, ping_every })
-    }
-
-    fn note_leaving(&self, node: NodeId) {
-        if let Some(one) = self.table.lock().by_node.get_mut(&node) {
-            one.signs.leaves();
-        }
-    }
-
-    fn remove(&self, node: NodeId, number: u64) {
-        let mut table = self.table.lock();
-        if table.by_node.get(&node).is_some_and(|one| one.number == number) {
-            table.by_node.remove(&node);
-        }
-    }
-}
 
 /// The state shared by the handlers of all client connections.
 pub(crate) struct ClientContext {
@@ -205,6 +33,7 @@ pub(crate) struct ClientContext {
     pub(crate) calls: Calls,
     pub(crate) grace: model::Nanos,
     pub(crate) watchers: Arc<Watchers>,
+    pub(crate) pushes: PushWindow,
 }
 
 /// Serves one client until its connection ends.
@@ -214,16 +43,6 @@ pub(crate) async fn serve(connection: Connection<wire::Client>, context: Arc<Cli
     if let Some(registered) = session.registered() {
         session.context.clients.remove(registered.node, registered.number);
     }
-}
-
-#[derive(Clone)]
-struct Registered {
-    node: NodeId,
-    number: u64,
-    wake: Arc<Wake>,
-    /// The newest version of the protocol that the client knows.
-    version: u16,
-    ping_every: Nanos,
 }
 
 /// Returns the reason why a client with these protocol versions cannot be served; none if it can.
@@ -371,8 +190,9 @@ impl Session {
         let add = || self.context.clients.add(id, self.connection.clone(), *known.end(), restored);
         let registered =
             self.registered().or_else(add).ok_or_else(|| Refusal::new(503, "too many clients"))?;
-        let ping_every = registered.ping_every;
         *self.registered.lock() = Some(registered);
+        let replaced = || Refusal::new(503, "another connection has registered this node");
+        let ping_every = self.context.clients.ping_every(id).ok_or_else(replaced)?;
         // One snapshot: a restore changes both the cluster's id and that index.
         let state = self.context.store.snapshot();
         Ok(ServerMessage::Registered {
@@ -412,9 +232,12 @@ impl Session {
             // In this order: the snapshot holds what was noted.
             let dirty = registered.wake.dirty.lock().take();
             if let Some(push) = watch.next(&self.context.store.snapshot(), registered.node, &dirty) {
-                Box::pin(send_push(answer, push, registered.version))
-                    .await
-                    .map_err(|error| Refusal::new(500, error.to_string()))?;
+                let ClientContext { pushes, clients, .. } = &*self.context;
+                let send = async {
+                    pushes.enter(registered.node, &|node| clients.signs_of_life(node)).await;
+                    send_push(answer, push, registered.version).await
+                };
+                Box::pin(send).await.map_err(|error| Refusal::new(500, error.to_string()))?;
             }
             let notice = registered.wake.notice.lock().take();
             if let Some(notice) = notice.filter(|notice| notice.since() <= registered.version) {

@@ -1,0 +1,221 @@
+//! The table of connected clients: their signs of life, and the wake-ups of their pushes.
+//!
+//! Limits: at most [`MAX_CLIENTS`] connections.
+
+mod push_window;
+mod session;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Instant;
+
+use control::alloc_watch::{Dirty, changed_allocs};
+use model::link::{QUICK_CLIENTS, ServerMessage};
+use model::{Nanos, NodeId};
+use parking_lot::Mutex;
+use state::{News, State};
+use tokio::sync::Notify;
+use wire::Connection;
+
+use crate::authority::ConnectedClient;
+use crate::forgotten::{NodePresence, Removals};
+use crate::pings::{Signs, quick_places};
+pub(crate) use push_window::PushWindow;
+pub(crate) use session::{ClientContext, serve};
+
+/// Clients connected to one server at a time.
+pub(crate) const MAX_CLIENTS: usize = 65_536;
+
+/// Slow clients that are hung up on at one look when the crowd has gone. They come back as quick ones, as the leader expects.
+const HURRIED_AT_ONCE: usize = 8;
+
+/// The reason given for closing the connection of a node that was purged or garbage-collected.
+const FORGOTTEN: &str = "the node was forgotten: register again";
+
+/// Wakes the push of one client, which finds here what it has to look at.
+struct Wake {
+    arrived: Notify,
+    dirty: Mutex<Dirty>,
+    /// An additional message for the client; only the latest is kept.
+    notice: Mutex<Option<ServerMessage>>,
+}
+
+impl Wake {
+    /// Has a notice sent, unless another one is waiting; returns whether it will be.
+    fn offer(&self, notice: ServerMessage) -> bool {
+        let mut waiting = self.notice.lock();
+        let is_free = waiting.is_none();
+        waiting.get_or_insert(notice);
+        self.arrived.notify_one();
+        is_free
+    }
+}
+
+/// A client that is connected to this server.
+#[derive(Clone)]
+struct Connected {
+    connection: Connection<wire::Client>,
+    wake: Arc<Wake>,
+    signs: Signs,
+    standing: NodePresence,
+    /// Tells this connection from a later one of the same node.
+    number: u64,
+}
+
+/// A client's entry in the table, as its session knows it.
+#[derive(Clone)]
+struct Registered {
+    node: NodeId,
+    number: u64,
+    wake: Arc<Wake>,
+    /// The newest version of the protocol that the client knows.
+    version: u16,
+}
+
+/// The clients connected to this server.
+#[derive(Default)]
+pub(crate) struct Clients {
+    table: Mutex<Table>,
+}
+
+#[derive(Default)]
+struct Table {
+    by_node: BTreeMap<NodeId, Connected>,
+    next_number: u64,
+    removals: Removals,
+}
+
+impl Clients {
+    /// The connection of a node, for requests in the other direction.
+    pub(crate) fn connection(&self, node: NodeId) -> Option<Connection<wire::Client>> {
+        self.table.lock().by_node.get(&node).map(|one| one.connection.clone())
+    }
+
+    /// Every connection with its node.
+    pub(crate) fn connected(&self) -> Vec<ConnectedClient> {
+        let table = self.table.lock();
+        let client = |(node, one): (&NodeId, &Connected)| ConnectedClient {
+            node: *node,
+            number: one.number,
+            connection: one.connection.clone(),
+        };
+        table.by_node.iter().map(client).collect()
+    }
+
+    /// Wakes the pushes of nodes whose allocations changed.
+    pub(crate) fn notify(&self, state: &State, news: &News) {
+        let mut table = self.table.lock();
+        table.removals.note(state.index, news);
+        let Some(changed) = changed_allocs(state, news) else {
+            for one in table.by_node.values() {
+                *one.wake.dirty.lock() = Dirty::Anything;
+                one.wake.arrived.notify_one();
+            }
+            return;
+        };
+        for (node, alloc) in changed {
+            if let Some(one) = table.by_node.get(&node) {
+                one.wake.dirty.lock().note(alloc);
+                one.wake.arrived.notify_one();
+            }
+        }
+    }
+
+    /// The nodes from which something came since the last look. Hangs up on those that the state has forgotten: a
+    /// client that still lives registers anew.
+    pub(crate) fn alive(&self, state: &State) -> Vec<NodeId> {
+        let mut alive = Vec::new();
+        let mut table = self.table.lock();
+        let are_due = table.removals.are_due(state.index);
+        let mut to_hurry = if table.by_node.len() <= QUICK_CLIENTS { HURRIED_AT_ONCE } else { 0 };
+        let mut places = quick_places(table.by_node.len());
+        let now = Instant::now();
+        for (node, one) in &mut table.by_node {
+            if (are_due || !one.standing.known)
+                && one.standing.is_forgotten(state.node(*node).is_some(), state.restored)
+            {
+                one.connection.close(FORGOTTEN);
+                continue;
+            }
+            one.signs.take_place(&mut places, || one.wake.offer(ServerMessage::SlowDown));
+            if one.signs.look(now, one.connection.was_active().then(|| one.connection.signs_of_life())) {
+                alive.push(*node);
+                // Right after a sign, so that it has the most time to come back.
+                if one.signs.is_slow && to_hurry > 0 {
+                    to_hurry -= 1;
+                    one.connection.close("this server has few clients again: register again");
+                }
+            } else if one.signs.have_ceased() {
+                one.connection.close("nothing was heard of the client");
+            }
+        }
+        alive
+    }
+
+    /// Sends all clients a notice between their pushes, as far as their version knows the message.
+    pub(crate) fn tell(&self, notice: &ServerMessage) {
+        for one in self.table.lock().by_node.values() {
+            *one.wake.notice.lock() = Some(notice.clone());
+            one.wake.arrived.notify_one();
+        }
+    }
+
+    /// Hangs up on all clients.
+    pub(crate) fn hang_up(&self) {
+        for one in self.table.lock().by_node.values() {
+            one.connection.close("this server hears of no leader");
+        }
+    }
+
+    /// Takes a client on; `restored` is when the state was last restored, as its server knows it.
+    fn add(
+        &self,
+        node: NodeId,
+        connection: Connection<wire::Client>,
+        version: u16,
+        restored: u64,
+    ) -> Option<Registered> {
+        let mut table = self.table.lock();
+        if table.by_node.len() >= MAX_CLIENTS && !table.by_node.contains_key(&node) {
+            return None;
+        }
+        table.next_number += 1;
+        let number = table.next_number;
+        let wake = Arc::new(Wake {
+            arrived: Notify::new(),
+            dirty: Mutex::new(Dirty::Anything),
+            notice: Mutex::new(None),
+        });
+        let signs = Signs::new(version, table.by_node.len());
+        let one = Connected {
+            connection,
+            wake: Arc::clone(&wake),
+            signs,
+            standing: NodePresence { known: false, restored },
+            number,
+        };
+        table.by_node.insert(node, one);
+        Some(Registered { node, number, wake, version })
+    }
+
+    fn ping_every(&self, node: NodeId) -> Option<Nanos> {
+        self.table.lock().by_node.get(&node).map(|one| one.signs.ping_every())
+    }
+
+    fn signs_of_life(&self, node: NodeId) -> Option<u64> {
+        self.table.lock().by_node.get(&node).map(|one| one.connection.signs_of_life())
+    }
+
+    fn note_leaving(&self, node: NodeId) {
+        if let Some(one) = self.table.lock().by_node.get_mut(&node) {
+            one.signs.leaves();
+        }
+    }
+
+    fn remove(&self, node: NodeId, number: u64) {
+        let mut table = self.table.lock();
+        if table.by_node.get(&node).is_some_and(|one| one.number == number) {
+            table.by_node.remove(&node);
+        }
+    }
+}
