@@ -88,20 +88,24 @@ fn tell(outage: &mut Outage, began: Instant, reason: &str) {
 async fn serve(shared: &Shared, engine: &mpsc::Sender<Message>, registered: Registered) -> LinkError {
     let link = &*shared.link;
     tokio::select! {
-        error = ping(shared, registered.ping_every) => error,
+        error = ping(shared, registered) => error,
         error = receive(link, engine) => error,
         error = renew(shared) => error,
         () = shared.reports.send(link) => LinkError::Unavailable("reports are not sent any more".to_owned()),
     }
 }
 
-async fn ping(shared: &Shared, mut every: Duration) -> LinkError {
+async fn ping(shared: &Shared, mut registered: Registered) -> LinkError {
     loop {
-        tokio::time::sleep(every.max(QUICKEST_PING)).await;
-        every = match shared.link.ping().await {
-            Ok(every) => every,
+        tokio::time::sleep(registered.ping_every.max(QUICKEST_PING)).await;
+        match shared.link.ping().await {
+            Ok(every) if every == registered.ping_every => {}
+            Ok(every) => {
+                registered.ping_every = every;
+                shared.contact.registration.send_replace(Registration::Registered(registered));
+            }
             Err(error) => return error,
-        };
+        }
         shared.contact.was_heard();
     }
 }

@@ -74,16 +74,15 @@ impl Signs {
         self.repeat = None;
     }
 
-    /// Gives a quick client one of the `places` that are left. Without one it counts as slow from now on, provided that `tell`
-    /// can let it know.
-    pub(crate) fn take_place(&mut self, places: &mut usize, tell: impl FnOnce() -> bool) {
+    /// Gives a quick client one of the `places` that are left. Without one it counts as slow from now on if it can be: then this
+    /// returns true, and it has to be told.
+    pub(crate) const fn slows_down(&mut self, places: &mut usize) -> bool {
         if self.is_slow {
-            return;
+            return false;
         }
-        match places.checked_sub(1) {
-            Some(left) => *places = left,
-            None => self.is_slow = self.may_be_slow && tell(),
-        }
+        self.is_slow = self.may_be_slow && *places == 0;
+        *places = places.saturating_sub(1);
+        self.is_slow
     }
 
     /// Tells whether the leader is to hear of the client, given the number of its signs if that may have changed.
@@ -146,19 +145,18 @@ mod tests {
             let mut all: Vec<Signs> =
                 (0..clients).map(|others| Signs::new(SLOW_PING_SINCE, others)).collect();
             let mut places = quick_places(clients);
-            all.iter_mut().for_each(|signs| signs.take_place(&mut places, || true));
+            for signs in &mut all {
+                signs.slows_down(&mut places);
+            }
             assert_eq!(all.iter().filter(|signs| !signs.is_slow).count(), quick, "of {clients}");
         }
     }
 
     #[test]
-    fn a_client_that_is_old_leaves_or_cannot_be_told_stays_quick() {
-        let (early, mut leaving) = (Signs::new(SLOW_PING_SINCE, 0), SLOW);
+    fn a_client_that_is_old_or_leaves_stays_quick() {
+        let mut leaving = SLOW;
         leaving.leaves();
-        for (mut signs, is_told) in [(Signs::new(1, 0), true), (leaving, true), (early, false)] {
-            signs.take_place(&mut 0, || is_told);
-            assert!(!signs.is_slow);
-        }
+        assert!(!leaving.slows_down(&mut 0) && !Signs::new(1, 0).slows_down(&mut 0));
     }
 
     #[test]

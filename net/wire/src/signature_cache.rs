@@ -3,7 +3,7 @@
 //! Purpose: the authority's signature is a fifth of the public-key work in a handshake, and it is the same each time that a client
 //! comes back, and for all clients that share a certificate. Only that arithmetic is saved: dates, names and the trusted authorities
 //! are checked in every handshake, and so is the peer's proof that it has its key.
-//! Limits: [`CAPACITY`] signatures, 4 MB; a full cache starts anew.
+//! Limits: [`CAPACITY`] signatures for each algorithm in use, 4 MB; a full cache starts anew.
 
 use std::collections::HashSet;
 use std::sync::LazyLock;

@@ -8,6 +8,7 @@ use model::{ClientStatus, Nanos, RunState};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::fixture::{Host, alive, block_on, eventually, id, set_config, shell, text};
+use crate::servers::PING_EVERY;
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_batch_task_runs_to_its_end_with_logs", batch),
@@ -247,8 +248,13 @@ fn reconnected() {
         host.reach(alloc, ClientStatus::Running).await;
         let pid = host.pid(alloc).await;
         eventually(|| host.servers.pings() > 2, || "no pings".to_owned()).await;
-        host.servers.set_down(true);
         let mut registration = client.registration();
+        let standing = registration.borrow().clone();
+        assert!(
+            matches!(standing, Registration::Registered(now) if now.ping_every == PING_EVERY),
+            "{standing:?}"
+        );
+        host.servers.set_down(true);
         registration.wait_for(|state| *state == Registration::Pending).await.expect("client");
         host.servers.assign(&Arc::new(shell("batch", 0, "true")), &[later]);
         host.servers.set_down(false);

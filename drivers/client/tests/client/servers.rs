@@ -18,7 +18,8 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::UnixListener;
 use tokio::sync::{mpsc, watch};
 
-const PING_EVERY: Duration = Duration::from_millis(50);
+/// The interval that the answer to a ping asks for; a registration asks for half of it.
+pub(crate) const PING_EVERY: Duration = Duration::from_millis(50);
 
 #[derive(Default)]
 pub(crate) struct Servers(Mutex<State>);
@@ -257,7 +258,7 @@ impl ServerLink for Servers {
     fn register(&self, node: Node) -> BoxFuture<'_, Result<Registered, LinkError>> {
         self.answer(|state| {
             state.nodes.push(node);
-            Registered { ping_every: PING_EVERY, grace: Duration::from_secs(10) }
+            Registered { ping_every: PING_EVERY / 2, grace: Duration::from_secs(10) }
         })
     }
 

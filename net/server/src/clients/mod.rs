@@ -3,10 +3,12 @@
 //! Limits: at most [`MAX_CLIENTS`] connections.
 
 mod push_window;
+mod pusher;
 mod session;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 use control::alloc_watch::{Dirty, changed_allocs};
@@ -38,16 +40,14 @@ struct Wake {
     dirty: Mutex<Dirty>,
     /// An additional message for the client; only the latest is kept.
     notice: Mutex<Option<ServerMessage>>,
+    /// Whether the client has yet to be told to ping less often.
+    slow_down: AtomicBool,
 }
 
 impl Wake {
-    /// Has a notice sent, unless another one is waiting; returns whether it will be.
-    fn offer(&self, notice: ServerMessage) -> bool {
-        let mut waiting = self.notice.lock();
-        let is_free = waiting.is_none();
-        waiting.get_or_insert(notice);
-        self.arrived.notify_one();
-        is_free
+    fn take_notices(&self) -> impl Iterator<Item = ServerMessage> + use<> {
+        let slow_down = self.slow_down.swap(false, Ordering::Relaxed).then_some(ServerMessage::SlowDown);
+        self.notice.lock().take().into_iter().chain(slow_down)
     }
 }
 
@@ -137,7 +137,10 @@ impl Clients {
                 one.connection.close(FORGOTTEN);
                 continue;
             }
-            one.signs.take_place(&mut places, || one.wake.offer(ServerMessage::SlowDown));
+            if one.signs.slows_down(&mut places) {
+                one.wake.slow_down.store(true, Ordering::Relaxed);
+                one.wake.arrived.notify_one();
+            }
             if one.signs.look(now, one.connection.was_active().then(|| one.connection.signs_of_life())) {
                 alive.push(*node);
                 // Right after a sign, so that it has the most time to come back.
@@ -185,6 +188,7 @@ impl Clients {
             arrived: Notify::new(),
             dirty: Mutex::new(Dirty::Anything),
             notice: Mutex::new(None),
+            slow_down: AtomicBool::new(false),
         });
         let signs = Signs::new(version, table.by_node.len());
         let one = Connected {
@@ -217,5 +221,49 @@ impl Clients {
         if table.by_node.get(&node).is_some_and(|one| one.number == number) {
             table.by_node.remove(&node);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::SystemTime;
+
+    use model::link::{LINK_VERSION, SLOW_PING};
+    use wire::ca::{CaRequest, ClusterCa, LeafRequest};
+    use wire::{Credentials, Endpoint, EndpointConfig, Expect, Region, Role};
+
+    use super::*;
+
+    async fn any_connection() -> Connection<wire::Client> {
+        let (ca, region) =
+            (ClusterCa::create(&CaRequest::default(), SystemTime::now()), Region::new("global"));
+        let (ca, region) = (ca.unwrap(), region.unwrap());
+        let bind = |role| {
+            let credentials =
+                Credentials::issue(&ca, &LeafRequest::new(role, region.clone()), SystemTime::now());
+            Endpoint::bind(EndpointConfig::new("127.0.0.1:0".parse().unwrap()), &credentials.unwrap())
+                .unwrap()
+        };
+        let ((server, mut listener), (client, _)) = (bind(Role::Server), bind(Role::Client));
+        let (address, expect) = (server.local_addr().unwrap(), Expect::server(region));
+        tokio::join!(client.dial(address, &expect), listener.next()).0.unwrap()
+    }
+
+    #[tokio::test]
+    async fn one_client_too_many_has_an_early_one_told_to_slow_down_once_whatever_else_it_is_told() {
+        let (clients, connection) = (Clients::default(), any_connection().await);
+        let add = |node| clients.add(NodeId(node), connection.clone(), LINK_VERSION, 0).unwrap();
+        let all: Vec<Registered> = (0..).take(QUICK_CLIENTS + 1).map(add).collect();
+        let told_after_a_look = || -> Vec<NodeId> {
+            clients.alive(&State::default());
+            clients.tell(&ServerMessage::LeaderAgain);
+            let is_told =
+                |one: &&Registered| one.wake.take_notices().any(|notice| notice == ServerMessage::SlowDown);
+            all.iter().filter(is_told).map(|one| one.node).collect()
+        };
+        let last_early = all[QUICK_CLIENTS - 1].node;
+        assert_eq!(told_after_a_look(), [last_early]);
+        assert_eq!(told_after_a_look(), []);
+        assert_eq!(clients.ping_every(last_early), Some(SLOW_PING));
     }
 }

@@ -6,10 +6,13 @@
 //!
 //! Limits: [`WINDOW`] pushes are unanswered, each for [`PATIENCE`] at most. The others wait in turn, one for each client.
 
+use std::convert::Infallible;
+use std::sync::Arc;
 use std::time::Duration;
 
 use model::NodeId;
-use tokio::sync::Mutex;
+use parking_lot::Mutex;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
 
 /// Pushes that may be unanswered. With answers after 25 ms, 5,000 go out each second; 512 are enough to make connections repeat
@@ -17,51 +20,78 @@ use tokio::time::Instant;
 const WINDOW: usize = 128;
 /// The time after which a silent client makes room for another: dead clients slow pushes down to 512 a second at worst.
 const PATIENCE: Duration = Duration::from_millis(250);
-/// Time between two looks at a full window.
+/// Time between two sweeps of a full window.
 const LOOK: Duration = Duration::from_millis(5);
 
 /// Returns how many signs of life a node's connection has had; none when it has no connection.
 type SignsOfLife<'a> = &'a (dyn Fn(NodeId) -> Option<u64> + Sync);
 
 /// The latest pushes. Those that were answered are taken out only when it is full, so that a lone push costs no timer.
-#[derive(Default)]
 pub(crate) struct PushWindow {
+    room: Arc<Semaphore>,
     sent: Mutex<Vec<SentPush>>,
+    /// The time of the last sweep. One of the waiting pushes holds it, and makes room for all.
+    swept: tokio::sync::Mutex<Option<Instant>>,
 }
 
 struct SentPush {
     node: NodeId,
     at: Instant,
     /// The signs of life of its client before it was sent: any further one counts as the answer.
-    signs: u64,
+    signs: Option<u64>,
+    _place: Option<OwnedSemaphorePermit>,
+}
+
+impl Default for PushWindow {
+    fn default() -> Self {
+        Self {
+            room: Arc::new(Semaphore::new(WINDOW)),
+            sent: Mutex::default(),
+            swept: tokio::sync::Mutex::default(),
+        }
+    }
 }
 
 impl PushWindow {
     /// Waits until there is room for a push to `node`, and takes it.
-    pub(crate) async fn enter(&self, node: NodeId, signs_of: SignsOfLife<'_>) {
-        let mut sent = self.sent.lock().await;
-        while sent.len() >= WINDOW {
-            let now = Instant::now();
-            sent.retain(|push| now < push.at + PATIENCE && signs_of(push.node) == Some(push.signs));
-            // Unless much room was made, the next few pushes would each look at the whole window again.
-            if sent.len() > WINDOW - WINDOW / 8 {
-                tokio::time::sleep(LOOK).await;
+    pub(super) async fn enter(&self, node: NodeId, signs_of: SignsOfLife<'_>) {
+        let place = tokio::select! {
+            biased;
+            // The semaphore is never closed.
+            place = Arc::clone(&self.room).acquire_owned() => place.ok(),
+            never = self.sweep(signs_of) => match never {},
+        };
+        let push = SentPush { node, at: Instant::now(), signs: signs_of(node), _place: place };
+        self.sent.lock().push(push);
+    }
+
+    /// Frees the places of the pushes that were answered, again and again.
+    async fn sweep(&self, signs_of: SignsOfLife<'_>) -> Infallible {
+        let mut swept = self.swept.lock().await;
+        loop {
+            if let Some(due) = swept.map(|last| last + LOOK).filter(|due| *due > Instant::now()) {
+                tokio::time::sleep_until(due).await;
             }
+            let now = *swept.insert(Instant::now());
+            let is_unanswered = |push: &SentPush| {
+                now < push.at + PATIENCE && push.signs.is_some() && signs_of(push.node) == push.signs
+            };
+            self.sent.lock().retain(is_unanswered);
         }
-        sent.extend(signs_of(node).map(|signs| SentPush { node, at: Instant::now(), signs }));
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use futures::future::join_all;
+
     use super::*;
 
     /// Returns how long four windows of pushes take when every client's signs of life follow from the time since the first.
     async fn time_of_four_windows(signs: impl Fn(Duration) -> Option<u64> + Sync) -> Duration {
         let (window, began) = (PushWindow::default(), Instant::now());
-        for node in (0..).map(NodeId).take(WINDOW * 4) {
-            window.enter(node, &|_| signs(began.elapsed())).await;
-        }
+        let signs_of = |_| signs(began.elapsed());
+        join_all((0..).take(WINDOW * 4).map(|node| window.enter(NodeId(node), &signs_of))).await;
         began.elapsed()
     }
 
@@ -72,8 +102,8 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn silent_clients_hold_others_up_for_a_while_and_those_that_are_gone_not_at_all() {
+    async fn silent_clients_hold_others_up_for_a_while_and_those_that_are_gone_hardly() {
         assert_eq!(time_of_four_windows(|_| Some(7)).await, PATIENCE * 3);
-        assert_eq!(time_of_four_windows(|_| None).await, Duration::ZERO);
+        assert!(time_of_four_windows(|_| None).await <= LOOK * 3);
     }
 }

@@ -1,4 +1,4 @@
-//! The session of one client: its registration, its reports and questions, and the push of its allocations.
+//! The session of one client: its registration, its reports and its questions.
 //!
 //! Limits: a connection is one node's, fixed by registration.
 
@@ -7,16 +7,14 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use control::alloc_watch::AllocWatch;
-use model::link::{
-    AllocPush, ClientMessage, LINK_VERSION, MAX_UPDATES, OLDEST_LINK_VERSION, PIECES_SINCE, ServerMessage,
-};
-use model::{MAX_JOB_BYTES, NodeId};
+use model::NodeId;
+use model::link::{ClientMessage, LINK_VERSION, MAX_UPDATES, OLDEST_LINK_VERSION, ServerMessage};
 use parking_lot::Mutex;
-use state::codec;
 use telemetry::metrics;
-use wire::frame::{FrameError, Handler, Refusal, ResponseSender};
+use wire::frame::{Handler, Refusal, ResponseSender};
 use wire::{Connection, with_causes};
 
+use super::pusher::Pusher;
 use super::{Clients, PushWindow, Registered};
 use crate::identities::{self, SignError};
 use crate::leader_call::Calls;
@@ -223,50 +221,13 @@ impl Session {
         // of everything that was placed.
         let barrier = Box::pin(self.context.calls.consensus.barrier(raft::Barrier::Lease)).await;
         barrier.map_err(|error| Refusal::new(503, with_causes(&error)))?;
-        let mut watch = AllocWatch::default();
         // A server that does not know yet which cluster it serves cannot say whose the client's allocations are.
         let mut index = self.context.store.watch_index();
         let _ = index.wait_for(|_| !self.context.store.snapshot().cluster_id.is_empty()).await;
-        loop {
-            let arrived = registered.wake.arrived.notified();
-            // In this order: the snapshot holds what was noted.
-            let dirty = registered.wake.dirty.lock().take();
-            if let Some(push) = watch.next(&self.context.store.snapshot(), registered.node, &dirty) {
-                let ClientContext { pushes, clients, .. } = &*self.context;
-                let send = async {
-                    pushes.enter(registered.node, &|node| clients.signs_of_life(node)).await;
-                    send_push(answer, push, registered.version).await
-                };
-                Box::pin(send).await.map_err(|error| Refusal::new(500, error.to_string()))?;
-            }
-            let notice = registered.wake.notice.lock().take();
-            if let Some(notice) = notice.filter(|notice| notice.since() <= registered.version) {
-                answer
-                    .send(&FromServer(notice))
-                    .await
-                    .map_err(|error| Refusal::new(500, error.to_string()))?;
-            }
-            arrived.await;
-        }
+        let pusher =
+            Pusher { context: &self.context, client: registered, answer, watch: AllocWatch::default() };
+        pusher.run().await.map_err(|error| Refusal::new(500, error.to_string()))
     }
-}
-
-/// Tells a client what it has to know, in pieces where that is too much for one message.
-async fn send_push(
-    answer: &mut ResponseSender<FromServer>,
-    push: AllocPush,
-    version: u16,
-) -> Result<(), FrameError> {
-    let whole = FromServer(ServerMessage::Allocs(push));
-    match answer.send(&whole).await {
-        Err(FrameError::TooLarge { .. }) if version >= PIECES_SINCE => {}
-        sent => return sent,
-    }
-    let FromServer(ServerMessage::Allocs(push)) = whole else { return Ok(()) };
-    for piece in push.cut(MAX_JOB_BYTES, codec::size_of) {
-        answer.send(&FromServer(ServerMessage::Allocs(piece))).await?;
-    }
-    Ok(())
 }
 
 #[cfg(test)]

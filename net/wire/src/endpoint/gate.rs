@@ -22,7 +22,7 @@ use crate::Alpn;
 /// Addresses of servers that are remembered; with one more, all are learned anew.
 const MAX_SERVERS: usize = 1_024;
 /// How far behind a server may be before it drops new connections.
-const LATE: Duration = Duration::from_millis(100);
+pub(super) const LATE: Duration = Duration::from_millis(100);
 
 /// Decides which new connections an endpoint looks at. Clones share it.
 #[derive(Clone, Debug, Default)]

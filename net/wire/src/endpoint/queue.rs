@@ -28,6 +28,7 @@ const FIRST: usize = 64;
 /// The lag that a server may have. A handshake has several steps, each of which waits that long. It is well below the lag at which
 /// the gate drops newcomers, or the server would bring that about by itself.
 const LATE: Duration = Duration::from_millis(20);
+const _: () = assert!(LATE.as_millis() * 4 <= super::gate::LATE.as_millis());
 /// The longest wait for a newcomer's turn. A dialler gives up 5 s after its first packet, and a handshake takes a while.
 const LONGEST_WAIT: Duration = Duration::from_secs(3);
 /// The wait from which on a queue needs no further newcomers.

@@ -90,6 +90,6 @@ async fn the_watch_for_silence_leaves_a_connection_with_slow_pings_to_quic() {
     let client = cluster.agent(Role::Client, "global");
     let (dialled, _accepted) = connect::<Client>(&client.endpoint, &mut server).await;
     dialled.ping_every(Duration::from_secs(10));
-    dialled.clone().close_when_silent().await;
+    assert!(tokio::time::timeout(Duration::from_secs(10), dialled.clone().close_when_silent()).await.is_ok());
     assert!(!dialled.is_closed());
 }
