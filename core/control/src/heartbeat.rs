@@ -14,7 +14,7 @@
 //! when it said so change nothing about that.
 //!
 //! After a restart thousands of clients come back one after another, and shake hands anew. As long as some of them do, a new
-//! leader waits for those that it has not heard yet, for [`LONGEST_RETURN`] at most.
+//! leader waits for those that it has not heard yet, for [`LONGEST_RETURN`] at most, or [`RETURN_OF_ONE`] for each node if that is longer.
 //!
 //! The grace grows while hundreds are silent at once. Overload or the network is the likely cause then, and they can only
 //! come back one after another. Replacing all their work would add to the load and silence the rest. With more than
@@ -44,6 +44,10 @@ const FEW_SILENT: usize = 100;
 
 /// The grace added for each further silent node: the time that its return takes on a busy server.
 const RETURN_OF_ONE: Nanos = Nanos::from_millis(10);
+
+fn return_of(nodes: usize) -> Nanos {
+    Nanos(RETURN_OF_ONE.0.saturating_mul(i64::try_from(nodes).unwrap_or(i64::MAX)))
+}
 
 /// The limits on a node's silence.
 #[derive(Debug, Clone, Copy)]
@@ -281,14 +285,13 @@ impl Heartbeats {
     }
 
     fn further_grace(&self) -> Nanos {
-        let many = i64::try_from(self.silent.saturating_sub(FEW_SILENT)).unwrap_or(i64::MAX);
-        Nanos(RETURN_OF_ONE.0.saturating_mul(many))
+        return_of(self.silent.saturating_sub(FEW_SILENT))
     }
 
     /// Whether a node was never heard, and may not have missed its server yet, or others like it are still coming back.
     fn may_still_return(&self, now: Timestamp, beat: &Beat) -> bool {
-        let others_return =
-            now < self.returned + self.options.notice_after && now < beat.last + LONGEST_RETURN;
+        let longest = LONGEST_RETURN.max(return_of(self.nodes.len()));
+        let others_return = now < self.returned + self.options.notice_after && now < beat.last + longest;
         let slowness = self.slowness();
         let may_be_slow = slowness > Nanos::ZERO && now < beat.last + self.options.failover + slowness;
         !beat.heard && (others_return || may_be_slow)

@@ -140,6 +140,21 @@ fn a_new_leader_waits_while_clients_are_still_coming_back() {
 }
 
 #[test]
+fn a_new_leader_waits_longer_than_a_minute_for_a_crowd_that_is_coming_back() {
+    let at = |second: u32| Timestamp(1_000_000_000_000) + Nanos::from_secs(second.into());
+    for (nodes, waits) in [(1_000, 60..65), (10_000, 100..105)] {
+        let mut machine = Heartbeats::new(HeartbeatOptions::default());
+        (1..=nodes).for_each(|node| machine.take_over(at(0), node_id(node), true));
+        // One more is back every second.
+        let first_given_up = (1..200).find(|second| {
+            (1..=*second).for_each(|node| _ = machine.ping(at(*second), node_id(node.into())));
+            !machine.tick(at(*second)).is_empty()
+        });
+        assert!(first_given_up.is_some_and(|second| waits.contains(&second)), "{nodes}: {first_given_up:?}");
+    }
+}
+
+#[test]
 fn an_announced_absence_extends_the_grace() {
     check(
         "0s track
