@@ -25,7 +25,7 @@ use crate::request::{eval_of, fail, follow_up, may_move};
 use crate::token::EvalIds;
 
 /// The pause between two evaluations of a deployment, for each of its allocations: about ten times what an evaluation takes.
-const PAUSE_FOR_EACH: Nanos = Nanos(20_000);
+const PAUSE_FOR_EACH: Nanos = Nanos(50_000);
 /// The allocations of a deployment that is too small to need a pause.
 const SMALL: u32 = 1_000;
 
