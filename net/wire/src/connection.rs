@@ -175,9 +175,18 @@ impl Connection<Client> {
         }
     }
 
-    /// Sets the time between two pings of the dialling side, within 1.6 and 10 s.
+    /// Sets the time between two pings of the dialling side, within 1.6 and 10 s. The longest is that of a crowd.
     pub fn ping_every(&self, interval: Duration) {
         self.task.delay_long_timers(interval.min(SLOWEST_PING).saturating_sub(CLIENT_PING));
+        if interval >= SLOWEST_PING {
+            self.join_crowd();
+        }
+    }
+
+    /// Has this side wait half a second longer before it repeats a packet that was not answered. In a crowd the likely cause is a
+    /// server that is behind, and thousands of repeated pings would leave it further behind until all connections time out.
+    pub fn join_crowd(&self) {
+        self.task.repeat_late();
     }
 
     /// Ends the connection when the server has left pings unanswered for 5 s; returns once it has ended, or pings are slow:

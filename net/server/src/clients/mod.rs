@@ -138,6 +138,7 @@ impl Clients {
                 continue;
             }
             if one.signs.slows_down(&mut places) {
+                one.connection.join_crowd();
                 one.wake.slow_down.store(true, Ordering::Relaxed);
                 one.wake.arrived.notify_one();
             }
@@ -191,6 +192,9 @@ impl Clients {
             slow_down: AtomicBool::new(false),
         });
         let signs = Signs::new(version, table.by_node.len());
+        if signs.is_slow {
+            connection.join_crowd();
+        }
         let one = Connected {
             connection,
             wake: Arc::clone(&wake),

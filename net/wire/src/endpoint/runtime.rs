@@ -17,8 +17,12 @@ use quinn::{AsyncTimer, AsyncUdpSocket, Runtime, TokioRuntime};
 /// Time between the moments at which long timers expire; it divides a second. A coarser grid saves more, but a packet of
 /// consensus may wait behind all pings of one moment: 80 of them with 5,000 clients.
 pub(super) const GRID: Duration = Duration::from_millis(25);
-/// Timers from this length on are about silence. Shorter ones repeat lost packets, and are exact.
+/// Timers from this length on are about silence. Shorter ones repeat lost packets or acknowledge, and are not on the grid.
 const LONG: Duration = Duration::from_secs(1);
+/// The longest that QUIC holds an acknowledgement back. It waits longer than that before it repeats a packet.
+const ACK_DELAY: Duration = Duration::from_millis(25);
+/// How much longer a connection in a crowd waits before it repeats a packet.
+const PATIENCE: Duration = Duration::from_millis(500);
 
 tokio::task_local! {
     /// The connection that is being opened, or whose task runs. quinn tells neither its socket nor its timers whom they serve.
@@ -34,6 +38,7 @@ struct Shared {
     has_run: AtomicBool,
     sends_singly: AtomicBool,
     delay_millis: AtomicU32,
+    repeats_late: AtomicBool,
 }
 
 impl ConnectionTask {
@@ -57,6 +62,22 @@ impl ConnectionTask {
     /// Has its long timers expire later. quinn's interval of keep-alive packets cannot be changed once a connection is open.
     pub(crate) fn delay_long_timers(&self, delay: Duration) {
         self.0.delay_millis.store(u32::try_from(delay.as_millis()).unwrap_or(u32::MAX), Ordering::Relaxed);
+    }
+
+    /// Has it wait [`PATIENCE`] longer before it repeats a packet. quinn has no setting for that.
+    pub(crate) fn repeat_late(&self) {
+        self.0.repeats_late.store(true, Ordering::Relaxed);
+    }
+
+    /// Returns by how much a timer that is due after `left` is delayed.
+    fn delay_of(&self, left: Duration) -> Duration {
+        if left >= LONG {
+            self.delay()
+        } else if left > ACK_DELAY && self.0.repeats_late.load(Ordering::Relaxed) {
+            PATIENCE
+        } else {
+            Duration::ZERO
+        }
     }
 
     /// Returns by how much its long timers are delayed.
@@ -114,14 +135,14 @@ impl AsyncTimer for GridTimer {
 /// Returns the time at which a timer for this deadline expires.
 fn on_grid(deadline: Instant) -> Instant {
     let left = deadline.saturating_duration_since(TokioRuntime.now());
-    let delay = CURRENT.try_with(ConnectionTask::delay).unwrap_or_default();
+    let delay = CURRENT.try_with(|task| task.delay_of(left)).unwrap_or_default();
     deadline + slack(left, delay, || SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())
 }
 
-/// Returns the extra delay of a timer that is due after `left`; a long one is to be late by `delay` at least.
+/// Returns the extra delay of a timer that is due after `left`, and is to be late by `delay` at least.
 fn slack(left: Duration, delay: Duration, wall_clock: impl FnOnce() -> Duration) -> Duration {
     if left < LONG {
-        return Duration::ZERO;
+        return delay;
     }
     let grid = GRID.subsec_nanos();
     let past = (wall_clock() + left + delay).subsec_nanos() % grid;
@@ -138,8 +159,17 @@ mod tests {
         for (set_at, expires_at) in [(7_001, 8_600), (7_013, 8_600), (7_025, 8_600), (7_026, 8_625)] {
             let (set_at, left) = (millis(set_at), millis(1_575));
             assert_eq!(set_at + left + slack(left, Duration::ZERO, || set_at), millis(expires_at));
-            assert_eq!(slack(millis(999), millis(1_600), || set_at), Duration::ZERO);
+            assert_eq!(slack(millis(999), Duration::ZERO, || set_at), Duration::ZERO);
         }
+    }
+
+    #[test]
+    fn a_connection_in_a_crowd_repeats_late_but_acknowledges_on_time() {
+        let task = ConnectionTask::default();
+        let delays = || [ACK_DELAY, ACK_DELAY * 2, LONG].map(|left| task.delay_of(left));
+        assert_eq!(delays(), [Duration::ZERO; 3]);
+        task.repeat_late();
+        assert_eq!(delays(), [Duration::ZERO, PATIENCE, Duration::ZERO]);
     }
 
     #[test]
