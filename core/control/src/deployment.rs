@@ -9,8 +9,8 @@
 //!             unhealthy and will not be replaced ──▶ failed
 //! ```
 //!
-//! That a deployment is complete is decided by the scheduler, which sees all of it. That takes the longer the larger it is, so
-//! a large one has a pause between two evaluations.
+//! That a deployment is complete is decided by the scheduler, which sees all of it. That takes long for a large one, which
+//! therefore has a pause between two evaluations.
 //! Limits: one entry per active deployment of the state; one proposal per deployment at a time.
 
 use std::collections::{BTreeMap, BTreeSet};

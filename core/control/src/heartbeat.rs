@@ -36,7 +36,7 @@ const NOTICE_AFTER: Nanos = Nanos::from_millis(2_700);
 /// A tick that is later than this was held up, with whatever else this server should have heard.
 const HELD_UP: Nanos = Nanos::from_secs(1);
 
-/// The longest time that a new leader waits for nodes that it has never heard from while others are coming back.
+/// The longest time that a new leader waits for nodes that it has never heard from while others are coming back, in a small region.
 const LONGEST_RETURN: Nanos = Nanos::from_mins(1);
 
 /// Nodes that can be silent at once before the grace grows.
@@ -45,6 +45,7 @@ const FEW_SILENT: usize = 100;
 /// The grace added for each further silent node: the time that its return takes on a busy server.
 const RETURN_OF_ONE: Nanos = Nanos::from_millis(10);
 
+/// Returns the time that so many nodes take to come back.
 fn return_of(nodes: usize) -> Nanos {
     Nanos(RETURN_OF_ONE.0.saturating_mul(i64::try_from(nodes).unwrap_or(i64::MAX)))
 }

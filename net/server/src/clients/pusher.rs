@@ -58,7 +58,13 @@ impl Pusher<'_> {
             tokio::select! {
                 biased;
                 () = &mut turn => return Ok(()),
-                () = self.client.wake.arrived.notified() => self.send_notices().await?,
+                () = self.client.wake.arrived.notified() => {}
+            }
+            // The turn may be making room for all, which a client that reads nothing must not hold up.
+            let mut sending = pin!(self.send_notices());
+            tokio::select! {
+                sent = &mut sending => sent?,
+                () = &mut turn => return sending.await,
             }
         }
     }

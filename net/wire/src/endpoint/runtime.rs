@@ -3,7 +3,8 @@
 //! Purpose: tokio, with two savings for thousands of idle connections. Long timers expire on a [`GRID`] of the wall clock, so
 //! that clients whose clocks agree ping together and their server wakes up once for many of them. And the task of a
 //! connection notes that it ran ([`ConnectionTask`]), so that nobody has to lock an idle connection to learn that nothing came.
-//! Limits: a timer of [`LONG`] or more expires up to [`GRID`] late, besides the delay that its connection asks for.
+//! Limits: a timer of [`LONG`] or more expires up to [`GRID`] late, besides the delay that its connection asks for;
+//! in a crowd, one that repeats a packet expires [`PATIENCE`] late.
 
 use std::io;
 use std::pin::Pin;
