@@ -89,6 +89,14 @@ struct State {
 }
 
 impl State {
+    /// Returns the servers in the order in which they are tried: the known ones from the next on, then the other configured ones.
+    fn in_turn(&self) -> Vec<String> {
+        let mut servers = self.servers.clone();
+        servers.rotate_left(self.next.checked_rem(self.servers.len()).unwrap_or(0));
+        servers.extend(self.configured.iter().filter(|one| !self.servers.contains(one)).cloned());
+        servers
+    }
+
     /// Takes a new connection and closes the one before. What its server knows is said by the registration.
     fn connect(&mut self, connection: Connection<Client>, reason: &str) {
         self.traffic.dialled += 1;
@@ -354,15 +362,13 @@ impl QuicLink {
         if let Some(connection) = present.filter(|connection| !connection.is_closed()) {
             return Ok(connection);
         }
-        let (servers, first) = {
+        let servers = {
             let mut state = self.state();
             state.next = state.next.wrapping_add(1);
-            (state.servers.clone(), state.next)
+            state.in_turn()
         };
         let mut problem = CallFailure::Unavailable("no server is configured".to_owned());
-        let known = (0..servers.len()).map(|at| &servers[(first + at) % servers.len()]);
-        let configured = self.state().configured.clone();
-        for server in known.chain(configured.iter().filter(|one| !servers.contains(one))) {
+        for server in &servers {
             match self.dial(server).await {
                 Ok(connection) => {
                     self.state().connect(connection.clone(), "the client has another connection");

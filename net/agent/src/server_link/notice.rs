@@ -50,7 +50,8 @@ impl QuicLink {
     /// Leaves `present` for the first other server that has a leader; returns whether there is one.
     async fn turn_to_leader(&self, present: &Connection<Client>, candidates: &mut Candidates) -> bool {
         let here = present.remote_address().to_string();
-        let others = self.servers().into_iter().filter(|server| *server != here);
+        // The servers that it was told of are those of the time of its registration, which may have been the first one alone.
+        let others = self.state().in_turn().into_iter().filter(|server| *server != here);
         let mut kept = std::mem::take(&mut candidates.0);
         let mut asked = FuturesUnordered::new();
         for server in others {

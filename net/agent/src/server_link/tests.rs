@@ -95,3 +95,14 @@ async fn a_client_that_is_told_to_slow_down_looks_at_its_connection_less_often()
     link.0.notice(&connection, ServerMessage::SlowDown, &mut Candidates::default()).await;
     assert_eq!(link.ping().await.unwrap(), SLOW_PING.to_duration());
 }
+
+#[tokio::test]
+async fn a_client_that_was_told_of_one_server_only_looks_for_a_leader_among_the_configured_ones() {
+    let (servers, addresses, endpoint) = two_servers();
+    let link = QuicLink::new(endpoint, region(), addresses.clone());
+    link.state().servers.truncate(1);
+    let present = link.connection().await.unwrap();
+    servers[1].has_leader.store(true, Ordering::SeqCst);
+    link.notice(&present, no_leader(), &mut Candidates::default()).await;
+    assert_eq!(link.connection().await.unwrap().remote_address().to_string(), addresses[1]);
+}
