@@ -70,15 +70,10 @@ impl ConnectionTask {
         self.0.repeats_late.store(true, Ordering::Relaxed);
     }
 
-    /// Returns by how much a timer that is due after `left` is delayed.
-    fn delay_of(&self, left: Duration) -> Duration {
-        if left >= LONG {
-            self.delay()
-        } else if left > ACK_DELAY && self.0.repeats_late.load(Ordering::Relaxed) {
-            PATIENCE
-        } else {
-            Duration::ZERO
-        }
+    /// Returns by how much a timer that is due after `left` is delayed because it would repeat a packet.
+    fn patience(&self, left: Duration) -> Duration {
+        let repeats = ACK_DELAY < left && left < LONG;
+        if repeats && self.0.repeats_late.load(Ordering::Relaxed) { PATIENCE } else { Duration::ZERO }
     }
 
     /// Returns by how much its long timers are delayed.
@@ -136,14 +131,16 @@ impl AsyncTimer for GridTimer {
 /// Returns the time at which a timer for this deadline expires.
 fn on_grid(deadline: Instant) -> Instant {
     let left = deadline.saturating_duration_since(TokioRuntime.now());
-    let delay = CURRENT.try_with(|task| task.delay_of(left)).unwrap_or_default();
-    deadline + slack(left, delay, || SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())
+    let (delay, patience) = CURRENT.try_with(|task| (task.delay(), task.patience(left))).unwrap_or_default();
+    deadline
+        + patience
+        + slack(left, delay, || SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())
 }
 
-/// Returns the extra delay of a timer that is due after `left`, and is to be late by `delay` at least.
+/// Returns the extra delay of a timer that is due after `left`; a long one is to be late by `delay` at least.
 fn slack(left: Duration, delay: Duration, wall_clock: impl FnOnce() -> Duration) -> Duration {
     if left < LONG {
-        return delay;
+        return Duration::ZERO;
     }
     let grid = GRID.subsec_nanos();
     let past = (wall_clock() + left + delay).subsec_nanos() % grid;
@@ -160,14 +157,14 @@ mod tests {
         for (set_at, expires_at) in [(7_001, 8_600), (7_013, 8_600), (7_025, 8_600), (7_026, 8_625)] {
             let (set_at, left) = (millis(set_at), millis(1_575));
             assert_eq!(set_at + left + slack(left, Duration::ZERO, || set_at), millis(expires_at));
-            assert_eq!(slack(millis(999), Duration::ZERO, || set_at), Duration::ZERO);
+            assert_eq!(slack(millis(999), millis(1_600), || set_at), Duration::ZERO);
         }
     }
 
     #[test]
     fn a_connection_in_a_crowd_repeats_late_but_acknowledges_on_time() {
         let task = ConnectionTask::default();
-        let delays = || [ACK_DELAY, ACK_DELAY * 2, LONG].map(|left| task.delay_of(left));
+        let delays = || [ACK_DELAY, ACK_DELAY * 2, LONG].map(|left| task.patience(left));
         assert_eq!(delays(), [Duration::ZERO; 3]);
         task.repeat_late();
         assert_eq!(delays(), [Duration::ZERO, PATIENCE, Duration::ZERO]);
