@@ -23,6 +23,7 @@ mod over_committed;
 mod shared_metrics;
 mod snapshot;
 pub mod snapshot_format;
+mod sorted_set;
 mod store;
 pub mod tables;
 mod texts;

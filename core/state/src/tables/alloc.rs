@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use model::{Alloc, AllocId, ClientStatus, DeploymentId, EvalId, JobKey, NodeId};
 
-use crate::id_set::{AllocIndex, IdSet};
+use crate::id_set::{AllocIndex, Id, IdSet};
 use crate::{State, Table};
 
 impl State {
@@ -120,14 +120,14 @@ impl State {
     fn enter_by_id(&mut self, key: &JobKey, allocs: &[Arc<Alloc>]) {
         let live = allocs.iter().filter(|alloc| !alloc.is_terminal()).count();
         let links = self.links_mut(key);
-        for alloc in filling(allocs) {
-            links.allocs.insert(alloc.id);
-        }
+        links.allocs.insert_all(allocs.iter().map(|alloc| alloc.id));
         links.live += u32::try_from(live).unwrap_or(u32::MAX);
-        for alloc in filling(allocs) {
-            self.allocs_by_eval.insert(alloc.eval, alloc.id);
-            relink(&mut self.allocs_by_deployment, DeploymentId::NONE, alloc.deployment, alloc.id);
-        }
+        let mut entries: Vec<_> = allocs.iter().map(|alloc| (alloc.eval.number(), alloc.id)).collect();
+        self.allocs_by_eval.insert_all(&mut entries);
+        entries.clear();
+        let deployed = allocs.iter().filter(|alloc| !alloc.deployment.is_none());
+        entries.extend(deployed.map(|alloc| (alloc.deployment.number(), alloc.id)));
+        self.allocs_by_deployment.insert_all(&mut entries);
         for alloc in filling(allocs) {
             self.follow_quota(None, Some(alloc));
             self.follow_csi(None, Some(alloc));
@@ -158,7 +158,7 @@ impl State {
 
 /// Sorted records in an order that fills the leaves of a tree: every second one, then those between them. One after the
 /// other they would leave every leaf half empty.
-pub(super) fn filling<T>(sorted: &[T]) -> impl Iterator<Item = &T> {
+fn filling<T>(sorted: &[T]) -> impl Iterator<Item = &T> {
     sorted.iter().step_by(2).chain(sorted.iter().skip(1).step_by(2))
 }
 

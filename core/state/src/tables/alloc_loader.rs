@@ -1,20 +1,17 @@
 //! Bulk loading of allocations: their index entries are collected, sorted and inserted together.
 //!
-//! One by one, each entry would land in another leaf of each index and miss the processor's cache. Limits: the entries of
+//! One by one, each entry would land in another run of each index and miss the processor's cache. Limits: the entries of
 //! [`BATCH`] allocations wait at most.
 
 use std::sync::Arc;
 
 use model::{Alloc, AllocId, Job, JobKey};
 
-use super::alloc::filling;
 use crate::State;
-use crate::id_set::{AllocIndex, Id, OwnedAlloc};
+use crate::id_set::{Id, OwnedAlloc};
 
 /// Allocations whose index entries are inserted together.
 const BATCH: usize = 32_768;
-/// Allocations whose index entries are worth a second thread.
-const MANY: usize = 1_024;
 
 /// Index entries of allocations that are in their table already. The state is whole again after [`AllocLoader::flush`].
 #[derive(Default)]
@@ -54,51 +51,20 @@ impl AllocLoader {
         is_new
     }
 
-    /// Inserts the index entries that wait; where they are many, a second thread builds two of the four indexes.
+    /// Inserts the index entries that wait.
     pub(crate) fn flush(&mut self, state: &mut State, jobs: &[(JobKey, Arc<Job>)]) {
-        let Self { by_node, by_eval, by_deployment, by_job } = self;
-        let are_many = by_job.len() >= MANY;
-        let mut on_nodes = std::mem::take(&mut state.allocs_by_node);
-        let mut of_deployments = std::mem::take(&mut state.allocs_by_deployment);
-        let mut first_half = || {
-            insert_all(&mut on_nodes, by_node);
-            insert_all(&mut of_deployments, by_deployment);
-        };
-        std::thread::scope(|scope| {
-            if are_many {
-                scope.spawn(first_half);
-            } else {
-                first_half();
-            }
-            insert_all(&mut state.allocs_by_eval, by_eval);
-            link_all(state, jobs, by_job);
-        });
-        state.allocs_by_node = on_nodes;
-        state.allocs_by_deployment = of_deployments;
-    }
-}
-
-fn insert_all<Owner: Id>(index: &mut AllocIndex<Owner>, entries: &mut Vec<OwnedAlloc>) {
-    sort_by_owner(entries);
-    for &(owner, id) in filling(entries.as_slice()) {
-        index.insert(Owner::from_number(owner), id);
-    }
-    entries.clear();
-}
-
-/// Allocations come in the order of their ids, so a stable sort by their owner is enough, and owners are few.
-fn sort_by_owner(entries: &mut [OwnedAlloc]) {
-    entries.sort_by_key(|entry| entry.0);
-}
-
-fn link_all(state: &mut State, jobs: &[(JobKey, Arc<Job>)], entries: &mut Vec<(usize, AllocId, bool)>) {
-    entries.sort_by_key(|entry| entry.0);
-    for of_job in entries.chunk_by(|one, next| one.0 == next.0) {
-        let links = state.links_mut(&jobs[of_job[0].0].0);
-        for &(_, id, live) in filling(of_job) {
-            links.allocs.insert(id);
-            links.live += u32::from(live);
+        state.allocs_by_node.insert_all(&mut self.by_node);
+        state.allocs_by_eval.insert_all(&mut self.by_eval);
+        state.allocs_by_deployment.insert_all(&mut self.by_deployment);
+        self.by_job.sort_by_key(|entry| entry.0);
+        for of_job in self.by_job.chunk_by(|one, next| one.0 == next.0) {
+            let links = state.links_mut(&jobs[of_job[0].0].0);
+            links.allocs.insert_all(of_job.iter().map(|&(_, id, _)| id));
+            links.live += of_job.iter().map(|&(_, _, live)| u32::from(live)).sum::<u32>();
         }
+        self.by_node.clear();
+        self.by_eval.clear();
+        self.by_deployment.clear();
+        self.by_job.clear();
     }
-    entries.clear();
 }

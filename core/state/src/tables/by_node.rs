@@ -7,11 +7,10 @@ use std::sync::Arc;
 
 use model::{Alloc, NodeId};
 
-use super::alloc::filling;
 use super::hand_over::{PARALLEL_FROM, hand_over};
 use crate::State;
 use crate::columns::{NodeColumns, Room};
-use crate::id_set::AllocIndex;
+use crate::id_set::{AllocIndex, Id};
 
 /// The tables that are taken out of the state, and the allocations that they still lack.
 #[derive(Default)]
@@ -47,11 +46,9 @@ fn enter_lacking(Lent { columns, index, lacking }: &mut Lent) {
 
 fn enter(columns: &mut NodeColumns, index: &mut AllocIndex<NodeId>, mut allocs: Vec<Arc<Alloc>>) {
     allocs.sort_unstable_by_key(|alloc| (alloc.node, alloc.id));
-    for alloc in filling(&allocs) {
-        index.insert(alloc.node, alloc.id);
-        if !alloc.client_terminal() {
-            columns.hold(alloc, Room::of_alloc(alloc));
-        }
+    index.insert_all(&mut Vec::from_iter(allocs.iter().map(|alloc| (alloc.node.number(), alloc.id))));
+    for alloc in allocs.iter().filter(|alloc| !alloc.client_terminal()) {
+        columns.hold(alloc, Room::of_alloc(alloc));
     }
 }
 
