@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use imbl::OrdSet;
-use model::{Alloc, Name, TaskStates};
+use model::{Name, TaskStates};
 
 /// Texts that are kept.
 const MAX_TEXTS: usize = 4_096;
@@ -27,12 +27,6 @@ impl Texts {
         } else if self.0.len() < MAX_TEXTS {
             self.0.insert(Name::clone(text));
         }
-    }
-
-    /// Shares the texts of a client's report.
-    pub(crate) fn share_report(&mut self, alloc: &mut Alloc) {
-        self.share(&mut alloc.client_description);
-        self.share_tasks(&mut alloc.tasks);
     }
 
     /// Shares the names of tasks.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use model::{
     Alloc, AllocId, AllocMetric, AllocUpdate, Assigned, ClientStatus, DeploymentId, DesiredStatus, EvalId,
-    Job, Name, Node, RunState, StopReason, TaskState, TaskStates, Timestamp,
+    Job, Name, Node, RunState, StopReason, TaskState, Timestamp,
 };
 
 /// The id of the allocation with that number of a job.
@@ -54,7 +54,7 @@ pub fn update(id: AllocId, status: ClientStatus) -> AllocUpdate {
         id,
         status,
         description: Name::from(""),
-        tasks: TaskStates::new(),
+        tasks: Arc::default(),
         healthy: None,
         network: None,
         services: Vec::new(),

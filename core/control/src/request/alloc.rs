@@ -104,7 +104,7 @@ fn is_known(state: &State, alloc: &Alloc, update: &AllocUpdate) -> bool {
     let services = state.services_of_alloc(alloc.id);
     alloc.client == update.status
         && alloc.client_description == update.description
-        && *alloc.tasks == update.tasks
+        && alloc.tasks == update.tasks
         && (update.network.is_none() || network() == update.network.as_ref())
         && update.healthy.is_none_or(|(healthy, _)| health() == Some(healthy))
         && services.len() == update.services.len()

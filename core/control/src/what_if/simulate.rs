@@ -257,7 +257,7 @@ fn report(alloc: &Alloc, status: ClientStatus, now: Timestamp) -> AllocUpdate {
         id: alloc.id,
         status,
         description: Name::from(""),
-        tasks,
+        tasks: Arc::new(tasks),
         healthy: running.then_some((true, now)),
         network: None,
         services: Vec::new(),

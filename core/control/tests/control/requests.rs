@@ -161,7 +161,7 @@ fn a_client_that_tells_everything_again_changes_only_what_was_presumed() {
     let known = |number: u32, client: ClientStatus| {
         let one = alloc(&job, number, &node(1));
         let told = report(one.id);
-        let (client_description, tasks) = (told.description, Arc::new(told.tasks));
+        let (client_description, tasks) = (told.description, told.tasks);
         model::Alloc { client, client_description, tasks, ..one }
     };
     let allocs = [known(1, ClientStatus::Running), known(2, ClientStatus::Unknown)];

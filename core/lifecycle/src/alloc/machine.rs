@@ -389,15 +389,11 @@ impl AllocMachine {
 
     fn report(&mut self, actions: &mut Vec<Action>) {
         let (status, description) = self.status();
-        let mut tasks = TaskStates::with_capacity(self.tasks.len());
-        for task in &self.tasks {
-            tasks.insert(task.rules().name.clone(), task.state().clone());
-        }
         let update = AllocUpdate {
             id: self.rules.id,
             status,
             description,
-            tasks,
+            tasks: self.task_states(),
             healthy: self.health.as_ref().and_then(HealthMachine::decided),
             network: self.network.clone(),
             services: self.instances(),
@@ -406,6 +402,21 @@ impl AllocMachine {
             self.reported = Some(update.clone());
             actions.push(Action::Report(Box::new(update)));
         }
+    }
+
+    /// Returns the states of its tasks: those of the last report, unless one has changed since.
+    fn task_states(&self) -> Arc<TaskStates> {
+        if let Some(AllocUpdate { tasks: reported, .. }) = &self.reported
+            && reported.len() == self.tasks.len()
+            && self.tasks.iter().all(|task| reported.get(&task.rules().name) == Some(task.state()))
+        {
+            return Arc::clone(reported);
+        }
+        let mut tasks = TaskStates::with_capacity(self.tasks.len());
+        for task in &self.tasks {
+            tasks.insert(task.rules().name.clone(), task.state().clone());
+        }
+        Arc::new(tasks)
     }
 
     fn wake(&mut self, actions: &mut Vec<Action>) {

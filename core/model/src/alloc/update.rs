@@ -1,5 +1,7 @@
 //! Updates: a client's report about one allocation.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use super::{ClientStatus, NetworkStatus, TaskStates};
@@ -14,8 +16,8 @@ pub struct AllocUpdate {
     pub status: ClientStatus,
     /// One sentence about it.
     pub description: Name,
-    /// Its tasks.
-    pub tasks: TaskStates,
+    /// Its tasks, which the record of the allocation shares.
+    pub tasks: Arc<TaskStates>,
     /// Whether it is healthy, once that is decided, and since when.
     pub healthy: Option<(bool, Timestamp)>,
     /// Its network, once it has one.

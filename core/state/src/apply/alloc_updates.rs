@@ -44,8 +44,9 @@ impl Txn<'_> {
         if update.status.is_terminal() || !alloc.client.is_terminal() {
             alloc.client = update.status;
             alloc.client_description = Arc::clone(&update.description);
+            self.state.texts.share(&mut alloc.client_description);
         }
-        alloc.tasks = Arc::new(update.tasks.clone());
+        alloc.tasks = Arc::clone(&update.tasks);
         if let Some(network) = &update.network
             && alloc.rare.as_ref().and_then(|rare| rare.network.as_ref()) != Some(network)
         {
@@ -54,7 +55,6 @@ impl Txn<'_> {
         if let Some((healthy, time)) = update.healthy {
             self.decide_health(&mut alloc, healthy, time);
         }
-        self.state.texts.share_report(&mut alloc);
         self.set_services(&alloc, &update.services);
         let key = self.state.key_of(&alloc.job);
         self.store_alloc(&key, alloc, true);

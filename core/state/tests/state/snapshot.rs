@@ -27,7 +27,8 @@ fn world() -> World {
         eval: None,
     });
     let mut report = update(ids[0], ClientStatus::Running);
-    report.tasks = [("web".into(), TaskState { state: RunState::Running, ..TaskState::pending() })].into();
+    let running = TaskState { state: RunState::Running, ..TaskState::pending() };
+    report.tasks = Arc::new([("web".into(), running)].into());
     world.done(Command::UpdateAllocs { updates: vec![report], evals: Vec::new() });
     world
 }

@@ -168,7 +168,7 @@ fn eight_times() {
         host.reach(alloc, ClientStatus::Failed).await;
         let update = host.servers.update_of(alloc).expect("update");
         assert_eq!(update.tasks.len(), 50);
-        for (name, state) in &update.tasks {
+        for (name, state) in update.tasks.iter() {
             let events = format!("{:?}", state.events);
             assert!(events.contains("exit_code: 7") && state.restarts == 0, "{name}: {events}");
         }

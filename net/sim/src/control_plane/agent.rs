@@ -322,8 +322,9 @@ impl Agent {
             }
             Action::Report(update) => {
                 let restarts = self.runners.get(&id)?.machine.restart_windows();
-                records
-                    .change(id, |record| (record.tasks, record.restarts) = (update.tasks.clone(), restarts));
+                records.change(id, |record| {
+                    (record.tasks, record.restarts) = ((*update.tasks).clone(), restarts)
+                });
                 self.reports.insert(id, *update);
                 None
             }

@@ -135,7 +135,7 @@ fn end_stopped(world: &World) {
             id: alloc.id,
             status: ClientStatus::Complete,
             description: Name::from("All tasks have completed"),
-            tasks,
+            tasks: tasks.into(),
             healthy: None,
             network: None,
             services: Vec::new(),

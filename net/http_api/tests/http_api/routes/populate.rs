@@ -194,7 +194,7 @@ impl World {
             id: alloc.id,
             status,
             description: Name::from(description),
-            tasks,
+            tasks: tasks.into(),
             healthy,
             network: Some(network),
             services: services(alloc),
