@@ -43,7 +43,7 @@ pub(crate) fn rewrite(command: &Command, words: &[String]) -> Result<Parsed, Str
         }
         let arg = find(command, name).ok_or_else(|| unknown(command, name))?;
         // A flag that may stand alone takes the next word only if it is a duration.
-        let alone = arg.get_num_args().is_some_and(|count| count.min_values() == 0)
+        let alone = arg.get_num_args().is_some_and(|count| count.takes_values() && count.min_values() == 0)
             && rest.as_slice().first().is_none_or(|word| word.parse::<Nanos>().is_err());
         let value = value.or_else(|| alone.then(String::new));
         flags.take(arg, name, value, || rest.next().cloned())?;
@@ -190,6 +190,14 @@ mod tests {
         check(&["-diff=false", "-diff", "f"], "--diff=true -- f");
         check(&["-json=maybe"], "invalid boolean value \"maybe\" for -json: expected true or false");
         check(&["-json", "false"], "--json -- false");
+    }
+
+    #[test]
+    fn a_switch_is_switched_on_in_a_command_that_clap_has_built() {
+        let mut command = command();
+        command.build();
+        let words = vec!["--json".to_owned(), "--".to_owned()];
+        assert_eq!(rewrite(&command, &["-json".to_owned()]), Ok(Parsed::Words(words)));
     }
 
     #[test]
