@@ -7,7 +7,7 @@ use clap::{Arg, ArgAction, Args as _, Command};
 use model::lean::LeanSort as _;
 
 use crate::global::GlobalArgs;
-use crate::manual;
+use crate::{command_tree, manual};
 
 /// Width to which texts are wrapped.
 const WIDTH: usize = 100;
@@ -108,6 +108,7 @@ fn command_list(commands: &[&Command]) -> String {
     commands.lean_sort_by_key(|command| (place(command.get_name()), command.get_name().to_owned()));
     let width = commands.iter().map(|command| command.get_name().len()).max().unwrap_or(0);
     let line = |command: &&Command| {
+        let command = command_tree::built(Command::clone(command));
         let about = command.get_about().map(|text| text.to_string()).unwrap_or_default();
         format!("    {:width$}    {}", command.get_name(), about.lines().next().unwrap_or_default())
     };
@@ -173,10 +174,7 @@ fn wrap(text: &str, indent: usize) -> String {
 
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory;
-
     use super::*;
-    use crate::commands::Cli;
 
     /// Words that begin an indirect question.
     const QUESTIONS: [&str; 10] =
@@ -200,13 +198,13 @@ mod tests {
 
     #[test]
     fn every_command_has_a_text_for_each_flag() {
-        let found = bare_flags(crate::PROGRAM, &Cli::command());
+        let found = bare_flags(crate::PROGRAM, &command_tree::whole());
         assert!(found.is_empty(), "{found:#?}");
     }
 
     #[test]
     fn no_help_text_begins_with_a_question() {
-        let mut found = texts(&Cli::command());
+        let mut found = texts(&command_tree::whole());
         assert!(found.len() > 500, "only {} texts", found.len());
         found.retain(|text| text.split_whitespace().next().is_some_and(|word| QUESTIONS.contains(&word)));
         assert!(found.is_empty(), "{found:#?}");

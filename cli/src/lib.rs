@@ -8,6 +8,7 @@
 //! [`Environment`].
 #![forbid(unsafe_code)]
 
+mod command_tree;
 mod commands;
 mod context;
 mod environment;

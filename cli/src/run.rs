@@ -8,14 +8,14 @@ use std::path::Path;
 use std::sync::Arc;
 
 use api::{LeaderlessReads, NEVER_MS};
-use clap::{CommandFactory, FromArgMatches};
+use clap::FromArgMatches;
 use text::nearest_name;
 
 use crate::commands::{Cli, dispatch};
 use crate::context::Context;
 use crate::format::{Clock, go_duration};
 use crate::go_flags::{self, Parsed};
-use crate::{CommandError, Environment, ErrorKind, PROGRAM, Ui, VERSION, help, manual};
+use crate::{CommandError, Environment, ErrorKind, PROGRAM, Ui, VERSION, command_tree, help, manual};
 
 /// The name that scripts know, by which the program can be called as well.
 pub const NOMAD: &str = "nomad";
@@ -50,7 +50,7 @@ impl Invocation {
 
 /// Runs a command and returns its exit code.
 pub fn run(invocation: &Invocation, ui: &Ui) -> i32 {
-    let root = Cli::command();
+    let root = command_tree::along(&invocation.args);
     match CommandMatch::in_tree(&root, &invocation.args) {
         CommandMatch::Version => {
             ui.print(&version_text(invocation.program));
@@ -60,7 +60,7 @@ pub fn run(invocation: &Invocation, ui: &Ui) -> i32 {
             ui.print(&named(invocation, &help::top(&root)));
             code
         }
-        CommandMatch::Explained { words } => explained(invocation, ui, &root, words),
+        CommandMatch::Explained { words } => explained(invocation, ui, words),
         CommandMatch::FlagsFirst { flag } => {
             ui.warn(&format!("{flag} must follow the command it belongs to\n"));
             ui.print(&named(invocation, &help::top(&root)));
@@ -176,16 +176,17 @@ fn walk<'a>(root: &'a clap::Command, path: &[&str]) -> &'a clap::Command {
 }
 
 /// Shows a page of the manual, or the help of a command.
-fn explained(invocation: &Invocation, ui: &Ui, root: &clap::Command, words: &[String]) -> i32 {
+fn explained(invocation: &Invocation, ui: &Ui, words: &[String]) -> i32 {
     if let [name] = words
         && let Some(topic) = manual::topic(name)
     {
         manual::show(topic, ui, &invocation.env);
         return 0;
     }
-    let found = words.iter().try_fold(root, |command, word| command.find_subcommand(word));
+    let root = command_tree::along(words);
+    let found = words.iter().try_fold(&root, |command, word| command.find_subcommand(word));
     let Some(command) = found else {
-        ui.warn(&manual::unknown(words, root));
+        ui.warn(&manual::unknown(words, &root));
         return ErrorKind::UnknownCommand.exit_code();
     };
     let path = words.join(" ");
@@ -223,7 +224,7 @@ fn leaf(invocation: &Invocation, ui: &Ui, root: clap::Command, path: &[&str], wo
         return usage_code;
     }
     let all = [PROGRAM].iter().chain(path).map(|&word| word.to_owned()).chain(flags);
-    // The tree of all commands takes megabytes: it is gone before a command runs, which an agent does for months.
+    // The tree is gone before a command runs, which an agent does for months.
     let matches = root.try_get_matches_from(all);
     match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => execute(invocation, ui, cli),

@@ -9,8 +9,10 @@ use crate::CommandResult;
 /// Declares an enum of subcommands, and its `run`, which calls the `run` of the chosen variant.
 ///
 /// An `async fn run` gets a runtime of one thread. A plain one gets none, so that commands that serve can start their own.
+///
+/// The flags and texts of a variant are deferred: see `command_tree`.
 macro_rules! subcommands {
-    (@run $(#[$meta:meta])* $visibility:vis enum $name:ident {
+    (@run $visibility:vis enum $name:ident {
         $($(#[$variant_meta:meta])* $variant:ident($arguments:ty),)*
     }) => {
         impl $name {
@@ -21,9 +23,11 @@ macro_rules! subcommands {
             }
         }
     };
-    ($($declaration:tt)*) => {
-        $($declaration)*
-        subcommands! { @run $($declaration)* }
+    ($(#[$meta:meta])* $visibility:vis enum $name:ident $variants:tt) => {
+        $(#[$meta])*
+        #[command(defer = true)]
+        $visibility enum $name $variants
+        subcommands! { @run $visibility enum $name $variants }
     };
 }
 pub(super) use subcommands;

@@ -55,6 +55,20 @@ fn groups_print_help_and_exit_with_1() {
 }
 
 #[test]
+fn lists_of_commands_have_the_summary_of_each() {
+    for (words, wanted) in [
+        (&["-help"][..], "stop Stop a running job"),
+        (&["-help"], "monitor Follow the log of an agent"),
+        (&["job"], "stop Stop a running job"),
+        (&["help", "job"], "tag Work with tags of job versions"),
+        (&["sentinel"], "apply Write a Sentinel policy (not supported)"),
+    ] {
+        let text = run(words).out;
+        assert!(text.lines().any(|line| line.split_whitespace().eq(wanted.split(' '))), "{text}");
+    }
+}
+
+#[test]
 fn wrong_flags_and_arguments_are_named() {
     expect![[r#"
         exit 1: flag provided but not defined: -adress (did you mean -address?)
