@@ -19,14 +19,49 @@ use crate::{MemoryHooks, PROGRAM};
 const HEAP_EVERY: Duration = Duration::from_secs(10);
 /// Time between two looks at the pages of the program.
 const PROGRAM_EVERY: Duration = Duration::from_secs(2);
+/// Time after which a process that seems idle is looked at again.
+const CONFIRM_AFTER: Duration = Duration::from_millis(100);
 /// A process is idle when it uses less than one part in so many of a core.
 const IDLE_PARTS: u32 = 10;
 /// Mapped pages of files that are left alone, in KiB: an idle agent keeps touching 13 MB of them.
 const WORKING_SET_KIB: u64 = 16 << 10;
 
-/// The last look at the program, with the processor time used by then. It is one for all threads: to one that has slept
-/// for long, the beginning of a burst of work would look idle.
-static PROGRAM_LOOK: Mutex<Option<(Instant, Duration)>> = Mutex::new(None);
+/// The last look at the program. It is one for all threads: to one that has slept for long, the beginning of a burst of work
+/// would look idle.
+static PROGRAM_LOOK: Mutex<Option<Look>> = Mutex::new(None);
+
+/// A look at the processor time that the process has used.
+#[derive(Clone, Copy)]
+struct Look {
+    at: Instant,
+    used: Duration,
+    activity: Activity,
+}
+
+/// What the process did before a look.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Activity {
+    Busy,
+    /// Next to nothing; but what woke the thread may be the beginning of much work.
+    Quiet,
+    /// Next to nothing, also for a moment after it was found quiet.
+    Idle,
+}
+
+impl Look {
+    fn next_at(self) -> Instant {
+        self.at + if self.activity == Activity::Quiet { CONFIRM_AFTER } else { PROGRAM_EVERY }
+    }
+
+    fn activity_until(self, now: Instant, used: Duration) -> Activity {
+        let is_busy = used.saturating_sub(self.used) >= now.duration_since(self.at) / IDLE_PARTS;
+        match self.activity {
+            _ if is_busy => Activity::Busy,
+            Activity::Quiet => Activity::Idle,
+            Activity::Busy | Activity::Idle => Activity::Quiet,
+        }
+    }
+}
 
 thread_local! {
     static HEAP_LOOK: Cell<Option<Instant>> = const { Cell::new(None) };
@@ -52,16 +87,17 @@ pub(crate) fn about_to_wait() {
     }
 }
 
-/// Returns whether a look is due, and the process has done next to nothing since the last one.
+/// Returns whether a look is due, and shows that the process is idle.
 fn has_been_idle(now: Instant) -> bool {
-    let Some(mut look) = PROGRAM_LOOK.try_lock() else { return false };
-    let last = *look;
-    if last.is_some_and(|(at, _)| now.duration_since(at) < PROGRAM_EVERY) {
+    let Some(mut last) = PROGRAM_LOOK.try_lock() else { return false };
+    if last.is_some_and(|last| now < last.next_at()) {
         return false;
     }
     let used = Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).unwrap_or_default();
-    *look = Some((now, used));
-    last.is_some_and(|(at, before)| used.saturating_sub(before) < now.duration_since(at) / IDLE_PARTS)
+    let look =
+        Look { at: now, used, activity: last.map_or(Activity::Busy, |last| last.activity_until(now, used)) };
+    *last = Some(look);
+    look.activity == Activity::Idle
 }
 
 /// Returns whether unmapping is worth the page faults that follow. It is not for a server with a large state.
@@ -123,8 +159,19 @@ mod tests {
     fn a_thread_that_wakes_up_does_not_repeat_the_look_of_another() {
         let later = |hours: u64| Instant::now() + Duration::from_secs(hours * 3_600);
         has_been_idle(later(1));
-        assert!(std::thread::spawn(move || has_been_idle(later(2))).join().expect("a look"));
-        assert!(!has_been_idle(later(2)));
+        has_been_idle(later(2));
+        assert!(std::thread::spawn(move || has_been_idle(later(3))).join().expect("a look"));
+        assert!(!has_been_idle(later(3)));
+    }
+
+    #[test]
+    fn work_that_has_just_begun_is_not_taken_for_idleness() {
+        let first = Look { at: Instant::now(), used: Duration::ZERO, activity: Activity::Idle };
+        let (at, used) = (first.next_at(), Duration::from_millis(5));
+        let second = Look { at, used, activity: first.activity_until(at, used) };
+        assert_eq!(second.activity, Activity::Quiet);
+        assert_eq!(second.activity_until(second.next_at(), used + CONFIRM_AFTER), Activity::Busy);
+        assert_eq!(second.activity_until(second.next_at(), used), Activity::Idle);
     }
 
     #[test]
