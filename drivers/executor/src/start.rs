@@ -1,11 +1,12 @@
 //! From an empty process to a supervised task, and the answer to the agent that waits for it.
 
 use std::fs::File;
-use std::io::{self, Write};
-use std::os::fd::OwnedFd;
+use std::io::{self, Read, Write};
+use std::os::fd::{BorrowedFd, OwnedFd};
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use rustix::stdio;
 use sandbox::cgroup::{CgroupError, Group, GroupName, Hierarchies, Limits};
 use sandbox::session::{self, ChildSignals};
 use sandbox::{open_files, pidfd, proc_stat};
@@ -70,8 +71,7 @@ pub(crate) fn run(state_dir: &Path) -> i32 {
     let started = prepare(state_dir).and_then(|prepared| prepared.start());
     let reply: Reply = started.as_ref().map(|task| task.state.clone()).map_err(Clone::clone);
     // An agent that has died meanwhile finds the task by the state file.
-    let _ = protocol::send(io::stdout(), &reply, envelope::MAX_BYTES);
-    let _ = io::stdout().flush();
+    let _ = protocol::send(Unbuffered(stdio::stdout()), &reply, envelope::MAX_BYTES);
     detach_standard_streams();
     match started {
         Ok(task) => {
@@ -106,8 +106,9 @@ fn other(step: &'static str) -> impl Fn(io::Error) -> StartFailure {
 }
 
 fn prepare(state_dir: &Path) -> Result<Prepared, StartFailure> {
-    let (spec, hierarchies, file_limit): Input = protocol::receive(io::stdin(), envelope::MAX_BYTES)
-        .map_err(|error| StartFailure::Other(format!("cannot read the launch spec: {error}")))?;
+    let (spec, hierarchies, file_limit): Input =
+        protocol::receive(Unbuffered(stdio::stdin()), envelope::MAX_BYTES)
+            .map_err(|error| StartFailure::Other(format!("cannot read the launch spec: {error}")))?;
     if let Some(limit) = file_limit {
         // The task inherits it, and so do commands that run in the task.
         open_files::set(limit).map_err(other("cannot set the limit of open files"))?;
@@ -243,12 +244,29 @@ fn process_id(pid: i32) -> io::Result<ProcessId> {
     Ok(ProcessId { pid, start_ticks: proc_stat::read(pid)?.start_ticks })
 }
 
-/// Lets go of the agent's pipes, so that it sees their end.
+/// A standard stream without the buffer and the lock of `std`, whose pages every executor would touch for one message.
+struct Unbuffered(BorrowedFd<'static>);
+
+impl Read for Unbuffered {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        Ok(rustix::io::read(self.0, buffer)?)
+    }
+}
+
+impl Write for Unbuffered {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        Ok(rustix::io::write(self.0, bytes)?)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// Lets go of the agent's pipes, so that it sees their end. The agent gives every executor `/dev/null` for its errors.
 fn detach_standard_streams() {
-    let Ok(null) = File::options().read(true).write(true).open("/dev/null") else { return };
-    let _ = rustix::stdio::dup2_stdin(&null);
-    let _ = rustix::stdio::dup2_stdout(&null);
-    let _ = rustix::stdio::dup2_stderr(&null);
+    let _ = stdio::dup2_stdin(stdio::stderr());
+    let _ = stdio::dup2_stdout(stdio::stderr());
 }
 
 /// Returns the time of the host, in nanoseconds since the epoch.
