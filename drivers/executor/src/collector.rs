@@ -122,8 +122,8 @@ fn open_pipe(path: &Path, access: OFlags) -> io::Result<File> {
 }
 
 fn open_files(dir: &Path, task: &str, max_files: u32, max_bytes: u64) -> io::Result<[RotatingFiles; 2]> {
-    let open = |stream| RotatingFiles::open(dir, &format!("{task}.{stream}"), max_files, max_bytes);
-    Ok([open("stdout")?, open("stderr")?])
+    let (stdout, stderr) = (format!("{task}.stdout"), format!("{task}.stderr"));
+    RotatingFiles::open_both(dir, [stdout.as_str(), stderr.as_str()], max_files, max_bytes)
 }
 
 /// Runs the collector with the arguments that [`Collector::prepare`] gave it; `None` if it cannot start.

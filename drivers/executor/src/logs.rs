@@ -8,6 +8,7 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::path::Path;
+use std::sync::Arc;
 
 use rustix::io::Errno;
 use rustix::pipe::{PipeFlags, pipe_with};
@@ -63,7 +64,7 @@ impl Stream {
 /// The files `<prefix>.<index>` of one stream: a bounded number, each of a bounded size.
 #[derive(Debug)]
 pub struct RotatingFiles {
-    dir: Root,
+    dir: Arc<Root>,
     prefix: String,
     max_files: u64,
     max_bytes: u64,
@@ -79,9 +80,32 @@ impl RotatingFiles {
     /// # Errors
     /// When the directory cannot be opened, or something else than a file is in the newest one's place.
     pub fn open(dir: &Path, prefix: &str, max_files: u32, max_bytes: u64) -> io::Result<Self> {
-        let dir = Root::open(dir)?;
-        let mut indexes: Vec<u64> =
-            dir.names(MAX_NAMES)?.iter().filter_map(|name| index_of(name, prefix)).collect();
+        let dir = Arc::new(Root::open(dir)?);
+        let names = dir.names(MAX_NAMES)?;
+        Self::among(dir, &names, prefix, max_files, max_bytes)
+    }
+
+    /// As [`RotatingFiles::open`] for both streams of a task, with one look at their directory.
+    pub(crate) fn open_both(
+        dir: &Path,
+        [stdout, stderr]: [&str; 2],
+        max_files: u32,
+        max_bytes: u64,
+    ) -> io::Result<[Self; 2]> {
+        let dir = Arc::new(Root::open(dir)?);
+        let names = dir.names(MAX_NAMES)?;
+        let open = |prefix: &str| Self::among(Arc::clone(&dir), &names, prefix, max_files, max_bytes);
+        Ok([open(stdout)?, open(stderr)?])
+    }
+
+    fn among(
+        dir: Arc<Root>,
+        names: &[String],
+        prefix: &str,
+        max_files: u32,
+        max_bytes: u64,
+    ) -> io::Result<Self> {
+        let mut indexes: Vec<u64> = names.iter().filter_map(|name| index_of(name, prefix)).collect();
         indexes.sort_unstable();
         let mut files = Self {
             dir,
@@ -208,6 +232,17 @@ mod tests {
         let mut files = RotatingFiles::open(dir.path(), "a.stdout", 2, 3).expect("files");
         files.append(b"yy");
         assert_eq!(contents(dir.path()), "a.stdout.10=xyy a.stdout.9=x a.stdout.txt=other ");
+    }
+
+    #[test]
+    fn each_of_two_streams_continues_its_own_files() {
+        let dir = tempfile::tempdir().expect("directory");
+        fs::write(dir.path().join("a.stderr.4"), "x").expect("file");
+        let [mut stdout, mut stderr] =
+            RotatingFiles::open_both(dir.path(), ["a.stdout", "a.stderr"], 2, 9).expect("files");
+        stdout.append(b"out");
+        stderr.append(b"err");
+        assert_eq!(contents(dir.path()), "a.stderr.4=xerr a.stdout.0=out ");
     }
 
     #[test]

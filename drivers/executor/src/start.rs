@@ -184,15 +184,13 @@ impl Prepared {
     /// Opens the log streams; returns them with the write ends for the task.
     fn output(&self) -> Result<Output, StartFailure> {
         let Some(logs) = &self.spec.logs else { return Ok(Output::default()) };
-        let open = |prefix: &str| {
-            RotatingFiles::open(Path::new(&logs.dir), prefix, logs.max_files, logs.max_bytes)
-                .and_then(Stream::open)
-                .map_err(|error| {
-                    StartFailure::Other(format!("cannot open log files in {}: {error}", logs.dir))
-                })
-        };
-        let (stdout, stdout_write) = open(&logs.stdout)?;
-        let (stderr, stderr_write) = open(&logs.stderr)?;
+        let failure =
+            |error: io::Error| StartFailure::Other(format!("cannot open log files in {}: {error}", logs.dir));
+        let prefixes = [logs.stdout.as_str(), logs.stderr.as_str()];
+        let files = RotatingFiles::open_both(Path::new(&logs.dir), prefixes, logs.max_files, logs.max_bytes);
+        let [stdout, stderr] = files.map_err(failure)?;
+        let (stdout, stdout_write) = Stream::open(stdout).map_err(failure)?;
+        let (stderr, stderr_write) = Stream::open(stderr).map_err(failure)?;
         let streams = vec![stdout, stderr];
         Ok(Output { streams, stdout: Some(stdout_write), stderr: Some(stderr_write) })
     }
