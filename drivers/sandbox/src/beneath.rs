@@ -6,6 +6,7 @@
 use std::ffi::OsString;
 use std::fs::{File, Permissions};
 use std::io;
+use std::mem::MaybeUninit;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use std::os::unix::ffi::OsStringExt;
 use std::os::unix::fs::PermissionsExt;
@@ -13,8 +14,12 @@ use std::os::unix::net::UnixListener;
 use std::path::Path;
 
 use rustix::fs::{
-    AtFlags, CWD, Dir, FileType, Mode, OFlags, ResolveFlags, fstat, mkdirat, openat, openat2, unlinkat,
+    AtFlags, CWD, FileType, Mode, OFlags, RawDir, ResolveFlags, fstat, mkdirat, openat, openat2, unlinkat,
 };
+use rustix::io::Errno;
+
+/// Bytes of a directory that are read at once: several times what the longest name takes.
+const LISTING: usize = 2_048;
 
 /// Whether inner symbolic links may be followed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -115,7 +120,7 @@ impl Root {
             };
             let parent = deepest.as_ref().unwrap_or(self);
             match mkdirat(&parent.dir, name, Mode::from_raw_mode(mode)) {
-                Ok(()) | Err(rustix::io::Errno::EXIST) => {}
+                Ok(()) | Err(Errno::EXIST) => {}
                 Err(error) => return Err(error.into()),
             }
             deepest = Some(parent.open_dir(Path::new(name), Links::Refused)?);
@@ -139,14 +144,22 @@ impl Root {
     /// # Errors
     /// As `readdir`.
     pub fn entries(&self, limit: usize) -> io::Result<Vec<OsString>> {
+        // Opened again, because a descriptor remembers how far it was read.
+        let dir =
+            openat(&self.dir, ".", OFlags::DIRECTORY | OFlags::CLOEXEC | OFlags::RDONLY, Mode::empty())?;
+        let mut buffer = [MaybeUninit::<u8>::uninit(); LISTING];
+        let mut entries = RawDir::new(dir, &mut buffer);
         let mut names = Vec::new();
-        for entry in Dir::read_from(&self.dir)? {
-            let name = entry?.file_name().to_bytes().to_vec();
+        while names.len() < limit {
+            let name = match entries.next() {
+                Some(Ok(entry)) => entry.file_name().to_bytes().to_vec(),
+                // A directory that has been removed is empty.
+                None | Some(Err(Errno::NOENT)) => break,
+                Some(Err(Errno::INTR)) => continue,
+                Some(Err(error)) => return Err(error.into()),
+            };
             if !matches!(&*name, b"." | b"..") {
                 names.push(OsString::from_vec(name));
-            }
-            if names.len() >= limit {
-                break;
             }
         }
         Ok(names)
@@ -207,7 +220,7 @@ impl Root {
         loop {
             match openat2(&self.dir, path, flags | OFlags::CLOEXEC, mode, resolve) {
                 // The kernel could not be sure because of a concurrent rename.
-                Err(rustix::io::Errno::AGAIN) => {}
+                Err(Errno::AGAIN) => {}
                 other => return Ok(other?),
             }
         }
@@ -257,6 +270,20 @@ mod tests {
         assert!(root.create_dir(Path::new("a/../../b"), 0o755).is_err());
         assert!(root.remove_file("../secret").is_err());
         assert!(outer.path().join("secret").exists());
+    }
+
+    #[test]
+    fn a_long_directory_is_listed_whole_or_up_to_the_limit() {
+        let outer = tempfile::tempdir().expect("directory");
+        let made: Vec<String> = (0..20).map(|number| format!("{number:0255}")).collect();
+        for name in &made {
+            fs::write(outer.path().join(name), "").expect("file");
+        }
+        let root = Root::open(outer.path()).expect("root");
+        assert_eq!(root.names(3).expect("names").len(), 3);
+        let mut names = root.names(100).expect("names");
+        names.sort();
+        assert_eq!(names, made);
     }
 
     #[test]
