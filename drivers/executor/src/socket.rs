@@ -49,11 +49,8 @@ struct Connection {
 
 impl Socket {
     /// Listens in the current directory, which is the state directory: its full path may be too long for a socket.
+    /// The agent makes it anew for each executor, so no older socket is in the way.
     pub(crate) fn listen() -> io::Result<Self> {
-        match fs::remove_file(FILE) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-            _ => {}
-        }
         let listener = UnixListener::bind(FILE)?;
         fs::set_permissions(FILE, fs::Permissions::from_mode(0o600))?;
         listener.set_nonblocking(true)?;
