@@ -1,7 +1,7 @@
 //! Starting a task's first process, in the host's world or in its own.
 
 use std::ffi::OsString;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io;
 use std::os::fd::OwnedFd;
 use std::path::Path;
@@ -25,9 +25,6 @@ pub(crate) fn spawn(spec: &LaunchSpec, streams: Streams, join: Vec<File>) -> Res
 }
 
 fn plain(spec: &LaunchSpec, streams: Streams, join: Vec<File>) -> Result<i32, StartFailure> {
-    if !fs::metadata(&spec.cwd).is_ok_and(|found| found.is_dir()) {
-        return Err(StartFailure::DirectoryNotFound(spec.cwd.clone()));
-    }
     let started = spawn_plainly(Spawn {
         program: Path::new(&spec.program),
         args: &args(spec),
@@ -39,7 +36,12 @@ fn plain(spec: &LaunchSpec, streams: Streams, join: Vec<File>) -> Result<i32, St
         identity: spec.identity.clone(),
         oom_score_adj: spec.oom_score_adj,
     });
-    started.map(|child| child.pid()).map_err(|error| failure(&spec.program, &error))
+    match started {
+        Ok(child) => Ok(child.pid()),
+        // The error is the same for a missing directory as for a missing program.
+        Err(_) if !Path::new(&spec.cwd).is_dir() => Err(StartFailure::DirectoryNotFound(spec.cwd.clone())),
+        Err(error) => Err(failure(&spec.program, &error)),
+    }
 }
 
 fn isolated(
