@@ -5,7 +5,7 @@
 //! executor, which has one thread, its three standard streams open, and no handlers of signals.
 
 use std::collections::BTreeMap;
-use std::ffi::{CString, OsStr, OsString, c_int, c_void};
+use std::ffi::{CString, OsString, c_int, c_void};
 use std::fs::File;
 use std::io::{self, Read};
 use std::mem::MaybeUninit;
@@ -17,7 +17,7 @@ use std::process::ExitStatus;
 
 use rustix::process::{Pid, WaitOptions, waitpid};
 
-use crate::texts::{Texts, text, variable};
+use crate::texts::{Texts, text};
 
 /// Bytes of the child's stack, besides a word for each argument: the C library copies their list for a script.
 const STACK: usize = 64 << 10;
@@ -87,13 +87,13 @@ impl Spawned {
 /// The failure of fork, of a step in the child, or of exec (`NotFound`, `PermissionDenied`).
 pub fn spawn(spawn: Spawn<'_>) -> io::Result<Spawned> {
     let words = STACK / size_of::<usize>() + spawn.args.len();
-    // Never initialised, so that only the pages which the child uses become resident.
-    let mut stack: Vec<usize> = Vec::with_capacity(words);
-    let top = stack.as_mut_ptr().wrapping_add(words).map_addr(|address| address & !15);
     // A process of another user must never have our memory.
     let memory = if spawn.identity.is_none() { libc::CLONE_VM } else { 0 };
     let (mut notes, report) = io::pipe()?;
     let child = Child::new(spawn, report.into())?;
+    // Allocated last and never initialised, so that only the pages which the child uses become resident.
+    let mut stack: Vec<usize> = Vec::with_capacity(words);
+    let top = stack.as_mut_ptr().wrapping_add(words).map_addr(|address| address & !15);
     let flags = memory | libc::CLONE_VFORK | libc::SIGCHLD;
     // SAFETY: this thread stands still until the child has execed or ended, so `child` and the stack outlive their use.
     // `enter` allocates nothing, takes no lock and writes only to that stack, whose top is aligned, and to `errno`.
@@ -128,20 +128,17 @@ struct Child {
 
 impl Child {
     fn new(spawn: Spawn<'_>, report: OwnedFd) -> io::Result<Self> {
-        let program = text(spawn.program.as_os_str().as_bytes())?;
-        let mut args = vec![program.clone()];
-        for arg in spawn.args {
-            args.push(text(arg.as_bytes())?);
-        }
+        let program = spawn.program.as_os_str().as_bytes();
+        let args = std::iter::once(program).chain(spawn.args.iter().map(|arg| arg.as_bytes()));
         let mut env = BTreeMap::new();
         for (key, value) in spawn.env {
-            env.insert(key, variable(OsStr::new(key), OsStr::new(value))?);
+            env.insert(key.as_bytes(), value.as_bytes());
         }
         let [stdin, stdout, stderr] = spawn.streams;
         Ok(Self {
-            program,
-            args: Texts::new(args),
-            env: Texts::new(env.into_values().collect()),
+            program: text(program)?,
+            args: Texts::arguments(args)?,
+            env: Texts::variables(env.iter().map(|(key, value)| (*key, *value)))?,
             cwd: text(spawn.cwd.as_os_str().as_bytes())?,
             streams: [or_null(stdin)?, or_null(stdout)?, or_null(stderr)?],
             terminal: spawn.terminal,
@@ -345,6 +342,16 @@ mod tests {
         let mut text = String::new();
         read.read_to_string(&mut text).expect("output");
         assert_eq!(text, "A=2\n");
+    }
+
+    #[test]
+    fn an_empty_argument_is_passed_on_and_one_with_a_zero_byte_is_refused() {
+        let args = ["-c", "exit $#", "sh", "", "b", ""].map(OsString::from);
+        let ended = spawn(base(&args, Path::new("/"))).expect("spawn").wait().expect("wait");
+        assert_eq!(ended.code(), Some(3));
+        let args = [OsString::from("a\0b")];
+        let refused = spawn(base(&args, Path::new("/"))).expect_err("error");
+        assert_eq!(refused.kind(), io::ErrorKind::InvalidInput);
     }
 
     #[test]

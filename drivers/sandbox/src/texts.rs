@@ -1,13 +1,12 @@
 //! Texts for `execve`, made before the fork so that the child allocates nothing.
 
-use std::ffi::{CString, OsStr, c_char};
+use std::ffi::{CString, c_char};
 use std::io;
-use std::os::unix::ffi::OsStrExt;
 
-/// A list of texts.
+/// A list of texts in one block of memory.
 #[derive(Debug)]
 pub(crate) struct Texts {
-    _owned: Vec<CString>,
+    _owned: Vec<u8>,
     pointers: Vec<*const c_char>,
 }
 
@@ -17,10 +16,34 @@ unsafe impl Send for Texts {}
 unsafe impl Sync for Texts {}
 
 impl Texts {
-    pub(crate) fn new(owned: Vec<CString>) -> Self {
-        let mut pointers: Vec<*const c_char> = owned.iter().map(|text| text.as_ptr()).collect();
+    /// Returns a list of arguments.
+    pub(crate) fn arguments<'a>(args: impl Iterator<Item = &'a [u8]> + Clone) -> io::Result<Self> {
+        Self::joined(args.map(|arg| [arg]))
+    }
+
+    /// Returns an environment of names with their values.
+    pub(crate) fn variables<'a>(env: impl Iterator<Item = (&'a [u8], &'a [u8])> + Clone) -> io::Result<Self> {
+        Self::joined(env.map(|(key, value)| [key, b"=".as_slice(), value]))
+    }
+
+    /// Makes each text of its pieces.
+    fn joined<'a, const N: usize>(texts: impl Iterator<Item = [&'a [u8]; N]> + Clone) -> io::Result<Self> {
+        let count = texts.clone().count();
+        let length: usize = texts.clone().flatten().map(<[u8]>::len).sum();
+        let mut owned: Vec<u8> = Vec::with_capacity(length + count);
+        for pieces in texts {
+            for piece in pieces {
+                owned.extend_from_slice(piece);
+            }
+            owned.push(0);
+        }
+        let mut pointers: Vec<*const c_char> = Vec::with_capacity(count + 1);
+        pointers.extend(owned.split_inclusive(|byte| *byte == 0).map(|text| text.as_ptr().cast::<c_char>()));
+        if pointers.len() != count {
+            return Err(zero_byte());
+        }
         pointers.push(std::ptr::null());
-        Self { _owned: owned, pointers }
+        Ok(Self { _owned: owned, pointers })
     }
 
     /// Returns the list, which ends in a null pointer.
@@ -30,10 +53,9 @@ impl Texts {
 }
 
 pub(crate) fn text(bytes: &[u8]) -> io::Result<CString> {
-    CString::new(bytes).map_err(|_| io::Error::new(io::ErrorKind::InvalidInput, "a text has a zero byte"))
+    CString::new(bytes).map_err(|_| zero_byte())
 }
 
-/// Returns an entry of an environment.
-pub(crate) fn variable(key: &OsStr, value: &OsStr) -> io::Result<CString> {
-    text(&[key.as_bytes(), b"=", value.as_bytes()].concat())
+fn zero_byte() -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidInput, "a text has a zero byte")
 }

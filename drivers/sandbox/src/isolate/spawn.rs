@@ -1,6 +1,6 @@
 //! Starting the first process of a task in its own world.
 
-use std::ffi::{CString, OsString};
+use std::ffi::OsString;
 use std::fs::File;
 use std::io::{self, Read};
 use std::os::fd::OwnedFd;
@@ -12,7 +12,7 @@ use super::child::{self, Failed, Program, RUN, STEPS, WORK_DIR};
 use super::plan::{Rights, Share};
 use super::prepare::Prepared;
 use crate::spawn::{Identity, oom_score};
-use crate::texts::{Texts, text, variable};
+use crate::texts::{Texts, text};
 
 /// A program to start in a prepared sandbox.
 #[derive(Debug)]
@@ -95,15 +95,9 @@ pub(super) fn start(
             .map(|path| text(path.as_bytes()))
             .collect::<io::Result<_>>()
             .map_err(&texts)?,
-        args: Texts::new(
-            isolated
-                .args
-                .iter()
-                .map(|arg| text(arg.as_bytes()))
-                .collect::<io::Result<_>>()
-                .map_err(&texts)?,
-        ),
-        env: Texts::new(variables(isolated.env).map_err(&texts)?),
+        args: Texts::arguments(isolated.args.iter().map(|arg| arg.as_bytes())).map_err(&texts)?,
+        env: Texts::variables(isolated.env.iter().map(|(key, value)| (key.as_bytes(), value.as_bytes())))
+            .map_err(&texts)?,
         work_dir: text(isolated.work_dir.as_bytes()).map_err(&texts)?,
         identity: isolated.identity,
         rights,
@@ -151,8 +145,4 @@ fn name(step: u8, source: io::Error) -> SpawnError {
         WORK_DIR => SpawnError::WorkDir(source),
         step => SpawnError::Step { step: STEPS.get(usize::from(step)).copied().unwrap_or("start"), source },
     }
-}
-
-fn variables(env: &[(OsString, OsString)]) -> io::Result<Vec<CString>> {
-    env.iter().map(|(key, value)| variable(key, value)).collect()
 }
