@@ -31,6 +31,8 @@ mod usage;
 use std::ffi::OsString;
 use std::path::PathBuf;
 
+use sandbox::spawn::Inherited;
+
 pub use collector::{Collector, Pipes};
 pub use logs::RotatingFiles;
 pub use protocol::{Command, CommandExit, ProtocolError, Request, Response};
@@ -59,8 +61,10 @@ pub fn is_executor(mut args: impl Iterator<Item = OsString>) -> bool {
 pub fn main(args: impl Iterator<Item = OsString>) -> i32 {
     let rest: Vec<OsString> = args.skip(2).collect();
     match rest.as_slice() {
-        [state_dir] => start::run(&PathBuf::from(state_dir)),
-        [mode, _room] if mode == template::MODE => template::serve().map_or(1, |dir| start::run(&dir)),
+        [state_dir] => start::run(&PathBuf::from(state_dir), Inherited::default()),
+        [mode, _room] if mode == template::MODE => {
+            template::serve().map_or(1, |(dir, inherited)| start::run(&dir, inherited))
+        }
         [mode, args @ ..] if mode == collector::MODE => collector::run(args).map_or(2, |()| 0),
         _ => 2,
     }

@@ -9,6 +9,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use rustix::stdio;
 use sandbox::cgroup::{CgroupError, Group, GroupName, Hierarchies, Limits};
 use sandbox::session::{self, ChildSignals};
+use sandbox::spawn::Inherited;
 use sandbox::{open_files, pidfd, proc_stat};
 use serde::{Deserialize, Serialize};
 use text::with_causes;
@@ -66,9 +67,9 @@ type Input = (LaunchSpec, Option<Hierarchies>, Option<u64>);
 pub(crate) type Reply = Result<State, StartFailure>;
 
 /// Runs an executor in `state_dir`; see [`crate::main`].
-pub(crate) fn run(state_dir: &Path) -> i32 {
+pub(crate) fn run(state_dir: &Path, inherited: Inherited) -> i32 {
     session::close_inherited();
-    let started = prepare(state_dir).and_then(|prepared| prepared.start());
+    let started = prepare(state_dir).and_then(|prepared| prepared.start(inherited));
     let reply: Reply = started.as_ref().map(|task| task.state.clone()).map_err(Clone::clone);
     // An agent that has died meanwhile finds the task by the state file.
     let _ = protocol::send(Unbuffered(stdio::stdout()), &reply, envelope::MAX_BYTES);
@@ -143,8 +144,8 @@ fn not_recorded(error: &StateError) -> StartFailure {
 }
 
 impl Prepared {
-    fn start(mut self) -> Result<Task, StartFailure> {
-        let started = self.output().and_then(|output| self.spawn(output));
+    fn start(mut self, inherited: Inherited) -> Result<Task, StartFailure> {
+        let started = self.output().and_then(|output| self.spawn(output, inherited));
         let (pid, streams) = match started {
             Ok(started) => started,
             Err(error) => {
@@ -171,13 +172,10 @@ impl Prepared {
     }
 
     /// Starts the task's first process; returns its pid with the streams to supervise.
-    fn spawn(&self, output: Output) -> Result<(i32, Vec<Stream>), StartFailure> {
+    fn spawn(&self, output: Output, inherited: Inherited) -> Result<(i32, Vec<Stream>), StartFailure> {
         let Output { streams, stdout, stderr } = output;
-        let pid = first::spawn(
-            &self.spec,
-            [None, stdout, stderr],
-            join_files(self.group.as_ref(), &self.spec.cgroup)?,
-        )?;
+        let join = join_files(self.group.as_ref(), &self.spec.cgroup)?;
+        let pid = first::spawn(&self.spec, [None, stdout, stderr], join, inherited)?;
         Ok((pid, streams))
     }
 

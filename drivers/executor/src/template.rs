@@ -17,6 +17,7 @@ use rustix::io::retry_on_intr;
 use rustix::net::{RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, recvmsg};
 use rustix::stdio::{dup2_stdin, dup2_stdout, stdin};
 use sandbox::sibling::{Original, Side};
+use sandbox::spawn::Inherited;
 use sandbox::{pidfd, session};
 
 use crate::{NAME, SUBCOMMAND};
@@ -26,15 +27,16 @@ pub(crate) const MODE: &str = "--template";
 /// The longest path of a state directory, in bytes.
 pub(crate) const MAX_PATH: usize = 512;
 
-/// Forks an executor for each request. Returns in each of them, with its state directory; in the template only with the
-/// error that ends it.
-pub(crate) fn serve() -> io::Result<PathBuf> {
+/// Forks an executor for each request. Returns in each of them, with its state directory and what it has inherited; in
+/// the template only with the error that ends it.
+pub(crate) fn serve() -> io::Result<(PathBuf, Inherited)> {
     session::close_inherited();
     let mut process = Original::this_process()?;
     // Whoever counts executors must not count this one.
     process.show_as(&[NAME.as_bytes(), b"executor-template"]);
     // Read once for all executors.
     pidfd::boot_id()?;
+    let inherited = Inherited::of_this_process();
     let mut buffer = [0; MAX_PATH];
     loop {
         let (state_dir, [input, output]) = receive(&mut buffer)?;
@@ -43,7 +45,7 @@ pub(crate) fn serve() -> io::Result<PathBuf> {
             rustix::io::write(&output, &std::process::id().to_ne_bytes())?;
             dup2_stdin(input)?;
             dup2_stdout(output)?;
-            return Ok(OsStr::from_bytes(state_dir).into());
+            return Ok((OsStr::from_bytes(state_dir).into(), inherited));
         }
     }
 }

@@ -6,9 +6,10 @@
 
 use std::collections::BTreeMap;
 use std::ffi::{CString, OsString, c_int, c_void};
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, Read};
 use std::mem::MaybeUninit;
+use std::ops::Range;
 use std::os::fd::{AsRawFd, OwnedFd, RawFd};
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::process::ExitStatusExt;
@@ -21,6 +22,8 @@ use crate::texts::{Texts, text};
 
 /// Bytes of the child's stack, besides a word for each argument: the C library copies their list for a script.
 const STACK: usize = 64 << 10;
+/// The numbers of the standard signals.
+const SIGNALS: Range<c_int> = 1..32;
 /// The default OOM score adjustment of a process.
 const USUAL_OOM_SCORE: &[u8] = b"0";
 
@@ -54,9 +57,39 @@ pub struct Spawn<'a> {
     pub join: Vec<File>,
     /// The user to switch to; `None` keeps the user of this process.
     pub identity: Option<Identity>,
-    /// Value for `oom_score_adj`, -1000 to 1000. It is written always: that of the agent may keep the kernel from ever
+    /// Value for `oom_score_adj`, -1000 to 1000. Even 0 is set: that of the agent may keep the kernel from ever
     /// killing what it starts.
     pub oom_score_adj: i32,
+    /// What the child is known to start with, and need not set.
+    pub inherited: Inherited,
+}
+
+/// Settings that a process hands on to its children. To look costs as much as to set them, so it is for a process that
+/// is forked many times; the default knows nothing.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Inherited {
+    /// A bit for each signal that has its default action, by its number.
+    default_signals: u32,
+    oom_score_adj: Option<i32>,
+}
+
+impl Inherited {
+    /// Looks at this process. The result holds for its forks too, until somebody changes their settings.
+    #[must_use]
+    pub fn of_this_process() -> Self {
+        let default_signals =
+            SIGNALS.filter(|number| has_default_action(*number)).map(|number| 1_u32 << number).sum();
+        let score = fs::read_to_string("/proc/self/oom_score_adj").unwrap_or_default();
+        Self { default_signals, oom_score_adj: score.trim().parse().ok() }
+    }
+}
+
+fn has_default_action(signal: c_int) -> bool {
+    // SAFETY: numbers and an optional function, of which zeros are valid values.
+    let mut action: libc::sigaction = unsafe { std::mem::zeroed() };
+    // SAFETY: without a new action it only writes the present one to `action`.
+    let found = unsafe { libc::sigaction(signal, std::ptr::null(), &raw mut action) };
+    found == 0 && action.sa_sigaction == libc::SIG_DFL
 }
 
 /// A started process, for its parent to collect.
@@ -121,7 +154,9 @@ struct Child {
     terminal: bool,
     join: Vec<File>,
     identity: Option<Identity>,
-    oom_score: Vec<u8>,
+    /// `None` when the child inherits the right one.
+    oom_score: Option<Vec<u8>>,
+    inherited: Inherited,
     /// Gets the errno of a failure.
     report: OwnedFd,
 }
@@ -134,6 +169,7 @@ impl Child {
         for (key, value) in spawn.env {
             env.insert(key.as_bytes(), value.as_bytes());
         }
+        let other_score = spawn.inherited.oom_score_adj != Some(spawn.oom_score_adj);
         let [stdin, stdout, stderr] = spawn.streams;
         Ok(Self {
             program: text(program)?,
@@ -144,7 +180,8 @@ impl Child {
             terminal: spawn.terminal,
             join: spawn.join,
             identity: spawn.identity,
-            oom_score: oom_score(spawn.oom_score_adj),
+            oom_score: other_score.then(|| oom_score(spawn.oom_score_adj)),
+            inherited: spawn.inherited,
             report,
         })
     }
@@ -159,8 +196,10 @@ impl Child {
         for file in &self.join {
             join_group(file.as_raw_fd())?;
         }
-        write_oom_score(&self.oom_score)?;
-        default_signals();
+        if let Some(score) = &self.oom_score {
+            write_oom_score(score)?;
+        }
+        default_signals(self.inherited);
         new_session()?;
         if self.terminal {
             take_terminal()?;
@@ -219,9 +258,10 @@ fn try_oom_score(score: &[u8]) -> io::Result<()> {
 
 /// Gives every signal its default action and blocks none: an agent under `nohup` would otherwise hand on what it ignores,
 /// and the executor its blocked SIGCHLD.
-pub(crate) fn default_signals() {
-    for number in 1..32 {
-        if number != libc::SIGKILL && number != libc::SIGSTOP {
+pub(crate) fn default_signals(inherited: Inherited) {
+    for number in SIGNALS {
+        let is_default = inherited.default_signals & (1_u32 << number) != 0;
+        if !is_default && number != libc::SIGKILL && number != libc::SIGSTOP {
             // SAFETY: sets the default action of a valid signal number; async-signal-safe.
             unsafe { libc::signal(number, libc::SIG_DFL) };
         }
@@ -263,8 +303,6 @@ pub(crate) fn oom_score(value: i32) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
-    use std::fs;
-
     use super::*;
 
     fn base<'a>(args: &'a [OsString], cwd: &'a Path) -> Spawn<'a> {
@@ -278,6 +316,7 @@ mod tests {
             join: Vec::new(),
             identity: None,
             oom_score_adj: 0,
+            inherited: Inherited::default(),
         }
     }
 

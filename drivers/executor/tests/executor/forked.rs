@@ -19,6 +19,7 @@ pub(crate) const TESTS: &[Test] = &[
     ("executors_outlive_a_killed_template_and_another_takes_its_place", || alone("killed")),
     ("a_path_too_long_for_the_template_still_starts", || alone("long")),
     ("tasks_get_the_limit_of_open_files_that_the_agent_was_started_with", || alone("limit")),
+    ("tasks_inherit_neither_ignored_signals_nor_the_oom_score", || alone_without_hangups("inherit")),
     ("the_template_ends_with_its_agent_and_executors_do_not", ends_with_its_agent),
 ];
 
@@ -32,6 +33,13 @@ fn alone(name: &str) {
     assert!(case(name).status().expect("a process").success());
 }
 
+/// As [`alone`], in a process that ignores SIGHUP as under `nohup`.
+fn alone_without_hangups(name: &str) {
+    let mut shell = Command::new("/bin/sh");
+    shell.args(["-c", r#"trap '' HUP; exec "$@""#, "sh"]).arg(std::env::current_exe().expect("own binary"));
+    assert!(shell.args([MODE, name]).status().expect("a process").success());
+}
+
 /// Runs a case, and checks that neither a template nor a zombie is left.
 pub(crate) fn run(name: &str) {
     match name {
@@ -39,6 +47,7 @@ pub(crate) fn run(name: &str) {
         "killed" => killed(),
         "long" => long(),
         "limit" => limit(),
+        "inherit" => inherit(),
         _ => dying_agent(),
     }
     assert_eq!(descendants::of(own()), []);
@@ -127,6 +136,22 @@ fn limit() {
     let mut plugin = Command::new("/bin/sh");
     open_files::restore_in(plugin.args(["-c", "ulimit -n"]));
     assert_eq!(plugin.output().expect("a process").stdout, b"200\n");
+}
+
+fn inherit() {
+    const HUP_AND_PIPE: u64 = 0x1001;
+    let seen = |pid: i32| {
+        let read = |file: &str| fs::read_to_string(format!("/proc/{pid}/{file}")).expect("file");
+        let status = read("status");
+        let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:")).expect("line");
+        let ignored = u64::from_str_radix(ignored.trim(), 16).expect("mask");
+        (ignored & HUP_AND_PIPE, read("oom_score_adj"))
+    };
+    fs::write("/proc/self/oom_score_adj", "700").expect("raised");
+    for (_host, executor) in [sleeper(), forked()] {
+        assert_eq!(seen(executor.pid().expect("pid")), (HUP_AND_PIPE, "700\n".to_owned()));
+        assert_eq!(seen(executor.task().expect("task").pid), (0, "0\n".to_owned()));
+    }
 }
 
 #[expect(clippy::print_stdout, reason = "the test reads it")]
