@@ -66,14 +66,6 @@ impl Group {
         &self.name
     }
 
-    /// Changes limits; those that are absent stay as they are.
-    ///
-    /// # Errors
-    /// The first file that refuses its value.
-    pub fn apply(&self, limits: &Limits) -> Result<(), CgroupError> {
-        each!(self, group => group.apply(limits))
-    }
-
     /// Returns the files through which a child joins, by writing `0` to each before it execs.
     ///
     /// # Errors

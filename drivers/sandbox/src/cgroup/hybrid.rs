@@ -37,10 +37,6 @@ impl Group {
         Ok(Self { limits: v1::Group::open(hierarchies, name), life: v2::Group::open(hierarchies, name)? })
     }
 
-    pub(super) fn apply(&self, limits: &Limits) -> Result<(), CgroupError> {
-        self.limits.apply(limits)
-    }
-
     pub(super) fn join_files(&self) -> Result<Vec<File>, CgroupError> {
         let mut files = self.life.join_files()?;
         files.extend(self.limits.join_files()?);
