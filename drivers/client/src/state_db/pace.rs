@@ -8,8 +8,9 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// The longest that a commit waits for starts, counted from the end of the one before.
-pub(super) const PACE: Duration = Duration::from_millis(10);
+/// The longest that a commit waits for starts, counted from the end of the one before. Reports of starts go to the
+/// servers no more often.
+pub(super) const PACE: Duration = Duration::from_millis(25);
 
 /// The number of starts that are under way.
 #[derive(Debug)]
