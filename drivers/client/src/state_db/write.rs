@@ -261,6 +261,10 @@ impl StateDb {
     fn put(&self, key: String, value: Option<Vec<u8>>) {
         let Some(inner) = &self.0 else { return };
         let mut content = inner.content.lock();
+        // It is on disk then, or on its way there.
+        if content.entries.get(&key) == value.as_ref() {
+            return;
+        }
         match value {
             Some(value) => drop(content.entries.insert(key.clone(), value)),
             None => drop(content.entries.remove(&key)),
@@ -367,6 +371,24 @@ mod tests {
         db.synced().await.expect("recorded");
         assert_eq!(db.read().len(), 0);
         writer.abort();
+    }
+
+    #[test]
+    fn only_what_differs_is_written() {
+        let dir = tempfile::tempdir().expect("directory");
+        let db = StateDb::open(dir.path()).expect("database");
+        let changes = || match db.0.as_ref().expect("a file").take(false).0 {
+            Writes::Changes(changes) => changes.len(),
+            Writes::Everything(_) => panic!("only changes were asked for"),
+        };
+        for (puts, expected) in [(["one", "one"], 1), (["one", "one"], 0), (["one", "two"], 1)] {
+            for cluster in puts {
+                db.put_cluster(Some(AllocId(1)), cluster);
+            }
+            assert_eq!(changes(), expected, "{puts:?}");
+        }
+        db.remove_alloc(AllocId(1), ["web".into()].into_iter(), None);
+        assert_eq!(changes(), 1, "its other keys were never there");
     }
 
     #[tokio::test]
