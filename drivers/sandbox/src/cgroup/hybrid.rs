@@ -6,7 +6,7 @@
 use std::fs::File;
 use std::time::Duration;
 
-use super::{CgroupError, Controller, Events, GroupName, Hierarchies, Limits, Stats, v1, v2};
+use super::{CgroupError, Events, GroupName, Hierarchies, Limits, Stats, v1, v2};
 
 /// One group in the v1 hierarchies and in the unified one.
 #[derive(Clone, Debug)]
@@ -22,9 +22,7 @@ impl Group {
         limits: &Limits,
     ) -> Result<Self, CgroupError> {
         let life = v2::Group::create(hierarchies, name, &Limits::default())?;
-        let mut needed = hierarchies.clone();
-        needed.v1.retain(|(controller, _)| *controller != Controller::Cpuacct);
-        match v1::Group::create(&needed, name, limits) {
+        match v1::Group::create(hierarchies, name, limits) {
             Ok(limits) => Ok(Self { limits, life }),
             Err(error) => {
                 let _ = life.remove();

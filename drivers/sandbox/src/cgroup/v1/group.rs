@@ -1,7 +1,7 @@
 //! A group below every v1 controller that this crate uses.
 //!
 //! The `cpuset` hierarchy is entered only when cores are pinned: every other task would pay for copying its masks. So is
-//! that of `devices` only when some are forbidden.
+//! that of `devices` only when some are forbidden. Beside a unified hierarchy, which counts CPU time, `cpuacct` is left out.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -26,7 +26,8 @@ impl Group {
         let wanted = |controller| match controller {
             Controller::Cpuset => limits.cpuset.is_some(),
             Controller::Devices => limits.devices.is_some(),
-            Controller::Cpu | Controller::Cpuacct | Controller::Memory | Controller::Pids => true,
+            Controller::Cpuacct => hierarchies.unified.is_none(),
+            Controller::Cpu | Controller::Memory | Controller::Pids => true,
         };
         let mut group = Self { name: name.as_str().to_owned(), dirs: Vec::new() };
         let made = hierarchies.v1.iter().filter(|(controller, _)| wanted(*controller)).try_for_each(
