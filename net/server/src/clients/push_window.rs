@@ -53,6 +53,13 @@ impl Default for PushWindow {
 }
 
 impl PushWindow {
+    /// Takes a place for a push to `node` if one is free, which none is while others wait. Returns whether it did.
+    pub(super) fn try_enter(&self, node: NodeId, signs_of: SignsOfLife<'_>) -> bool {
+        let Ok(place) = Arc::clone(&self.room).try_acquire_owned() else { return false };
+        self.occupy(Some(place), node, signs_of);
+        true
+    }
+
     /// Waits until there is room for a push to `node`, and takes it.
     pub(super) async fn enter(&self, node: NodeId, signs_of: SignsOfLife<'_>) {
         let place = tokio::select! {
@@ -61,6 +68,10 @@ impl PushWindow {
             place = Arc::clone(&self.room).acquire_owned() => place.ok(),
             never = self.sweep(signs_of) => match never {},
         };
+        self.occupy(place, node, signs_of);
+    }
+
+    fn occupy(&self, place: Option<OwnedSemaphorePermit>, node: NodeId, signs_of: SignsOfLife<'_>) {
         let push = SentPush { node, at: Instant::now(), signs: signs_of(node), _place: place };
         self.sent.lock().push(push);
     }

@@ -33,10 +33,10 @@ impl Pusher<'_> {
 
     async fn catch_up(&mut self) -> Result<(), FrameError> {
         if let Some(push) = self.next_push() {
-            self.wait_for_turn().await?;
+            let has_waited = self.take_turn().await?;
             self.send_push(push).await?;
             // What has changed during a long wait, such as the stop of the same job, must not wait as long again.
-            if let Some(correction) = self.next_push() {
+            if has_waited && let Some(correction) = self.next_push() {
                 self.send_push(correction).await?;
             }
         }
@@ -49,22 +49,26 @@ impl Pusher<'_> {
         self.watch.next(&self.context.store.snapshot(), self.client.node, &dirty)
     }
 
-    /// Waits for room in the window. Notices do not: one may tell the client to leave before it is given up.
-    async fn wait_for_turn(&mut self) -> Result<(), FrameError> {
+    /// Takes a place in the window, and returns whether it had to wait for one. Notices do not wait: one may tell the client to
+    /// leave before it is given up.
+    async fn take_turn(&mut self) -> Result<bool, FrameError> {
         let ClientContext { pushes, clients, .. } = self.context;
         let signs_of = |node| clients.signs_of_life(node);
+        if pushes.try_enter(self.client.node, &signs_of) {
+            return Ok(false);
+        }
         let mut turn = pin!(pushes.enter(self.client.node, &signs_of));
         loop {
             tokio::select! {
                 biased;
-                () = &mut turn => return Ok(()),
+                () = &mut turn => return Ok(true),
                 () = self.client.wake.arrived.notified() => {}
             }
             // The turn may be making room for all, which a client that reads nothing must not hold up.
             let mut sending = pin!(self.send_notices());
             tokio::select! {
                 sent = &mut sending => sent?,
-                () = &mut turn => return sending.await,
+                () = &mut turn => return sending.await.map(|()| true),
             }
         }
     }
