@@ -113,6 +113,17 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
+    async fn two_thousand_pushes_a_second_do_not_wait_for_delayed_acknowledgements() {
+        let (window, began) = (PushWindow::default(), Instant::now());
+        let after_25_ms = |node: NodeId| Some(u64::from(began.elapsed().as_millis() >= node.0 / 2 + 25));
+        for node in 0..2_000 {
+            window.enter(NodeId(node), &after_25_ms).await;
+            tokio::time::advance(Duration::from_micros(500)).await;
+        }
+        assert_eq!(began.elapsed(), Duration::from_secs(1));
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn silent_clients_hold_others_up_for_a_while_and_those_that_are_gone_hardly() {
         assert_eq!(time_of_four_windows(|_| Some(7)).await, PATIENCE * 3);
         assert!(time_of_four_windows(|_| None).await <= LOOK * 3);
