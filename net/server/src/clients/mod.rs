@@ -234,11 +234,12 @@ mod tests {
 
     use model::link::{LINK_VERSION, SLOW_PING};
     use wire::ca::{CaRequest, ClusterCa, LeafRequest};
-    use wire::{Credentials, Endpoint, EndpointConfig, Expect, Region, Role};
+    use wire::{Accepted, Credentials, Endpoint, EndpointConfig, Expect, Region, Role};
 
     use super::*;
 
-    async fn any_connection() -> Connection<wire::Client> {
+    /// Returns the client's and the server's end of a connection.
+    pub(super) async fn client_connection() -> (Connection<wire::Client>, Connection<wire::Client>) {
         let (ca, region) =
             (ClusterCa::create(&CaRequest::default(), SystemTime::now()), Region::new("global"));
         let (ca, region) = (ca.unwrap(), region.unwrap());
@@ -250,12 +251,14 @@ mod tests {
         };
         let ((server, mut listener), (client, _)) = (bind(Role::Server), bind(Role::Client));
         let (address, expect) = (server.local_addr().unwrap(), Expect::server(region));
-        tokio::join!(client.dial(address, &expect), listener.next()).0.unwrap()
+        let (dialled, accepted) = tokio::join!(client.dial(address, &expect), listener.next());
+        let Some(Accepted::Client(accepted)) = accepted else { panic!("no client arrived") };
+        (dialled.unwrap(), accepted)
     }
 
     #[tokio::test]
     async fn one_client_too_many_has_an_early_one_told_to_slow_down_once_whatever_else_it_is_told() {
-        let (clients, connection) = (Clients::default(), any_connection().await);
+        let (clients, connection) = (Clients::default(), client_connection().await.0);
         let add = |node| clients.add(NodeId(node), connection.clone(), LINK_VERSION, 0).unwrap();
         let all: Vec<Registered> = (0..).take(QUICK_CLIENTS + 1).map(add).collect();
         let told_after_a_look = || -> Vec<NodeId> {

@@ -93,6 +93,19 @@ impl PushWindow {
 }
 
 #[cfg(test)]
+impl PushWindow {
+    /// Keeps an empty window full until the result is dropped, however long that takes.
+    pub(super) fn shut(&self) -> OwnedSemaphorePermit {
+        Arc::clone(&self.room).try_acquire_many_owned(u32::try_from(WINDOW).unwrap()).unwrap()
+    }
+
+    /// Returns how many pushes have a place.
+    pub(super) fn places_taken(&self) -> usize {
+        self.sent.lock().len()
+    }
+}
+
+#[cfg(test)]
 mod tests {
     use futures::future::join_all;
 

@@ -224,8 +224,9 @@ impl Session {
         // A server that does not know yet which cluster it serves cannot say whose the client's allocations are.
         let mut index = self.context.store.watch_index();
         let _ = index.wait_for(|_| !self.context.store.snapshot().cluster_id.is_empty()).await;
+        let ClientContext { store, clients, pushes, .. } = &*self.context;
         let pusher =
-            Pusher { context: &self.context, client: registered, answer, watch: AllocWatch::default() };
+            Pusher { store, clients, pushes, client: registered, answer, watch: AllocWatch::default() };
         pusher.run().await.map_err(|error| Refusal::new(500, error.to_string()))
     }
 }
