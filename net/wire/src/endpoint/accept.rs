@@ -200,10 +200,14 @@ fn without_times(error: String) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::Arc;
     use std::time::SystemTime;
+
+    use serde::{Deserialize, Serialize};
 
     use super::{Listener, Queue};
     use crate::ca::{CaRequest, ClusterCa, LeafRequest};
+    use crate::frame::{CallError, Handler, Refusal, Request, ResponseSender};
     use crate::{
         Accepted, Client, Credentials, DialError, Endpoint, EndpointConfig, Expect, Peer, Raft, Region, Role,
         frame,
@@ -246,6 +250,40 @@ mod tests {
         }
         let stats = dialled.quic().stats();
         assert_eq!((stats.frame_tx.stop_sending, stats.frame_rx.stop_sending), (0, 0));
+    }
+
+    #[derive(Serialize, Deserialize)]
+    enum Ask {
+        Anything,
+    }
+
+    impl Request for Ask {
+        type Protocol = Client;
+        type Response = String;
+    }
+
+    struct Refuser;
+
+    impl Handler<Ask> for Refuser {
+        async fn handle(&self, _: Ask, _: &mut ResponseSender<String>) -> Result<(), Refusal> {
+            Err(Refusal::new(503, "not today"))
+        }
+    }
+
+    #[tokio::test]
+    async fn a_typed_call_that_is_refused_stops_no_stream() {
+        let ca = ClusterCa::create(&CaRequest::default(), SystemTime::now()).unwrap();
+        let ((server, mut listener), (client, _)) = (bind(&ca, Role::Server), bind(&ca, Role::Client));
+        let (addr, expect) = (server.local_addr().unwrap(), Expect::server(Region::new("global").unwrap()));
+        let (dialled, accepted) = tokio::join!(client.dial::<Client>(addr, &expect), listener.next());
+        let dialled = dialled.unwrap();
+        let Some(Accepted::Client(accepted)) = accepted else { panic!("no client arrived") };
+        tokio::spawn(frame::serve::<Ask, Refuser>(accepted, 64, Arc::new(Refuser)));
+        for _ in 0..3 {
+            let error = frame::call(&dialled, &Ask::Anything, 64).await.unwrap_err();
+            assert!(matches!(error, CallError::Refused(_)), "{error:?}");
+        }
+        assert_eq!(dialled.quic().stats().frame_tx.stop_sending, 0);
     }
 
     #[tokio::test]

@@ -31,9 +31,10 @@ pub async fn call<R: Request>(
     cap: usize,
 ) -> Result<R::Response, CallError> {
     let mut answers = call_stream(connection, request, cap).await?;
-    let answer = answers.next().await?;
+    let answer = answers.next().await;
+    // After a refusal too, which is the last frame of its stream.
     codec::read_end(&mut answers.stream);
-    answer.ok_or(CallError::NoAnswer)
+    answer?.ok_or(CallError::NoAnswer)
 }
 
 /// Sends a request and returns its answers as they come; each has at most `cap` bytes encoded.
