@@ -50,7 +50,12 @@ enum Activity {
 
 impl Look {
     fn next_at(self) -> Instant {
-        self.at + if self.activity == Activity::Quiet { CONFIRM_AFTER } else { PROGRAM_EVERY }
+        self.at
+            + match self.activity {
+                Activity::Busy => PROGRAM_EVERY,
+                Activity::Quiet => CONFIRM_AFTER,
+                Activity::Idle => PROGRAM_EVERY.saturating_sub(CONFIRM_AFTER),
+            }
     }
 
     fn activity_until(self, now: Instant, used: Duration) -> Activity {
