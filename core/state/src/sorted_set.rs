@@ -92,7 +92,7 @@ impl<T: Ord + Copy> SortedSet<T> {
         }
     }
 
-    /// Puts one item or more in the place of a run, as the fewest runs of equal length.
+    /// Puts one item or more in the place of a run, as the fewest runs, of equal length but for the last.
     fn replace(&mut self, bound: Option<T>, items: &[T]) {
         let mut runs = items.chunks(items.len().div_ceil(items.len().div_ceil(RUN)));
         self.put(bound, runs.next_back().map(Arc::from));
@@ -141,7 +141,7 @@ mod tests {
 
     use super::*;
 
-    /// Few enough that items meet again, and enough for a tree of several levels.
+    /// Few enough that items meet again, and enough for a tree of two levels.
     const ITEMS: Range<u128> = 0..1_500;
 
     proptest! {

@@ -1,4 +1,4 @@
-//! Short texts that many records repeat, such as task names and status sentences: one copy of each.
+//! Short texts that many records repeat, such as status sentences: one copy of each.
 //!
 //! Sharing changes no value. At most [`MAX_TEXTS`] texts of at most [`MAX_BYTES`] are kept, the first that came.
 

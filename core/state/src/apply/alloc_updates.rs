@@ -46,6 +46,7 @@ impl Txn<'_> {
             alloc.client_description = Arc::clone(&update.description);
             self.state.texts.share(&mut alloc.client_description);
         }
+        // A copy with shared names would save only 32 bytes a task; reading a snapshot shares them.
         alloc.tasks = Arc::clone(&update.tasks);
         if let Some(network) = &update.network
             && alloc.rare.as_ref().and_then(|rare| rare.network.as_ref()) != Some(network)
