@@ -3,7 +3,8 @@
 //! Purpose: an allocator keeps what one thread allocated and another freed until the first one looks. After a crowd of
 //! clients has gone, nobody would look for a long time. And most of a small agent's resident memory is code that ran
 //! once: the kernel maps 64 KiB around every page that is touched, and leaves them mapped.
-//! Limits: pages of the program stay in the page cache, and are mapped again when they are needed.
+//! Limits: pages of the program stay in the page cache, and are mapped again when they are needed. Looks happen only when a
+//! thread has woken up, so a process that sleeps for seconds may still unmap them as new work begins.
 
 use std::cell::Cell;
 use std::fs;
