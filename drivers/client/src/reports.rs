@@ -20,7 +20,7 @@ const QUIET: Duration = Duration::from_millis(10);
 /// The interval between batches when reports keep arriving.
 const TICK: Duration = Duration::from_millis(100);
 /// The shortest time between two batches, on average.
-const LEAST: Duration = Duration::from_millis(25);
+pub(crate) const LEAST: Duration = Duration::from_millis(25);
 /// The delay before a retry after a failure.
 const RETRY: Duration = Duration::from_millis(250);
 

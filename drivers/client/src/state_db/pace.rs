@@ -8,9 +8,11 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
+use crate::reports;
+
 /// The longest that a commit waits for starts, counted from the end of the one before. Reports of starts go to the
 /// servers no more often.
-pub(super) const PACE: Duration = Duration::from_millis(25);
+pub(super) const PACE: Duration = reports::LEAST;
 
 /// The number of starts that are under way.
 #[derive(Debug)]
