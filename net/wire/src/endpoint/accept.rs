@@ -209,8 +209,8 @@ mod tests {
     use crate::ca::{CaRequest, ClusterCa, LeafRequest};
     use crate::frame::{CallError, Handler, Refusal, Request, ResponseSender};
     use crate::{
-        Accepted, Client, Credentials, DialError, Endpoint, EndpointConfig, Expect, Peer, Raft, Region, Role,
-        frame,
+        Accepted, Client, Connection, Credentials, DialError, Endpoint, EndpointConfig, Expect, Peer, Raft,
+        Region, Role, frame,
     };
 
     fn bind(ca: &ClusterCa, role: Role) -> (Endpoint, Listener) {
@@ -219,14 +219,19 @@ mod tests {
         Endpoint::bind(EndpointConfig::new("127.0.0.1:0".parse().unwrap()), &credentials).unwrap()
     }
 
-    #[tokio::test]
-    async fn a_client_is_sent_its_packets_one_by_one() {
+    /// Returns the client's and the server's end of a connection.
+    async fn client_connection() -> (Connection<Client>, Connection<Client>) {
         let ca = ClusterCa::create(&CaRequest::default(), SystemTime::now()).unwrap();
         let ((server, mut listener), (client, _)) = (bind(&ca, Role::Server), bind(&ca, Role::Client));
         let (addr, expect) = (server.local_addr().unwrap(), Expect::server(Region::new("global").unwrap()));
         let (dialled, accepted) = tokio::join!(client.dial::<Client>(addr, &expect), listener.next());
-        let _dialled = dialled.unwrap();
         let Some(Accepted::Client(accepted)) = accepted else { panic!("no client arrived") };
+        (dialled.unwrap(), accepted)
+    }
+
+    #[tokio::test]
+    async fn a_client_is_sent_its_packets_one_by_one() {
+        let (_dialled, accepted) = client_connection().await;
         let (mut send, _recv) = accepted.quic().open_bi().await.unwrap();
         send.write_all(&[0; 12_000]).await.unwrap();
         send.finish().unwrap();
@@ -272,12 +277,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_typed_call_that_is_refused_stops_no_stream() {
-        let ca = ClusterCa::create(&CaRequest::default(), SystemTime::now()).unwrap();
-        let ((server, mut listener), (client, _)) = (bind(&ca, Role::Server), bind(&ca, Role::Client));
-        let (addr, expect) = (server.local_addr().unwrap(), Expect::server(Region::new("global").unwrap()));
-        let (dialled, accepted) = tokio::join!(client.dial::<Client>(addr, &expect), listener.next());
-        let dialled = dialled.unwrap();
-        let Some(Accepted::Client(accepted)) = accepted else { panic!("no client arrived") };
+        let (dialled, accepted) = client_connection().await;
         tokio::spawn(frame::serve::<Ask, Refuser>(accepted, 64, Arc::new(Refuser)));
         for _ in 0..3 {
             let error = frame::call(&dialled, &Ask::Anything, 64).await.unwrap_err();
