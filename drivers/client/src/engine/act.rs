@@ -270,12 +270,17 @@ impl Engine {
         });
         let tasks = runner.context.task_group().into_iter().flat_map(|group| &group.tasks);
         let names = tasks.map(|task| Name::from(task.name.as_str()));
+        // Those that are being destroyed, and those that ended on a full disk.
+        let held: Vec<Name> = names.clone().filter(|task| self.shared.db.has_handle(id, task)).collect();
         self.shared.db.remove_alloc(id, names, (!shared_job).then_some(&**job));
         self.shared.reports.forget(id);
         let (shared, context) = (Arc::clone(&self.shared), Arc::clone(&runner.context));
         let before = runner.take_all();
         // Nothing comes after it.
         drop(self.chain(before, async move {
+            for task in held {
+                operate::forget(&shared, &context, &task).await;
+            }
             operate::remove(&shared, context).await;
             shared.allocs.hide(id);
         }));

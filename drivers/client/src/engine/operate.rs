@@ -1,6 +1,7 @@
 //! Slow operations on directories and drivers. Each ends in an event for its machine, or in nothing.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use driver::signal::Signal;
 use driver::{Driver, StopRequest, TaskId};
@@ -17,6 +18,9 @@ use crate::setup;
 use crate::shared::Shared;
 use crate::task::{AllocContext, resolve, unsupported_in_group};
 use crate::{AllocWait, csi, devices, migrate, network, services};
+
+/// The time that a driver gets to repeat how a task ended.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The allocation that another one replaces.
 pub(super) enum Previous {
@@ -124,6 +128,10 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, task: &N
         return failed(error.to_string(), false);
     }
     let id = config.id.clone();
+    if shared.db.has_handle(context.id, task) {
+        // The run before this one ended on a full disk.
+        forget(shared, context, task).await;
+    }
     let starting = shared.db.starting();
     match driver.start(config).await {
         Ok(handle) => shared.db.put_handle(context.id, task, &handle),
@@ -191,14 +199,33 @@ pub(super) async fn stop(
 }
 
 /// Kills what is left of a task and forgets it, once its end is recorded: an agent that is killed in between finds either.
+///
+/// On a full disk only the driver knows how the task ended, and the next agent would run it again without that. So a task that
+/// has ended keeps its handle then, until it is started again or its allocation is removed.
 pub(super) async fn destroy(shared: &Arc<Shared>, context: &AllocContext, task: &Name) {
     context.given.close(task);
-    // On a full disk it cannot be recorded, and the task goes all the same.
-    let _ = shared.db.synced().await;
-    if let Some(driver) = context.task(task).and_then(|task| shared.drivers.get(&task.driver)) {
+    if shared.db.synced().await.is_ok() || !has_ended(shared, context, task).await {
+        forget(shared, context, task).await;
+    }
+}
+
+/// Whether the driver can say how a task ended.
+async fn has_ended(shared: &Shared, context: &AllocContext, task: &Name) -> bool {
+    let Some(driver) = driver_of(shared, context, task) else { return false };
+    let exit = tokio::time::timeout(EXIT_TIMEOUT, driver.wait(&context.task_id(task))).await;
+    matches!(exit, Ok(Ok(exit)) if exit.err.is_none())
+}
+
+/// Has the driver kill and forget a task, and drops its handle.
+pub(super) async fn forget(shared: &Shared, context: &AllocContext, task: &Name) {
+    if let Some(driver) = driver_of(shared, context, task) {
         destroy_with(&*driver, &context.task_id(task)).await;
     }
     shared.db.remove_handle(context.id, task);
+}
+
+fn driver_of(shared: &Shared, context: &AllocContext, task: &Name) -> Option<Arc<dyn Driver>> {
+    context.task(task).and_then(|task| shared.drivers.get(&task.driver))
 }
 
 async fn destroy_with(driver: &dyn Driver, id: &TaskId) {

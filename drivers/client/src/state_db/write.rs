@@ -179,8 +179,14 @@ impl StateDb {
     /// Records how a task is found again.
     pub(crate) fn put_handle(&self, alloc: AllocId, task: &str, handle: &TaskHandle) {
         if self.0.is_some() {
-            self.put(format!("handle/{alloc}/{task}"), serde_json::to_vec(handle).ok());
+            self.put(handle_key(alloc, task), serde_json::to_vec(handle).ok());
         }
+    }
+
+    /// Whether a task has a handle.
+    pub(crate) fn has_handle(&self, alloc: AllocId, task: &str) -> bool {
+        let holds = |inner: &Arc<Inner>| inner.content.lock().entries.contains_key(&handle_key(alloc, task));
+        self.0.as_ref().is_some_and(holds)
     }
 
     /// Records the identities of a task, so that the next agent renews them in time.
@@ -218,7 +224,7 @@ impl StateDb {
 
     /// Forgets how a task is found again.
     pub(crate) fn remove_handle(&self, alloc: AllocId, task: &str) {
-        self.put(format!("handle/{alloc}/{task}"), None);
+        self.put(handle_key(alloc, task), None);
     }
 
     /// Forgets an allocation; its job too, unless another one needs it.
@@ -297,6 +303,10 @@ impl Inner {
     pub(super) fn take_waiting(&self) -> Vec<Waiting> {
         std::mem::take(&mut self.content.lock().waiting)
     }
+}
+
+fn handle_key(alloc: AllocId, task: &str) -> String {
+    format!("handle/{alloc}/{task}")
 }
 
 fn job_key(job: &Job) -> String {

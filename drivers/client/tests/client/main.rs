@@ -6,6 +6,7 @@ mod escapes;
 mod exec;
 mod files;
 mod fixture;
+mod full_disk;
 mod kills;
 mod leave;
 mod lives;
@@ -69,6 +70,7 @@ fn main() {
         escapes::TESTS,
         exec::TESTS,
         files::TESTS,
+        full_disk::TESTS,
         templates::TESTS,
         run::TESTS,
         setup::TESTS,
