@@ -124,19 +124,28 @@ fn prepare(state_dir: &Path) -> Result<Prepared, StartFailure> {
     std::env::set_current_dir(state_dir).map_err(other("cannot enter the state directory"))?;
     let lock = lock_state_dir()?;
     let socket = Socket::listen().map_err(other("cannot listen for the agent"))?;
+    let boot_id = pidfd::boot_id().map_err(other("cannot read the boot id"))?;
+    let own = i32::try_from(std::process::id()).unwrap_or(0);
+    let executor = process_id(own).map_err(other("cannot read the own start time"))?;
     let group =
         own_group(&spec.cgroup, hierarchies).map_err(|error| StartFailure::Cgroup(with_causes(&error)))?;
-    let own = i32::try_from(std::process::id()).unwrap_or(0);
-    let state = State {
-        boot_id: pidfd::boot_id().map_err(other("cannot read the boot id"))?,
-        executor: process_id(own).map_err(other("cannot read the own start time"))?,
-        cgroup: group.as_ref().map(|group| group.name().as_str().to_owned()),
-        phase: Phase::Starting,
-    };
+    let cgroup = group.as_ref().map(|group| group.name().as_str().to_owned());
+    let state = State { boot_id, executor, cgroup, phase: Phase::Starting };
     // A relative path now: the state directory is the current one, and stays right if a parent is renamed.
     let state_dir = PathBuf::from(".");
-    state_file::create(&state_dir, &state).map_err(|error| not_recorded(&error))?;
+    if let Err(error) = state_file::create(&state_dir, &state) {
+        remove_unused(group.as_ref());
+        return Err(not_recorded(&error));
+    }
     Ok(Prepared { spec, state_dir, state, socket, signals, group, lock })
+}
+
+/// Removes a group that nothing was started in.
+fn remove_unused(group: Option<&Group>) {
+    if let Some(group) = group {
+        // The failure of the start is the one to report.
+        let _ = group.remove();
+    }
 }
 
 fn not_recorded(error: &StateError) -> StartFailure {
@@ -149,10 +158,7 @@ impl Prepared {
         let (pid, streams) = match started {
             Ok(started) => started,
             Err(error) => {
-                if let Some(group) = &self.group {
-                    // Empty: nothing was started in it. If it cannot be removed, a sweep will.
-                    let _ = group.remove();
-                }
+                remove_unused(self.group.as_ref());
                 return Err(error);
             }
         };

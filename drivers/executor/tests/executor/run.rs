@@ -15,6 +15,7 @@ pub(crate) const TESTS: &[Test] = &[
     ("a_task_starts_with_no_signal_blocked", a_task_starts_with_no_signal_blocked),
     ("a_flood_of_output_is_rotated_and_bounded", a_flood_of_output_is_rotated_and_bounded),
     ("a_full_disk_costs_output_and_not_the_task", a_full_disk_costs_output_and_not_the_task),
+    ("a_start_on_a_full_disk_leaves_no_group", a_start_on_a_full_disk_leaves_no_group),
     ("without_logs_output_is_discarded", without_logs_output_is_discarded),
     ("what_cannot_start_is_named_and_leaves_nothing", what_cannot_start_is_named_and_leaves_nothing),
     ("status_and_stats_are_answered", status_and_stats_are_answered),
@@ -103,6 +104,20 @@ fn a_full_disk_costs_output_and_not_the_task() {
         assert!(exit.output_lost > 1_000_000, "{exit:?}");
         assert!(written + rotated + exit.output_lost >= 3_000_000, "{written} {rotated} {exit:?}");
     }
+}
+
+fn a_start_on_a_full_disk_leaves_no_group() {
+    let host = Host::new();
+    let (disk, spec) = (host.path("small"), host.shell("true"));
+    if sandbox::secrets::create(&disk, 1).expect("directory") != sandbox::secrets::Secrets::Tmpfs {
+        return;
+    }
+    std::fs::write(disk.join("filler"), vec![1; 2 << 20]).expect_err("the disk is full");
+    let started = launch(&host.program, &disk.join("state"), &spec);
+    sandbox::secrets::remove(&disk).expect("remove");
+    let error = started.expect_err("nothing can be recorded");
+    assert!(executor::chain(&error).contains("No space left"), "{error:?}");
+    no_group_is_left(&spec);
 }
 
 fn without_logs_output_is_discarded() {
