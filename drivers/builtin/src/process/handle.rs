@@ -38,6 +38,7 @@ impl Task {
 
     /// A task that had ended before anybody held it.
     pub(super) fn new_ended(id: TaskId, executor: Executor, exit: TaskExit) -> Self {
+        warn_of_lost_output(&id, &exit);
         let exit = OnceCell::new_with(Some(exit_result(Outcome::Ended(exit))));
         Self { id, executor: Arc::new(executor), watch: None, exit }
     }
@@ -54,6 +55,9 @@ impl Task {
                 watch.ended().await.map_err(|error| self.failed(&error))?;
             }
             let outcome = self.ask(|executor| executor.outcome()).await?;
+            if let Outcome::Ended(exit) = &outcome {
+                warn_of_lost_output(&self.id, exit);
+            }
             Ok::<_, TaskError>(exit_result(outcome))
         });
         exit.await.cloned()
@@ -77,6 +81,12 @@ impl Task {
     /// Returns an error about this task, with its causes.
     pub(super) fn failed(&self, error: &dyn std::error::Error) -> TaskError {
         TaskError::Failed { id: self.id.clone(), reason: chain(error) }
+    }
+}
+
+fn warn_of_lost_output(task: &TaskId, exit: &TaskExit) {
+    if exit.output_lost > 0 {
+        tracing::warn!(%task, bytes = exit.output_lost, "output was lost: the task's logs could not be written");
     }
 }
 
