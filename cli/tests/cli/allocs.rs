@@ -73,6 +73,8 @@ fn tasks_are_restarted_and_signalled() {
     assert!(asked.last().unwrap().contains(r#""Signal":"SIGUSR1""#), "{asked:?}");
     let typo = crate::run(&["alloc", "signal", "-s", "SIGHPU", "97a44980"]);
     assert_eq!((typo.code, typo.err.trim()), (1, r#"There is no signal "SIGHPU". Did you mean "SIGHUP"?"#));
+    let short = crate::run(&["alloc", "signal", "-s", "hup", "97a44980"]);
+    assert_eq!((short.code, short.err.trim()), (1, r#"There is no signal "hup". Did you mean "SIGHUP"?"#));
 }
 
 #[test]

@@ -75,7 +75,10 @@ impl SignalArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         // The task's driver checks real-time signals.
         if !SIGNALS.contains(&self.signal.as_str()) && !self.signal.starts_with("SIGRTM") {
-            let near = nearest_name(&self.signal, SIGNALS);
+            let upper = self.signal.to_uppercase();
+            let meant =
+                SIGNALS.into_iter().find(|name| *name == upper || name.strip_prefix("SIG") == Some(&upper));
+            let near = meant.or_else(|| nearest_name(&self.signal, SIGNALS));
             let near = near.map(|near| format!(" Did you mean {near:?}?")).unwrap_or_default();
             return Err(CommandError::failed(format!("There is no signal {:?}.{near}", self.signal)));
         }
