@@ -243,7 +243,10 @@ impl SystemWriter<'_, '_> {
             if current.status.is_active() {
                 self.deployment = current.id;
             }
-            self.complete_deployment(sorted.is_empty());
+            // The first version also names groups that are only missing somewhere, if only on nodes that filters remove.
+            let quiet =
+                sorted.iter().all(|(_, replaced, in_place)| replaced.is_empty() && in_place.is_empty());
+            self.complete_deployment(quiet);
             return;
         }
         if self.has_rolled_out() || self.began_without_deployment() {

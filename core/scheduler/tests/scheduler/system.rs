@@ -263,6 +263,23 @@ fn a_rollout_ends_without_the_node_that_went_away() {
 }
 
 #[test]
+fn the_first_rollout_ends_without_the_node_that_a_constraint_excludes() {
+    check(
+        r##"
+        node a meta.rack=r1
+        node b meta.rack=r2
+        job logs system {"Group": {"Update": {"MaxParallel": 1}, "Constraints": [{"LTarget": "${meta.rack}", "Operand": "=", "RTarget": "r1"}]}}
+        alloc logs 0 a running deployment=1 healthy
+        deployment logs 1 v=0 {"DesiredTotal": 1, "Placed": 1, "Healthy": 1}
+        eval logs deployment-watcher
+        "##,
+        &expect![[r#"
+            deployment old successful: Deployment completed successfully
+        "#]],
+    );
+}
+
+#[test]
 fn what_comes_back_with_an_older_version_is_updated() {
     check(
         r##"
