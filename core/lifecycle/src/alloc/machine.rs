@@ -353,7 +353,7 @@ impl AllocMachine {
             )),
         };
         let is_to_blame = |task: &&mut TaskMachine| match why {
-            Unhealthy::TaskFailed => task.state().failed,
+            Unhealthy::TaskFailed => task.state().failed && !is_blamed(task),
             Unhealthy::Deadline => input.all_running || !is_up(task),
         };
         for task in self.tasks.iter_mut().filter(is_to_blame) {
@@ -437,6 +437,12 @@ impl AllocMachine {
             actions.push(Action::WakeAt(at));
         }
     }
+}
+
+/// Whether a task has ended and an earlier agent has recorded that it made the allocation unhealthy.
+fn is_blamed(task: &TaskMachine) -> bool {
+    let mut events = task.state().events.iter();
+    task.is_dead() && events.any(|event| matches!(event.kind, TaskEventKind::AllocUnhealthy { .. }))
 }
 
 /// Whether a task is as it should be in a healthy allocation.

@@ -3,7 +3,7 @@
 use expect_test::expect;
 use model::Nanos;
 
-use crate::script::{check_events, hook, task, with_tasks};
+use crate::script::{check_events, check_events_taken_over, hook, task, with_tasks};
 
 const STARTED: &str = "0s prepared
      0s web prepared
@@ -71,6 +71,24 @@ fn a_failed_task_makes_its_allocation_unhealthy_and_kills_what_has_not_started()
             Received
             SiblingFailed
             Killing"#]],
+    );
+}
+
+#[test]
+fn the_next_agent_does_not_blame_a_failed_task_again() {
+    let mut job = testkit::job("web");
+    job.task_groups[0].restart.as_mut().expect("a policy").attempts = 0;
+    check_events_taken_over(
+        &with_tasks(job, vec![task("web")]),
+        "web",
+        &format!("{STARTED}\n 5s web exit 3"),
+        expect![[r#"
+            Received
+            Setup
+            Started
+            Terminated
+            Not Restarting Policy allows no restarts
+            Alloc Unhealthy Unhealthy because of failed task"#]],
     );
 }
 

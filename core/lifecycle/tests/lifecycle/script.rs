@@ -60,9 +60,7 @@ pub(crate) fn check_events(job: &Arc<Job>, task: &str, script: &str, expected: E
     let (machine, actions) = AllocMachine::new(BEGIN, rules(job));
     let mut run = Run::new(machine, &actions);
     run.advance(script);
-    let events = run.machine.task(task).expect("a task of the job").state().events.iter();
-    let lines: Vec<String> = events.map(|event| show_event(&event.kind)).collect();
-    expected.assert_eq(&lines.join("\n"));
+    expected.assert_eq(&run.events(task));
 }
 
 /// The type of an event, and why it happened.
@@ -108,6 +106,15 @@ pub(crate) fn check_restored(
 
 /// Plays a script, then has another agent take over what it recorded, and checks what that one does.
 pub(crate) fn check_taken_over(job: &Arc<Job>, script: &str, later: &str, expected: Expect) {
+    expected.assert_eq(&taken_over(job, script).play(later));
+}
+
+/// Plays a script, then checks what is recorded of a task once another agent has taken over.
+pub(crate) fn check_events_taken_over(job: &Arc<Job>, task: &str, script: &str, expected: Expect) {
+    expected.assert_eq(&taken_over(job, script).events(task));
+}
+
+fn taken_over(job: &Arc<Job>, script: &str) -> Run {
     let (machine, actions) = AllocMachine::new(BEGIN, rules(job));
     let mut run = Run::new(machine, &actions);
     run.advance(script);
@@ -119,7 +126,7 @@ pub(crate) fn check_taken_over(job: &Arc<Job>, script: &str, later: &str, expect
     let (machine, actions) = AllocMachine::restore(run.now, rules(job), recorded, found);
     let mut second = Run::new(machine, &actions);
     second.now = run.now;
-    expected.assert_eq(&second.play(later));
+    second
 }
 
 struct Run {
@@ -135,6 +142,11 @@ impl Run {
         let mut run = Self { machine, now: BEGIN, wake_at: None, shown: String::new(), out: String::new() };
         run.show("begin", actions);
         run
+    }
+
+    fn events(&self, task: &str) -> String {
+        let events = self.machine.task(task).expect("a task of the job").state().events.iter();
+        events.map(|event| show_event(&event.kind)).collect::<Vec<_>>().join("\n")
     }
 
     fn play(mut self, script: &str) -> String {
