@@ -14,6 +14,7 @@ mod notice;
 mod tests;
 
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::net::SocketAddr;
 use std::os::fd::OwnedFd;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
@@ -80,6 +81,8 @@ struct State {
     /// Those that the configuration or an operator names.
     configured: Vec<String>,
     next: usize,
+    /// The address of the server of the last connection.
+    last: Option<String>,
     connection: Option<Connection<Client>>,
     /// The newest version of the protocol that the connected server is known to know.
     version: u16,
@@ -90,9 +93,15 @@ struct State {
 
 impl State {
     /// Returns the servers in the order in which they are tried: the known ones from the next on, then the other configured ones.
+    ///
+    /// The last server follows the other known ones. If it has died, its silence and a handshake with it together take as long as
+    /// a new leader waits for the client.
     fn in_turn(&self) -> Vec<String> {
-        let mut servers = self.servers.clone();
-        servers.rotate_left(self.next.checked_rem(self.servers.len()).unwrap_or(0));
+        let (last, mut servers): (Vec<_>, Vec<_>) =
+            self.servers.iter().cloned().partition(|server| self.last.as_ref() == Some(server));
+        let first = self.next.checked_rem(servers.len()).unwrap_or(0);
+        servers.rotate_left(first);
+        servers.extend(last);
         servers.extend(self.configured.iter().filter(|one| !self.servers.contains(one)).cloned());
         servers
     }
@@ -100,11 +109,18 @@ impl State {
     /// Takes a new connection and closes the one before. What its server knows is said by the registration.
     fn connect(&mut self, connection: Connection<Client>, reason: &str) {
         self.traffic.dialled += 1;
+        self.last = Some(server_address(&connection));
         self.version = OLDEST_LINK_VERSION;
         if let Some(before) = self.connection.replace(connection).filter(|before| !before.is_closed()) {
             before.close(reason);
         }
     }
+}
+
+/// Returns the address of a connection's server as servers name it: an IPv6 socket sees IPv4 addresses mapped.
+fn server_address(connection: &Connection<Client>) -> String {
+    let address = connection.remote_address();
+    SocketAddr::new(address.ip().to_canonical(), address.port()).to_string()
 }
 
 impl QuicLink {
@@ -114,6 +130,7 @@ impl QuicLink {
             configured: servers.clone(),
             servers,
             next: 0,
+            last: None,
             connection: None,
             version: OLDEST_LINK_VERSION,
             ping_every: Duration::ZERO,

@@ -70,6 +70,19 @@ async fn clients_with_the_same_list_start_at_different_servers() {
 }
 
 #[tokio::test]
+async fn a_client_that_lost_its_server_tries_another_one_first() {
+    let (_servers, addresses, endpoint) = two_servers();
+    let link = QuicLink::new(endpoint, region(), addresses);
+    for _ in 0..4 {
+        let lost = link.connection().await.unwrap().remote_address();
+        // Servers name each other in an order of their own.
+        link.state().servers.reverse();
+        link.hang_up("its server is silent");
+        assert_ne!(link.connection().await.unwrap().remote_address(), lost);
+    }
+}
+
+#[tokio::test]
 async fn a_client_without_a_leader_shakes_hands_with_another_server_once() {
     let (servers, addresses, endpoint) = two_servers();
     let link = QuicLink::new(endpoint, region(), addresses.clone());
