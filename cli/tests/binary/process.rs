@@ -196,6 +196,8 @@ pub(crate) fn runs_only_drills() -> bool {
 /// A port that is free for TCP and UDP and was not given out before. It lies below those that tasks and outgoing connections
 /// get, which could take it before its agent starts, or while that is away. For the same reason the drills have ports of their own.
 pub(crate) fn free_port() -> u16 {
+    /// The only port of this range that browsers refuse to connect to.
+    const BLOCKED: u16 = 10_080;
     static NEXT: AtomicU32 = AtomicU32::new(0);
     let first = if runs_only_drills() { 15_000 } else { 10_000 };
     let candidate =
@@ -203,7 +205,10 @@ pub(crate) fn free_port() -> u16 {
     let is_free = |port: &u16| {
         TcpListener::bind(("0.0.0.0", *port)).is_ok() && UdpSocket::bind(("0.0.0.0", *port)).is_ok()
     };
-    std::iter::repeat_with(|| u16::try_from(candidate()).unwrap()).find(is_free).unwrap()
+    std::iter::repeat_with(|| u16::try_from(candidate()).unwrap())
+        .filter(|port| *port != BLOCKED)
+        .find(is_free)
+        .unwrap()
 }
 
 /// Tries until there is an answer.
