@@ -1,7 +1,9 @@
 //! Commands in tasks: the recorded frames of web sockets, and the command line.
 
+use std::fs::File;
 use std::io::ErrorKind;
 use std::net::TcpStream;
+use std::process::Command;
 
 use base64::Engine as _;
 use serde_json::{Value, json};
@@ -9,7 +11,7 @@ use tokio_tungstenite::tungstenite::client::client;
 use tokio_tungstenite::tungstenite::{Error, Message, WebSocket};
 
 use crate::cluster::SETTLE;
-use crate::process::eventually;
+use crate::process::{binary, eventually};
 use crate::recorded::{Recording, SILENCE, World};
 
 const RECORDED: [&str; 10] = [
@@ -92,6 +94,7 @@ pub(crate) fn recorded_frames() {
         assert_eq!(joined(&seen), joined(want), "{}", recording.name);
     }
     commands(&world);
+    unread_input(&world);
     hanging_up(&world);
     world.cluster.interrupt();
 }
@@ -120,6 +123,17 @@ fn commands(world: &World) {
     let done = nomadctl(&["job", "action", "-job", "web", "-group", "front", "-task", "server", "zip"]);
     let want = "failed to exec into task: action zip not found in task server\n";
     assert_eq!((done.code, done.stderr.as_str()), (1, want));
+}
+
+/// Output and exit code arrive although the command ends while input is on its way.
+fn unread_input(world: &World) {
+    for _ in 0..40 {
+        let mut command = Command::new(binary());
+        command.args(["alloc", "exec", "-address", &world.cluster.address, "-task", "main", world.running()]);
+        command.args(["/bin/sh", "-c", "echo out; exit 7"]).stdin(File::open("/dev/zero").unwrap());
+        let done = command.output().unwrap();
+        assert_eq!((done.status.code(), &done.stdout[..]), (Some(7), &b"out\n"[..]), "{done:?}");
+    }
 }
 
 /// A client that goes away takes its command along.

@@ -1,13 +1,28 @@
-//! Refusals: a WebSocket that was accepted is told by its last frame.
+//! The end of a WebSocket: a refusal in its last frame, and a lingering close.
+
+use std::time::Duration;
 
 use axum::extract::ws::{CloseFrame, Message, WebSocket, close_code};
-use futures::SinkExt as _;
+use futures::stream::SplitStream;
+use futures::{SinkExt as _, StreamExt as _};
 use http::StatusCode;
+use tokio::time::timeout;
 
 use crate::ApiError;
 
 /// Longest reason of a close frame in bytes (RFC 6455, section 5.5).
 const MAX_REASON: usize = 123;
+/// The longest time that input is read after the end of a session.
+const LINGER: Duration = Duration::from_secs(2);
+/// A pause of the input after which no more is expected.
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// Discards what a client still sends. Closing over unread input resets the connection, which may cost the client the last frames.
+pub(super) async fn linger(from_client: &mut SplitStream<WebSocket>) {
+    let discard = async { while let Ok(Some(Ok(_))) = timeout(PAUSE, from_client.next()).await {} };
+    // A client that goes on sending has had its time to read.
+    let _ = timeout(LINGER, discard).await;
+}
 
 /// Ends a WebSocket with the reason why it got no session.
 pub(crate) async fn refuse(mut socket: WebSocket, error: &ApiError) {

@@ -17,6 +17,7 @@ use futures::{Sink, SinkExt as _, StreamExt as _};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::watch;
 
+use super::close::linger;
 use super::frame::{ClientFrame, Stream, exited};
 use super::{CommandInput, CommandOutput, SIGN, TaskCommand};
 use crate::ApiError;
@@ -52,7 +53,10 @@ pub(crate) async fn attend(
     let (mut to_client, mut from_client) = socket.split();
     let outcome = exchange(&mut to_client, &mut from_client, command, manner).await;
     match outcome {
-        Ok(()) => Ok(()),
+        Ok(()) => {
+            linger(&mut from_client).await;
+            Ok(())
+        }
         Err(text) => {
             let socket = to_client.reunite(from_client).expect("both halves are of one socket");
             Err((socket, ApiError::internal(text)))

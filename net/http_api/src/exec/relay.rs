@@ -10,6 +10,7 @@ use tokio_tungstenite::tungstenite::Message as FarMessage;
 use tokio_tungstenite::tungstenite::protocol::{Role, WebSocketConfig};
 
 use super::MAX_MESSAGE;
+use super::close::linger;
 use crate::ApiError;
 
 /// Longest text of a refusal that is passed on, in bytes.
@@ -42,9 +43,8 @@ pub(crate) async fn relay(socket: WebSocket, mut response: Response) -> Result<(
                 Message::Ping(_) | Message::Pong(_) => continue,
                 Message::Close(_) => return,
             };
-            if far_out.send(message).await.is_err() {
-                return;
-            }
+            // The command may have ended, and its output and exit code are still to be passed on. `down` ends with the other agent.
+            let _ = far_out.send(message).await;
         }
     };
     let down = async {
@@ -66,5 +66,7 @@ pub(crate) async fn relay(socket: WebSocket, mut response: Response) -> Result<(
         }
     };
     tokio::select! { () = up => {}, () = down => {} }
+    drop((far_out, far_in));
+    linger(&mut near_in).await;
     Ok(())
 }
