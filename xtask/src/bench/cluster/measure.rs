@@ -2,7 +2,8 @@
 //! once more, on 10,000 nodes.
 //!
 //! Limits: a run begins with an empty server; its nodes are idle ones, which take nothing, or in a last run nodes that
-//! report what runs.
+//! report what runs. Memory is read [`SETTLE`] after the work, and varies by 30 MB with the moment at which the server last
+//! cleaned its heap.
 
 use std::thread::sleep;
 use std::time::{Duration, Instant};
