@@ -243,7 +243,7 @@ impl SystemWriter<'_, '_> {
             if current.status.is_active() {
                 self.deployment = current.id;
             }
-            // The first version also names groups that are only missing somewhere, if only on nodes that filters remove.
+            // For the first version a group is also listed when a node lacks it, even a node that its constraints exclude.
             let quiet =
                 sorted.iter().all(|(_, replaced, in_place)| replaced.is_empty() && in_place.is_empty());
             self.complete_deployment(quiet);
