@@ -77,8 +77,7 @@ impl Engine {
     /// over from an earlier agent.
     pub(super) fn watch(&mut self, id: AllocId, task: &Name, started: bool) {
         let Some(runner) = self.runners.get_mut(&id) else { return };
-        let Some(driver) = runner.context.task(task).and_then(|task| self.shared.drivers.get(&task.driver))
-        else {
+        let Some(driver) = runner.context.driver(&self.shared.drivers, task) else {
             return;
         };
         let task_id = runner.context.task_id(task);

@@ -211,21 +211,17 @@ pub(super) async fn destroy(shared: &Arc<Shared>, context: &AllocContext, task: 
 
 /// Whether the driver can say how a task ended.
 async fn has_ended(shared: &Shared, context: &AllocContext, task: &Name) -> bool {
-    let Some(driver) = driver_of(shared, context, task) else { return false };
+    let Some(driver) = context.driver(&shared.drivers, task) else { return false };
     let exit = tokio::time::timeout(EXIT_TIMEOUT, driver.wait(&context.task_id(task))).await;
     matches!(exit, Ok(Ok(exit)) if exit.err.is_none())
 }
 
 /// Has the driver kill and forget a task, and drops its handle.
 pub(super) async fn forget(shared: &Shared, context: &AllocContext, task: &Name) {
-    if let Some(driver) = driver_of(shared, context, task) {
+    if let Some(driver) = context.driver(&shared.drivers, task) {
         destroy_with(&*driver, &context.task_id(task)).await;
     }
     shared.db.remove_handle(context.id, task);
-}
-
-fn driver_of(shared: &Shared, context: &AllocContext, task: &Name) -> Option<Arc<dyn Driver>> {
-    context.task(task).and_then(|task| shared.drivers.get(&task.driver))
 }
 
 async fn destroy_with(driver: &dyn Driver, id: &TaskId) {

@@ -42,7 +42,7 @@ pub(super) async fn make(
     context: &Arc<AllocContext>,
     task: &str,
 ) -> Result<(), SetupError> {
-    let driver = context.task(task).and_then(|task| shared.drivers.get(&task.driver));
+    let driver = context.driver(&shared.drivers, task);
     let users = match driver {
         Some(driver) if driver.capabilities().fs_isolation == FsIsolation::Image => Users::OfImage,
         driver => Users::OfHost { default: driver.and_then(|driver| driver.default_user()) },

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use driver::TaskId;
+use driver::{Driver, TaskId};
 use model::{AllocId, Assigned, Job, Name, Task, TaskGroup};
 
 use super::access::Access;
 use super::credentials::TaskCredentials;
 use crate::alloc_dir::AllocPaths;
+use crate::drivers::Drivers;
 use crate::state_db::StateDb;
 
 /// An allocation, as its tasks need it.
@@ -38,6 +39,11 @@ impl AllocContext {
     /// One of its tasks.
     pub(crate) fn task(&self, name: &str) -> Option<&Task> {
         self.task_group()?.task(name)
+    }
+
+    /// Returns the driver of a task, if this node has it.
+    pub(crate) fn driver(&self, drivers: &Drivers, task: &str) -> Option<Arc<dyn Driver>> {
+        drivers.get(&self.task(task)?.driver)
     }
 
     /// The access of one of its tasks to Vault and Consul.

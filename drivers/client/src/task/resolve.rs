@@ -69,7 +69,7 @@ impl Scene {
     /// Describes a task of an allocation here.
     pub(crate) fn of(shared: &Shared, alloc: &AllocContext, name: &str) -> Result<Self, ResolveError> {
         let node = shared.node.current();
-        let driver = alloc.task(name).and_then(|task| shared.drivers.get(&task.driver));
+        let driver = alloc.driver(&shared.drivers, name);
         let isolation =
             driver.as_ref().map_or(FsIsolation::None, |driver| driver.capabilities().fs_isolation);
         let network = shared.networks.of(alloc.id);
