@@ -5,12 +5,13 @@ use std::sync::Arc;
 
 use driver::{RecoverError, TaskHandle};
 use executor::chain;
+use futures::FutureExt as _;
 use lifecycle::AllocMachine;
 use lifecycle::alloc::{Action, Event};
 use lifecycle::reattach::{self, TaskRecovery};
 use model::{AllocId, Name};
 
-use super::operate::learn_address;
+use super::operate::{learn_address, wait};
 use super::push::{context, prepare};
 use super::run::Engine;
 use crate::clock;
@@ -89,14 +90,17 @@ impl Engine {
             if running.is_empty() && self.runners.get(&id).is_some_and(|runner| !runner.machine.is_over()) {
                 self.unconfirmed.insert(id, Vec::new());
             }
-            for task in running {
-                self.watch(id, &task, false);
+            for task in &running {
+                self.watch(id, task, false);
             }
             self.act(id, actions);
             self.shared.allocs.show_dir(id, has_dir);
             let stop = self.runners.get(&id).and_then(|runner| runner.stop_told);
             if let Some(no_shutdown_delay) = stop {
                 self.tell(id, Event::Stop { no_shutdown_delay });
+            }
+            for task in running {
+                self.tell_known_exit(id, task);
             }
         }
         if self.foreign().next().is_some() {
@@ -110,6 +114,18 @@ impl Engine {
                 "what has no process any more is started once a server says that it is still wanted"
             );
         }
+    }
+
+    /// Tells the end of a task now if its driver knows it already. A stop from the servers could overtake the task's watcher,
+    /// and a task that has failed would count as stopped.
+    fn tell_known_exit(&mut self, id: AllocId, task: Name) {
+        let Some(runner) = self.runners.get_mut(&id) else { return };
+        let Some(driver) = runner.context.driver(&self.shared.drivers, &task) else { return };
+        let Some(exit) = wait(&*driver, &runner.context.task_id(&task)).now_or_never() else { return };
+        // What the watcher says is outdated then.
+        let slot = runner.slot(&task);
+        slot.run = slot.run.wrapping_add(1);
+        self.exited(id, task, exit);
     }
 
     /// Lets allocations of an earlier agent start, now that the servers have said which of them they still want. What belongs

@@ -109,11 +109,7 @@ impl Engine {
             Message::Exited { id, task, run, exit } => {
                 let slot = self.runners.get(&id).and_then(|runner| runner.tasks.get(&task));
                 if slot.is_some_and(|slot| slot.run == run) {
-                    if exit.oom_killed {
-                        self.shared.allocs.count_oom_kill(id, &task);
-                    }
-                    self.log(id, &task, &how(&exit));
-                    self.tell(id, Event::Task { task, event: lifecycle::task::Event::Exited(exit) });
+                    self.exited(id, task, exit);
                 }
             }
             Message::Connected(connected) => {
@@ -144,6 +140,15 @@ impl Engine {
                 self.confirm();
             }
         }
+    }
+
+    /// Counts and logs the end of a task, and tells its machine.
+    pub(super) fn exited(&mut self, id: AllocId, task: Name, exit: lifecycle::task::Exit) {
+        if exit.oom_killed {
+            self.shared.allocs.count_oom_kill(id, &task);
+        }
+        self.log(id, &task, &how(&exit));
+        self.tell(id, Event::Task { task, event: lifecycle::task::Event::Exited(exit) });
     }
 
     /// Whether the client leaves, and the servers' wishes do not count any more.
