@@ -84,11 +84,9 @@ async fn look(daemon: &Daemon, kept: &Kept) -> Option<ExitResult> {
     match connection.state(&kept.container).await {
         Ok(state) => (!state.running && state.finished_at.is_some())
             .then(|| exit_result(&state, kept.signalled.load(Ordering::Relaxed), now_ns())),
-        Err(error) if is_missing(&error) => Some(ExitResult {
-            err: Some("somebody removed the container".to_owned()),
-            finished_ns: now_ns(),
-            ..ExitResult::default()
-        }),
+        Err(error) if is_missing(&error) => {
+            Some(ExitResult::unknown("somebody removed the container", now_ns()))
+        }
         Err(_) => None,
     }
 }

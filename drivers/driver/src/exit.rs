@@ -11,7 +11,7 @@ pub struct ExitResult {
     pub signal: i32,
     /// Whether the kernel killed it for lack of memory.
     pub oom_killed: bool,
-    /// The reason why the driver has no exit status; the other fields are then meaningless.
+    /// The reason why the driver has no exit status, or cannot be sure of it.
     pub err: Option<String>,
     /// The time at which it ended, in nanoseconds since the epoch.
     pub finished_ns: u64,
@@ -25,6 +25,15 @@ pub const fn exit_code(code: i32, signal: i32) -> i32 {
 }
 
 impl ExitResult {
+    /// The exit code of a task whose end nobody saw, as Nomad shows it.
+    pub const UNKNOWN_CODE: i32 = -1;
+
+    /// Returns the result of a task that is gone without an exit status.
+    #[must_use]
+    pub fn unknown(reason: impl Into<String>, finished_ns: u64) -> Self {
+        Self { exit_code: Self::UNKNOWN_CODE, err: Some(reason.into()), finished_ns, ..Self::default() }
+    }
+
     /// Returns whether the task did what it should.
     #[must_use]
     pub fn is_success(&self) -> bool {

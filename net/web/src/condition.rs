@@ -269,6 +269,9 @@ fn last_failure(task: &TaskState) -> Option<String> {
 fn failure(kind: &TaskEventKind) -> Option<String> {
     match kind {
         TaskEventKind::Terminated { oom_killed: true, .. } => Some("ran out of memory".to_owned()),
+        TaskEventKind::Terminated { message, .. } if !message.is_empty() => {
+            Some(format!("failed: {message}"))
+        }
         TaskEventKind::Terminated { exit_code: 0, signal: 0, .. } => None,
         TaskEventKind::Terminated { signal, .. } if *signal != 0 => {
             Some(format!("was killed by signal {signal}"))

@@ -99,10 +99,9 @@ fn exit_result(outcome: Outcome) -> ExitResult {
             err: None,
             finished_ns: exit.finished_ns,
         },
-        Outcome::Lost => ExitResult {
-            err: Some("the executor was killed before it could record how the task ended".to_owned()),
-            finished_ns: executor::now_ns(),
-            ..ExitResult::default()
-        },
+        Outcome::Lost => ExitResult::unknown(
+            "the executor was killed before it could record how the task ended",
+            executor::now_ns(),
+        ),
     }
 }

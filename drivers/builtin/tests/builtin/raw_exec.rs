@@ -105,6 +105,7 @@ fn a_task_whose_executor_was_killed_is_lost_but_not_left() {
         PidFd::open(executor).expect("pidfd").signal(9).expect("kill");
         let exit = driver.wait(&handle.id).await.expect("exit");
         assert!(exit.err.as_ref().is_some_and(|error| error.contains("executor was killed")), "{exit:?}");
+        assert_eq!(exit.exit_code, -1, "a script must not take it for a success");
         let later = RawExec::new(host.options());
         let recovered = later.recover(&handle).await;
         assert!(matches!(recovered, Err(RecoverError::Lost { .. })), "{recovered:?}");

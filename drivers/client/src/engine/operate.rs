@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use driver::signal::Signal;
-use driver::{Driver, StopRequest, TaskId};
+use driver::{Driver, ExitResult, StopRequest, TaskId};
 use executor::chain;
 use lifecycle::alloc::Event;
 use lifecycle::task::{self, Exit, Step};
@@ -163,14 +163,12 @@ pub(super) async fn learn_address(shared: &Shared, context: &AllocContext, task:
 
 /// Waits for the end of a task.
 pub(super) async fn wait(driver: &dyn Driver, id: &TaskId) -> Exit {
-    match driver.wait(id).await {
-        Ok(result) => Exit {
-            code: result.exit_code,
-            signal: result.signal,
-            oom_killed: result.oom_killed,
-            error: Name::from(result.err.unwrap_or_default()),
-        },
-        Err(error) => Exit { code: 0, signal: 0, oom_killed: false, error: Name::from(chain(&error)) },
+    let result = driver.wait(id).await.unwrap_or_else(|error| ExitResult::unknown(chain(&error), 0));
+    Exit {
+        code: result.exit_code,
+        signal: result.signal,
+        oom_killed: result.oom_killed,
+        error: Name::from(result.err.unwrap_or_default()),
     }
 }
 

@@ -221,6 +221,7 @@ async fn sleep_until(wake: Option<Timestamp>) {
 fn how(exit: &lifecycle::task::Exit) -> String {
     match exit {
         exit if exit.oom_killed => "was killed: it used more memory than it may".to_owned(),
+        exit if !exit.error.is_empty() => format!("ended: {}", exit.error),
         exit if exit.signal != 0 => format!("was ended by signal {}", exit.signal),
         exit => format!("ended with code {}", exit.code),
     }

@@ -91,7 +91,8 @@ async fn give_up(service: &Service, record: &Record, exit: Option<Exit>, reason:
     // Usually the plugin does not know the task any more.
     let _ = destroy_task(service, record).await;
     record.unblock(Record::release).await;
-    exit_result(exit.unwrap_or_default(), Some(shorten(reason)))
+    let unknown = Exit { code: ExitResult::UNKNOWN_CODE, ..Exit::default() };
+    exit_result(exit.unwrap_or(unknown), Some(shorten(reason)))
 }
 
 fn exit_result(Exit { code, signal, oom_killed }: Exit, err: Option<String>) -> ExitResult {

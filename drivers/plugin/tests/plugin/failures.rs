@@ -87,6 +87,7 @@ pub(crate) async fn a_task_that_cannot_be_recovered_is_killed(node: &Node) {
     crash(&*driver).await;
     let exit = driver.wait(&task.id).await.expect("exit");
     assert_eq!(exit.err.as_deref(), Some("the driver cannot recover the task: invalid handle"));
+    assert_eq!(exit.exit_code, -1);
     assert!(process.wait_ended(Duration::from_secs(30)).expect("poll"));
     driver.destroy(&task.id).await.expect("destroy");
     assert_eq!(node.leftovers(&task), [""; 0]);
