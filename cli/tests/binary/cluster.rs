@@ -1,12 +1,13 @@
 //! Asking a cluster over its HTTP API, with curl: a client that nobody here wrote.
 
+use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
 use serde_json::Value;
 
 pub(crate) use crate::process::free_port;
-use crate::process::{Running, eventually, nomadctl, run};
+use crate::process::{Running, binary, eventually, nomadctl, run};
 use crate::work_dir::WorkDir;
 
 /// The timeout for a cluster to become ready, on a loaded machine.
@@ -50,6 +51,15 @@ impl DevCluster {
         let dir = WorkDir::new(name);
         let port = free_port().to_string();
         let process = start_dev(&dir, &port, args);
+        Self { process, address: format!("http://127.0.0.1:{port}"), dir }
+    }
+
+    /// As [`DevCluster::start`], by way of `env` with one of its options.
+    pub(crate) fn start_under_env(name: &str, option: &str, args: &[&str]) -> Self {
+        let (dir, port, binary) = (WorkDir::new(name), free_port().to_string(), binary());
+        let all = [&[option, binary.to_str().unwrap(), "dev", "-http-port", &port], args].concat();
+        let mut process = Running::start_program(Path::new("env"), dir.path(), &all);
+        process.await_line("ready", READY);
         Self { process, address: format!("http://127.0.0.1:{port}"), dir }
     }
 

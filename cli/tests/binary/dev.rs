@@ -1,7 +1,8 @@
-//! Clean-up of a killed dev cluster by the next start.
+//! Dev clusters that are killed, kept or disturbed.
 
 use std::net::UdpSocket;
 use std::path::Path;
+use std::time::Duration;
 
 use crate::cluster::{DevCluster, SETTLE, sleep_job, task_pids};
 use crate::main_job::data_dir;
@@ -27,6 +28,24 @@ pub(crate) fn killed_cluster_is_swept() {
     let pid = eventually(SETTLE, || task_pids(alloc[0]["ID"].as_str().unwrap()).first().copied());
     second.interrupt();
     assert!(!is_alive(pid), "Ctrl-C ends every task");
+}
+
+pub(crate) fn ends_with_its_terminal() {
+    let hung_up = |name: &str, disposition: &str| {
+        let cluster = DevCluster::start_under_env(name, disposition, &["-servers", "1", "-clients", "1"]);
+        let file = cluster.dir.write("sleep.nomad.hcl", &sleep_job(1));
+        cluster.nomadctl(&["job", "run", "-detach", file.to_str().unwrap()]).expect(0);
+        let alloc = cluster.await_running("sleep", 1);
+        let pid = eventually(SETTLE, || task_pids(alloc[0]["ID"].as_str().unwrap()).first().copied());
+        cluster.process.signal("HUP");
+        (cluster, pid)
+    };
+    let (mut cluster, pid) = hung_up("terminal", "--default-signal=HUP");
+    assert_eq!(cluster.process.wait(SETTLE), 0);
+    assert!(!is_alive(pid), "a closed terminal ends every task");
+    let (mut cluster, pid) = hung_up("nohup", "--ignore-signal=HUP");
+    assert!(!cluster.process.ends_within(Duration::from_secs(1)) && is_alive(pid));
+    cluster.interrupt();
 }
 
 /// A cluster that is kept starts again with all its servers: after Ctrl-C, after a crash, and when others have its ports.

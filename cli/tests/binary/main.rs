@@ -67,6 +67,7 @@ type Test = (&'static str, fn());
 const TESTS: &[Test] = &[
     ("a_service_lives_through_its_whole_life_in_a_dev_cluster", main_job::whole_life),
     ("a_killed_dev_cluster_is_swept_by_the_next_start", dev::killed_cluster_is_swept),
+    ("a_dev_cluster_ends_with_its_terminal_unless_under_nohup", dev::ends_with_its_terminal),
     ("a_kept_dev_cluster_starts_again_at_other_ports", dev::persisted_cluster_starts_again),
     ("a_canary_runs_beside_the_old_version_until_it_is_promoted", rollout::canary_is_promoted),
     ("a_version_whose_check_fails_is_taken_back", rollout::failing_check_is_taken_back),

@@ -25,6 +25,18 @@ pub(crate) async fn stop_requested() -> StopSignal {
     }
 }
 
+/// Waits until the terminal is closed. Under `nohup` that is never.
+pub(crate) async fn terminal_closed() {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    if ignores_hangups(&status) { std::future::pending().await } else { hangup().await }
+}
+
+/// Reads the mask of ignored signals in a process's `status`; its lowest bit is SIGHUP.
+fn ignores_hangups(status: &str) -> bool {
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
+    mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).is_some_and(|mask| mask & 1 != 0)
+}
+
 /// Waits for the signal that asks to read the configuration again.
 pub(crate) async fn hangup() {
     match signal(SignalKind::hangup()) {

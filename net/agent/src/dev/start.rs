@@ -21,7 +21,7 @@ use super::owner::{self, Record};
 use super::{DevOptions, MAX_REGIONS};
 use crate::directories::make_passable_dir;
 use crate::error::AgentError;
-use crate::signals::{StopSignal, stop_requested};
+use crate::signals::{StopSignal, stop_requested, terminal_closed};
 use crate::simulated::{Fleet, FleetOptions};
 use crate::{certificates, ports};
 
@@ -252,7 +252,12 @@ impl DevCluster {
     }
 
     async fn obey_until_stopped(&mut self) -> StopSignal {
-        let mut stop = std::pin::pin!(stop_requested());
+        let mut stop = std::pin::pin!(async {
+            tokio::select! {
+                signal = stop_requested() => signal,
+                () = terminal_closed() => StopSignal::Terminate,
+            }
+        });
         loop {
             let given = tokio::select! {
                 signal = &mut stop => return signal,
