@@ -51,6 +51,12 @@ fn plain(
         Ok(child) => Ok(child.pid()),
         // The error is the same for a missing directory as for a missing program.
         Err(_) if !Path::new(&spec.cwd).is_dir() => Err(StartFailure::DirectoryNotFound(spec.cwd.clone())),
+        Err(error)
+            if error.kind() == io::ErrorKind::NotFound
+                && Path::new(&spec.cwd).join(&spec.program).exists() =>
+        {
+            Err(StartFailure::InterpreterNotFound(spec.program.clone()))
+        }
         Err(error) => Err(failure(&spec.program, &error)),
     }
 }
@@ -89,6 +95,7 @@ fn isolated_failure(spec: &LaunchSpec, isolation: &Isolation, error: SpawnError)
             command: spec.program.clone(),
             searched: isolation.candidates.clone(),
         },
+        SpawnError::InterpreterNotFound => StartFailure::InterpreterNotFound(spec.program.clone()),
         SpawnError::Run(error) => failure(&spec.program, &error),
         SpawnError::WorkDir(error) if error.kind() == io::ErrorKind::NotFound => {
             StartFailure::DirectoryNotFound(spec.cwd.clone())

@@ -9,7 +9,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use rustix::stdio;
 use sandbox::cgroup::{CgroupError, Group, GroupName, Hierarchies, Limits};
 use sandbox::session::{self, ChildSignals};
-use sandbox::spawn::Inherited;
+use sandbox::spawn::{Inherited, NO_INTERPRETER};
 use sandbox::{open_files, pidfd, proc_stat};
 use serde::{Deserialize, Serialize};
 use text::with_causes;
@@ -26,9 +26,12 @@ use crate::supervise::{self, Task};
 /// An error from starting a task. Serialised: the executor sends it to the agent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum StartFailure {
-    /// The program does not exist, or its interpreter does not.
+    /// The program does not exist.
     #[error("program {0} not found")]
     ProgramNotFound(String),
+    /// The program exists, but the kernel does not find what is to run it.
+    #[error("cannot run {0}: {NO_INTERPRETER}")]
+    InterpreterNotFound(String),
     /// None of the places in the task's root has the program.
     #[error("command {command:?} not found in the task's root; looked for {}", searched.join(", "))]
     CommandNotFound {

@@ -58,6 +58,7 @@ impl Process {
         }
         // Its tasks inherit from it.
         sandbox::open_files::restore_in(command.as_std_mut());
+        sandbox::spawn::default_signals_in(command.as_std_mut());
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = command.process_group(0).kill_on_drop(true).spawn()?;
         let pid = child.id().unwrap_or_default().cast_signed();

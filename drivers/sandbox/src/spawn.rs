@@ -12,9 +12,9 @@ use std::mem::MaybeUninit;
 use std::ops::Range;
 use std::os::fd::{AsRawFd, OwnedFd, RawFd};
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::process::ExitStatusExt;
+use std::os::unix::process::{CommandExt as _, ExitStatusExt};
 use std::path::Path;
-use std::process::ExitStatus;
+use std::process::{Command, ExitStatus};
 
 use rustix::process::{Pid, WaitOptions, waitpid};
 
@@ -63,6 +63,10 @@ pub struct Spawn<'a> {
     /// What the child is known to start with, and need not set.
     pub inherited: Inherited,
 }
+
+/// The explanation for a file that exists although the kernel answers "no such file" when it is executed.
+pub const NO_INTERPRETER: &str = "the file exists, but its interpreter does not: \
+    check the #! line of a script (it must not end in a Windows line break) or the C library of a program";
 
 /// Settings that a process hands on to its children. To look costs as much as to set them, so it is for a process that
 /// is forked many times; the default knows nothing.
@@ -272,6 +276,16 @@ pub(crate) fn default_signals(inherited: Inherited) {
         libc::sigemptyset(none.as_mut_ptr());
         libc::sigprocmask(libc::SIG_SETMASK, none.as_ptr(), std::ptr::null_mut());
     }
+}
+
+/// Has a command start with the default action for every signal, whatever this process ignores.
+pub fn default_signals_in(command: &mut Command) {
+    let reset = || {
+        default_signals(Inherited::default());
+        Ok(())
+    };
+    // SAFETY: between fork and exec the closure makes only async-signal-safe calls.
+    unsafe { command.pre_exec(reset) };
 }
 
 pub(crate) fn new_session() -> io::Result<()> {

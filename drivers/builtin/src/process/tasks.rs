@@ -218,6 +218,7 @@ fn start_error(error: LaunchError) -> StartError {
     match error {
         LaunchError::Task(
             failure @ (StartFailure::ProgramNotFound(_)
+            | StartFailure::InterpreterNotFound(_)
             | StartFailure::CommandNotFound { .. }
             | StartFailure::NotPermitted { .. }
             | StartFailure::DirectoryNotFound(_)),

@@ -147,6 +147,9 @@ fn inherit() {
         let ignored = u64::from_str_radix(ignored.trim(), 16).expect("mask");
         (ignored & HUP_AND_PIPE, read("oom_score_adj"))
     };
+    let mut plugin = Command::new("/bin/sh");
+    sandbox::spawn::default_signals_in(plugin.args(["-c", "trap 'echo heard' HUP; kill -HUP $$"]));
+    assert_eq!(plugin.output().expect("a process").stdout, b"heard\n");
     fs::write("/proc/self/oom_score_adj", "700").expect("raised");
     for (_host, executor) in [sleeper(), forked()] {
         assert_eq!(seen(executor.pid().expect("pid")), (HUP_AND_PIPE, "700\n".to_owned()));

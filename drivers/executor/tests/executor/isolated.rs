@@ -1,6 +1,7 @@
 //! Tests of a task in its own world. Hosts that cannot isolate skip them.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
 
 use executor::link::{LaunchError, launch};
 use executor::{Isolation, LaunchSpec, StartFailure};
@@ -170,6 +171,12 @@ fn what_it_lacks_is_named() {
     let missing = failure(&|spec| spec.isolation.as_mut().expect("isolation").candidates.truncate(1));
     let expected = "command \"sh\" not found in the task's root; looked for /local/sh";
     assert_eq!(missing.to_string(), expected);
+    fs::write(host.path("root/script"), "#!/no/such/shell\n").expect("file");
+    fs::set_permissions(host.path("root/script"), fs::Permissions::from_mode(0o755)).expect("mode");
+    let candidates = ["/script", "/local/script"].map(str::to_owned);
+    let script =
+        failure(&|spec| spec.isolation.as_mut().expect("isolation").candidates = candidates.to_vec());
+    assert!(matches!(script, StartFailure::InterpreterNotFound(_)), "{script}");
     let nowhere = failure(&|spec| spec.cwd = "/no/such".to_owned());
     assert_eq!(nowhere, StartFailure::DirectoryNotFound("/no/such".to_owned()));
     let escape = failure(&|spec| plan(spec).binds[0].target = "../x".to_owned());

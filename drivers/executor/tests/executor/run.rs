@@ -148,6 +148,9 @@ fn what_cannot_start_is_named_and_leaves_nothing() {
     std::fs::set_permissions(host.path("plain"), std::fs::Permissions::from_mode(0o644)).expect("mode");
     let plain = host.path("plain").to_string_lossy().into_owned();
     assert!(matches!(failure(&|spec| spec.program = plain.clone()), StartFailure::NotPermitted { .. }));
+    std::fs::write(&plain, "#!/bin/sh\r\ntrue\r\n").expect("file");
+    std::fs::set_permissions(&plain, std::fs::Permissions::from_mode(0o755)).expect("mode");
+    assert_eq!(failure(&|spec| spec.program = plain.clone()), StartFailure::InterpreterNotFound(plain));
     let nowhere = failure(&|spec| spec.cwd = "/no/such/dir".to_owned());
     assert_eq!(nowhere, StartFailure::DirectoryNotFound("/no/such/dir".to_owned()));
     let logs = failure(&|spec| spec.logs.as_mut().expect("logs").dir = "/no/such/logs".to_owned());

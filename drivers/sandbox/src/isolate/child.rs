@@ -47,6 +47,8 @@ pub(super) const STEPS: [&str; 17] = [
 ];
 /// The step that runs the program: its failure is about the program.
 pub(super) const RUN: u8 = STEPS.len() as u8;
+/// The same step, when the program is there and its interpreter is not.
+pub(super) const INTERPRET: u8 = RUN + 1;
 /// As numbered in [`STEPS`].
 pub(super) const WORK_DIR: u8 = 13;
 
@@ -116,16 +118,18 @@ impl Program {
         if let Err(failed) = self.confine() {
             return failed;
         }
-        let mut answer = libc::ENOENT;
+        let mut failed = Failed(RUN, libc::ENOENT);
         for candidate in &self.candidates {
             // SAFETY: both lists end in a null pointer and lead to texts that are alive.
             unsafe { libc::execve(candidate.as_ptr(), self.args.as_ptr(), self.env.as_ptr()) };
             let error = errno(&io::Error::last_os_error());
             if !matches!(error, libc::ENOENT | libc::ENOTDIR) {
-                answer = error;
+                failed = Failed(RUN, error);
+            } else if rustix::fs::stat(candidate.as_c_str()).is_ok() {
+                failed = Failed(INTERPRET, error);
             }
         }
-        Failed(RUN, answer)
+        failed
     }
 
     /// Closes everything but the standard streams and the pipe for notes.

@@ -8,10 +8,10 @@ use std::os::unix::ffi::OsStrExt;
 use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
 
-use super::child::{self, Failed, Program, RUN, STEPS, WORK_DIR};
+use super::child::{self, Failed, INTERPRET, Program, RUN, STEPS, WORK_DIR};
 use super::plan::{Rights, Share};
 use super::prepare::Prepared;
-use crate::spawn::{Identity, oom_score};
+use crate::spawn::{Identity, NO_INTERPRETER, oom_score};
 use crate::texts::{Texts, text};
 
 /// A program to start in a prepared sandbox.
@@ -43,6 +43,9 @@ pub enum SpawnError {
     /// None of the programs is there.
     #[error("program not found")]
     NotFound,
+    /// A program is there, but not what is to run it.
+    #[error("{NO_INTERPRETER}")]
+    InterpreterNotFound,
     /// The program cannot be run.
     #[error("cannot run the program")]
     Run(#[source] io::Error),
@@ -142,6 +145,7 @@ fn name(step: u8, source: io::Error) -> SpawnError {
     match step {
         RUN if source.kind() == io::ErrorKind::NotFound => SpawnError::NotFound,
         RUN => SpawnError::Run(source),
+        INTERPRET => SpawnError::InterpreterNotFound,
         WORK_DIR => SpawnError::WorkDir(source),
         step => SpawnError::Step { step: STEPS.get(usize::from(step)).copied().unwrap_or("start"), source },
     }
