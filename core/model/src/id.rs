@@ -1,13 +1,11 @@
-//! Identifiers: 16-byte `Copy` ids written as UUIDs, and interned names.
+//! Identifiers: 16-byte `Copy` ids written as UUIDs, and the keys of jobs.
 
 use std::fmt;
 use std::str::FromStr;
-use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-/// A shared, immutable piece of text: job ids, group names, node names.
-pub type Name = Arc<str>;
+use crate::Name;
 
 /// Text that is no UUID.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

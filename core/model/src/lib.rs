@@ -1,10 +1,10 @@
-//! The nouns of the system: cold documents, hot records, ids and time.
+//! The nouns of the system: cold documents, hot records and ids. It also exports all of `primitives`.
 //!
 //! A *document* ([`document!`]) is declared once and yields its canonical form, its draft, its JSON and its
 //! table of fields: jobs, namespaces, node pools. A *record* is compact and internal: nodes, allocations,
 //! evaluations. What the API shows of a record is a view made elsewhere, when somebody asks.
 //!
-//! Must never do: I/O, read a clock, draw random numbers, depend on another crate of ours.
+//! Must never do: I/O, read a clock, draw random numbers, depend on a crate of ours but `primitives`.
 
 #![forbid(unsafe_code)]
 #![warn(clippy::wildcard_enum_match_arm)]
@@ -15,18 +15,15 @@ mod algorithm;
 mod alloc;
 mod ask;
 mod autopilot;
-mod blob;
 mod cluster;
 mod cluster_id;
 mod csi;
 mod deployment;
 pub mod diff;
 pub mod document;
-mod duration;
 mod eval;
 mod id;
 mod job;
-pub mod lean;
 pub mod link;
 pub mod lookup;
 mod node;
@@ -39,7 +36,6 @@ mod root_key;
 mod service;
 mod sharing;
 mod signed;
-mod time;
 mod variable;
 mod volume;
 mod word;
@@ -49,24 +45,22 @@ pub use algorithm::AlgorithmError;
 pub use alloc::*;
 pub use ask::*;
 pub use autopilot::*;
-pub use blob::*;
 pub use cluster::*;
 pub use cluster_id::*;
 pub use csi::*;
 pub use deployment::*;
-pub use duration::DurationError;
 pub use eval::*;
 pub use id::*;
 pub use job::*;
 pub use node::*;
 pub use node_set::*;
 pub use plan::*;
+pub use primitives::*;
 pub use quota::*;
 pub use root_key::*;
 pub use service::*;
 pub use sharing::*;
 pub use signed::*;
-pub use time::*;
 pub use variable::*;
 pub use volume::*;
 pub use word::ParseWordError;

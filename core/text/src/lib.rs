@@ -1,6 +1,6 @@
 //! Small functions on text, and constants, that several crates need.
 //!
-//! Limits: the standard library only. Types with a text of their own, such as durations and ids, are in `model`.
+//! Limits: the standard library only. Types with a text of their own, such as durations and ids, are in `primitives` and `model`.
 
 #![forbid(unsafe_code)]
 

@@ -8,7 +8,7 @@ use std::process::Command;
 use expect_test::{Expect, expect};
 use fingerprint::Sources;
 use fingerprint::gpu::{GpuSettings, Gpus, groups};
-use model::TypedValue;
+use primitives::TypedValue;
 
 /// A host with both kinds, with the files of its kernel that say something of them.
 struct Host {

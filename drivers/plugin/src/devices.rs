@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use driver::{Device, Mount, Propagation, StartError};
 use grpc::Status;
-use model::{AssignedDevice, DeviceInstance, Name, NodeDevice, Timestamp, TypedValue};
+use primitives::{AssignedDevice, DeviceInstance, Name, NodeDevice, Timestamp, TypedValue};
 use serde_json::{Value, json};
 
 use crate::output::shorten;

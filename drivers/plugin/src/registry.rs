@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use driver::{Driver, StartError, TaskId};
-use model::{AssignedDevice, NodeDevice};
 use parking_lot::Mutex;
+use primitives::{AssignedDevice, NodeDevice};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};

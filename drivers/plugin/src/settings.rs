@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use driver::ConfigMap;
 use executor::link::Program;
-use model::Core;
+use primitives::Core;
 
 /// A `plugin` block with its program.
 #[derive(Clone, Debug, PartialEq, Eq)]

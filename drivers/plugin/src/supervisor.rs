@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use driver::Fingerprint;
 use grpc::{Channel, health};
-use model::NodeDevice;
 use parking_lot::Mutex;
+use primitives::NodeDevice;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, timeout};
 

@@ -13,7 +13,7 @@ use std::path::Path;
 use aws_lc_rs::{constant_time, hmac};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use model::Blob;
+use primitives::Blob;
 use serde::{Deserialize, Serialize};
 
 /// Bytes of a seal.

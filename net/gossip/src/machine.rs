@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use foca::{Foca, PostcardCodec, State};
-use model::{Nanos, Timestamp};
+use primitives::{Nanos, Timestamp};
 use rand::SeedableRng;
 use rand::rngs::SmallRng;
 use rand::seq::IndexedRandom as _;

@@ -6,8 +6,8 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use model::Blob;
 use parking_lot::RwLock;
+use primitives::Blob;
 
 use crate::keyring::{KeyError, KeyOrder, Keyring};
 

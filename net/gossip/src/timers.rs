@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use foca::{Notification, Runtime, Timer};
-use model::{Nanos, Timestamp};
+use primitives::{Nanos, Timestamp};
 
 use crate::{Action, Identity};
 

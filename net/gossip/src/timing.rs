@@ -4,7 +4,7 @@ use std::num::{NonZeroU8, NonZeroUsize};
 use std::time::Duration;
 
 use foca::Config;
-use model::Nanos;
+use primitives::Nanos;
 
 use crate::MAX_DATAGRAM;
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use expect_test::expect;
-use model::Timestamp;
+use primitives::Timestamp;
 use telemetry::metrics::{Gauges, MAX_SERIES, Registry, Series};
 
 #[test]

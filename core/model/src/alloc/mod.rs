@@ -16,7 +16,7 @@ pub use alloc_record::{Alloc, AllocRare, AllocState, DeploymentHealth, NetworkSt
 pub use metrics::{AllocMetric, NodeScore, PassMetrics, ScorePart};
 pub use near_miss::{ExhaustedAsk, Lack, NearMiss};
 pub use reschedule::{RescheduleEvent, RescheduleTracker};
-pub use resources::{Assigned, AssignedDevice, AssignedPort, AssignedTask, Exclusive};
+pub use resources::{Assigned, AssignedPort, AssignedTask, Exclusive};
 pub use status::{AllocTransition, ClientStatus, DesiredStatus, StopReason};
 pub use task_event::{TaskEvent, TaskEventKind};
 pub use task_state::{RunState, TaskState};

@@ -4,7 +4,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::Name;
+use crate::{AssignedDevice, Name};
 
 /// The resources assigned to one allocation.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -54,17 +54,4 @@ pub struct AssignedTask {
     pub cpu_shares: u32,
     /// Devices.
     pub devices: Vec<AssignedDevice>,
-}
-
-/// Instances of one device group.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AssignedDevice {
-    /// Vendor.
-    pub vendor: Name,
-    /// Type.
-    pub device_type: Name,
-    /// Model.
-    pub name: Name,
-    /// Ids of the instances.
-    pub ids: Vec<Name>,
 }

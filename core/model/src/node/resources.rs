@@ -2,8 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::NodeDevice;
-use crate::Name;
+use crate::{Core, Name, NodeDevice};
 
 /// The total resources of a node.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
@@ -27,21 +26,6 @@ pub struct NodeResources {
     pub devices: Vec<NodeDevice>,
     /// Most allocations at a time; 0 means no limit.
     pub max_allocs: u32,
-}
-
-/// A CPU core.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Core {
-    /// Number of the core.
-    pub id: u16,
-    /// NUMA node.
-    pub numa: u8,
-    /// Socket.
-    pub socket: u8,
-    /// Speed in MHz.
-    pub mhz: u32,
-    /// Whether it may not be used at all.
-    pub disabled: bool,
 }
 
 /// An address of a node.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use model::Nanos;
+use primitives::Nanos;
 use serde_json::Value;
 use text::nearest_name;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use model::{Name, TypedValue};
+use primitives::{Name, TypedValue};
 
 use super::card::numa_node;
 use super::{Gpu, MAX_GPUS, Reading, Vendor};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{DeviceInstance, Name, NodeDevice, TypedValue};
+use primitives::{DeviceInstance, Name, NodeDevice, TypedValue};
 
 /// Attribute with the number of the memory node that a GPU is near.
 const NUMA_NODE: &str = "numa_node";

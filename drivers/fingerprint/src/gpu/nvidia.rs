@@ -5,12 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use model::{Name, TypedValue};
 use nvml_wrapper::enum_wrappers::device::{
     Clock, EccCounter, MemoryError, MemoryLocation, TemperatureSensor,
 };
 use nvml_wrapper::error::NvmlError;
 use nvml_wrapper::{Device, Nvml};
+use primitives::{Name, TypedValue};
 
 use super::card::numa_node;
 use super::{Gpu, MAX_GPUS, Reading, Vendor};

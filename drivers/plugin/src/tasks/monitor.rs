@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use driver::{Fingerprint, Health, TaskId};
 use grpc::{Code, Status};
-use model::TypedValue;
+use primitives::TypedValue;
 use prost::Message;
 
 use super::destroy::destroy_discarded;

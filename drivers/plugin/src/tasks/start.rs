@@ -8,7 +8,7 @@ use std::time::Duration;
 use driver::{StartError, TaskConfig};
 use executor::{Collector, Pipes, chain, now_ns};
 use grpc::Status;
-use model::Core;
+use primitives::Core;
 use prost::Message;
 use sandbox::cgroup::{CgroupError, Group, GroupName, Hierarchies, Mode};
 

@@ -2,8 +2,8 @@
 
 use driver::conformance::{eventually, run_to_end};
 use driver::{Device, Driver, ExecRequest, Mount, Propagation, TaskConfig, TaskNetwork};
-use model::{AssignedDevice, TypedValue};
 use plugin::PluginConfig;
+use primitives::{AssignedDevice, TypedValue};
 use serde_json::{Value, json};
 
 use crate::fixture::{Node, block};

@@ -6,7 +6,7 @@
 use bytes::Bytes;
 use gossip::{Event, Identity, Machine, Profile, Timing};
 use libfuzzer_sys::fuzz_target;
-use model::{Nanos, Timestamp};
+use primitives::{Nanos, Timestamp};
 
 fuzz_target!(|datagram: &[u8]| {
     let now = Timestamp(1_000_000_000_000_000_000);

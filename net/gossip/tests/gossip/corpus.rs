@@ -5,7 +5,7 @@ use std::path::Path;
 
 use bytes::Bytes;
 use gossip::{Action, Event, Identity, Machine, Profile, Timing};
-use model::{Nanos, Timestamp};
+use primitives::{Nanos, Timestamp};
 
 const NOW: Timestamp = Timestamp(1_000_000_000_000_000_000);
 

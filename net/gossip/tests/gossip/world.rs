@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gossip::{Action, Event, Identity, Machine, Profile, Timing};
-use model::{Nanos, Timestamp};
+use primitives::{Nanos, Timestamp};
 use rand::rngs::SmallRng;
 use rand::{RngExt as _, SeedableRng as _};
 

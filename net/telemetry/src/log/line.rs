@@ -3,7 +3,7 @@
 use std::fmt::{Debug, Write as _};
 use std::time::SystemTime;
 
-use model::Timestamp;
+use primitives::Timestamp;
 use serde_json::{Map, Value};
 use tracing::field::{Field, Visit};
 

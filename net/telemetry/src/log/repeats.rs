@@ -6,7 +6,7 @@
 use std::collections::HashMap;
 use std::hash::{BuildHasher as _, RandomState};
 
-use model::{Nanos, Timestamp};
+use primitives::{Nanos, Timestamp};
 
 /// Time in which a text is written once.
 const WINDOW: Nanos = Nanos::from_mins(1);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::Timestamp;
+use primitives::Timestamp;
 use serde_json::{Map, Value, json};
 
 use super::registry::{INTERVAL, Interval};

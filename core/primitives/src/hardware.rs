@@ -1,10 +1,25 @@
-//! Devices of a node: groups of alike instances.
+//! Hardware of a node, as fingerprints and plugins describe it: cores, and devices in groups of alike instances.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
 use crate::Name;
+
+/// A CPU core.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Core {
+    /// Number of the core.
+    pub id: u16,
+    /// NUMA node.
+    pub numa: u8,
+    /// Socket.
+    pub socket: u8,
+    /// Speed in MHz.
+    pub mhz: u32,
+    /// Whether it may not be used at all.
+    pub disabled: bool,
+}
 
 /// Alike devices of a node, such as two `nvidia/gpu/H200`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -45,4 +60,17 @@ pub enum TypedValue {
     Int(i64, Name),
     /// A fraction with its unit, which may be empty.
     Float(f64, Name),
+}
+
+/// The instances of one device group that a task is given.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AssignedDevice {
+    /// Vendor.
+    pub vendor: Name,
+    /// Type.
+    pub device_type: Name,
+    /// Model.
+    pub name: Name,
+    /// Ids of the instances.
+    pub ids: Vec<Name>,
 }

@@ -1,0 +1,24 @@
+//! Primitive types: names, time, bytes, and the description of hardware.
+//!
+//! They are apart from `model`, which exports them as well, so that drivers, gossip and metrics know nothing of jobs and are not
+//! compiled again when a job gets a field.
+//!
+//! Must never do: I/O, read a clock, draw random numbers, depend on another crate of ours.
+
+#![forbid(unsafe_code)]
+#![warn(clippy::wildcard_enum_match_arm)]
+#![warn(missing_docs)]
+
+mod blob;
+mod duration;
+mod hardware;
+pub mod lean;
+mod time;
+
+pub use blob::Blob;
+pub use duration::DurationError;
+pub use hardware::{AssignedDevice, Core, DeviceInstance, NodeDevice, TypedValue};
+pub use time::{Nanos, Timestamp};
+
+/// A shared, immutable piece of text: job ids, group names, node names.
+pub type Name = std::sync::Arc<str>;
