@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use model::lean::LeanSort as _;
 use model::{
     AllocMetric, Deployment, DeploymentId, DeploymentStatus, Eval, EvalId, EvalStatus, JobKey, JobKind, Node,
     NodeId, NodeStatus,
@@ -93,7 +94,7 @@ fn of_clients(before: &State, after: &State, ids: &BTreeSet<NodeId>) -> Vec<Noti
     }
     let mut notices = Vec::new();
     for ((from, to), mut nodes) in moved {
-        nodes.sort_by_key(|node| &node.name);
+        nodes.lean_sort_by_key(|node| &node.name);
         let clients = names(&nodes);
         let one = nodes.len() == 1;
         let (is, has, its) = if one { ("is", "has", "its") } else { ("are", "have", "their") };

@@ -6,7 +6,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
 use model::JobDraft;
-use model::lean::LeanCollect as _;
+use model::lean::{LeanCollect as _, LeanSort as _};
 
 use crate::decode::{BlockRef, Decoder, FileBlocks, Instance, job, split_file};
 use crate::diagnostic::{Diagnostic, Diagnostics, Report, Severity, Stage};
@@ -136,7 +136,7 @@ impl Parse<'_> {
         if items.is_empty() {
             items.push(Diagnostic::global("Invalid job", "The job file was refused without a finding."));
         }
-        items.sort_by_key(|item| item.span.map(|span| (span.file, span.start)));
+        items.lean_sort_by_key(|item| item.span.map(|span| (span.file, span.start)));
         Diagnostics { items, dropped, stage, sources }
     }
 }

@@ -12,6 +12,14 @@ pub trait LeanSort<T> {
     /// Sorts as `sort_by` does.
     fn lean_sort_by(&mut self, compare: impl Fn(&T, &T) -> Ordering);
 
+    /// Sorts as `sort` does.
+    fn lean_sort(&mut self)
+    where
+        T: Ord,
+    {
+        self.lean_sort_by(T::cmp);
+    }
+
     /// Sorts as `sort_by_key` does.
     fn lean_sort_by_key<K: Ord>(&mut self, key: impl Fn(&T) -> K) {
         self.lean_sort_by(|one, other| key(one).cmp(&key(other)));
@@ -82,6 +90,9 @@ mod tests {
             let (mut lean, mut usual) = (pairs.clone(), pairs.clone());
             lean.lean_sort_by_key(|pair| pair.0);
             usual.sort_by_key(|pair| pair.0);
+            assert_eq!(lean, usual);
+            lean.reverse();
+            lean.lean_sort();
             assert_eq!(lean, usual);
             assert_eq!(
                 pairs.iter().copied().collect_map(),

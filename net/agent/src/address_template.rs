@@ -7,6 +7,7 @@
 use std::net::IpAddr;
 
 use ipnet::IpNet;
+use model::lean::LeanSort as _;
 use nix::ifaddrs::getifaddrs;
 use nix::net::if_::InterfaceFlags;
 use regex::Regex;
@@ -99,7 +100,7 @@ fn addresses() -> Vec<HostAddress> {
             Some(HostAddress { name: entry.interface_name, ip, is_default })
         })
         .collect();
-    found.sort_by_key(|one| (!one.is_default, one.ip.is_ipv6()));
+    found.lean_sort_by_key(|one| (!one.is_default, one.ip.is_ipv6()));
     found
 }
 

@@ -15,6 +15,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use futures::future::join_all;
+use model::lean::LeanSort as _;
 use raft::{Consensus, Member, MembershipError, NodeInfo, Role, ServerId};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -58,7 +59,7 @@ impl Seeds {
         });
         all.extend(join_all(found).await.into_iter().flatten());
         all.retain(|address| address != own);
-        all.sort_unstable();
+        all.lean_sort();
         all.dedup();
         all
     }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use model::lean::LeanSort as _;
 use model::{Alloc, AllocId, JobKey, Name, NodeId};
 use scheduler::GroupExplained;
 use state::State;
@@ -119,7 +120,7 @@ pub(super) fn moves(before: &State, after: &State) -> Vec<Move> {
         });
     }
     moves.extend(gone.values().map(|alloc| ends(alloc, after)));
-    moves.sort();
+    moves.lean_sort();
     moves
 }
 
@@ -165,6 +166,6 @@ pub(super) fn unplaced(before: &State, after: &State) -> Vec<Unplaced> {
             }
         }
     }
-    all.sort_by_key(|unplaced| std::cmp::Reverse(unplaced.count - unplaced.before));
+    all.lean_sort_by_key(|unplaced| std::cmp::Reverse(unplaced.count - unplaced.before));
     all
 }

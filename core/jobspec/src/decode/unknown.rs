@@ -2,6 +2,8 @@
 //!
 //! Limits: the nearest name is looked for among the names of the same block.
 
+use model::lean::LeanSort as _;
+
 use super::reader::Reader;
 use crate::diagnostic::Diagnostic;
 use crate::syntax::{Attribute, Block};
@@ -86,7 +88,7 @@ impl Reader<'_> {
     /// Returns the names that the block may have, for help when none is near.
     fn expected(&self) -> String {
         let mut names: Vec<&str> = self.attributes.iter().chain(&self.blocks).copied().collect();
-        names.sort_unstable();
+        names.lean_sort();
         names.dedup();
         format!("expected one of: {}", names.join(", "))
     }

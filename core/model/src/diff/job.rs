@@ -8,6 +8,7 @@ use super::annotate;
 use super::entry::{DiffType, GroupDiff, JobDiff, TaskDiff};
 use super::object::{Context, fields, objects};
 use super::shape::{GROUP, JOB, TASK};
+use crate::lean::LeanCollect as _;
 use crate::{Job, PlanAnnotations, Service, Task, TaskGroup};
 
 /// Returns the changes between two versions of a job and, with `annotations`, their consequences.
@@ -44,10 +45,10 @@ fn groups(old: Option<&Job>, new: Option<&Job>, annotations: Option<&PlanAnnotat
         job.into_iter()
             .flat_map(|job| &job.task_groups)
             .map(|group| (group.name.clone(), group.clone()))
-            .collect()
+            .collect_map()
     };
     let (old, new) = (side(old), side(new));
-    let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
+    let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect_set();
     let desired = |name: &str| annotations.and_then(|annotations| annotations.groups.get(name));
     names
         .into_iter()
@@ -89,10 +90,10 @@ fn tasks(old: Option<&TaskGroup>, new: Option<&TaskGroup>) -> Vec<TaskDiff> {
             .into_iter()
             .flat_map(|group| &group.tasks)
             .map(|task| (task.name.clone(), task.clone()))
-            .collect()
+            .collect_map()
     };
     let (old, new) = (side(old), side(new));
-    let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
+    let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect_set();
     names.into_iter().map(|name| task(name, old.get(name), new.get(name))).collect()
 }
 

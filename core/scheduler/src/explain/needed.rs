@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use model::lean::LeanSort as _;
 use model::{Alloc, AllocId, GroupAsk, Job, Name, NodeId, Task, TaskGroup};
 
 use super::change::{Change, Resource};
@@ -30,8 +31,9 @@ struct Candidate {
 /// The changes that would do, the smallest first. Each was tried.
 pub(super) fn needed(trial: &Trial<'_>, nodes: &[NodeExplained]) -> Vec<Change> {
     let mut candidates = candidates(trial, &Closed::of(nodes));
-    candidates
-        .sort_by(|left, right| left.cost.total_cmp(&right.cost).then_with(|| right.nodes.cmp(&left.nodes)));
+    candidates.lean_sort_by(|left, right| {
+        left.cost.total_cmp(&right.cost).then_with(|| right.nodes.cmp(&left.nodes))
+    });
     candidates.truncate(Change::TRIES);
     let tried = candidates.into_iter().filter_map(|candidate| confirm(trial, candidate.change));
     tried.take(Change::MOST).collect()
@@ -173,7 +175,7 @@ fn free(trial: &Trial<'_>, resource: Resource, short: Short) -> Option<Candidate
     if let Some((_, alloc)) = single {
         stopping.push(alloc.id);
     } else {
-        held.sort_by_key(|(held, alloc)| (std::cmp::Reverse(*held), alloc.job.priority, alloc.id));
+        held.lean_sort_by_key(|(held, alloc)| (std::cmp::Reverse(*held), alloc.job.priority, alloc.id));
         let mut freed = 0;
         for (held, alloc) in held.into_iter().take(STOPPED) {
             if freed < short.by {

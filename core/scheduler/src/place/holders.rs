@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use model::lean::LeanSort as _;
 use model::{Alloc, Node, NodeDevice, TaskGroup};
 
 use crate::assign_task::{Unmet, unmet_devices, usable};
@@ -43,7 +44,7 @@ fn holders(
 ) -> Option<Vec<Arc<Alloc>>> {
     let mut holding: Vec<(u64, &Arc<Alloc>)> =
         open.iter().map(|alloc| (held(alloc, device), *alloc)).filter(|holder| holder.0 > 0).collect();
-    holding.sort_by_key(|(held, alloc)| (alloc.job.priority, Reverse(*held), alloc.id));
+    holding.lean_sort_by_key(|(held, alloc)| (alloc.job.priority, Reverse(*held), alloc.id));
     let needed = unmet.ask.count.saturating_sub(free);
     let mut freed = 0;
     let mut taken: Vec<(u64, &Arc<Alloc>)> = Vec::new();
@@ -58,7 +59,7 @@ fn holders(
         return None;
     }
     // The largest are enough more often.
-    taken.sort_by_key(|(held, alloc)| (Reverse(*held), alloc.job.priority, alloc.id));
+    taken.lean_sort_by_key(|(held, alloc)| (Reverse(*held), alloc.job.priority, alloc.id));
     let mut left = needed;
     let mut kept = Vec::new();
     for (held, alloc) in taken {

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
+use model::lean::LeanSort as _;
 use model::{ExhaustedAsk, Lack, Name, NearMiss, Node, PassMetrics, TaskGroup};
 
 use super::GroupPass;
@@ -116,7 +117,7 @@ impl GroupPass {
                 })
             })
             .collect();
-        found.sort_by_key(|miss| Reverse(miss.nodes));
+        found.lean_sort_by_key(|miss| Reverse(miss.nodes));
         found.truncate(NearMiss::MOST);
         found
     }

@@ -10,6 +10,7 @@ use std::fmt;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
+use model::lean::LeanSort as _;
 use raft::{GroupMember, Member};
 use serde::Deserialize;
 use serde::de::value::MapAccessDeserializer;
@@ -152,7 +153,7 @@ fn group_of(peers: &[Peer], group: &[GroupMember], this: &Member) -> Result<Vec<
             kept.push(GroupMember { member, voter: !peer.non_voter });
         }
     }
-    kept.sort_by_key(|one| one.member.id);
+    kept.lean_sort_by_key(|one| one.member.id);
     if !kept.iter().any(|one| one.member.id == this.id) {
         return Err(Problem::NotThis(this.clone()));
     }
