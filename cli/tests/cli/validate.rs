@@ -1,4 +1,4 @@
-//! `job validate` on files with mistakes.
+//! `job validate` and `config validate` on files with mistakes.
 
 use expect_test::expect;
 use nomadctl::Environment;
@@ -109,4 +109,22 @@ fn what_only_an_agent_can_judge_is_accepted_without_one() {
             run_with(&["job", "validate", "-address=http://127.0.0.1:1", "-"], Environment::default(), &file);
         assert_eq!(ran.code, 0, "{part}: {}", ran.err);
     }
+}
+
+#[test]
+fn a_configuration_that_would_not_start_here_gets_warnings() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("agent.hcl");
+    let text = r#"
+        data_dir = "/var/lib/nomadctl"
+        client { enabled = true, servers = ["127.0.0.1"], cgroup_parent = "mine" }
+        tls { region "west" { ca_file = "/no/such.pem" } }
+    "#;
+    std::fs::write(&file, text).unwrap();
+    let ran = crate::run(&["config", "validate", file.to_str().unwrap()]);
+    assert_eq!((ran.code, ran.out.trim()), (0, "Configuration is valid!"), "{}", ran.err);
+    let obstacles: Vec<_> = ran.err.lines().filter(|line| line.ends_with("would not start here")).collect();
+    expect![[r#"
+        WARNING: tls.region "west": there is no file /no/such.pem, so the agent would not start here
+        WARNING: client.cgroup_parent: cgroup name "mine" is refused: the first component must start with "nomad", so the agent would not start here"#]].assert_eq(&obstacles.join("\n"));
 }

@@ -93,6 +93,7 @@ pub use node::metadata::Metadata;
 pub use plugin::{DeviceStats, PluginConfig, find_program as find_plugin};
 pub use progress::{AllocWait, TaskCounts};
 pub use remote::{ConsulSettings, RemoteError, RetryPolicy, VaultSettings};
+pub use sandbox::cgroup::GroupName as CgroupName;
 pub use sandbox::mount_table::remove_tree;
 pub use server_link::{DataAnswer, DataRequest, LinkError, Registered, Registration, ServerLink};
 pub use shared::checks::{CheckResult, CheckStatus};

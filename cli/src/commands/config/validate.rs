@@ -30,6 +30,9 @@ impl ValidateArgs {
             checked => checked,
         });
         checked.map_err(|error| CommandError::failed(format!("Error: {}", wire::with_causes(&error))))?;
+        for obstacle in config.obstacles() {
+            context.ui.warn(&format!("WARNING: {obstacle}, so the agent would not start here"));
+        }
         for note in config.warnings().iter().chain(&config.notes) {
             context.ui.warn(&format!("WARNING: {note}"));
         }

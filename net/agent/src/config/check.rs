@@ -122,6 +122,28 @@ impl AgentConfig {
             .map_or(Ok(()), Err)
     }
 
+    /// Returns what passes [`AgentConfig::check`] and yet keeps an agent from starting on this host.
+    #[must_use]
+    pub fn obstacles(&self) -> Vec<String> {
+        let tls = &self.tls;
+        let own = [("ca_file", &tls.ca_file), ("cert_file", &tls.cert_file), ("key_file", &tls.key_file)];
+        let own = own.into_iter().map(|(key, path)| (format!("tls.{key}"), path));
+        let of_regions = tls.regions.iter().map(|(region, path)| (format!("tls.region {region:?}"), path));
+        let missing = |(key, path): (String, &String)| {
+            let is_missing = !path.is_empty() && matches!(std::fs::exists(path), Ok(false));
+            is_missing.then(|| format!("{key}: there is no file {path}"))
+        };
+        let mut obstacles: Vec<String> = own.chain(of_regions).filter_map(missing).collect();
+        let parent = &self.client.cgroup_parent;
+        if self.client.enabled
+            && !parent.is_empty()
+            && let Err(error) = client::CgroupName::new(parent)
+        {
+            obstacles.push(format!("client.cgroup_parent: {error}"));
+        }
+        obstacles
+    }
+
     /// Returns warnings about settings that are allowed but rarely wanted in production.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
