@@ -128,8 +128,9 @@ pub(crate) fn scripts_get_results() {
     assert!(refused.code == 1 && refused.stderr.contains("neither periodic nor"), "{refused:?}");
     assert_eq!(cluster.nomadctl(&["job", "status", "-json"]).expect(0), "[]\n");
 
-    let failed = run(&plain("echo out$NOMAD_ALLOC_INDEX; echo oops >&2; exit 42"), &["-exit-code", "-logs"]);
-    assert!(failed.stdout.ends_with("out0\nout1\n") && failed.stderr.contains("oops"), "{failed:?}");
+    let failed =
+        run(&plain("echo out$NOMAD_ALLOC_INDEX; printf oops >&2; exit 42"), &["-exit-code", "-logs"]);
+    assert!(failed.stdout.ends_with("out0\nout1\n") && failed.stderr.contains("oops\nJob "), "{failed:?}");
     failed.expect(42);
     let all = cluster.nomadctl(&["alloc", "logs", "-f", "-job", "-all", "plain"]).expect(0);
     assert!(all.contains(" t | out0\n") && all.contains(" t | out1\n"), "{all}");

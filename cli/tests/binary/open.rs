@@ -311,6 +311,7 @@ pub(crate) fn a_region_gets_a_new_authority() {
     open.stop("c2");
     let refused = open.nomadctl("s1", &["tls", "ca", "rotate", "-wait=1s"]);
     assert!(refused.code == 1 && refused.stderr.contains("client c2"), "{refused:?}");
+    assert!(refused.stdout.contains("have yet to follow: "), "{refused:?}");
     eventually(SETTLE, || {
         let status = open.nomadctl("s2", &["tls", "ca", "rotate", "-status"]).expect(0);
         status.contains("1 of 5 members have yet to follow").then_some(())

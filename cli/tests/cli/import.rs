@@ -143,3 +143,12 @@ fn who_changed_a_job_last_decides_unless_that_was_here() {
         assert!(written.iter().all(|asked| asked.contains(r#""JobModifyIndex":9"#)), "{written:?}");
     }
 }
+
+#[test]
+fn hints_about_the_other_cluster_name_its_own_flags() {
+    let (old, new) = (old(), Agent::start(&[]));
+    let from = old.address.replace("http://", "https://");
+    let ran = run_with(&["import", "-from", &from, "-address", &new.address], Environment::default(), "");
+    assert_eq!(ran.code, 1);
+    assert!(ran.err.contains("-from-ca-cert") && !ran.err.contains(" -ca-cert"), "{}", ran.err);
+}

@@ -176,12 +176,22 @@ fn jobs(count: usize, verb: &str) -> String {
     if count == 1 { format!("1 job {verb}s") } else { format!("{count} jobs {verb}") }
 }
 
+/// Explains why the first request to the other cluster failed. The usual hints would name the flags of this one.
+fn no_contact(error: &ApiError) -> CommandError {
+    let failed = CommandError::request_elsewhere("reading the token of the other cluster", error);
+    match error {
+        ApiError::Connect { failure: api::ConnectFailure::Tls(_), .. } | ApiError::Alert { .. } => failed
+            .hint("Give the other cluster's certificates with -from-ca-cert, -from-client-cert and -from-client-key."),
+        _ => failed.hint("-from is the address of the other cluster's HTTP API."),
+    }
+}
+
 /// Says that a token sees only a part of its cluster: lists leave out what it may not read.
 async fn warn_of_limits(context: &Context<'_>, cluster: &Reader<'_>) -> Result<(), CommandError> {
     let token = match cluster.one("/v1/acl/token/self", "").await {
         Ok(token) => token.unwrap_or_default(),
         Err(ApiError::Status { .. }) => return Ok(()),
-        Err(error) => return Err(CommandError::request("reading the token of the other cluster", &error)),
+        Err(error) => return Err(no_contact(&error)),
     };
     if text(&token, "Type") == "client" && text(&token, "AccessorID") != "acls-disabled" {
         context.ui.warn(&format!(

@@ -1,5 +1,6 @@
 //! `-wait` of `job run` and `job dispatch`: waiting for a batch job and reporting how it ended.
 
+use std::cell::Cell;
 use std::time::Duration;
 
 use api::view::{AllocStub, JobView};
@@ -129,8 +130,17 @@ async fn print_logs(client: &Client, context: &Context<'_>, allocs: &[&AllocStub
         for task in alloc.task_states.keys() {
             context.ui.warn(&format!("\n==> Logs of task {task:?} in {}", alloc.name));
             for (kind, target) in [("stdout", stdout), ("stderr", Target::Err)] {
-                let write = |bytes: &[u8]| target.write(context.ui, bytes);
-                if let Err(error) = print_log(client, context, (&alloc.id, task, kind), write).await {
+                let ends_line = Cell::new(true);
+                let write = |bytes: &[u8]| {
+                    ends_line.set(bytes.last().map_or(ends_line.get(), |last| *last == b'\n'));
+                    target.write(context.ui, bytes);
+                };
+                let printed = print_log(client, context, (&alloc.id, task, kind), write).await;
+                // On stderr, so that stdout stays what the task wrote.
+                if !ends_line.get() {
+                    context.ui.raw_err(b"\n");
+                }
+                if let Err(error) = printed {
                     context.ui.warn(&error.message);
                     break;
                 }

@@ -75,8 +75,8 @@ impl CaRotateArgs {
             let deadline = Instant::now() + wait.to_duration();
             let mut late = None;
             while step != "begin" && !behind(&seen).is_empty() && Instant::now() < deadline {
-                if late.replace(counts(&seen)) != Some(counts(&seen)) {
-                    context.ui.print(&counts(&seen));
+                if late.replace(progress(&seen)) != Some(progress(&seen)) {
+                    context.ui.print(&progress(&seen));
                 }
                 tokio::time::sleep(LOOK).await;
                 seen = look(&client).await?;
@@ -118,9 +118,17 @@ pub(super) fn behind(seen: &Value) -> Vec<&str> {
     seen["Behind"].as_array().into_iter().flatten().filter_map(Value::as_str).collect()
 }
 
-pub(super) fn counts(seen: &Value) -> String {
+fn counts(seen: &Value) -> String {
     let number = |name: &str| seen[name].as_u64().unwrap_or(0);
-    format!("    {} of {} members have yet to follow.", number("BehindCount"), number("Members"))
+    format!("{} of {} members have yet to follow", number("BehindCount"), number("Members"))
+}
+
+/// Returns the line that is shown while members are waited for. It names them when they are few.
+pub(super) fn progress(seen: &Value) -> String {
+    match behind(seen).as_slice() {
+        few @ ([_] | [_, _] | [_, _, _]) => format!("    {}: {}.", counts(seen), few.join(", ")),
+        _ => format!("    {}.", counts(seen)),
+    }
 }
 
 fn describe(seen: &Value) -> String {
@@ -136,7 +144,7 @@ fn describe(seen: &Value) -> String {
             "The region moves to the authority {authority}: all get new certificates, and {other} is still trusted."
         ),
     }];
-    lines.push(counts(seen).trim_start().to_owned());
+    lines.push(format!("{}.", counts(seen)));
     lines.extend(behind(seen).iter().map(|one| format!("  {one}")));
     lines.join("\n")
 }

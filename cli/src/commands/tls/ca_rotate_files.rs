@@ -10,7 +10,7 @@ use api::{Client, Request};
 use serde_json::Value;
 use tokio::time::Instant;
 
-use super::ca_rotate::{LOOK, behind, counts, look, text};
+use super::ca_rotate::{LOOK, behind, look, progress, text};
 use super::file;
 use crate::context::{Context, shown_certificate};
 use crate::{CommandError, CommandResult, Exit};
@@ -105,8 +105,8 @@ impl Move<'_> {
                 return Err(failed("the leader has not followed")
                     .hint("Does a running server name this folder's key as tls.ca_key_file? Its log and the leader's say more."));
             }
-            if has_leader_followed && told != counts(&seen) {
-                told = counts(&seen);
+            if has_leader_followed && told != progress(&seen) {
+                told = progress(&seen);
                 self.context.ui.print(&told);
             }
             tokio::time::sleep(LOOK).await;

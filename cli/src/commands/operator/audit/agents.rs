@@ -16,7 +16,7 @@ pub(super) const RULES: [Rule; 5] = [
     Rule {
         id: "data-outlives-a-restart",
         reason: "what lies in a temporary folder is gone after the next start of the host",
-        fix: "set data_dir to a folder that stays, such as /var/lib/nomad",
+        fix: "set data_dir to a folder that stays, such as /var/lib/nomadctl",
         check: |facts| {
             let folder = text(facts.config()?, "DataDir");
             let temporary = ["/tmp", "/var/tmp", "/dev/shm", "/run"];
