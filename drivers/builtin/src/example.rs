@@ -85,8 +85,8 @@ impl ProcessKind for ExampleKind {
         Capabilities { send_signals: true, exec: true, fs_isolation: FsIsolation::None }
     }
 
-    /// `Fingerprint::undetected("why")` keeps tasks off this node, as when `crate::program::find("name").is_none()`: the program is not
-    /// installed. Constraints of jobs see what is added to `attributes`, a map of `String`s.
+    /// `Fingerprint::undetected("why")` keeps tasks off this node, as when `fingerprint::find_program("name", &[])` returns `None`. Start the
+    /// path that it returns otherwise, since the task's `PATH` may lead to another. Constraints of jobs see what is added to `attributes`, a map of `String`s.
     fn fingerprint(&self) -> BoxFuture<'_, Fingerprint> {
         Box::pin(async { Fingerprint::healthy(KEYS.driver) })
     }
@@ -126,7 +126,7 @@ fn launch_spec(
     task: &TaskConfig,
 ) -> Result<LaunchSpec, StartError> {
     let shell = config.shell.or(settings.default_shell);
-    // A plain name is looked for in the task's directories, then in its `PATH`.
+    // A plain name is looked for in the task's directories, then in its `PATH`. Artifacts and templates usually write to `task.dirs.local`.
     let program = host_command::resolve(shell.as_deref().unwrap_or("/bin/sh"), task)
         .map_err(|error| StartError::Fatal(error.to_string()))?;
     let user = task.user.as_deref().filter(|user| !user.is_empty());

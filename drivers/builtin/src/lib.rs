@@ -1,8 +1,7 @@
 //! The drivers that ship inside the binary.
 //!
-//! Each that agents offer is a folder with the same files: `config.rs` (the job's block), `driver.rs` (the trait
+//! A small driver is one file, as [`example`] is. A large one is a folder with these files: `config.rs` (the job's block), `driver.rs` (the trait
 //! `Driver`, or `ProcessKind` for a [`ProcessDriver`]), `fingerprint.rs`, `tests.rs`.
-//! A small driver can be one file, as [`example`] is.
 //! None of them decides about restarts or allocations.
 
 #![forbid(unsafe_code)]
