@@ -99,6 +99,7 @@ pub(crate) fn mistakes_are_named() {
     bao.setup(&agent, &["-destroy", "-y"]).expect(0);
     assert!(bao.setup(&agent, &[]).expect(0).contains("token_period = \"30m\""));
     assert_eq!(missing(), 3);
+    assert!(bao.setup(&agent, &["-check"]).expect(0).contains("Tasks cannot log in yet"));
     bao.setup(&agent, &["-y", &format!("-jwks-url={}/v1/typo", agent.api.url())]).expect(1);
     bao.setup(&agent, &["-y"]).expect(0);
     assert_eq!(missing(), 0);

@@ -129,17 +129,24 @@ impl VaultArgs {
             }
         }
         context.ui.print(&if lines.is_empty() {
-            "The cluster is ready: every job gets its token of Vault by its identity.".to_owned()
+            "No job or node depends on legacy Vault tokens.".to_owned()
         } else {
             lines.join("\n")
         });
         if context.env.get("VAULT_ADDR").or(context.env.get("BAO_ADDR")).is_some() {
             let vault = ExternalService::vault(&ConnectionFlags::default(), context.env)?;
+            let mut is_complete = true;
             for (title, _, path, _) in self.objects("", "") {
                 match vault.find(&path).await {
-                    Ok(found) => checked(context, &title, found.is_some()),
+                    Ok(found) => {
+                        checked(context, &title, found.is_some());
+                        is_complete &= found.is_some();
+                    }
                     Err(error) => context.ui.print(&format!("[?] {title}: {error}")),
                 }
+            }
+            if !is_complete {
+                context.ui.print("Tasks cannot log in yet: `nomadctl setup vault` creates the rest.");
             }
         }
         Ok(Exit::OK)
