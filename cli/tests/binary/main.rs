@@ -117,6 +117,7 @@ const TESTS: &[Test] = &[
     ("later_changes_are_taken_over_and_own_ones_kept", moving::later_changes_are_taken_and_own_ones_kept),
     ("an_import_that_broke_off_is_repeated", moving::a_broken_import_is_repeated),
     ("hosts_without_a_tls_block_form_a_cluster", open::five_hosts_form_a_cluster),
+    ("a_client_without_servers_joins_the_one_that_it_is_told_of", open::a_client_is_told_of_its_server),
     ("servers_without_a_tls_block_are_joined_by_hand", open::servers_join_by_hand),
     ("servers_without_a_tls_block_are_not_called_away", open::nobody_is_called_away),
     ("regions_without_a_tls_block_are_told_of_each_other", open::regions_are_told_of_each_other),

@@ -142,6 +142,17 @@ pub(crate) fn five_hosts_form_a_cluster() {
     eventually(SETTLE, || (running(&open) == 0).then_some(()));
 }
 
+/// A client that names no server does not take itself for one, and joins when it is told of one.
+pub(crate) fn a_client_is_told_of_its_server() {
+    let mut open = Open::new("told");
+    open.host("s1", 11, "server {\n  enabled          = true\n  bootstrap_expect = 1\n}");
+    open.host("c1", 21, "client { enabled = true }");
+    let known = eventually(SETTLE, || open.get("c1", "/v1/agent/servers").as_array().cloned());
+    assert_eq!(known, Vec::<Value>::new());
+    open.nomadctl("c1", &["node", "config", "-update-servers", "10.77.0.11"]).expect(0);
+    open.await_ready("s1", 1);
+}
+
 /// A blank server is taken in by `server join`, typed on either side; two that have an authority each stay apart.
 pub(crate) fn servers_join_by_hand() {
     let mut open = Open::new("by-hand");

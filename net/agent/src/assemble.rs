@@ -47,7 +47,7 @@ pub(crate) struct Parts {
     pub(crate) server: Option<ServerParts>,
     /// The client part; addresses of the API are filled in.
     pub(crate) client: Option<client::Config>,
-    /// Servers that the client talks to; the agent's own one when empty.
+    /// Servers that the client talks to; when empty, the agent's own one if it has one.
     pub(crate) servers: Vec<String>,
     /// Its certificate.
     pub(crate) credentials: Credentials,
@@ -125,8 +125,8 @@ impl Agent {
         tasks.spawn(addresses::watch(rpc_address.clone()).boxed());
         let known = (server.as_ref(), trust.clone());
         let gossip = start_gossip(&mut tasks, &parts.config, known, &endpoint, &rpc_address, neighbours)?;
-        let servers =
-            if parts.servers.is_empty() { vec![rpc_address.clone()] } else { parts.servers.clone() };
+        let uses_own = parts.servers.is_empty() && server.is_some();
+        let servers = if uses_own { vec![rpc_address.clone()] } else { parts.servers.clone() };
         let backend = Arc::new(AgentBackend {
             gossip: gossip.clone(),
             trust: trust.clone(),
