@@ -1,7 +1,7 @@
 //! The steps between the decision to start a task and its start.
 //!
 //! ```text
-//!  directory ▶ volumes ▶ identities ▶ payload ▶ secrets ▶ artifacts ▶ templates ▶ start
+//!  directory ▶ volumes ▶ identities ▶ tokens ▶ payload ▶ secrets ▶ artifacts ▶ templates ▶ start
 //! ```
 //! A task goes through those that it needs, each time it starts; artifacts are fetched once in the life of an allocation,
 //! whatever agent runs it. A step that was cut off by the end of an agent is done again from its beginning.
