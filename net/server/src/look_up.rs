@@ -12,7 +12,6 @@ use std::time::Duration;
 use acl::Permit;
 use control::identity::permit_of_task;
 use keyring::Keyring;
-use model::lean::LeanSort as _;
 use model::lookup::{Finding, Findings, FoundService, Items, LookUp, MAX_QUESTIONS, Question};
 use model::{Name, NodeId, VariableKey};
 use state::watch::WatchKey;
@@ -141,7 +140,7 @@ fn service(state: &State, namespace: &str, name: &str) -> Finding {
         })
     });
     let mut found: Vec<FoundService> = found.collect();
-    found.lean_sort_by(|a, b| a.id.cmp(&b.id));
+    found.sort_by(|a, b| a.id.cmp(&b.id));
     Finding::Service(found)
 }
 

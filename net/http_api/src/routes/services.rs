@@ -150,7 +150,7 @@ impl Choice {
         };
         let mut weights: Vec<(u64, usize)> =
             entries.iter().enumerate().map(|(position, entry)| (weight(entry), position)).collect();
-        weights.lean_sort_by(|a, b| b.cmp(a));
+        weights.sort_unstable_by(|a, b| b.cmp(a));
         let mut kept = vec![false; entries.len()];
         for (_, position) in weights.into_iter().take(self.count) {
             kept[position] = true;
