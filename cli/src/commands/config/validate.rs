@@ -21,17 +21,20 @@ pub(crate) struct ValidateArgs {
 impl ValidateArgs {
     pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
         let mut config = AgentConfig::default();
+        let warn_of = |obstacle: &str| {
+            context.ui.warn(&format!("WARNING: {obstacle}, so the agent would not start here"))
+        };
         let checked = load(&self.paths, &mut config).and_then(|()| match config.check() {
             // Files are often checked on another host than the one that they are for.
             Err(error @ ConfigError::NoSuchAddress(_)) => {
-                context.ui.warn(&format!("WARNING: {error}, so the agent would not start here"));
+                warn_of(&error.to_string());
                 Ok(())
             }
             checked => checked,
         });
         checked.map_err(|error| CommandError::failed(format!("Error: {}", wire::with_causes(&error))))?;
         for obstacle in config.obstacles() {
-            context.ui.warn(&format!("WARNING: {obstacle}, so the agent would not start here"));
+            warn_of(&obstacle);
         }
         for note in config.warnings().iter().chain(&config.notes) {
             context.ui.warn(&format!("WARNING: {note}"));

@@ -1,6 +1,5 @@
 //! `-wait` of `job run` and `job dispatch`: waiting for a batch job and reporting how it ended.
 
-use std::cell::Cell;
 use std::time::Duration;
 
 use api::view::{AllocStub, JobView};
@@ -130,14 +129,14 @@ async fn print_logs(client: &Client, context: &Context<'_>, allocs: &[&AllocStub
         for task in alloc.task_states.keys() {
             context.ui.warn(&format!("\n==> Logs of task {task:?} in {}", alloc.name));
             for (kind, target) in [("stdout", stdout), ("stderr", Target::Err)] {
-                let ends_line = Cell::new(true);
+                let mut ends_line = true;
                 let write = |bytes: &[u8]| {
-                    ends_line.set(bytes.last().map_or(ends_line.get(), |last| *last == b'\n'));
+                    ends_line = bytes.last().map_or(ends_line, |last| *last == b'\n');
                     target.write(context.ui, bytes);
                 };
                 let printed = print_log(client, context, (&alloc.id, task, kind), write).await;
                 // On stderr, so that stdout stays what the task wrote.
-                if !ends_line.get() {
+                if !ends_line {
                     context.ui.raw_err(b"\n");
                 }
                 if let Err(error) = printed {

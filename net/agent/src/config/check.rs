@@ -59,11 +59,17 @@ impl AgentConfig {
         self.check_addresses()
     }
 
+    /// Returns the three files of the `tls` block that belong together, by their keys.
+    fn certificate_files(&self) -> [(&'static str, &String); 3] {
+        let tls = &self.tls;
+        [("ca_file", &tls.ca_file), ("cert_file", &tls.cert_file), ("key_file", &tls.key_file)]
+    }
+
     /// Checks that agents can tell friend from foe, or need not.
     fn check_certificates(&self) -> Result<(), ConfigError> {
         let invalid = |text: &str| Err(ConfigError::Invalid(text.to_owned()));
         let tls = &self.tls;
-        let files = [("ca_file", &tls.ca_file), ("cert_file", &tls.cert_file), ("key_file", &tls.key_file)];
+        let files = self.certificate_files();
         let is_wanted = tls.rpc || tls.http || files.iter().any(|(_, path)| !path.is_empty());
         if let (true, Some((key, _))) = (is_wanted, files.iter().find(|(_, path)| path.is_empty())) {
             return invalid(&format!(
@@ -125,10 +131,9 @@ impl AgentConfig {
     /// Returns what passes [`AgentConfig::check`] and yet keeps an agent from starting on this host.
     #[must_use]
     pub fn obstacles(&self) -> Vec<String> {
-        let tls = &self.tls;
-        let own = [("ca_file", &tls.ca_file), ("cert_file", &tls.cert_file), ("key_file", &tls.key_file)];
-        let own = own.into_iter().map(|(key, path)| (format!("tls.{key}"), path));
-        let of_regions = tls.regions.iter().map(|(region, path)| (format!("tls.region {region:?}"), path));
+        let own = self.certificate_files().into_iter().map(|(key, path)| (format!("tls.{key}"), path));
+        let of_regions =
+            self.tls.regions.iter().map(|(region, path)| (format!("tls.region {region:?}"), path));
         let missing = |(key, path): (String, &String)| {
             let is_missing = !path.is_empty() && matches!(std::fs::exists(path), Ok(false));
             is_missing.then(|| format!("{key}: there is no file {path}"))
