@@ -3,12 +3,13 @@
 //! Limits: a record; what it means is decided by the autopilot machine. The three switches of Nomad's paid version
 //! are kept as they are set and change nothing.
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use crate::Nanos;
 
 /// The settings by which the servers maintain their own group.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct AutopilotConfig {
     /// Takes servers out that were silent for long.

@@ -170,7 +170,7 @@ document! {
 }
 
 /// A number of children or allocations of a job by status.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, serde::Serialize, serde::Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, serde::Serialize, lean_serde::LeanDeserialize)]
 #[serde(default)]
 pub struct GroupSummary {
     /// Wait to be placed.
@@ -190,7 +190,7 @@ pub struct GroupSummary {
 }
 
 /// A number of children of a parent job by status.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, serde::Serialize, serde::Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, serde::Serialize, lean_serde::LeanDeserialize)]
 #[serde(default)]
 pub struct ChildrenSummary {
     /// Not running yet.

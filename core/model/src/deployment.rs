@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use crate::word::words;
 use crate::{AllocId, DeploymentId, EvalId, JobKey, Name, Nanos, Timestamp};
@@ -48,7 +49,7 @@ impl DeploymentStatus {
 }
 
 /// The roll-out of one job version.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct Deployment {
     /// Its id.
     pub id: DeploymentId,
@@ -92,7 +93,7 @@ impl Deployment {
 }
 
 /// Progress of one group in a deployment.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct DeploymentGroup {
     /// Goes back to the last stable version when it fails.
@@ -120,7 +121,7 @@ pub struct DeploymentGroup {
 }
 
 /// A change of a deployment's status by a plan.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct DeploymentUpdate {
     /// The deployment.
     pub id: DeploymentId,

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use crate::word::words;
 use crate::{AllocMetric, DeploymentId, EvalId, JobKey, JobKind, Name, NodeId, NodeSet, Timestamp};
@@ -74,7 +75,7 @@ words! {
 }
 
 /// One look of the scheduler at one job.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct Eval {
     /// Its id.
     pub id: EvalId,
@@ -178,7 +179,7 @@ impl Eval {
 }
 
 /// The changes that a plan intends, by group.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct PlanAnnotations {
     /// Counts by group.
@@ -186,7 +187,7 @@ pub struct PlanAnnotations {
 }
 
 /// The changes that a plan intends for the allocations of one group.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct DesiredUpdates {
     /// Left alone.

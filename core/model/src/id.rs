@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use lean_serde::LeanDeserialize;
 use serde::{Deserialize, Serialize};
 
 use crate::Name;
@@ -198,7 +199,7 @@ pub const fn splitmix(seed: u64) -> u64 {
 }
 
 /// The key that identifies a job inside a region.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, LeanDeserialize)]
 pub struct JobKey {
     /// The namespace.
     pub namespace: Name,

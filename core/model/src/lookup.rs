@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use lean_serde::LeanDeserialize;
 use serde::{Deserialize, Serialize};
 
 use crate::{AllocId, Name};
@@ -14,7 +15,7 @@ use crate::{AllocId, Name};
 pub const MAX_QUESTIONS: usize = 1_024;
 
 /// A call for what templates read.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct LookUp {
     /// The allocation whose templates ask.
     pub alloc: AllocId,
@@ -27,7 +28,7 @@ pub struct LookUp {
 }
 
 /// A query from a template.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub enum Question {
     /// The names of all services.
     Services,
@@ -47,7 +48,7 @@ pub enum Question {
 }
 
 /// The answers to a [`LookUp`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct Findings {
     /// Index that they are as new as.
     pub index: u64,
@@ -56,7 +57,7 @@ pub struct Findings {
 }
 
 /// The answer to a [`Question`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub enum Finding {
     /// Names of services with the tags of their instances.
     Services(Vec<(Name, Vec<Name>)>),
@@ -81,7 +82,7 @@ impl fmt::Debug for Items {
 }
 
 /// An instance of a service, as a template shows it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct FoundService {
     /// Its id.
     pub id: Name,

@@ -5,6 +5,7 @@
 
 use std::borrow::Cow;
 
+use lean_serde::LeanDeserialize;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -12,7 +13,7 @@ use crate::{AllocId, Assigned, NodeId, NodeScore, Placement, PlacementRare, Scor
 
 const ID: usize = 16;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, LeanDeserialize)]
 struct Columns<'a> {
     ids: Bytes,
     nodes: Bytes,
@@ -27,7 +28,7 @@ struct Columns<'a> {
 }
 
 /// The fields that few placements have; borrowed for writing.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 struct Rest<'a> {
     at: u32,

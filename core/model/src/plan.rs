@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use lean_serde::LeanDeserialize;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -14,7 +15,7 @@ use crate::{
 };
 
 /// The changes that one evaluation proposes.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct Plan {
     /// The evaluation.
     pub eval: EvalId,
@@ -75,7 +76,7 @@ impl Plan {
 }
 
 /// An allocation to stop, or to mark lost or unknown.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct AllocStop {
     /// The allocation.
     pub id: AllocId,
@@ -94,7 +95,7 @@ pub struct AllocStop {
 }
 
 /// An allocation of another job to evict.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct Preemption {
     /// The allocation.
     pub id: AllocId,
@@ -140,7 +141,7 @@ pub struct Placement {
 }
 
 /// The fields that few placements have.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct PlacementRare {
     /// Allocation that it replaces.
@@ -152,7 +153,7 @@ pub struct PlacementRare {
 }
 
 /// A change of an existing allocation that goes on running.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct InPlaceUpdate {
     /// The allocation.
     pub id: AllocId,
@@ -171,7 +172,7 @@ pub struct InPlaceUpdate {
 }
 
 /// The scheduler's result for one evaluation.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct Outcome {
     /// The proposed changes.
     pub plan: Plan,
@@ -182,7 +183,7 @@ pub struct Outcome {
 }
 
 /// The plan applier's result: the part of a plan that it committed.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 pub struct PlanResult {
     /// Placements that were rejected, by node.
     pub rejected: BTreeMap<NodeId, u32>,

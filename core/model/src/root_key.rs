@@ -1,6 +1,7 @@
 //! Root keys: what seals variables and signs identities. The keys themselves are no part of the state.
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use crate::word::words;
 use crate::{Blob, RootKeyId, Timestamp};
@@ -20,7 +21,7 @@ words! {
 }
 
 /// The servers' metadata about a root key.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct RootKey {
     /// Names it.
     pub id: RootKeyId,
@@ -41,7 +42,7 @@ pub struct RootKey {
 }
 
 /// An RSA key with which signatures are checked (RS256). Both numbers are big-endian.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct PublicKey {
     /// The modulus.
     pub modulus: Blob,

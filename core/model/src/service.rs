@@ -2,7 +2,8 @@
 //!
 //! Limits: what a job says of a service is in [`crate::Service`]; this is what became of it on a node.
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use crate::Name;
 
@@ -13,7 +14,7 @@ pub const SERVICE_ID_PREFIX: &str = "_nomad-task-";
 pub const MAX_SERVICES: usize = 256;
 
 /// A service that an allocation offers.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct ServiceInstance {
     /// Its id, made of the allocation's, the task or group, the name and the port.
     pub id: Name,
@@ -28,7 +29,7 @@ pub struct ServiceInstance {
 }
 
 /// A service as the servers keep it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct ServiceRegistration {
     /// The instance as its client reported it.
     pub instance: ServiceInstance,

@@ -1,11 +1,12 @@
 //! Identities that the servers signed, on their way to a client.
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use crate::{Name, Secret, Timestamp};
 
 /// The name of one identity of an allocation.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, LeanDeserialize)]
 pub struct IdentityName {
     /// The task; empty for a service of the group.
     pub task: Name,
@@ -16,7 +17,7 @@ pub struct IdentityName {
 }
 
 /// A signed identity.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct SignedIdentity {
     /// The name of the identity.
     pub name: IdentityName,

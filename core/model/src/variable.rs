@@ -5,7 +5,8 @@
 
 use std::fmt;
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use crate::{Blob, LockId, Name, Nanos, RootKeyId, Timestamp};
 
@@ -21,7 +22,7 @@ pub const MAX_LOCK_TTL: Nanos = Nanos::from_mins(24 * 60);
 pub const DEFAULT_LOCK_TIME: Nanos = Nanos::from_secs(15);
 
 /// The location of a variable.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, LeanDeserialize)]
 pub struct VariableKey {
     /// Its namespace, which need not exist.
     pub namespace: Name,
@@ -44,7 +45,7 @@ impl fmt::Display for VariableKey {
 }
 
 /// Bytes that only the holder of a root key can read.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct Sealed {
     /// The key.
     pub key: RootKeyId,
@@ -53,7 +54,7 @@ pub struct Sealed {
 }
 
 /// A variable as the servers keep it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct Variable {
     /// Its namespace and path.
     pub key: VariableKey,
@@ -74,7 +75,7 @@ pub struct Variable {
 }
 
 /// A lock on a variable: only who knows its id may write, until it is released or not renewed in time.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct VariableLock {
     /// Proves ownership.
     pub id: LockId,

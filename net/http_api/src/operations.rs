@@ -11,8 +11,9 @@ use control::rollover::{Stage, Step};
 use futures::future::BoxFuture;
 use gossip::{KeyOrder, KeyReport};
 use keyring::KeySource;
+use lean_serde::LeanDeserialize;
 use model::{NodeId, SecretId};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use wire::ca::Presented;
 use wire::{PeerIdentity, Role};
 
@@ -61,7 +62,7 @@ pub struct RegionAuthority {
 }
 
 /// The certificates that a server gives a member of its region to keep it working.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, LeanDeserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct Membership {
     /// The authorities to trust, PEM.
@@ -72,7 +73,7 @@ pub struct Membership {
 }
 
 /// An agent that wants its certificate renewed, as the cluster knows it.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Serialize, LeanDeserialize)]
 pub enum Renewal {
     /// A server, by its id in consensus.
     Server(u64),

@@ -3,6 +3,7 @@
 //! Limits: a client's frame has at most [`CLIENT_FRAME`] bytes, a server's [`PEER_FRAME`].
 
 use control::Token;
+use lean_serde::LeanDeserialize;
 use model::link::{ClientMessage, ServerMessage};
 use model::{
     AllocUpdate, Blob, Eval, EvalId, JobKind, Name, Nanos, Node, NodeEvent, NodeId, Outcome, PlanResult,
@@ -33,7 +34,7 @@ impl Request for ToServer {
 }
 
 /// A server's description of itself to other servers.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub(crate) struct Introduction {
     /// Its id in consensus.
     pub(crate) id: u64,
@@ -100,7 +101,7 @@ impl Introduction {
 }
 
 /// A request from one server to another, or to itself when it is the leader.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, LeanDeserialize)]
 pub(crate) enum PeerRequest {
     /// Tells who is there.
     Hello(Introduction),
@@ -155,7 +156,7 @@ pub(crate) enum PeerRequest {
 }
 
 /// The answer to a [`PeerRequest`].
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, LeanDeserialize)]
 pub(crate) enum PeerResponse {
     /// The responding server and the servers that it knows.
     Hello { this: Introduction, known: Vec<Introduction> },
@@ -184,7 +185,7 @@ pub(crate) enum PeerResponse {
 }
 
 /// The progress of a server and its connected clients in adopting their region's certificate authority.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct RotationProgress {
     /// The revision of the authority that the server has; each change has a higher one.
     pub revision: u64,
@@ -197,7 +198,7 @@ pub struct RotationProgress {
 }
 
 /// An evaluation handed to a worker of another server.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, LeanDeserialize)]
 pub(crate) struct RemoteDelivery {
     pub(crate) eval: Eval,
     pub(crate) token: Token,

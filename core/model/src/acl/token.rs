@@ -1,6 +1,7 @@
 //! Tokens.
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use super::Secret;
 use crate::{Nanos, Timestamp, document};
@@ -62,7 +63,7 @@ impl AclToken {
 }
 
 /// A secret that is exchanged for a token once, so that a link can carry it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct OneTimeToken {
     /// The secret.
     pub secret: Secret,

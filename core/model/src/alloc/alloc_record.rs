@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use super::{
     AllocMetric, AllocTransition, Assigned, ClientStatus, DesiredStatus, RescheduleTracker, StopReason,
@@ -66,7 +67,7 @@ pub struct Alloc {
 }
 
 /// The fields that few allocations have.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct AllocRare {
     /// Wishes that wait for the next evaluation.
@@ -84,7 +85,7 @@ pub struct AllocRare {
 }
 
 /// A change of client status that the server recorded.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct AllocState {
     /// The status.
     pub status: ClientStatus,
@@ -93,7 +94,7 @@ pub struct AllocState {
 }
 
 /// The network of an allocation as its client reports it.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct NetworkStatus {
     /// Interface inside the namespace.
@@ -105,7 +106,7 @@ pub struct NetworkStatus {
 }
 
 /// The health of an allocation in its deployment.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct DeploymentHealth {
     /// Decided yet, and how.

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use super::{ExhaustedAsk, NearMiss};
 use crate::{Name, NodeId};
 
 /// Counts and filters shared by the placements of one pass.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct PassMetrics {
     /// Pool that was searched.
@@ -43,7 +44,7 @@ pub struct PassMetrics {
 }
 
 /// One term of a node's score.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, LeanDeserialize)]
 pub enum ScorePart {
     /// Fill of CPU and memory (`binpack` and `spread` algorithms).
     Binpack,
@@ -80,7 +81,7 @@ impl ScorePart {
 }
 
 /// The score of one node, term by term.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct NodeScore {
     /// The node.
     pub node: NodeId,
@@ -91,7 +92,7 @@ pub struct NodeScore {
 }
 
 /// The API's AllocMetric: the pass, this placement's best nodes, and the count of coalesced failures.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct AllocMetric {
     /// Counts of the pass; shared by its placements.

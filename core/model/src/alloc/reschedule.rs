@@ -1,11 +1,12 @@
 //! The history of moves of an allocation.
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use crate::{AllocId, Nanos, NodeId, Timestamp};
 
 /// Earlier moves, oldest first.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct RescheduleTracker {
     /// At most those within the policy's interval, or the last five.
@@ -15,7 +16,7 @@ pub struct RescheduleTracker {
 }
 
 /// One move.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct RescheduleEvent {
     /// The time of the move.
     pub time: Timestamp,

@@ -1,6 +1,7 @@
 //! Statuses of an allocation: the one that servers want and the one that its client reports.
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use crate::word::words;
 
@@ -51,7 +52,7 @@ impl DesiredStatus {
 }
 
 /// The reason that the server changed an allocation's desired status. The view puts it into words.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 pub enum StopReason {
     /// Nothing changed.
     #[default]
@@ -103,7 +104,7 @@ impl StopReason {
 }
 
 /// Wishes that wait for the next evaluation of the job.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct AllocTransition {
     /// Move it to another node.

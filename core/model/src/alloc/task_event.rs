@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use crate::{Name, Nanos, Timestamp};
 
 /// Something that happened to a task.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct TaskEvent {
     /// The time of the event.
     pub time: Timestamp,
@@ -16,7 +17,7 @@ pub struct TaskEvent {
 }
 
 /// The kind of an event in a task's life.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub enum TaskEventKind {
     /// The client took it on.
     Received,

@@ -1,6 +1,7 @@
 //! Task states, as the client reports them.
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use super::TaskEvent;
 use crate::Timestamp;
@@ -19,7 +20,7 @@ words! {
 }
 
 /// The state of one task, as the client reports it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct TaskState {
     /// The stage of its life.
     pub state: RunState,

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use super::{ClientStatus, NetworkStatus, TaskStates};
 use crate::{AllocId, Name, ServiceInstance, Timestamp};
 
 /// A client's report on one allocation. It replaces the last report.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct AllocUpdate {
     /// The allocation.
     pub id: AllocId,

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use crate::{AllocId, CsiPlugin, Name, TaskGroup, Timestamp};
 
 /// The node service or the controller service of a storage plugin on one node.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct CsiNodePlugin {
     /// Whether it works now.
@@ -26,7 +27,7 @@ pub struct CsiNodePlugin {
 }
 
 /// A running plugin task.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct CsiInstance {
     /// Its allocation.

@@ -1,13 +1,14 @@
 //! Publications of CSI volumes to nodes, and the servers' answer to a client that wants to mount one.
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use crate::document::GoMap;
 use crate::lookup::Items;
 use crate::{CsiVolume, MountOptions, VolumeRequest};
 
 /// One way of using a volume: the `VolumeCapability` of the CSI specification, and the read-only flag.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
 pub struct CsiAccess {
     /// The mode in which the volume is shared.
     pub access_mode: String,
@@ -38,7 +39,7 @@ impl CsiVolume {
 
 /// The record that a node may have a volume. It is written before the controller is asked to publish the volume, and
 /// removed after the controller has unpublished it.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct CsiPublication {
     /// Its progress.
     pub phase: PublicationPhase,
@@ -55,7 +56,7 @@ pub struct CsiPublication {
 }
 
 /// The progress of a publication.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub enum PublicationPhase {
     /// The controller may or may not have published the volume.
     Publishing,
@@ -68,7 +69,7 @@ pub enum PublicationPhase {
 }
 
 /// The answer to a client that wants to mount a volume for an allocation.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub enum CsiClaim {
     /// It may.
     Granted(Box<CsiGrant>),
@@ -79,7 +80,7 @@ pub enum CsiClaim {
 }
 
 /// Everything that a node plugin needs to mount a volume.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct CsiGrant {
     /// The volume.
     pub volume: CsiVolume,

@@ -1,13 +1,14 @@
 //! Requests of servers to the CSI plugins of a node.
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use crate::document::GoMap;
 use crate::lookup::Items;
 use crate::{CsiPublication, CsiTopology, CsiVolume};
 
 /// A request to a plugin. Every request may be repeated.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct CsiRequest {
     /// The volume. Operations that are not about a volume use only its `plugin_id`.
     pub volume: CsiVolume,
@@ -18,7 +19,7 @@ pub struct CsiRequest {
 }
 
 /// An operation of either service of a plugin.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub enum CsiOperation {
     /// A call to the controller service.
     Controller(Box<ControllerCall>),
@@ -32,7 +33,7 @@ pub enum CsiOperation {
 }
 
 /// A call to the controller service of a plugin.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub enum ControllerCall {
     /// Creates the volume.
     Create,
@@ -72,7 +73,7 @@ pub enum ControllerCall {
 }
 
 /// The answer of a plugin; each operation fills in the fields that it has.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct CsiResponse {
     /// The volume that was created, or those that were listed.
@@ -90,7 +91,7 @@ pub struct CsiResponse {
 }
 
 /// A volume as its plugin describes it.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
 pub struct ExternalVolume {
     /// The plugin's id for it.
     pub id: String,
@@ -113,7 +114,7 @@ pub struct ExternalVolume {
 }
 
 /// A snapshot of a volume.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 pub struct CsiSnapshot {
     /// The plugin's id for it.
     pub id: String,
@@ -128,7 +129,7 @@ pub struct CsiSnapshot {
 }
 
 /// A failed request to a plugin.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize, thiserror::Error)]
 #[error("{message}")]
 pub struct CsiError {
     /// The kind of error, which decides the consequences.
@@ -138,7 +139,7 @@ pub struct CsiError {
 }
 
 /// The kinds of failure that callers treat differently.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub enum CsiErrorKind {
     /// The plugin is busy or away, and may have done the work.
     Transient,

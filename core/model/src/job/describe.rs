@@ -6,7 +6,9 @@ use std::str::FromStr;
 use crate::{Job, JobKey, NetworkAsk, Scaling, Service, Task, TaskGroup};
 
 /// The scheduler that a job belongs to.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, lean_serde::LeanDeserialize,
+)]
 #[serde(rename_all = "lowercase")]
 pub enum JobKind {
     /// Runs for ever.

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use super::{NodeResources, Reserved};
 use crate::word::words;
@@ -23,7 +24,7 @@ words! {
 }
 
 /// A host that runs allocations.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct Node {
     /// Its id; stays the same while its data directory exists.
     pub id: NodeId,
@@ -184,7 +185,7 @@ fn share_texts(own: &mut BTreeMap<Name, Name>, other: &BTreeMap<Name, Name>) {
 }
 
 /// A driver of a node.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct DriverInfo {
     /// Whether the driver can work here at all.
     pub detected: bool,
@@ -212,7 +213,7 @@ impl DriverInfo {
 }
 
 /// A directory of the host that groups may mount.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct HostVolume {
     /// Path on the host.
@@ -226,7 +227,7 @@ pub struct HostVolume {
 }
 
 /// The namespace that may use a dynamic volume, and the allowed modes.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct VolumeTerms {
     /// Jobs of this namespace.
@@ -248,7 +249,7 @@ words! {
 }
 
 /// The last drain of a node.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct LastDrain {
     /// The start time.
     pub started_at: Timestamp,
@@ -261,7 +262,7 @@ pub struct LastDrain {
 }
 
 /// The requester of a drain, and the reason.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct DrainNote {
     /// The accessor of the caller's token.
     pub accessor: Name,
@@ -270,7 +271,7 @@ pub struct DrainNote {
 }
 
 /// The settings of a node's drain.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct DrainStrategy {
     /// Time allowed; negative means at once, 0 without limit.
     pub deadline: Nanos,
@@ -286,7 +287,7 @@ pub struct DrainStrategy {
 }
 
 /// Something that happened to a node.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct NodeEvent {
     /// The time of the event.
     pub time: Timestamp,

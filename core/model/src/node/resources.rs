@@ -1,11 +1,12 @@
 //! Resources of a node, and the part of them that is reserved for the host.
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use crate::{Core, Name, NodeDevice};
 
 /// The total resources of a node.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct NodeResources {
     /// CPU in MHz over all cores.
@@ -29,7 +30,7 @@ pub struct NodeResources {
 }
 
 /// An address of a node.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct NodeNetwork {
     /// `host`, `bridge`, `cni/<name>`.
     pub mode: Name,
@@ -46,7 +47,7 @@ pub struct NodeNetwork {
 }
 
 /// A host network that operators named.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct HostNetwork {
     /// Its name.
     pub name: Name,
@@ -59,7 +60,7 @@ pub struct HostNetwork {
 }
 
 /// A range of ports, both ends included.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct PortRange {
     /// First port.
     pub min: u16,
@@ -75,7 +76,7 @@ impl Default for PortRange {
 }
 
 /// The resources of a node that are reserved for the host itself.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct Reserved {
     /// CPU in MHz.

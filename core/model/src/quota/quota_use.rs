@@ -5,7 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use crate::{Name, Task, TaskGroup};
 
@@ -13,7 +14,7 @@ use crate::{Name, Task, TaskGroup};
 const UNBOUNDED_MB: u64 = 1 << 40;
 
 /// The quota usage of one or more allocations.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct QuotaUse {
     /// CPU in MHz, of tasks without cores of their own.

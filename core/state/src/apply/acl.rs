@@ -3,16 +3,17 @@
 use std::sync::Arc;
 
 use acl::SecretHash;
+use lean_serde::LeanDeserialize;
 use model::{
     AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, Name, OneTimeToken, Secret, Timestamp,
 };
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::{ApplyError, Change, Table};
 use crate::txn::Txn;
 
 /// Every write about who may do what. Documents are valid and have their ids and times.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub enum AclCommand {
     /// Makes the first token.
     Bootstrap {

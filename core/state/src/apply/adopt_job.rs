@@ -3,18 +3,19 @@
 //! Limits: no plan is verified, since nothing new is started. Nodes count the room of such allocations as reserved until
 //! they hear of the adoption.
 
+use lean_serde::LeanDeserialize;
 use model::{
     AllocId, Assigned, DeploymentId, Eval, Job, JobKey, Name, NodeId, PassMetrics, Placement, PlacementRun,
     Plan,
 };
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::{ApplyError, is_same_specification};
 use crate::State;
 use crate::txn::Txn;
 
 /// A job of another cluster with the allocations that run of it.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct JobAdoption {
     /// The versions that run, oldest first.
     pub versions: Vec<AdoptedVersion>,
@@ -23,7 +24,7 @@ pub struct JobAdoption {
 }
 
 /// One version of an adopted job.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct AdoptedVersion {
     /// The job.
     pub job: Job,
@@ -32,7 +33,7 @@ pub struct AdoptedVersion {
 }
 
 /// An allocation as its client has it.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct AdoptedAlloc {
     /// Its id.
     pub id: AllocId,

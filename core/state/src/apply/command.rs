@@ -1,11 +1,12 @@
 //! Every write there is.
 
+use lean_serde::LeanDeserialize;
 use model::{
     AllocId, AllocTransition, AllocUpdate, AutopilotConfig, DeploymentId, DeploymentUpdate, DrainNote,
     DrainStrategy, Eval, EvalId, Job, JobKey, JobSubmission, Name, Namespace, Node, NodeEvent, NodeId,
     NodePool, NodeStatus, Plan, SchedulerConfig, Timestamp, VersionTag,
 };
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::{
     AclCommand, CsiCommand, JobAdoption, KeyringCommand, Piece, QuotaCommand, VariableCommand, VolumeCommand,
@@ -91,7 +92,7 @@ impl Table {
 }
 
 /// One entry of the log: a command and the leader's time.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct Entry {
     /// The leader's clock. `apply` never lets time go back.
     pub now: Timestamp,
@@ -100,7 +101,7 @@ pub struct Entry {
 }
 
 /// Every write there is.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub enum Command {
     /// Names the cluster, once; later ones change nothing.
     InitCluster {
@@ -345,7 +346,7 @@ pub enum Command {
 }
 
 /// A job to register.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct JobRegistration {
     /// The job, canonical and valid.
     pub job: Job,
@@ -361,7 +362,7 @@ pub struct JobRegistration {
 }
 
 /// The origin of a registration.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 pub enum RegisteredBy {
     /// Somebody's request.
     #[default]
@@ -376,7 +377,7 @@ pub enum RegisteredBy {
 }
 
 /// Plans that were verified one after the other, and are committed together or not at all.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct PlanGroup {
     /// Its name, which no other group has.
     pub id: u64,
@@ -396,7 +397,7 @@ impl PlanGroup {
 }
 
 /// A plan that was verified, and the evaluations to store with it.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct PlanCommit {
     /// The remaining part of the plan.
     pub plan: Plan,
@@ -405,7 +406,7 @@ pub struct PlanCommit {
 }
 
 /// A batch of objects that are no longer needed.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct GcBatch {
     /// Evaluations.

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use lean_serde::LeanDeserialize;
 use model::{AllocId, CsiPublication, CsiVolume, Name, NodeId, PublicationPhase, Sealed};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::{ApplyError, Change, Table};
 use crate::State;
@@ -12,7 +13,7 @@ use crate::tables::{CsiDetails, CsiKey};
 use crate::txn::Txn;
 
 /// Every write about volumes of storage plugins.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub enum CsiCommand {
     /// Makes volumes known that their plugins have: all of them or none.
     Register(Vec<CsiVolume>),
@@ -48,7 +49,7 @@ pub enum CsiCommand {
 }
 
 /// A new or changed volume; see [`CsiDetails`] for the fields beside it.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct CsiUpsert {
     /// The volume, without its secrets.
     pub volume: CsiVolume,

@@ -1,14 +1,15 @@
 //! Quotas: stored by request; what they limit of variables and volumes is checked when those are written.
 
+use lean_serde::LeanDeserialize;
 use model::{DynamicVolume, Name, Quota, VariableKey};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::{ApplyError, Change};
 use crate::State;
 use crate::txn::Txn;
 
 /// Every write about quotas.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub enum QuotaCommand {
     /// Creates or changes a quota.
     Upsert(Box<Quota>),

@@ -1,14 +1,15 @@
 //! Root keys: added, made active, and forgotten once nothing needs them.
 
+use lean_serde::LeanDeserialize;
 use model::{PublicKey, RootKey, RootKeyId, RootKeyState, Timestamp};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::{ApplyError, Change, Table};
 use crate::State;
 use crate::txn::Txn;
 
 /// A write of root keys.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub enum KeyringCommand {
     /// Adds a key that most servers have by now.
     Add {

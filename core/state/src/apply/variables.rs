@@ -11,14 +11,15 @@
 
 use std::sync::Arc;
 
+use lean_serde::LeanDeserialize;
 use model::{LockId, RootKeyId, Sealed, Timestamp, Variable, VariableKey, VariableLock};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::{ApplyError, Change, Reply};
 use crate::txn::Txn;
 
 /// A write of variables.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub enum VariableCommand {
     /// Creates a variable or replaces its items.
     Write {
@@ -77,7 +78,7 @@ pub enum VariableCommand {
 }
 
 /// Items that were sealed anew.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct Resealed {
     /// The key of the variable.
     pub key: VariableKey,

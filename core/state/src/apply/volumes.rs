@@ -1,13 +1,14 @@
 //! Dynamic volumes: stored by request, ready while their node has them; claims of groups that stay with theirs.
 
+use lean_serde::LeanDeserialize;
 use model::{Alloc, AllocId, DynamicVolume, JobKey, Name, NodeId, NodeStatus, VolumeClaim};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::{ApplyError, Change};
 use crate::txn::Txn;
 
 /// Every write about volumes.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub enum VolumeCommand {
     /// Stores a dynamic volume that its node has made or found.
     Upsert(Box<DynamicVolume>),

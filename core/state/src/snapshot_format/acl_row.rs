@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
+use lean_serde::LeanDeserialize;
 use model::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, OneTimeToken};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use crate::State;
 
 /// A row about who may do what.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, LeanDeserialize)]
 pub(super) enum AclRow {
     /// Index at which the first token was made.
     Bootstrapped(u64),

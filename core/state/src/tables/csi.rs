@@ -7,8 +7,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use imbl::{OrdMap, OrdSet};
+use lean_serde::LeanDeserialize;
 use model::{Alloc, AllocId, CsiPublication, CsiVolume, Job, Name, NodeId, Sealed, TaskGroup, VolumeRequest};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use crate::any_map::AnyMap;
 use crate::{State, Table};
@@ -32,7 +33,7 @@ pub struct CsiUse {
 }
 
 /// The data that the servers keep about a volume besides its public document.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct CsiDetails {
     /// Its secrets.

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use lean_serde::LeanDeserialize;
 use model::document::Any;
 use model::{EvalId, JobKey, Name, Timestamp};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use crate::{State, Table};
 
@@ -13,7 +14,7 @@ use crate::{State, Table};
 pub const KEPT_SCALING_EVENTS: usize = 20;
 
 /// The data that the servers keep about a job besides its specification.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct JobRecord {
     /// The last slot of its schedule that was launched, or skipped because the launch before was not over.
@@ -25,7 +26,7 @@ pub struct JobRecord {
 }
 
 /// A change of a group's count, or a remark of an autoscaler about it.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
 pub struct ScalingEvent {
     /// The time at which it was recorded.
     pub time: Timestamp,

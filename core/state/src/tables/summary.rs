@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
+use lean_serde::LeanDeserialize;
 use model::{ChildrenSummary, JobKey};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::GroupCounts;
 use crate::{State, Table};
 
 /// The counts of a job's allocations by state.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct JobSummary {
     /// The counts of each group.

@@ -4,8 +4,9 @@
 
 use std::time::Duration;
 
+use lean_serde::LeanDeserialize;
 use model::{Nanos, Timestamp};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use serde_json::Value;
 
 /// Nothing is renewed or replaced more often.
@@ -14,7 +15,7 @@ const SHORTEST: Duration = Duration::from_millis(500);
 const LONGEST: u64 = 50 * 365 * 24 * 3600;
 
 /// The schedule of one token or secret.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub(crate) struct Lease {
     /// The time at which it must be renewed or replaced.
     pub(crate) due: Timestamp,

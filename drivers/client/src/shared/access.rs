@@ -5,10 +5,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use lean_serde::LeanDeserialize;
 use model::{AllocId, Secret, Task};
 use parking_lot::Mutex;
 use render::{Need, NeedValue};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use tokio::sync::Notify;
 
 use super::watchers::Watchers;
@@ -33,7 +34,7 @@ pub(crate) struct Access {
 }
 
 /// The part of an [`Access`] that the next agent takes over.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub(crate) struct Tokens {
     pub(crate) vault: Option<VaultToken>,
@@ -47,7 +48,7 @@ pub(crate) struct Tokens {
 }
 
 /// A token of Vault.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Serialize, LeanDeserialize)]
 pub(crate) struct VaultToken {
     pub(crate) token: Secret,
     pub(crate) namespace: String,
@@ -55,7 +56,7 @@ pub(crate) struct VaultToken {
 }
 
 /// A response of Vault with its schedule.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Serialize, LeanDeserialize)]
 pub(crate) struct Issued {
     pub(crate) response: serde_json::Value,
     pub(crate) lease: Lease,

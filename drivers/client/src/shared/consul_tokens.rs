@@ -5,9 +5,10 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use lean_serde::LeanDeserialize;
 use model::{AllocId, IdentityName, Name, Secret};
 use parking_lot::Mutex;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use crate::ServerLink;
 use crate::remote::{ConsulSettings, RemoteError};
@@ -20,7 +21,7 @@ const MAX_RETIRED: usize = 10_000;
 #[derive(Debug, Default)]
 pub(crate) struct ConsulTokens(Mutex<Recorded>);
 
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, LeanDeserialize)]
 struct Recorded {
     /// By the ids of services.
     services: BTreeMap<Name, Secret>,

@@ -1,10 +1,11 @@
 //! The record of a workload identity.
 
+use lean_serde::LeanDeserialize;
 use model::{SignedIdentity, Timestamp};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 /// A workload identity that was issued to a task.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, LeanDeserialize)]
 #[serde(rename = "Held")]
 pub(crate) struct IssuedIdentity {
     /// The identity.

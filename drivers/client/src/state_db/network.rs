@@ -5,12 +5,13 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 use std::path::PathBuf;
 
 use driver::TaskNetwork;
+use lean_serde::LeanDeserialize;
 use model::NetworkStatus;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use serde_json::{Map, Value};
 
 /// The network of an allocation.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub(crate) struct Network {
     pub(crate) namespace: Option<PathBuf>,
@@ -38,7 +39,7 @@ impl Network {
 }
 
 /// A port of the host that leads into a network.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub(crate) struct PortMap {
     /// Address on the host; with none of either kind it is every one.
     pub(crate) host: Option<Ipv4Addr>,
@@ -54,7 +55,7 @@ pub(crate) struct PortMap {
 }
 
 /// A CNI network as its file describes it.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, LeanDeserialize)]
 pub(crate) struct Config {
     pub(crate) name: String,
     pub(crate) version: String,
@@ -62,7 +63,7 @@ pub(crate) struct Config {
 }
 
 /// The allocation that a CNI network is for.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, LeanDeserialize)]
 pub(crate) struct Subject {
     /// The allocation.
     pub(crate) id: String,
@@ -75,7 +76,7 @@ pub(crate) struct Subject {
 }
 
 /// A network that CNI plugins have made, or have begun to.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, LeanDeserialize)]
 pub(crate) struct Made {
     pub(crate) config: Config,
     pub(crate) subject: Subject,

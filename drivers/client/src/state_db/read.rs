@@ -4,19 +4,20 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use driver::TaskHandle;
+use lean_serde::LeanDeserialize;
 use lifecycle::restart::RestartWindow;
 use model::lean::LeanCollect as _;
 use model::link::Assignment;
 use model::{AllocId, Job, Name, TaskStates, Timestamp};
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::{IssuedIdentity, MountRecord, Network, NodeVolume};
 
 pub(super) const TABLE: TableDefinition<'static, &str, &[u8]> = TableDefinition::new("state");
 
 /// An allocation, as it is kept.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Serialize, LeanDeserialize)]
 pub(super) struct StoredAlloc {
     /// The assignment from the server.
     pub(super) assignment: Assignment,

@@ -1,9 +1,10 @@
 //! The record of a dynamic volume.
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 /// A volume as it is on the node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct NodeVolume {
     /// Name by which jobs ask for it.
     pub name: String,

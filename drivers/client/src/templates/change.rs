@@ -8,9 +8,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use driver::{ExecRequest, TaskId};
+use lean_serde::LeanDeserialize;
 use lifecycle::task::Event;
 use model::{ChangeScript, Name, Template};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use tokio::net::unix::pipe;
 
 use super::plan::Plan;
@@ -19,7 +20,7 @@ use crate::shared::Shared;
 use crate::task::{AllocContext, send_signal};
 
 /// The combined actions that changed templates request.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, LeanDeserialize)]
 pub(crate) struct Change {
     restart: bool,
     signals: BTreeSet<String>,

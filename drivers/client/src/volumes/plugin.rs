@@ -12,8 +12,8 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
+use lean_serde::LeanDeserialize;
 use model::DynamicVolume;
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use crate::VolumeSettings;
@@ -67,14 +67,14 @@ pub(super) enum Plugin {
 }
 
 /// A plugin's description of a volume that it created.
-#[derive(Debug, Deserialize)]
+#[derive(Debug, LeanDeserialize)]
 pub(super) struct Made {
     pub(super) path: String,
     #[serde(default)]
     pub(super) bytes: i64,
 }
 
-#[derive(Deserialize)]
+#[derive(LeanDeserialize)]
 struct Version {
     version: String,
 }

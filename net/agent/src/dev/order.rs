@@ -5,13 +5,14 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 use super::actor::{Actor, Stage};
 use crate::simulated::Fleet;
 
 /// An operation on a running dev cluster.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub enum Order {
     /// Cut two regions or agents off from each other.
     Partition {

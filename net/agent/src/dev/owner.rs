@@ -7,7 +7,8 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 
 /// Longest record in bytes.
 const MAX_RECORD: u64 = 64 << 10;
@@ -15,7 +16,7 @@ const MAX_RECORD: u64 = 64 << 10;
 const MAX_RECORDS: usize = 256;
 
 /// A record of the resources that one dev cluster owns.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub(crate) struct Record {
     /// Its process.
     pub(crate) pid: u32,

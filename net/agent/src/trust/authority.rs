@@ -9,8 +9,9 @@ use std::time::SystemTime;
 
 use control::rollover::{self, Authorities, Stage, Step};
 use keyring::Keyring;
+use lean_serde::LeanDeserialize;
 use model::Timestamp;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use server::Server;
 use wire::ca::{CertInfo, ClusterCa, LeafRequest, PemPair, Presented};
 use wire::{Region, Role, with_causes};
@@ -22,7 +23,7 @@ use crate::error::AgentError;
 const LINKS: usize = 3;
 
 /// The form in which the authority is stored in the keyring, which seals it.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, LeanDeserialize)]
 struct Stored {
     certificate: String,
     key: String,
@@ -37,7 +38,7 @@ struct Stored {
 }
 
 /// The authority that is trusted besides.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Serialize, LeanDeserialize)]
 struct Other {
     certificate: String,
     /// Its key, while it has yet to sign.

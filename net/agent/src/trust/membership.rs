@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use control::admission::{RequestedRole, is_bound};
-use serde::{Deserialize, Serialize};
+use lean_serde::LeanDeserialize;
+use serde::Serialize;
 use wire::ca::CertInfo;
 use wire::{Credentials, Region, Role};
 
@@ -17,7 +18,7 @@ use crate::error::AgentError;
 pub(super) const FILE: &str = "region.json";
 
 /// The certificates and key that an agent keeps as a member of its region.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Serialize, LeanDeserialize)]
 pub(crate) struct Membership {
     /// Certificates of the authorities that it trusts, PEM. The one that signs comes first.
     pub(super) authority: String,

@@ -2,12 +2,13 @@
 //!
 //! Limits: MessagePack with named fields; a new field needs a default, and a new question may find a server that gives no answer.
 
+use lean_serde::LeanDeserialize;
 use model::Blob;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use wire::{Region, Role};
 
 /// A request from a host.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, LeanDeserialize)]
 pub(super) enum Question {
     /// Asks which authority the server has.
     Who,
@@ -44,7 +45,7 @@ pub(super) const NEEDS_TOKEN: &str = "it talks only to agents that have a certif
                                       release: make a token there ('nomadctl tls token') and use it here ('nomadctl tls init -token')";
 
 /// A host that wants a certificate.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, LeanDeserialize)]
 pub(super) struct Application {
     /// Its name, for the log.
     pub(super) name: String,
@@ -78,7 +79,7 @@ pub(super) const ASKED: &str = "an application";
 pub(super) const ANSWERED: &str = "a certificate";
 
 /// The server's answer.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, LeanDeserialize)]
 #[serde(rename = "Answer")]
 pub(super) enum TrustResponse {
     /// The server's identity.
@@ -101,7 +102,7 @@ pub(super) enum TrustResponse {
 }
 
 /// A server, as it introduces itself to strangers.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Serialize, LeanDeserialize)]
 pub(super) struct This {
     /// Its region.
     pub(super) region: Region,
@@ -117,7 +118,7 @@ pub(super) struct This {
 }
 
 /// A certificate and what belongs to it.
-#[derive(Serialize, Deserialize)]
+#[derive(Serialize, LeanDeserialize)]
 pub(super) struct Certified {
     /// The certificate, PEM.
     pub(super) certificate: String,

@@ -6,9 +6,10 @@ use axum::body::Body;
 use axum::extract::Request;
 use bytes::Bytes;
 use http::{HeaderValue, StatusCode, header};
+use lean_serde::LeanDeserialize;
 use model::{DynamicVolume, DynamicVolumeDraft, NodeId};
+use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 
 use super::forward_agent::answered_elsewhere;
 use crate::authorize::Scope;
@@ -31,7 +32,7 @@ pub(super) enum Action {
 }
 
 /// A volume that a node has created.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, LeanDeserialize)]
 pub struct MadeVolume {
     /// Its path on the node.
     pub path: String,

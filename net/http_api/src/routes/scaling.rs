@@ -3,10 +3,11 @@
 
 use std::sync::Arc;
 
+use lean_serde::LeanDeserialize;
 use model::document::GoMap;
 use model::lean::LeanSort as _;
 use model::{Job, Scaling};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use serde_json::{Value, json};
 use state::{Snapshot, Table};
 
@@ -18,7 +19,7 @@ use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::{ApiError, Call, PageKey, Read, Reply, Route};
 
 /// A scaling policy, as the routes answer with it and the commands read it.
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, LeanDeserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub struct ScalingPolicy {
     /// Index of its creation.

@@ -10,6 +10,7 @@ use std::fmt;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
+use lean_serde::LeanDeserialize;
 use model::lean::LeanSort as _;
 use raft::{GroupMember, Member};
 use serde::Deserialize;
@@ -61,7 +62,7 @@ impl<'de> Deserialize<'de> for Peer {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         struct Either;
 
-        #[derive(Deserialize)]
+        #[derive(LeanDeserialize)]
         struct Full {
             #[serde(default)]
             id: String,
