@@ -9,14 +9,14 @@ use model::JobDraft;
 use model::lean::{LeanCollect as _, LeanSort as _};
 
 use crate::decode::{BlockRef, Decoder, FileBlocks, Instance, job, split_file};
-use crate::diagnostic::{Diagnostic, Diagnostics, Report, Severity, Stage};
-use crate::evaluate::{Environment, Evaluator, Scope};
-use crate::functions::FileAccess;
-use crate::limits::{Budget, Limits};
-use crate::source::{Format, Source, SourceMap, without_mark};
-use crate::span::FileId;
-use crate::syntax::{Body, read_body};
-use crate::variables::{
+use hcl2::diagnostic::{Diagnostic, Diagnostics, Report, Severity, Stage};
+use hcl2::evaluate::{Environment, Evaluator, Scope};
+use hcl2::functions::FileAccess;
+use hcl2::limits::{Budget, Limits};
+use hcl2::source::{Format, Source, SourceMap, without_mark};
+use hcl2::span::FileId;
+use hcl2::syntax::{Body, read_body};
+use hcl2::variables::{
     InputTexts, Inputs, SuppliedVariables, assign_variables, declare_variables, resolve_locals,
     validate_variables,
 };
@@ -170,7 +170,7 @@ fn parse_api_json(source: Source, limits: Limits) -> Result<Parsed, Diagnostics>
             let at =
                 text.split_inclusive('\n').take(error.line().saturating_sub(1)).map(str::len).sum::<usize>();
             let at = (at + error.column().saturating_sub(1)).min(text.len());
-            let span = crate::span::Span::new(file, at..at);
+            let span = hcl2::span::Span::new(file, at..at);
             return Err(refuse(
                 Diagnostic::error(span, "Invalid JSON", sentence(&error.to_string())),
                 sources,

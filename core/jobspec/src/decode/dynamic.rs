@@ -8,10 +8,10 @@ use model::lean::LeanCollect as _;
 
 use super::instance::{BlockRef, Instance};
 use super::reader::Reader;
-use crate::diagnostic::{Diagnostic, Failed};
-use crate::evaluate::{Scope, entries_of};
-use crate::syntax::{Attribute, Block, Expr, ExprKind, Label, json_blocks};
-use crate::values::Value;
+use hcl2::diagnostic::{Diagnostic, Failed};
+use hcl2::evaluate::{Scope, entries_of};
+use hcl2::syntax::{Attribute, Block, Expr, ExprKind, Label, json_blocks};
+use hcl2::values::Value;
 
 impl Reader<'_> {
     /// Adds the blocks that a dynamic block stands for.

@@ -5,10 +5,10 @@
 use model::Nanos;
 
 use super::reader::Reader;
-use crate::diagnostic::Diagnostic;
-use crate::span::Span;
-use crate::syntax::Attribute;
-use crate::values::{Kind, Value, convert};
+use hcl2::diagnostic::Diagnostic;
+use hcl2::span::Span;
+use hcl2::syntax::Attribute;
+use hcl2::values::{Kind, Value, convert};
 
 impl Reader<'_> {
     /// Returns the value of an attribute in that type; `None` when absent, null or reported.

@@ -2,9 +2,9 @@
 //!
 //! Limits: finds and counts blocks; decodes none.
 
-use crate::diagnostic::{Diagnostic, Report};
-use crate::source::SourceMap;
-use crate::syntax::{Block, Body, json_blocks};
+use hcl2::diagnostic::{Diagnostic, Report};
+use hcl2::source::SourceMap;
+use hcl2::syntax::{Block, Body, json_blocks};
 use text::nearest_name;
 
 const KINDS: [&str; 4] = ["job", "variable", "variables", "locals"];
@@ -23,7 +23,7 @@ pub(crate) fn split_file(body: Body, sources: &SourceMap, report: &Report) -> Fi
     let mut blocks = body.blocks;
     for attribute in body.attributes {
         let name = attribute.name.as_ref();
-        if body.syntax == crate::syntax::Syntax::Json && KINDS.contains(&name) {
+        if body.syntax == hcl2::syntax::Syntax::Json && KINDS.contains(&name) {
             let labels = usize::from(matches!(name, "job" | "variable"));
             blocks.extend(json_blocks(&attribute, labels, report).unwrap_or_default());
             continue;

@@ -11,10 +11,10 @@ use serde_json::{Map, Value as Json};
 
 use super::instance::{BlockRef, Instance};
 use super::reader::Reader;
-use crate::diagnostic::Diagnostic;
-use crate::functions::value_to_json;
-use crate::syntax::Block;
-use crate::values::{Kind, Value};
+use hcl2::diagnostic::Diagnostic;
+use hcl2::functions::value_to_json;
+use hcl2::syntax::Block;
+use hcl2::values::{Kind, Value};
 
 impl Reader<'_> {
     /// Returns the only block of that type as a free-form object.

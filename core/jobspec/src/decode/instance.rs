@@ -6,10 +6,10 @@ use std::ops::Deref;
 use std::rc::Rc;
 
 use super::reader::Reader;
-use crate::diagnostic::Report;
-use crate::evaluate::{Evaluator, Scope};
-use crate::source::SourceMap;
-use crate::syntax::{Block, Body, Label};
+use hcl2::diagnostic::Report;
+use hcl2::evaluate::{Evaluator, Scope};
+use hcl2::source::SourceMap;
+use hcl2::syntax::{Block, Body, Label};
 
 /// The state shared by all readers of one parse.
 #[derive(Clone, Copy)]

@@ -6,10 +6,10 @@
 use std::rc::Rc;
 
 use super::instance::{BlockRef, Decoder, Instance};
-use crate::diagnostic::Diagnostic;
-use crate::evaluate::Scope;
-use crate::span::Span;
-use crate::syntax::{Attribute, Body, json_blocks};
+use hcl2::diagnostic::Diagnostic;
+use hcl2::evaluate::Scope;
+use hcl2::span::Span;
+use hcl2::syntax::{Attribute, Body, json_blocks};
 
 /// The content of one block.
 pub(crate) struct Reader<'a> {

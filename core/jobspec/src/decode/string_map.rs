@@ -8,9 +8,9 @@ use model::document::GoMap;
 
 use super::instance::Instance;
 use super::reader::Reader;
-use crate::diagnostic::Diagnostic;
-use crate::span::Span;
-use crate::values::{Kind, Value};
+use hcl2::diagnostic::Diagnostic;
+use hcl2::span::Span;
+use hcl2::values::{Kind, Value};
 
 impl Reader<'_> {
     /// Returns a map that may be written as `name { … }` or as `name = { … }`, but once only.

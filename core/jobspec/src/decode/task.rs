@@ -14,7 +14,7 @@ use super::resources::resources;
 use super::service::service;
 use super::template::{artifact, dispatch_payload, logs, template};
 use super::volume::{csi_plugin, volume_mount};
-use crate::diagnostic::Diagnostic;
+use hcl2::diagnostic::Diagnostic;
 
 pub(super) fn task(reader: &mut Reader<'_>, name: &str) -> TaskDraft {
     let (identity, identities) = identities(reader);

@@ -5,8 +5,8 @@
 use model::lean::LeanSort as _;
 
 use super::reader::Reader;
-use crate::diagnostic::Diagnostic;
-use crate::syntax::{Attribute, Block};
+use hcl2::diagnostic::Diagnostic;
+use hcl2::syntax::{Attribute, Block};
 use text::nearest_name;
 
 impl Reader<'_> {

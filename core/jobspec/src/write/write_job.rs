@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 
 use super::body::BodyWriter;
 use super::text::quoted;
-use crate::format::layout;
+use hcl2::format::layout;
 
 /// Most bytes of a text that is written.
 const MOST_BYTES: u64 = 64 << 20;

@@ -1,0 +1,25 @@
+//! Text to tree: one tree for HCL and for its JSON form.
+//!
+//! `read.rs` chooses the reader; `lower*.rs` turn hcl-edit's tree into ours, `json*.rs` read the JSON form,
+//! `heredoc.rs` and `flush.rs` make up for how it reads heredocs, `explain.rs` and `mistake.rs` say what a syntax error
+//! is about. Limits: no evaluation, no schema; both readers bound the depth of nesting.
+
+mod explain;
+mod flush;
+mod heredoc;
+mod json;
+mod json_blocks;
+mod lower;
+mod lower_template;
+mod mistake;
+mod read;
+mod split;
+mod tree;
+
+pub use json_blocks::{json_blocks};
+pub use read::{read_body};
+pub(crate) use read::{check_syntax, read_expression, read_quoted_expression};
+pub use tree::{Attribute, Block, Body, Expr, ExprKind, Label, Syntax};
+pub use tree::{ForExpr, ObjectItem, Part, Step};
+pub use tree::{StepKind};
+pub(crate) use tree::{BinaryOperator, UnaryOperator};

@@ -1,0 +1,19 @@
+//! Values of the expression language: numbers of 512 bits, strings, collections; their types and conversions.
+//!
+//! `number.rs` and `big_float.rs` count, `kind.rs` describes types, `convert.rs` changes one type
+//! into another, `shared.rs` knows how much a collection stands for. Limits: values are immutable and shared by reference count within one thread.
+
+mod big_float;
+mod convert;
+mod datum;
+mod kind;
+mod number;
+mod shared;
+
+pub use convert::{convert};
+pub(crate) use convert::{unify};
+pub use datum::{Value};
+pub use datum::{MappingKind, SequenceKind};
+pub use kind::{Kind};
+pub use kind::{ObjectAttribute};
+pub use number::{Number};
