@@ -9,7 +9,7 @@ use std::mem;
 use clap::builder::Resettable;
 use clap::{Command, CommandFactory};
 
-use crate::commands::Cli;
+use crate::local::Cli;
 
 /// Returns the tree in which only the command that `words` begin with is built.
 pub(crate) fn along(words: &[String]) -> Command {

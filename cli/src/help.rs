@@ -4,9 +4,9 @@
 //! Limits: 100 columns, whatever the terminal has, so that help is the same everywhere.
 
 use clap::{Arg, ArgAction, Args as _, Command};
+use frontend::GlobalArgs;
 use model::lean::LeanSort as _;
 
-use crate::global::GlobalArgs;
 use crate::{command_tree, manual};
 
 /// Width to which texts are wrapped.
@@ -29,7 +29,7 @@ pub(crate) fn top(root: &Command) -> String {
         listed(true),
         listed(false),
         manual::list(),
-        program = crate::PROGRAM
+        program = frontend::PROGRAM
     )
 }
 
@@ -39,7 +39,7 @@ pub(crate) fn group(path: &str, command: &Command) -> String {
     let visible: Vec<&Command> = command.get_subcommands().filter(|command| !command.is_hide_set()).collect();
     format!(
         "Usage: {} {path} <subcommand> [options] [args]\n\n{}\n\nSubcommands:\n{}",
-        crate::PROGRAM,
+        frontend::PROGRAM,
         about(command),
         command_list(&visible)
     )
@@ -49,7 +49,7 @@ pub(crate) fn group(path: &str, command: &Command) -> String {
 #[must_use]
 pub(crate) fn leaf(path: &str, command: &Command) -> String {
     let arguments: String = command.get_positionals().map(|arg| format!(" {}", argument(arg))).collect();
-    let mut text = format!("Usage: {} {path} [options]{arguments}\n\n{}", crate::PROGRAM, about(command));
+    let mut text = format!("Usage: {} {path} [options]{arguments}\n\n{}", frontend::PROGRAM, about(command));
     let described: Vec<&Arg> = command.get_positionals().filter(|arg| arg.get_help().is_some()).collect();
     if !described.is_empty() {
         text.push_str("\n\nArguments:\n");
@@ -198,7 +198,7 @@ mod tests {
 
     #[test]
     fn every_command_has_a_text_for_each_flag() {
-        let found = bare_flags(crate::PROGRAM, &command_tree::whole());
+        let found = bare_flags(frontend::PROGRAM, &command_tree::whole());
         assert!(found.is_empty(), "{found:#?}");
     }
 

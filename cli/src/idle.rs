@@ -11,10 +11,11 @@ use std::fs;
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
+use frontend::PROGRAM;
 use parking_lot::Mutex;
 use rustix::time::{ClockId, clock_gettime};
 
-use crate::{MemoryHooks, PROGRAM};
+use crate::MemoryHooks;
 
 /// Time between two looks of a thread at its heap: each walks through it, which takes a millisecond for a gigabyte.
 const HEAP_EVERY: Duration = Duration::from_secs(10);

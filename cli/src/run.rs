@@ -9,13 +9,15 @@ use std::sync::Arc;
 
 use api::{LeaderlessReads, NEVER_MS};
 use clap::FromArgMatches;
+use frontend::Context;
+use frontend::format::{Clock, go_duration};
+use frontend::{CommandError, Environment, ErrorKind, PROGRAM, Ui};
 use text::nearest_name;
 
-use crate::commands::{Cli, dispatch};
-use crate::context::Context;
-use crate::format::{Clock, go_duration};
 use crate::go_flags::{self, Parsed};
-use crate::{CommandError, Environment, ErrorKind, PROGRAM, Ui, VERSION, command_tree, help, manual};
+use crate::job_language::Jobspec;
+use crate::local::{Cli, dispatch};
+use crate::{VERSION, command_tree, help, manual};
 
 /// The name that scripts know, by which the program can be called as well.
 pub const NOMAD: &str = "nomad";
@@ -244,6 +246,8 @@ fn execute(invocation: &Invocation, ui: &Ui, cli: Cli) -> i32 {
     let context = Context {
         ui,
         program: invocation.program,
+        version: VERSION,
+        jobs: &Jobspec,
         env: &invocation.env,
         clock: &invocation.clock,
         args: &invocation.args,

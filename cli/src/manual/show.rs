@@ -3,11 +3,11 @@
 use std::io::{Write as _, stdout};
 use std::process::{Command, Stdio};
 
+use frontend::{Environment, Ui};
 use rustix::termios::tcgetwinsize;
 
 use super::layout::lay_out;
 use super::topics::Topic;
-use crate::{Environment, Ui};
 
 /// The pager for long texts on a terminal when `PAGER` is not set; it exits at once if the text fits.
 const PAGER: &str = "less -FRX";

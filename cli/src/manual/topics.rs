@@ -1,8 +1,7 @@
 //! Topics of the manual, one page each.
 
+use frontend::PROGRAM;
 use text::nearest_name;
-
-use crate::PROGRAM;
 
 /// One page of the manual.
 pub(crate) struct Topic {

@@ -145,7 +145,7 @@ pub(crate) fn scripts_get_results() {
     }
     let listed = cluster.nomadctl(&["job", "status", "-json"]).expect(0);
     assert_eq!(json(&listed).as_array().unwrap().len(), 3);
-    assert_eq!(listed.trim_end(), nomadctl::format::canonical_json(&json(&listed)));
+    assert_eq!(listed.trim_end(), frontend::format::canonical_json(&json(&listed)));
     cluster.interrupt();
 }
 

@@ -2,8 +2,8 @@
 
 use std::fmt::Write;
 
+use commands::show::DrainMonitor;
 use expect_test::expect;
-use nomadctl::show::DrainMonitor;
 use serde_json::{Value, json};
 
 use crate::agent::Agent;

@@ -1,7 +1,7 @@
 //! Whole commands against an agent in this process.
 
 use expect_test::expect;
-use nomadctl::Environment;
+use frontend::Environment;
 
 use crate::agent::Agent;
 use crate::{Ran, run, run_with};

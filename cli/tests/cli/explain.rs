@@ -1,8 +1,8 @@
 //! `explain`: every node with its score or its reason, and what would help.
 
+use commands::show;
 use expect_test::{Expect, expect};
-use nomadctl::format::Length;
-use nomadctl::show;
+use frontend::format::Length;
 
 use crate::agent::Agent;
 use crate::run;
@@ -169,7 +169,7 @@ fn an_evaluation_names_the_nearest_misses_where_the_agent_knows_them() {
     let eval = r#"{"ID":"ccfe8711-0000","JobID":"big","Status":"complete","FailedTGAllocs":{"g":{"NodesEvaluated":2,
         "NodesExhausted":2,"DimensionExhausted":{"memory":2},"NearestMiss":[{"Reason":"memory","Exhausted":true,
         "Nodes":2,"OnlyReason":1,"NodeName":"client-2","Short":120,"Asked":2048,"Unit":"MiB"}]}}}"#;
-    let clock = nomadctl::format::Clock::fixed(crate::NOW_NS);
+    let clock = frontend::format::Clock::fixed(crate::NOW_NS);
     let text = show::eval_status(&serde_json::from_str(eval).unwrap(), &[], &clock, Length::Short);
     let misses = text.split("\n\n").find(|section| section.starts_with("Nearest Misses")).unwrap();
     expect![[r#"

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use nomadctl::Environment;
+use frontend::Environment;
 
 use crate::{Ran, run, run_with};
 

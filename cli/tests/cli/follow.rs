@@ -1,9 +1,9 @@
 //! Progress messages while an evaluation is followed.
 
 use api::view::{AllocStub, EvalView};
+use commands::show::EvalMonitor;
 use expect_test::{Expect, expect};
-use nomadctl::format::Length;
-use nomadctl::show::EvalMonitor;
+use frontend::format::Length;
 
 /// Feeds answers, one `eval` or `alloc` JSON per line, and compares what is said.
 fn check(answers: &[(&str, &[&str])], wanted: Expect) {

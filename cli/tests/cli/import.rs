@@ -1,6 +1,6 @@
 //! `import` between two agents of tables: what is shown, asked, sent, and said of what fails.
 
-use nomadctl::Environment;
+use frontend::Environment;
 
 use crate::agent::Agent;
 use crate::{Ran, run_with};

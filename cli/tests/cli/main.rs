@@ -32,8 +32,9 @@ mod volumes;
 mod waiting;
 mod what_if;
 
-use nomadctl::format::Clock;
-use nomadctl::{Environment, Invocation, Ui};
+use frontend::Environment;
+use frontend::format::Clock;
+use nomadctl::{Invocation, Ui};
 
 /// The output and exit code of a command.
 pub(crate) struct Ran {
@@ -54,7 +55,7 @@ pub(crate) fn run(words: &[&str]) -> Ran {
 pub(crate) fn run_with(words: &[&str], env: Environment, input: &str) -> Ran {
     let (ui, captured) = Ui::captured(input);
     let args = words.iter().map(|&word| word.to_owned()).collect();
-    let program = nomadctl::PROGRAM;
+    let program = frontend::PROGRAM;
     let invocation = Invocation { program, args, env, clock: Clock::fixed(NOW_NS) };
     let code = nomadctl::run(&invocation, &ui);
     Ran { code, out: captured.stdout(), err: captured.stderr() }

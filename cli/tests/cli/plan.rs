@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 
 use api::view::PlanResponse;
+use commands::show::{PlanPage, plan, plan_why};
 use expect_test::expect;
+use frontend::Environment;
+use frontend::format::{Clock, Detail, Length};
 use model::JobDraft;
-use nomadctl::Environment;
-use nomadctl::format::{Clock, Detail, Length};
-use nomadctl::show::{PlanPage, plan, plan_why};
 use serde_json::Value;
 
 use crate::agent::Agent;

@@ -2,7 +2,7 @@
 //!
 //! Compared but for the name of the program, spaces at the ends of lines, and the hints at a web UI.
 
-use nomadctl::Environment;
+use frontend::Environment;
 
 use crate::agent::Agent;
 use crate::{Ran, golden, run_with, trimmed};

@@ -1,6 +1,6 @@
 //! `setup` against a Consul and a Vault of tables.
 
-use nomadctl::Environment;
+use frontend::Environment;
 
 use crate::agent::Agent;
 use crate::{Ran, run_with};

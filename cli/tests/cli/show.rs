@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use api::view::{AllocView, DeploymentView, EvalView, JobStub, JobSummary, JobView, NodeStub, NodeView};
+use commands::show;
 use expect_test::expect;
-use nomadctl::format::{Clock, Length};
-use nomadctl::show;
+use frontend::format::{Clock, Length};
 
 use crate::{answer, golden, recorded_stdout};
 

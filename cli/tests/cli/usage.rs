@@ -1,7 +1,7 @@
 //! Words that are wrong, and help.
 
 use expect_test::expect;
-use nomadctl::Environment;
+use frontend::Environment;
 
 use crate::{run, run_with};
 

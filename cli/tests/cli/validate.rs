@@ -1,7 +1,7 @@
 //! `job validate` and `config validate` on files with mistakes.
 
 use expect_test::expect;
-use nomadctl::Environment;
+use frontend::Environment;
 
 use crate::{golden, run_with};
 

@@ -1,6 +1,6 @@
 //! `job run -wait`: what is said while a batch job is awaited, and at its end.
 
-use nomadctl::Environment;
+use frontend::Environment;
 use serde_json::{Value, json};
 
 use crate::agent::Agent;

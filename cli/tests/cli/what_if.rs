@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use commands::show;
 use expect_test::{Expect, expect};
-use nomadctl::format::Length;
-use nomadctl::show;
+use frontend::format::Length;
 
 use crate::agent::Agent;
 use crate::{Ran, run};

@@ -15,13 +15,13 @@ mod example;
 mod parse;
 mod write;
 
-pub use hcl2::diagnostic::{Diagnostic, Diagnostics, RenderStyle, Severity, Stage};
 pub use example::{ExampleKind, example};
+pub use hcl2::diagnostic::{Diagnostic, Diagnostics, RenderStyle, Severity, Stage};
 pub use hcl2::format::format_text;
 pub use hcl2::functions::{FileAccess, FileAccessError};
 pub use hcl2::limits::Limits;
-pub use parse::{Parsed, parse};
 pub use hcl2::source::{Format, Position, Source, SourceMap};
 pub use hcl2::span::{FileId, Span};
 pub use hcl2::variables::{Inputs, SuppliedVariables};
+pub use parse::{Parsed, parse};
 pub use write::{WriteError, shorten, write_job};

@@ -5,10 +5,6 @@
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
-use model::JobDraft;
-use model::lean::{LeanCollect as _, LeanSort as _};
-
-use crate::decode::{BlockRef, Decoder, FileBlocks, Instance, job, split_file};
 use hcl2::diagnostic::{Diagnostic, Diagnostics, Report, Severity, Stage};
 use hcl2::evaluate::{Environment, Evaluator, Scope};
 use hcl2::functions::FileAccess;
@@ -20,6 +16,10 @@ use hcl2::variables::{
     InputTexts, Inputs, SuppliedVariables, assign_variables, declare_variables, resolve_locals,
     validate_variables,
 };
+use model::JobDraft;
+use model::lean::{LeanCollect as _, LeanSort as _};
+
+use crate::decode::{BlockRef, Decoder, FileBlocks, Instance, job, split_file};
 
 /// An accepted job file.
 #[derive(Clone, Debug)]

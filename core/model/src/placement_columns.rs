@@ -220,9 +220,8 @@ impl<'de> serde::de::Visitor<'de> for BytesVisitor {
 
 #[cfg(test)]
 mod tests {
-    use crate::{EvalId, Name, PassMetrics, PlacementRun};
-
     use super::*;
+    use crate::{EvalId, Name, PassMetrics, PlacementRun};
 
     fn placement(number: u128) -> Placement {
         let node = NodeId(number + 1);

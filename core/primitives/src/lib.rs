@@ -22,3 +22,7 @@ pub use time::{Nanos, Timestamp};
 
 /// A shared, immutable piece of text: job ids, group names, node names.
 pub type Name = std::sync::Arc<str>;
+
+/// The prefix of a node's attributes that name allocations of another cluster; the allocation's id follows. The value is
+/// namespace, job and group.
+pub const FOREIGN_ALLOC: &str = "unique.foreign.alloc.";

@@ -9,6 +9,7 @@ mod ca_bundles;
 mod causes;
 mod nearest;
 mod percent;
+mod query;
 mod wildcard;
 mod wrap;
 
@@ -17,5 +18,6 @@ pub use ca_bundles::CA_BUNDLE_PATHS;
 pub use causes::with_causes;
 pub use nearest::nearest_name;
 pub use percent::{percent_decode, percent_encode};
+pub use query::query_pairs;
 pub use wildcard::matches_wildcard;
 pub use wrap::wrap;

@@ -68,7 +68,7 @@ pub(crate) fn describe(node: &mut Node, foreign: &[Foreign]) {
     }
     let named = foreign.iter().take(MAX_NAMED);
     let attribute =
-        |one: &Foreign| (Name::from(format!("{}{}", Node::FOREIGN_ALLOC, one.id)), Name::clone(&one.name));
+        |one: &Foreign| (Name::from(format!("{}{}", model::FOREIGN_ALLOC, one.id)), Name::clone(&one.name));
     node.attributes.extend(named.map(attribute));
     node.attributes.insert(Name::from(COUNT), Name::from(foreign.len().to_string()));
 }
@@ -115,6 +115,6 @@ mod tests {
         let usable: Vec<bool> = node.resources.devices[0].instances.iter().map(|one| one.healthy).collect();
         assert_eq!(usable, [true, false]);
         assert_eq!(&*node.attributes[COUNT], "1");
-        assert_eq!(&*node.attributes[&*format!("{}{}", Node::FOREIGN_ALLOC, AllocId(7))], "default/web/g");
+        assert_eq!(&*node.attributes[&*format!("{}{}", model::FOREIGN_ALLOC, AllocId(7))], "default/web/g");
     }
 }

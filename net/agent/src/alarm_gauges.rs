@@ -7,9 +7,9 @@ use std::time::{Duration, SystemTime};
 use model::{DeploymentStatus, NodeStatus};
 use server::Server;
 use telemetry::metrics::Gauges;
+use wire::ca::Expiry;
 
 use crate::contact::contact_of;
-use crate::expiry::Expiry;
 
 /// The group of servers as this one sees it, and the clients.
 pub(crate) fn of_server(server: &Server, all: &mut Gauges) {

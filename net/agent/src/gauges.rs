@@ -7,9 +7,9 @@ use model::{EvalStatus, GroupAsk};
 use server::Server;
 use state::State;
 use telemetry::metrics::{Gauge, Gauges};
+use wire::ca::Expiry;
 
 use crate::config::{AgentConfig, TelemetrySection};
-use crate::expiry::Expiry;
 use crate::{alarm_gauges, client_gauges};
 
 /// Jobs without room that have gauges of their own; the sums cover all.

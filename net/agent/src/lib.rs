@@ -64,7 +64,7 @@ pub use authority_folder::AuthorityFolder;
 pub use certificates::authority_in;
 pub use client::{COMPATIBLE_WITH, kept_state, remove_tree};
 pub use error::AgentError;
-pub use expiry::{Expiry, expiries};
+pub use expiry::expiries;
 pub use reload::Reload;
 pub use run::{AgentReport, run_agent};
 pub use signals::StopSignal;

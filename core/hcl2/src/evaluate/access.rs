@@ -2,12 +2,13 @@
 //!
 //! Limits: a splat over a single value treats it as a sequence of one, and null as an empty one.
 
+use text::nearest_name;
+
 use crate::diagnostic::{Diagnostic, Failed};
 use crate::evaluate::{Evaluator, Scope};
 use crate::span::Span;
 use crate::syntax::{Expr, Step, StepKind};
 use crate::values::{Kind, MappingKind, SequenceKind, Value, convert};
-use text::nearest_name;
 
 impl Evaluator<'_> {
     /// Follows the steps from `value`.

@@ -4,6 +4,8 @@
 
 use std::rc::Rc;
 
+use text::nearest_name;
+
 use crate::diagnostic::{Diagnostic, Failed};
 use crate::evaluate::{Evaluator, Scope};
 use crate::functions::{
@@ -13,7 +15,6 @@ use crate::span::Span;
 use crate::syntax::{Expr, ExprKind};
 use crate::values::{Value, convert};
 use crate::variables::read_kind;
-use text::nearest_name;
 
 /// A call as written.
 struct Call<'a> {

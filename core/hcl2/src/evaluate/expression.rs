@@ -6,6 +6,8 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+use text::nearest_name;
+
 use super::scope::Scope;
 use crate::diagnostic::{Diagnostic, Failed, Report};
 use crate::functions::{FileAccess, LastPattern};
@@ -13,7 +15,6 @@ use crate::limits::{Budget, LimitError};
 use crate::span::Span;
 use crate::syntax::{Expr, ExprKind, ObjectItem, StepKind};
 use crate::values::{Kind, Value, convert, unify};
-use text::nearest_name;
 
 /// The variables and functions available to expressions.
 pub struct Environment<'a> {

@@ -12,5 +12,5 @@ mod scope;
 mod template;
 
 pub use expression::{Environment, Evaluator};
-pub use iterate::{entries_of};
-pub use scope::{Scope};
+pub use iterate::entries_of;
+pub use scope::Scope;

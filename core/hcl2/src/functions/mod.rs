@@ -30,7 +30,7 @@ mod yaml_write;
 
 pub(crate) use context::FunctionContext;
 pub use file_access::{FileAccess, FileAccessError};
-pub use json::{value_to_json};
+pub use json::value_to_json;
 pub(crate) use regex::LastPattern;
 pub(crate) use signature::{Function, FunctionError, ParameterType};
 pub(crate) use table::{find_function, function_names};

@@ -38,11 +38,7 @@ pub(super) fn json_body(object: &Expr, report: &Report) -> Result<Body, Failed> 
 }
 
 /// Returns the blocks that the attribute stands for, with `labels` labels each.
-pub fn json_blocks(
-    attribute: &Attribute,
-    labels: usize,
-    report: &Report,
-) -> Result<Vec<Block>, Failed> {
+pub fn json_blocks(attribute: &Attribute, labels: usize, report: &Report) -> Result<Vec<Block>, Failed> {
     let mut blocks = Vec::new();
     collect(attribute, &attribute.expr, labels, &mut Vec::new(), &mut blocks, report)?;
     Ok(blocks)

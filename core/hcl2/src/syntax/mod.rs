@@ -16,10 +16,10 @@ mod read;
 mod split;
 mod tree;
 
-pub use json_blocks::{json_blocks};
-pub use read::{read_body};
+pub use json_blocks::json_blocks;
+pub use read::read_body;
 pub(crate) use read::{check_syntax, read_expression, read_quoted_expression};
+pub use tree::StepKind;
 pub use tree::{Attribute, Block, Body, Expr, ExprKind, Label, Syntax};
-pub use tree::{ForExpr, ObjectItem, Part, Step};
-pub use tree::{StepKind};
 pub(crate) use tree::{BinaryOperator, UnaryOperator};
+pub use tree::{ForExpr, ObjectItem, Part, Step};

@@ -10,10 +10,10 @@ mod kind;
 mod number;
 mod shared;
 
-pub use convert::{convert};
-pub(crate) use convert::{unify};
-pub use datum::{Value};
+pub use convert::convert;
+pub(crate) use convert::unify;
+pub use datum::Value;
 pub use datum::{MappingKind, SequenceKind};
-pub use kind::{Kind};
-pub use kind::{ObjectAttribute};
-pub use number::{Number};
+pub use kind::Kind;
+pub use kind::ObjectAttribute;
+pub use number::Number;

@@ -5,16 +5,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+use text::nearest_name;
+
+use super::declare::{Declaration, forbid_references};
+use super::inputs::{Inputs, SuppliedVariables};
 use crate::diagnostic::{Diagnostic, Failed};
 use crate::evaluate::{Evaluator, Scope};
 use crate::source::SourceMap;
 use crate::span::{FileId, Span};
 use crate::syntax::{Attribute, Body, Expr, read_expression};
 use crate::values::{Kind, Value, convert};
-use text::nearest_name;
-
-use super::declare::{Declaration, forbid_references};
-use super::inputs::{Inputs, SuppliedVariables};
 
 /// The value of a variable and where it was given.
 pub struct Assignment {

@@ -5,14 +5,14 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use text::nearest_name;
+
+use super::kind::read_kind;
 use crate::diagnostic::{Diagnostic, Failed, Report};
 use crate::evaluate::{Evaluator, Scope};
 use crate::span::Span;
 use crate::syntax::{Block, Expr, json_blocks};
 use crate::values::{Kind, Value, convert};
-use text::nearest_name;
-
-use super::kind::read_kind;
 
 /// A declared variable.
 pub struct Declaration {

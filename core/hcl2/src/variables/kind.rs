@@ -4,10 +4,11 @@
 
 use std::collections::BTreeMap;
 
+use text::nearest_name;
+
 use crate::diagnostic::{Diagnostic, Failed, Report};
 use crate::syntax::{Expr, ExprKind, read_quoted_expression};
 use crate::values::{Kind, ObjectAttribute};
-use text::nearest_name;
 
 const NAMES: [&str; 8] = ["string", "number", "bool", "list", "set", "map", "object", "tuple"];
 

@@ -6,11 +6,12 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use text::nearest_name;
+
 use crate::diagnostic::Diagnostic;
 use crate::evaluate::{Evaluator, Scope};
 use crate::span::Span;
 use crate::syntax::{Attribute, Block, ExprKind, StepKind};
-use text::nearest_name;
 
 const LONGEST_CHAIN: usize = 1_000;
 

@@ -10,8 +10,8 @@ mod locals;
 mod validate;
 
 pub use assign::{InputTexts, assign_variables};
-pub use declare::{declare_variables};
+pub use declare::declare_variables;
 pub use inputs::{Inputs, SuppliedVariables};
 pub(crate) use kind::read_kind;
-pub use locals::{resolve_locals};
-pub use validate::{validate_variables};
+pub use locals::resolve_locals;
+pub use validate::validate_variables;

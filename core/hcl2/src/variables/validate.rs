@@ -8,14 +8,13 @@ use std::rc::Rc;
 
 use primitives::lean::LeanCollect as _;
 
+use super::assign::{Assignment, Assignments, Origin};
+use super::declare::{Declaration, Validation};
 use crate::diagnostic::{Diagnostic, Failed};
 use crate::evaluate::{Environment, Evaluator, Scope};
 use crate::source::SourceMap;
 use crate::syntax::{Expr, ExprKind, StepKind};
 use crate::values::Value;
-
-use super::assign::{Assignment, Assignments, Origin};
-use super::declare::{Declaration, Validation};
 
 /// Reports variables without a value and values that their own rules refuse.
 pub fn validate_variables(

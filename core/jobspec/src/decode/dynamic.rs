@@ -4,14 +4,14 @@
 
 use std::rc::Rc;
 
-use model::lean::LeanCollect as _;
-
-use super::instance::{BlockRef, Instance};
-use super::reader::Reader;
 use hcl2::diagnostic::{Diagnostic, Failed};
 use hcl2::evaluate::{Scope, entries_of};
 use hcl2::syntax::{Attribute, Block, Expr, ExprKind, Label, json_blocks};
 use hcl2::values::Value;
+use model::lean::LeanCollect as _;
+
+use super::instance::{BlockRef, Instance};
+use super::reader::Reader;
 
 impl Reader<'_> {
     /// Adds the blocks that a dynamic block stands for.

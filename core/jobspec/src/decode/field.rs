@@ -2,13 +2,13 @@
 //!
 //! Limits: null counts as not given, except for durations, which refuse it.
 
-use model::Nanos;
-
-use super::reader::Reader;
 use hcl2::diagnostic::Diagnostic;
 use hcl2::span::Span;
 use hcl2::syntax::Attribute;
 use hcl2::values::{Kind, Value, convert};
+use model::Nanos;
+
+use super::reader::Reader;
 
 impl Reader<'_> {
     /// Returns the value of an attribute in that type; `None` when absent, null or reported.

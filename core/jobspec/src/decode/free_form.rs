@@ -6,15 +6,15 @@
 
 use std::collections::BTreeMap;
 
+use hcl2::diagnostic::Diagnostic;
+use hcl2::functions::value_to_json;
+use hcl2::syntax::Block;
+use hcl2::values::{Kind, Value};
 use model::document::Any;
 use serde_json::{Map, Value as Json};
 
 use super::instance::{BlockRef, Instance};
 use super::reader::Reader;
-use hcl2::diagnostic::Diagnostic;
-use hcl2::functions::value_to_json;
-use hcl2::syntax::Block;
-use hcl2::values::{Kind, Value};
 
 impl Reader<'_> {
     /// Returns the only block of that type as a free-form object.

@@ -5,11 +5,12 @@
 use std::ops::Deref;
 use std::rc::Rc;
 
-use super::reader::Reader;
 use hcl2::diagnostic::Report;
 use hcl2::evaluate::{Evaluator, Scope};
 use hcl2::source::SourceMap;
 use hcl2::syntax::{Block, Body, Label};
+
+use super::reader::Reader;
 
 /// The state shared by all readers of one parse.
 #[derive(Clone, Copy)]

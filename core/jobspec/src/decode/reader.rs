@@ -5,11 +5,12 @@
 
 use std::rc::Rc;
 
-use super::instance::{BlockRef, Decoder, Instance};
 use hcl2::diagnostic::Diagnostic;
 use hcl2::evaluate::Scope;
 use hcl2::span::Span;
 use hcl2::syntax::{Attribute, Body, json_blocks};
+
+use super::instance::{BlockRef, Decoder, Instance};
 
 /// The content of one block.
 pub(crate) struct Reader<'a> {

@@ -4,13 +4,13 @@
 
 use std::collections::BTreeMap;
 
+use hcl2::diagnostic::Diagnostic;
+use hcl2::span::Span;
+use hcl2::values::{Kind, Value};
 use model::document::GoMap;
 
 use super::instance::Instance;
 use super::reader::Reader;
-use hcl2::diagnostic::Diagnostic;
-use hcl2::span::Span;
-use hcl2::values::{Kind, Value};
 
 impl Reader<'_> {
     /// Returns a map that may be written as `name { … }` or as `name = { … }`, but once only.

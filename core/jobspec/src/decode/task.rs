@@ -2,6 +2,7 @@
 //!
 //! Limits: `config` is free-form; the driver checks it.
 
+use hcl2::diagnostic::Diagnostic;
 use model::{
     ActionDraft, IdentityDraft, LifecycleDraft, ScalingDraft, TaskCronDraft, TaskDraft, TaskScheduleDraft,
 };
@@ -14,7 +15,6 @@ use super::resources::resources;
 use super::service::service;
 use super::template::{artifact, dispatch_payload, logs, template};
 use super::volume::{csi_plugin, volume_mount};
-use hcl2::diagnostic::Diagnostic;
 
 pub(super) fn task(reader: &mut Reader<'_>, name: &str) -> TaskDraft {
     let (identity, identities) = identities(reader);

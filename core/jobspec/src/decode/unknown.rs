@@ -2,12 +2,12 @@
 //!
 //! Limits: the nearest name is looked for among the names of the same block.
 
-use model::lean::LeanSort as _;
-
-use super::reader::Reader;
 use hcl2::diagnostic::Diagnostic;
 use hcl2::syntax::{Attribute, Block};
+use model::lean::LeanSort as _;
 use text::nearest_name;
+
+use super::reader::Reader;
 
 impl Reader<'_> {
     /// Reports everything in the block that was not asked for.

@@ -2,13 +2,13 @@
 //!
 //! Limits: one job, without variables and locals.
 
+use hcl2::format::layout;
 use model::document::Document;
 use model::{Job, JobDraft};
 use serde_json::Value as Json;
 
 use super::body::BodyWriter;
 use super::text::quoted;
-use hcl2::format::layout;
 
 /// Most bytes of a text that is written.
 const MOST_BYTES: u64 = 64 << 20;

@@ -95,10 +95,6 @@ impl Node {
     /// Events kept per node.
     pub const MAX_EVENTS: usize = 10;
 
-    /// The prefix of attributes that name allocations of another cluster; the allocation's id follows. The value is
-    /// namespace, job and group.
-    pub const FOREIGN_ALLOC: &str = "unique.foreign.alloc.";
-
     /// A node with nothing but a name, which registration fills in.
     #[must_use]
     pub fn new(id: NodeId, secret: SecretId, name: impl Into<Name>) -> Self {

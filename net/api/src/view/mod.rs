@@ -19,6 +19,7 @@ mod files;
 mod job;
 mod metric;
 mod node;
+mod omitted;
 mod plan;
 mod queue;
 mod quota;
@@ -69,6 +70,7 @@ pub use node::{
     NodeMetadataView, NodeReservedResources, NodeResources, NodeStub, NodeView, ResourceUsage, TaskUsage,
     UsageParts,
 };
+pub use omitted::{ALLOC_FIELDS, EVAL_FIELDS};
 pub use plan::{DiffField, DiffKind, DiffObject, GroupDiff, JobDiff, PlanResponse, TaskDiff};
 pub use queue::QueuedJob;
 pub use quota::{

@@ -1,13 +1,10 @@
 //! The raw parameters of a query string.
 //!
-//! Purpose: names and values, decoded as Go's `url.Values` does: `+` is a space, a pair with a broken escape or a
-//! semicolon is dropped, the first value of a name wins.
+//! Purpose: names and values as [`query_pairs`] decodes them; the first value of a name wins.
 //! Limits: keeps the order; looks names up by scanning, queries are short.
 
-use std::borrow::Cow;
-
 use smallvec::SmallVec;
-use text::percent_decode;
+use text::query_pairs;
 
 use super::scalar::{ScalarError, parse_bool};
 use crate::ApiError;
@@ -28,7 +25,7 @@ impl Parameters {
     pub fn parse(query: &str) -> Parameters {
         let mut parameters = Parameters::default();
         let Parameters { joined, offsets } = &mut parameters;
-        for (name, value) in query.split('&').filter_map(decode_pair) {
+        for (name, value) in query_pairs(query) {
             let start = joined.len();
             joined.push_str(&name);
             joined.push_str(&value);
@@ -75,24 +72,6 @@ impl Parameters {
         parse_bool(value).map(Some).map_err(|error: ScalarError| {
             ApiError::internal(format!("Failed to parse value of \"{name}\" ({value}) as a bool: {error}"))
         })
-    }
-}
-
-/// Returns the name and the value of a pair; `None` for one that is dropped.
-fn decode_pair(pair: &str) -> Option<(Cow<'_, str>, Cow<'_, str>)> {
-    if pair.is_empty() || pair.contains(';') {
-        return None;
-    }
-    let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
-    Some((decode(name)?, decode(value)?))
-}
-
-/// Decodes a name or a value. Most have no escape, and need no copy.
-fn decode(text: &str) -> Option<Cow<'_, str>> {
-    if text.bytes().any(|byte| matches!(byte, b'%' | b'+')) {
-        percent_decode(text, true).map(Cow::Owned)
-    } else {
-        Some(Cow::Borrowed(text))
     }
 }
 

@@ -63,7 +63,7 @@ async fn adopt<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 
 /// Asks every node that has foreign allocations. One that is silent fails it all: its instances would be started again.
 async fn foreign_jobs<C: Cluster>(backend: &C) -> Result<BTreeMap<JobKey, ForeignJob>, ApiError> {
-    let has_foreign = |node: &Node| node.attributes.keys().any(|key| key.starts_with(Node::FOREIGN_ALLOC));
+    let has_foreign = |node: &Node| node.attributes.keys().any(|key| key.starts_with(model::FOREIGN_ALLOC));
     let state = backend.snapshot();
     let nodes: Vec<NodeId> =
         state.nodes().filter(|node| node.is_ready() && has_foreign(node)).map(|node| node.id).collect();

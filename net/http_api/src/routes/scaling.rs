@@ -3,7 +3,6 @@
 
 use std::sync::Arc;
 
-use lean_serde::LeanDeserialize;
 use model::document::GoMap;
 use model::lean::LeanSort as _;
 use model::{Job, Scaling};
@@ -18,9 +17,9 @@ use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::{ApiError, Call, PageKey, Read, Reply, Route};
 
-/// A scaling policy, as the routes answer with it and the commands read it.
-#[derive(Debug, Default, Serialize, LeanDeserialize)]
-#[serde(rename_all = "PascalCase", default)]
+/// A scaling policy, as the routes answer with it.
+#[derive(Debug, Default, Serialize)]
+#[serde(rename_all = "PascalCase")]
 pub struct ScalingPolicy {
     /// Index of its creation.
     pub create_index: u64,

@@ -26,7 +26,6 @@ mod whole;
 pub use alloc::{alloc, alloc_status, alloc_stub};
 pub(crate) use cluster::hash;
 pub use cluster::{namespace, node_pool};
-pub use complete::{ALLOC_FIELDS, EVAL_FIELDS};
 pub(crate) use complete::{whole_alloc, whole_eval};
 pub(crate) use csi::{csi_document, csi_volume, csi_volume_stub};
 pub(crate) use csi_plugin::{csi_plugin, csi_plugin_stub, csi_plugins};

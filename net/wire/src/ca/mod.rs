@@ -6,12 +6,14 @@
 
 mod authority;
 mod error;
+mod expiry;
 mod info;
 mod join_token;
 mod leaf;
 
 pub use authority::{CaRequest, ClusterCa, Subject};
 pub use error::CaError;
+pub use expiry::Expiry;
 pub use info::CertInfo;
 pub use join_token::{JoinToken, JoinTokenError};
 pub use leaf::{LeafRequest, PemPair, Presented, key_and_request};

@@ -1,0 +1,26 @@
+//! `acl binding-rule delete`.
+
+use frontend::Context;
+use frontend::GlobalArgs;
+use frontend::{CommandError, CommandResult, Exit};
+
+/// Delete a binding rule
+#[derive(clap::Args, Debug)]
+pub(crate) struct DeleteArgs {
+    #[command(flatten)]
+    global: GlobalArgs,
+
+    /// Id of a binding rule
+    #[arg(value_name = "rule")]
+    id: String,
+}
+
+impl DeleteArgs {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        let client = context.client(&self.global)?;
+        let asked = client.acl().delete_binding_rule(&self.id).await;
+        asked.map_err(|error| CommandError::request("deleting ACL binding rule", &error))?;
+        context.ui.print(&format!("ACL binding rule {} successfully deleted", self.id));
+        Ok(Exit::OK)
+    }
+}

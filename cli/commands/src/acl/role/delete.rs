@@ -1,0 +1,26 @@
+//! `acl role delete`.
+
+use frontend::Context;
+use frontend::GlobalArgs;
+use frontend::{CommandError, CommandResult, Exit};
+
+/// Delete an ACL role
+#[derive(clap::Args, Debug)]
+pub(crate) struct DeleteArgs {
+    #[command(flatten)]
+    global: GlobalArgs,
+
+    /// Id of a role
+    #[arg(value_name = "role")]
+    id: String,
+}
+
+impl DeleteArgs {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        let client = context.client(&self.global)?;
+        let asked = client.acl().delete_role(&self.id).await;
+        asked.map_err(|error| CommandError::request("deleting ACL role", &error))?;
+        context.ui.print(&format!("ACL role {} successfully deleted", self.id));
+        Ok(Exit::OK)
+    }
+}

@@ -1,0 +1,41 @@
+//! Allocations.
+
+mod checks;
+mod exec;
+mod find;
+mod fs;
+mod labelled;
+mod logs;
+mod page;
+mod pause;
+mod restart;
+mod signal;
+mod status;
+mod stop;
+mod tail;
+
+pub(super) use exec::ExecArgs;
+pub(crate) use find::even_prefix;
+pub(super) use find::{PrefixMatch, look_for};
+pub(super) use fs::FsArgs;
+pub(super) use logs::{LogsArgs, print_log};
+pub(super) use status::StatusArgs;
+pub(super) use tail::{Target, copy};
+
+use frontend::subcommands;
+
+subcommands! {
+    /// The subcommands of `alloc`.
+    #[derive(clap::Subcommand, Debug)]
+    pub(super) enum AllocCommand {
+        Checks(checks::ChecksArgs),
+        Exec(ExecArgs),
+        Fs(FsArgs),
+        Logs(LogsArgs),
+        Pause(pause::PauseArgs),
+        Restart(restart::RestartArgs),
+        Signal(signal::SignalArgs),
+        Status(StatusArgs),
+        Stop(stop::StopArgs),
+    }
+}

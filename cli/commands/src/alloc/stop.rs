@@ -1,0 +1,53 @@
+//! `alloc stop`.
+
+use frontend::Context;
+use frontend::GlobalArgs;
+use frontend::follow::Monitor;
+use frontend::format::Length;
+use frontend::{CommandError, CommandResult, Exit};
+
+use super::find::{PrefixMatch, look_for};
+
+/// Stop an allocation
+///
+/// The scheduler replaces it with a new allocation.
+#[derive(clap::Args, Debug)]
+pub(crate) struct StopArgs {
+    #[command(flatten)]
+    global: GlobalArgs,
+
+    /// Return without following the evaluation
+    #[arg(long)]
+    detach: bool,
+
+    /// Skip the shutdown delays
+    #[arg(long)]
+    no_shutdown_delay: bool,
+
+    /// Show full ids
+    #[arg(long)]
+    verbose: bool,
+
+    /// Allocation id or id prefix
+    #[arg(value_name = "allocation")]
+    id: String,
+}
+
+impl StopArgs {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        let client = context.client(&self.global)?;
+        let length = Length::verbose(self.verbose);
+        let alloc = match look_for(&client, context, &self.id, length).await? {
+            PrefixMatch::One(alloc) => alloc,
+            PrefixMatch::Several(text) => return Err(CommandError::failed(text)),
+        };
+        let asked = client.allocs().stop(&alloc.id, self.no_shutdown_delay).await;
+        let eval_id =
+            asked.map_err(|error| CommandError::request("stopping allocation", &error))?.value.eval_id;
+        if self.detach {
+            context.ui.print(&eval_id);
+            return Ok(Exit::OK);
+        }
+        Monitor::new(&client, context, length).follow(&eval_id).await
+    }
+}

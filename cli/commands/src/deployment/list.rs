@@ -1,0 +1,45 @@
+//! `deployment list`.
+
+use api::Query;
+use frontend::Context;
+use frontend::GlobalArgs;
+use frontend::format::{Length, OutputArgs, document};
+use frontend::{CommandError, CommandResult, Exit};
+use primitives::lean::LeanSort as _;
+
+use crate::show;
+
+/// List deployments
+#[derive(clap::Args, Debug)]
+pub(crate) struct ListArgs {
+    #[command(flatten)]
+    global: GlobalArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+
+    /// List only deployments that match this filter expression
+    #[arg(long, value_name = "expression")]
+    filter: Option<String>,
+
+    /// Show full ids
+    #[arg(long)]
+    verbose: bool,
+}
+
+impl ListArgs {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        self.output.check()?;
+        let client = context.client(&self.global)?;
+        let query = Query { filter: self.filter.clone(), ..Query::default() };
+        let asked = client.deployments().list(query).await;
+        let reply = asked.map_err(|error| CommandError::request("retrieving deployments", &error))?;
+        let mut reply = document::DEPLOYMENT.of(reply);
+        if let Some(text) = self.output.render(&reply.raw)? {
+            context.ui.print(&text);
+            return Ok(Exit::OK);
+        }
+        reply.value.lean_sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
+        context.ui.print(&show::deployment_list(&reply.value, Length::verbose(self.verbose)));
+        Ok(Exit::OK)
+    }
+}

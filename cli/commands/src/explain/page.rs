@@ -1,0 +1,74 @@
+//! Shared flags of the `explain` commands: the nodes to show, and the form.
+
+use api::view::ExplainView;
+use api::{Query, Reply};
+use frontend::Context;
+use frontend::format::{Length, OutputArgs};
+use frontend::{CommandResult, Exit};
+
+use crate::show;
+
+/// Flags that select the nodes to show.
+#[derive(clap::Args, Clone, Debug, Default)]
+pub(super) struct NodesArgs {
+    /// Show only this task group
+    #[arg(long, value_name = "group")]
+    group: Option<String>,
+
+    /// Show only the node with this name, or the nodes with this id prefix
+    #[arg(long, value_name = "node")]
+    node: Option<String>,
+
+    /// Show all nodes instead of the first 20
+    #[arg(long)]
+    all: bool,
+
+    /// Number of nodes to show for each group
+    #[arg(long, value_name = "count")]
+    per_page: Option<u32>,
+
+    /// Number of nodes to skip
+    #[arg(long, value_name = "count")]
+    page_token: Option<String>,
+
+    /// Show full ids
+    #[arg(long)]
+    verbose: bool,
+}
+
+impl NodesArgs {
+    /// Returns the display length of ids.
+    pub(super) fn length(&self) -> Length {
+        Length::verbose(self.verbose)
+    }
+
+    /// The question for these nodes.
+    pub(super) fn query(&self) -> Query {
+        let mut query = Query {
+            per_page: self.per_page.unwrap_or(0),
+            next_token: self.page_token.clone(),
+            ..Query::default()
+        };
+        for (key, value) in [("group", &self.group), ("node", &self.node)] {
+            if let Some(value) = value {
+                query = query.with(key, value.clone());
+            }
+        }
+        if self.all { query.with("all", "true") } else { query }
+    }
+
+    /// Prints an answer.
+    pub(super) fn print(
+        &self,
+        reply: &Reply<ExplainView>,
+        output: &OutputArgs,
+        context: &Context<'_>,
+    ) -> CommandResult {
+        let text = match output.render(&reply.raw)? {
+            Some(text) => text,
+            None => show::explained(&reply.value, self.length()),
+        };
+        context.ui.print(&text);
+        Ok(Exit::OK)
+    }
+}

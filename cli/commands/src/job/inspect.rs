@@ -1,0 +1,113 @@
+//! `job inspect`.
+
+use api::{ApiError, Client, Query};
+use frontend::Context;
+use frontend::GlobalArgs;
+use frontend::format::{canonical_json, document, render_template};
+use frontend::{CommandError, CommandResult, Exit};
+use serde_json::{Value, json};
+
+use super::find::{find_job, in_namespace};
+
+/// Print a registered job
+#[derive(clap::Args, Debug)]
+pub(crate) struct InspectArgs {
+    #[command(flatten)]
+    global: GlobalArgs,
+
+    /// Print this version instead of the newest
+    #[arg(long, value_name = "version")]
+    version: Option<u64>,
+
+    /// Print JSON, which is the default
+    #[arg(long)]
+    json: bool,
+
+    /// Print the job as HCL: the submitted source, or an equivalent
+    #[arg(long)]
+    hcl: bool,
+
+    /// With -hcl: also print the variables
+    #[arg(long)]
+    with_vars: bool,
+
+    /// Format the job with a Go template
+    #[arg(long = "t", value_name = "template")]
+    template: Option<String>,
+
+    /// Job id or id prefix
+    #[arg(value_name = "job")]
+    job: String,
+}
+
+impl InspectArgs {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        if self.json && self.template.is_some() {
+            return Err(CommandError::failed("Both json and template formatting are not allowed"));
+        }
+        let client = context.client(&self.global)?;
+        let found = find_job(&client, context, &self.job).await?;
+        let client = in_namespace(&client, &found);
+        let mut job = self.job(&client, &found.id).await?;
+        document::JOB.complete(&mut job);
+        let text = if self.hcl {
+            self.source(context, &client, &found.id, &job).await?
+        } else if let Some(template) = &self.template {
+            render_template(template, &job)
+                .map_err(|error| CommandError::failed(format!("Error formatting the data: {error}")))?
+        } else {
+            canonical_json(&json!({ "Job": job }))
+        };
+        context.ui.print(&text);
+        Ok(Exit::OK)
+    }
+
+    async fn job(&self, client: &Client, id: &str) -> Result<Value, CommandError> {
+        let failed = |error| CommandError::request("inspecting job", &error);
+        let Some(wanted) = self.version else {
+            return Ok(client.jobs().info(id, Query::default()).await.map_err(failed)?.raw);
+        };
+        let versions = client.jobs().versions(id).await.map_err(failed)?.raw;
+        let all = versions.get("Versions").and_then(Value::as_array);
+        let version = |job: &&Value| job.get("Version").and_then(Value::as_u64) == Some(wanted);
+        all.and_then(|all| all.iter().find(version).cloned())
+            .ok_or_else(|| CommandError::failed(format!("Error inspecting job: version {wanted} not found")))
+    }
+
+    /// Returns the text that the job was made from; when there is none, or it is JSON, one written from the job.
+    async fn source(
+        &self,
+        context: &Context<'_>,
+        client: &Client,
+        id: &str,
+        job: &Value,
+    ) -> Result<String, CommandError> {
+        let version = job.get("Version").and_then(Value::as_u64).unwrap_or(0);
+        let submission = match client.jobs().submission(id, version).await {
+            Ok(reply) => reply.raw,
+            Err(ApiError::Status { status: 404, .. }) => return written(context, job),
+            Err(error) => return Err(CommandError::request("reading the source of the job", &error)),
+        };
+        let text = |field: &str| submission.get(field).and_then(Value::as_str).unwrap_or_default();
+        if text("Format") == "json" || text("Source").is_empty() {
+            return written(context, job);
+        }
+        let mut source = text("Source").to_owned();
+        if self.with_vars {
+            let flags = submission.get("VariableFlags").and_then(Value::as_object);
+            let flags = flags.into_iter().flatten();
+            let lines: Vec<String> = flags.map(|(name, value)| format!("{name} = {value}")).collect();
+            source = format!("{source}\n\nVariables:\n{}\n{}", lines.join("\n"), text("Variables"));
+        }
+        Ok(source)
+    }
+}
+
+/// Returns HCL that means the job, without the last line break.
+fn written(context: &Context<'_>, job: &Value) -> Result<String, CommandError> {
+    let text = context.jobs.write(job).map_err(|error| {
+        CommandError::failed(format!("Error writing the job as HCL: {error}"))
+            .hint("Without -hcl the job is printed as JSON, which 'job run -json' takes.")
+    })?;
+    Ok(text.trim_end().to_owned())
+}

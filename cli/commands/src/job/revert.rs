@@ -1,0 +1,77 @@
+//! `job revert`.
+
+use api::{Client, VersionDiff};
+use frontend::Context;
+use frontend::GlobalArgs;
+use frontend::follow::Monitor;
+use frontend::format::Length;
+use frontend::{CommandError, CommandResult, Exit};
+
+use super::find::{find_job, in_namespace};
+use crate::show;
+
+/// Revert a job to an earlier version
+///
+/// The earlier version becomes the newest one. Give its number, or the tag that `job tag apply` gave it.
+#[derive(clap::Args, Debug)]
+pub(crate) struct RevertArgs {
+    #[command(flatten)]
+    global: GlobalArgs,
+
+    /// Return as soon as the job is reverted
+    #[arg(long)]
+    detach: bool,
+
+    /// Show full ids
+    #[arg(long)]
+    verbose: bool,
+
+    /// Job id or id prefix
+    #[arg(value_name = "job")]
+    job: String,
+
+    /// Version number or tag
+    #[arg(value_name = "version|tag")]
+    version: String,
+}
+
+impl RevertArgs {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        let client = context.client(&self.global)?;
+        let job = find_job(&client, context, &self.job).await?;
+        let client = in_namespace(&client, &job);
+        let version = self.wanted(&client, &job.id).await?;
+        let asked = client.jobs().revert(&job.id, version).await;
+        let answer = asked.map_err(|error| CommandError::request("retrieving job versions", &error))?.value;
+        if let Some(warnings) = show::warnings_block(&answer.warnings) {
+            context.ui.print(&format!("{warnings}\n"));
+        }
+        if answer.eval_id.is_empty() {
+            return Ok(Exit::OK);
+        }
+        if self.detach {
+            context.ui.print(&format!("Evaluation ID: {}", answer.eval_id));
+            return Ok(Exit::OK);
+        }
+        Monitor::new(&client, context, Length::verbose(self.verbose)).follow(&answer.eval_id).await
+    }
+
+    /// Returns the number of the wanted version.
+    async fn wanted(&self, client: &Client, job: &str) -> Result<u64, CommandError> {
+        if let Ok(version) = self.version.parse() {
+            return Ok(version);
+        }
+        let asked = client.jobs().history(job, &VersionDiff::Nothing).await;
+        let found = asked.map_err(|error| CommandError::request("retrieving job versions", &error))?.value;
+        let tagged = found
+            .versions
+            .iter()
+            .find(|version| version.version_tag.as_ref().is_some_and(|tag| tag.name == self.version));
+        tagged.map(|version| version.version).ok_or_else(|| {
+            CommandError::failed(format!(
+                "Error retrieving job versions: tag {:?} not found on job {job:?}",
+                self.version
+            ))
+        })
+    }
+}

@@ -1,0 +1,149 @@
+//! `-wait` of `job run` and `job dispatch`: waiting for a batch job and reporting how it ended.
+
+use std::time::Duration;
+
+use api::view::{AllocStub, JobView};
+use api::{ApiError, Client, JobQuery, Query};
+use frontend::Context;
+use frontend::follow::{EvalMonitor, Verdict, patiently};
+use frontend::format::Length;
+use frontend::{CommandError, CommandResult, Exit};
+
+use super::ended::{Ended, cause, last_attempts, task_exit_code};
+use crate::alloc::{Target, print_log};
+use crate::show;
+
+/// Time between two looks at the job.
+const PAUSE: Duration = Duration::from_millis(250);
+
+/// Flags for waiting until a job has finished.
+#[derive(clap::Args, Debug, Default)]
+pub(super) struct WaitArgs {
+    /// Wait until the batch job has finished: exit code 2 if an allocation failed, 1 if one was stopped or never placed
+    #[arg(long)]
+    wait: bool,
+
+    /// Like -wait, but exit with the failed task's own exit code
+    #[arg(long)]
+    exit_code: bool,
+
+    /// Like -wait, and print the stdout and stderr of the tasks at the end
+    #[arg(long)]
+    logs: bool,
+}
+
+impl WaitArgs {
+    pub(super) const fn is_wanted(&self) -> bool {
+        self.wait || self.exit_code || self.logs
+    }
+
+    /// Whether more is asked for than `-wait`, which `job dispatch -detach` has always overruled.
+    pub(super) const fn wants_results(&self) -> bool {
+        self.exit_code || self.logs
+    }
+
+    /// Waits until a job is over and reports how it ended. With `json`, stdout is taken and everything goes to stderr.
+    /// `eval_id` is empty when the request made no evaluation.
+    pub(super) async fn run(
+        &self,
+        client: &Client,
+        context: &Context<'_>,
+        (id, eval_id): (&str, &str),
+        json: bool,
+    ) -> CommandResult {
+        let asked_at = await_evaluation(client, context, eval_id).await;
+        let mut job = read(client, id).await?;
+        // A new version of a batch job runs everything again, so what older versions did says nothing about it.
+        let oldest = if job.job_type == "batch" && job.parent_id.is_empty() { job.version } else { 0 };
+        while job.status != "dead" && !context.ui.is_closed() {
+            tokio::time::sleep(PAUSE).await;
+            job = read(client, id).await?;
+        }
+        let summary =
+            patiently(|| async move { client.jobs().summary(id).await }).await.map_err(waiting)?.value;
+        let allocs =
+            patiently(|| async move { client.jobs().allocations(id, JobQuery::Current).await }).await;
+        let mut allocs = allocs.map_err(waiting)?.value;
+        allocs.retain(|alloc| alloc.job_version >= oldest);
+        let last = last_attempts(&job, &allocs);
+        if !json {
+            context.ui.print(&show::summary_table(&summary));
+        }
+        if self.logs {
+            print_logs(client, context, &last, if json { Target::Err } else { Target::Out }).await;
+        }
+        if !last.is_empty() && last.iter().all(|alloc| alloc.create_index < asked_at) {
+            context
+                .ui
+                .warn(&format!("Job {id:?} was not started again: this is the result of its earlier run"));
+        }
+        let ended = Ended::of(&job, &allocs);
+        let Some(shortfall) = ended.shortfall() else { return Ok(Exit::OK) };
+        let how = if job.stop { "was stopped" } else { "did not succeed" };
+        let code = task_exit_code(&last);
+        let why = code.map(|(task, code)| format!("task {task:?} exited with code {code}"));
+        let why = why.or_else(|| cause(&last)).map(|why| format!("; {why}")).unwrap_or_default();
+        context.ui.warn(&format!("Job {id:?} {how}: {shortfall}{why}"));
+        Ok(match code {
+            Some((_, code)) if self.exit_code => Exit(code.into()),
+            _ if ended.has_failures() => Exit::UNPLACED,
+            _ => Exit::FAILED,
+        })
+    }
+}
+
+fn waiting(error: ApiError) -> CommandError {
+    CommandError::request("waiting for the job", &error)
+}
+
+/// Says why the job cannot start yet, if that is so, and returns the index at which its evaluation was made; 0 if that is
+/// not known.
+async fn await_evaluation(client: &Client, context: &Context<'_>, id: &str) -> u64 {
+    while !id.is_empty() && !context.ui.is_closed() {
+        let asked = patiently(|| async move { client.evals().info(id, Query::default()).await }).await;
+        // The result does not depend on it.
+        let Ok(eval) = asked.map(|reply| reply.value) else { break };
+        if eval.status != "pending" {
+            if let Some((Verdict::Unplaced, lines)) = EvalMonitor::new(Length::Short).verdict(&eval) {
+                context.ui.warn(&lines.join("\n"));
+            }
+            return eval.create_index;
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+    0
+}
+
+async fn read(client: &Client, id: &str) -> Result<JobView, CommandError> {
+    match patiently(|| async move { client.jobs().info(id, Query::default()).await }).await {
+        Err(error) if error.status() == Some(404) => {
+            Err(CommandError::failed(format!("Job {id:?} was purged: how it ended is not known")))
+        }
+        job => Ok(job.map_err(waiting)?.value),
+    }
+}
+
+/// A log that cannot be read is a warning: the exit code belongs to the job.
+async fn print_logs(client: &Client, context: &Context<'_>, allocs: &[&AllocStub], stdout: Target) {
+    for alloc in allocs {
+        for task in alloc.task_states.keys() {
+            context.ui.warn(&format!("\n==> Logs of task {task:?} in {}", alloc.name));
+            for (kind, target) in [("stdout", stdout), ("stderr", Target::Err)] {
+                let mut ends_line = true;
+                let write = |bytes: &[u8]| {
+                    ends_line = bytes.last().map_or(ends_line, |last| *last == b'\n');
+                    target.write(context.ui, bytes);
+                };
+                let printed = print_log(client, context, (&alloc.id, task, kind), write).await;
+                // On stderr, so that stdout stays what the task wrote.
+                if !ends_line {
+                    context.ui.raw_err(b"\n");
+                }
+                if let Err(error) = printed {
+                    context.ui.warn(&error.message);
+                    break;
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,176 @@
+//! The commands that ask a cluster: their tree, then a folder per noun and a file per verb.
+//!
+//! Limits: a command reads its arguments, asks, prints through [`Ui`](frontend::Ui), and returns its exit code. Output that
+//! several nouns share is rendered in [`show`]. Nothing here depends on `model`; commands that need it are in `cli/src/local`.
+#![forbid(unsafe_code)]
+
+mod acl;
+mod agent_info;
+mod alloc;
+mod answer;
+mod check;
+mod deployment;
+mod eval;
+mod example;
+mod explain;
+mod external_service;
+mod fmt;
+mod job;
+mod login;
+mod monitor;
+mod namespace;
+mod node;
+mod operator;
+mod plugin;
+mod quota;
+mod scaling;
+mod server;
+mod service;
+mod setup;
+pub mod show;
+mod spec;
+mod status;
+mod system;
+mod unlicensed;
+mod var;
+mod volume;
+mod web;
+
+use clap::Subcommand;
+use frontend::subcommands;
+
+use self::acl::AclCommand;
+use self::alloc::{AllocCommand, ExecArgs, FsArgs, LogsArgs};
+use self::deployment::DeploymentCommand;
+use self::eval::EvalCommand;
+use self::explain::ExplainCommand;
+use self::job::{ActionArgs, InitArgs, InspectArgs, JobCommand, PlanArgs, StartArgs, StopArgs, ValidateArgs};
+use self::namespace::NamespaceCommand;
+use self::node::NodeCommand;
+use self::operator::DebugArgs;
+use self::plugin::PluginCommand;
+use self::quota::QuotaCommand;
+use self::server::ServerCommand;
+use self::service::ServiceCommand;
+use self::setup::SetupCommand;
+use self::system::SystemCommand;
+use self::unlicensed::{LicenseCommand, RecommendationCommand, SentinelCommand};
+use self::var::VarCommand;
+use self::volume::VolumeCommand;
+
+pub use self::job::{RunArgs, submission_of};
+pub use self::operator::OperatorCommand;
+
+subcommands! {
+    /// The top-level commands that ask a cluster.
+    #[derive(Subcommand, Debug)]
+    #[expect(private_interfaces, reason = "the crate above only parses and runs it")]
+    pub enum Command {
+        Run(RunArgs),
+        Stop(StopArgs),
+        Status(status::StatusArgs),
+        /// Work with ACL policies, roles and tokens
+        #[command(subcommand)]
+        Acl(AclCommand),
+        /// Work with jobs
+        #[command(subcommand)]
+        Job(JobCommand),
+        /// Work with allocations
+        #[command(subcommand)]
+        Alloc(AllocCommand),
+        /// Work with nodes
+        #[command(subcommand)]
+        Node(NodeCommand),
+        AgentInfo(agent_info::AgentInfoArgs),
+        #[command(hide = true)]
+        Check(check::CheckArgs),
+        /// Work with deployments
+        #[command(subcommand)]
+        Deployment(DeploymentCommand),
+        /// Work with evaluations
+        #[command(subcommand)]
+        Eval(EvalCommand),
+        /// Explain placement decisions and suggest fixes for failed placements
+        #[command(subcommand)]
+        Explain(ExplainCommand),
+        Fmt(fmt::FmtArgs),
+        /// Show the licence (nomadctl has none)
+        #[command(subcommand, hide = true)]
+        License(LicenseCommand),
+        Monitor(monitor::MonitorArgs),
+        Login(login::LoginArgs),
+        /// Work with namespaces
+        #[command(subcommand)]
+        Namespace(NamespaceCommand),
+        /// Work with resource quotas
+        #[command(subcommand)]
+        Quota(QuotaCommand),
+        /// Work with storage plugins
+        #[command(subcommand)]
+        Plugin(PluginCommand),
+        /// Work with sizing recommendations (not supported)
+        #[command(subcommand, hide = true)]
+        Recommendation(RecommendationCommand),
+        /// Work with scaling policies
+        #[command(subcommand)]
+        Scaling(scaling::ScalingCommand),
+        /// Work with Sentinel policies (not supported)
+        #[command(subcommand, hide = true)]
+        Sentinel(SentinelCommand),
+        /// Work with servers
+        #[command(subcommand)]
+        Server(ServerCommand),
+        /// Work with services
+        #[command(subcommand)]
+        Service(ServiceCommand),
+        /// Configure Consul and Vault to trust workload identities
+        #[command(subcommand)]
+        Setup(SetupCommand),
+        /// Run garbage collection and other maintenance
+        #[command(subcommand)]
+        System(SystemCommand),
+        /// Work with variables
+        #[command(subcommand)]
+        Var(VarCommand),
+        Ui(web::UiArgs),
+        /// Work with volumes
+        #[command(subcommand)]
+        Volume(VolumeCommand),
+        #[command(hide = true)]
+        Plan(PlanArgs),
+        #[command(hide = true)]
+        Validate(ValidateArgs),
+        #[command(hide = true)]
+        Init(InitArgs),
+        #[command(hide = true)]
+        Inspect(InspectArgs),
+        #[command(hide = true)]
+        Logs(LogsArgs),
+        #[command(hide = true)]
+        Exec(ExecArgs),
+        #[command(hide = true)]
+        Action(ActionArgs),
+        #[command(hide = true)]
+        Fs(FsArgs),
+        #[command(hide = true)]
+        AllocStatus(alloc::StatusArgs),
+        #[command(hide = true)]
+        ClientConfig(node::ConfigArgs),
+        #[command(hide = true)]
+        EvalStatus(eval::StatusArgs),
+        #[command(hide = true)]
+        NodeDrain(node::DrainArgs),
+        #[command(hide = true)]
+        NodeStatus(node::StatusArgs),
+        #[command(hide = true)]
+        ServerMembers(server::MembersArgs),
+        #[command(hide = true)]
+        ServerJoin(server::JoinArgs),
+        #[command(hide = true)]
+        ServerForceLeave(server::ForceLeaveArgs),
+        #[command(hide = true)]
+        Start(StartArgs),
+        #[command(hide = true)]
+        Debug(Box<DebugArgs>),
+    }
+}

@@ -1,0 +1,135 @@
+//! `login`.
+
+use std::time::Duration;
+
+use api::view::{AclAuthMethodView, AclTokenView};
+use api::{Client, Reply};
+use frontend::Context;
+use frontend::GlobalArgs;
+use frontend::format::OutputArgs;
+use frontend::{CommandError, CommandResult, Exit};
+use text::query_pairs;
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+use tokio::net::{TcpListener, TcpStream};
+
+use super::show;
+
+/// The time a user has to log in at the issuer.
+const PATIENCE: Duration = Duration::from_secs(300);
+/// Longest line of a browser's request, in bytes.
+const MAX_LINE: u64 = 16 << 10;
+
+/// Log in and get an ACL token
+///
+/// Methods of type OIDC need a browser on this machine; those of type JWT take -login-token.
+#[derive(clap::Args, Debug)]
+pub(crate) struct LoginArgs {
+    #[command(flatten)]
+    global: GlobalArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+
+    /// Name of the auth method. Default: the default auth method
+    #[arg(long, value_name = "name")]
+    method: Option<String>,
+
+    /// Token from the identity provider, for methods of type JWT
+    #[arg(long, value_name = "token")]
+    login_token: Option<String>,
+
+    /// Local address that the browser is redirected to, for methods of type OIDC
+    #[arg(long, value_name = "addr", default_value = "127.0.0.1:4649")]
+    oidc_callback_addr: String,
+}
+
+impl LoginArgs {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        self.output.check()?;
+        let client = context.client(&self.global)?;
+        let asked = client.acl().auth_methods().await;
+        let methods = asked.map_err(|error| CommandError::request("listing ACL auth methods", &error))?.value;
+        let method = self.find(&methods)?;
+        let reply = if method.r#type == "OIDC" {
+            self.with_browser(context, &client, &method.name).await?
+        } else {
+            let none = || CommandError::failed("Error: methods of type JWT need -login-token");
+            let token = self.login_token.as_deref().ok_or_else(none)?;
+            let asked = client.acl().login(&method.name, token).await;
+            asked.map_err(|error| CommandError::request("performing login", &error))?
+        };
+        if let Some(text) = self.output.render(&reply.raw)? {
+            context.ui.print(&text);
+            return Ok(Exit::OK);
+        }
+        let (kind, name) = (&method.r#type, &method.name);
+        let token = show::acl_token(&reply.value);
+        context.ui.print(&format!("Successfully logged in via {kind} and {name}\n\n{token}"));
+        Ok(Exit::OK)
+    }
+
+    fn find<'a>(&self, methods: &'a [AclAuthMethodView]) -> Result<&'a AclAuthMethodView, CommandError> {
+        match &self.method {
+            Some(name) => methods.iter().find(|method| method.name == *name).ok_or_else(|| {
+                CommandError::failed(format!("Error: method {name} not found in the state store. "))
+            }),
+            None => methods.iter().find(|method| method.default).ok_or_else(|| {
+                CommandError::failed("Error: no default ACL auth method; name one with -method")
+            }),
+        }
+    }
+
+    /// Sends the person to the issuer and waits until the browser comes back with a code.
+    async fn with_browser(
+        &self,
+        context: &Context<'_>,
+        client: &Client,
+        method: &str,
+    ) -> Result<Reply<AclTokenView>, CommandError> {
+        let address = &self.oidc_callback_addr;
+        let listener = TcpListener::bind(address)
+            .await
+            .map_err(|error| CommandError::failed(format!("Error listening on {address}: {error}")))?;
+        let redirect = format!("http://{address}/oidc/callback");
+        let nonce = uuid::Uuid::new_v4().to_string();
+        let asked = client.acl().oidc_url(method, &redirect, &nonce).await;
+        let url =
+            asked.map_err(|error| CommandError::request("getting the address of the issuer", &error))?;
+        context.ui.warn(&format!("Open this address in a browser to log in:\n\n    {}\n", url.value));
+        let late = |_| CommandError::failed("Error: nobody logged in within five minutes");
+        let (state, code) = tokio::time::timeout(PATIENCE, callback(&listener)).await.map_err(late)?;
+        let asked = client.acl().finish_oidc(method, &redirect, &nonce, [&state, &code]).await;
+        asked.map_err(|error| CommandError::request("performing login", &error))
+    }
+}
+
+/// Waits for a browser with a state and a code; other requests are told that there is nothing.
+async fn callback(listener: &TcpListener) -> (String, String) {
+    loop {
+        let Ok((mut stream, _)) = listener.accept().await else { continue };
+        let found = state_and_code(&mut stream).await;
+        let (status, text) = match found {
+            Some(_) => ("200 OK", "You are logged in. You can close this window."),
+            None => ("404 Not Found", "There is nothing here."),
+        };
+        let answer = format!(
+            "HTTP/1.1 {status}\r\nContent-Type: text/plain\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{text}",
+            text.len()
+        );
+        // The login goes on whether or not the browser reads it.
+        let _ = stream.write_all(answer.as_bytes()).await;
+        if let Some(found) = found {
+            return found;
+        }
+    }
+}
+
+async fn state_and_code(stream: &mut TcpStream) -> Option<(String, String)> {
+    let mut line = String::new();
+    let mut head = BufReader::new(tokio::io::AsyncReadExt::take(stream, MAX_LINE));
+    let read = tokio::time::timeout(Duration::from_secs(5), head.read_line(&mut line)).await;
+    read.ok()?.ok()?;
+    let target = line.strip_prefix("GET ")?.split(' ').next()?;
+    let query = target.strip_prefix("/oidc/callback?")?;
+    let value = |wanted: &str| Some(query_pairs(query).find(|(name, _)| name == wanted)?.1.into_owned());
+    Some((value("state")?, value("code")?))
+}

@@ -1,0 +1,27 @@
+//! `operator root keyring list`.
+
+use frontend::Context;
+use frontend::GlobalArgs;
+use frontend::format::Length;
+use frontend::{CommandError, CommandResult, Exit};
+
+/// List the root keys
+#[derive(clap::Args, Debug)]
+pub(crate) struct ListArgs {
+    #[command(flatten)]
+    global: GlobalArgs,
+
+    /// Show full ids
+    #[arg(long)]
+    verbose: bool,
+}
+
+impl ListArgs {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        let client = context.client(&self.global)?;
+        let asked = client.operator().root_keys().await;
+        let keys = asked.map_err(|error| CommandError::request("listing root keys", &error))?.value;
+        context.ui.print(&super::table(context, &keys, Length::verbose(self.verbose)));
+        Ok(Exit::OK)
+    }
+}

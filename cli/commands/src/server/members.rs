@@ -1,0 +1,53 @@
+//! `server members`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use frontend::Context;
+use frontend::GlobalArgs;
+use frontend::format::OutputArgs;
+use frontend::{CommandError, CommandResult, Exit};
+
+use crate::show;
+
+/// List servers
+///
+/// If the leader of a region cannot be determined, the list is still printed and the exit code is 1.
+#[derive(clap::Args, Debug)]
+pub(crate) struct MembersArgs {
+    #[command(flatten)]
+    global: GlobalArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+
+    /// Also show the tags of each server
+    #[arg(long, alias = "detailed")]
+    verbose: bool,
+}
+
+impl MembersArgs {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        self.output.check()?;
+        let client = context.client(&self.global)?;
+        let asked = client.agent().members().await;
+        let reply = asked.map_err(|error| CommandError::request("querying servers", &error))?;
+        // Programs expect the list alone, as Nomad's command line prints it.
+        let members = reply.raw.get("Members").unwrap_or(&reply.raw);
+        if let Some(text) = self.output.render(members)? {
+            context.ui.print(&text);
+            return Ok(Exit::OK);
+        }
+        let tags = reply.value.members.iter().filter_map(|member| member.tags.get("region"));
+        let regions: BTreeSet<&String> = tags.collect();
+        let mut leaders = BTreeMap::new();
+        let mut failures = Vec::new();
+        for region in regions {
+            match client.status().leader(Some(region)).await {
+                Ok(leader) => drop(leaders.insert(region.clone(), leader.value)),
+                Err(error) => failures.push(format!("Error determining leaders: region {region:?}: {error}")),
+            }
+        }
+        context.ui.print(&show::members(&reply.value, &leaders, self.verbose));
+        context.web_hint(&client, "and manage Nomad servers", "servers");
+        if failures.is_empty() { Ok(Exit::OK) } else { Err(CommandError::failed(failures.join("\n"))) }
+    }
+}

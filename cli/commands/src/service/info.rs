@@ -1,0 +1,45 @@
+//! `service info`.
+
+use frontend::Context;
+use frontend::GlobalArgs;
+use frontend::format::{Length, OutputArgs, PageArgs};
+use frontend::{CommandError, CommandResult, Exit};
+
+use super::find::find_service;
+use crate::show;
+
+/// Show the registrations of a service
+#[derive(clap::Args, Debug)]
+pub(crate) struct InfoArgs {
+    #[command(flatten)]
+    global: GlobalArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+    #[command(flatten)]
+    page: PageArgs,
+
+    /// Show all details of each registration
+    #[arg(long)]
+    verbose: bool,
+
+    /// Service name or name prefix
+    #[arg(value_name = "service")]
+    name: String,
+}
+
+impl InfoArgs {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        self.output.check()?;
+        let client = context.client(&self.global)?;
+        let name = find_service(&client, &self.name).await?;
+        let asked = client.services().info(&name, self.page.query()).await;
+        let reply = asked.map_err(|error| CommandError::request("querying services", &error))?;
+        if let Some(text) = self.output.render(&reply.raw)? {
+            context.ui.print(&text);
+            return Ok(Exit::OK);
+        }
+        context.ui.print(&show::service_info(&reply.value, Length::verbose(self.verbose)));
+        context.next_page(&reply.meta.next_token);
+        Ok(Exit::OK)
+    }
+}

@@ -1,0 +1,143 @@
+//! `volume create` and `volume register`.
+
+use std::time::Duration;
+
+use api::view::VolumeView;
+use api::{Client, Query};
+use frontend::Context;
+use frontend::GlobalArgs;
+use frontend::follow::say;
+use frontend::format::Length;
+use frontend::{CommandError, CommandResult, Exit};
+use serde_json::Value;
+
+use super::file::{Described, described};
+use crate::spec;
+
+/// The number of polls to wait for a node to offer a new volume.
+const PATIENCE: u32 = 150;
+/// Pause between two looks at it.
+const PAUSE: Duration = Duration::from_millis(200);
+
+/// Create a host volume or a CSI volume
+///
+/// The input is a volume specification in HCL, or - for stdin. An existing volume with the same id is updated.
+#[derive(clap::Args, Debug)]
+pub(crate) struct CreateArgs {
+    #[command(flatten)]
+    global: GlobalArgs,
+
+    /// Return before the volume is ready
+    #[arg(long)]
+    detach: bool,
+
+    /// Id of the host volume to update; overrides the id in the file
+    #[arg(long = "id", value_name = "id")]
+    volume_id: Option<String>,
+
+    /// Show full ids
+    #[arg(long)]
+    verbose: bool,
+
+    /// File with the volume, or - for stdin
+    #[arg(value_name = "input")]
+    input: String,
+}
+
+/// Register an existing host volume or CSI volume
+///
+/// The input is a volume specification in HCL, or - for stdin.
+#[derive(clap::Args, Debug)]
+pub(crate) struct RegisterArgs {
+    #[command(flatten)]
+    global: GlobalArgs,
+
+    /// Id of the host volume to update; overrides the id in the file
+    #[arg(long = "id", value_name = "id")]
+    volume_id: Option<String>,
+
+    /// File with the volume, or - for stdin
+    #[arg(value_name = "input")]
+    input: String,
+}
+
+impl CreateArgs {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        let client = context.client(&self.global)?;
+        let wanted = match read(context, &self.input)? {
+            Described::Host(volume) => with_id(volume, self.volume_id.as_deref()),
+            Described::Csi(volume) => return create_csi(context, &client, volume).await,
+        };
+        let asked = client.volumes().create(wanted).await;
+        let answer = asked.map_err(|error| CommandError::request("creating volume", &error))?.value;
+        let made = answer.volume;
+        context.ui.print(&format!("==> Created host volume {} with ID {}", made.name, made.id));
+        if self.detach || made.state == "ready" {
+            return Ok(Exit::OK);
+        }
+        let length = Length::verbose(self.verbose);
+        say(context, true, &format!("Monitoring volume {:?}...", length.id(&made.id)));
+        follow(&client, &made).await?;
+        say(context, true, &format!("Volume {:?} ready", made.name));
+        Ok(Exit::OK)
+    }
+}
+
+impl RegisterArgs {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        let client = context.client(&self.global)?;
+        let wanted = match read(context, &self.input)? {
+            Described::Host(volume) => with_id(volume, self.volume_id.as_deref()),
+            Described::Csi(volume) => {
+                let id = text(&volume, "ID");
+                let asked = client.csi().register(&id, volume).await;
+                asked.map_err(|error| CommandError::request("registering volume", &error))?;
+                context.ui.print(&format!("Volume {id:?} registered"));
+                return Ok(Exit::OK);
+            }
+        };
+        let asked = client.volumes().register(wanted).await;
+        let made = asked.map_err(|error| CommandError::request("registering volume", &error))?.value.volume;
+        context.ui.print(&format!("==> Registered host volume {} with ID {}", made.name, made.id));
+        Ok(Exit::OK)
+    }
+}
+
+fn read(context: &Context<'_>, input: &str) -> Result<Described, CommandError> {
+    described(input, &spec::read(context, input)?)
+}
+
+fn with_id(mut volume: Value, id: Option<&str>) -> Value {
+    if let Some(id) = id {
+        volume["ID"] = id.into();
+    }
+    volume
+}
+
+fn text(volume: &Value, key: &str) -> String {
+    volume[key].as_str().unwrap_or_default().to_owned()
+}
+
+async fn create_csi(context: &Context<'_>, client: &Client, volume: Value) -> CommandResult {
+    let asked = client.csi().create(&text(&volume, "ID"), volume).await;
+    let made = asked.map_err(|error| CommandError::request("creating volume", &error))?.value;
+    for volume in made["Volumes"].as_array().into_iter().flatten() {
+        let (external, id) = (text(volume, "ExternalID"), text(volume, "ID"));
+        context.ui.print(&format!("Created external volume {external} with ID {id}"));
+    }
+    Ok(Exit::OK)
+}
+
+/// Waits until a volume is ready.
+async fn follow(client: &Client, made: &VolumeView) -> Result<(), CommandError> {
+    for _ in 0..PATIENCE {
+        let asked = client.volumes().info(&made.id, Query::default()).await;
+        let volume = asked.map_err(|error| CommandError::request("reading volume", &error))?.value;
+        match volume.state.as_str() {
+            "ready" => return Ok(()),
+            "unavailable" => break,
+            _ => tokio::time::sleep(PAUSE).await,
+        }
+    }
+    Err(CommandError::failed(format!("Volume {:?} is not ready: its node does not offer it", made.name)))
+}

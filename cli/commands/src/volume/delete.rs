@@ -1,0 +1,69 @@
+//! `volume delete`.
+
+use frontend::Context;
+use frontend::GlobalArgs;
+use frontend::format::Length;
+use frontend::{CommandError, CommandResult, Exit};
+
+use super::find::{find_host, is_of_host};
+use super::secrets::SecretArgs;
+use super::status::Kind;
+
+/// Characters of a UUID.
+const WHOLE_ID: usize = 36;
+/// Characters of a UUID that lists show. Fewer may be a name, or an empty variable, that matches one by chance.
+const SHORT_ID: usize = 8;
+
+/// Delete a volume and its data
+///
+/// Only a volume that no allocation uses can be deleted.
+#[derive(clap::Args, Debug)]
+pub(crate) struct DeleteArgs {
+    #[command(flatten)]
+    global: GlobalArgs,
+    #[command(flatten)]
+    secrets: SecretArgs,
+
+    /// Type of the volume: host or csi. Default: that of the volume with this id
+    #[arg(long = "type", value_name = "type", value_enum)]
+    kind: Option<Kind>,
+
+    /// Remove a host volume from the state even if its node does not answer
+    #[arg(long)]
+    force: bool,
+
+    /// Volume id; for a host volume, an id prefix is enough
+    #[arg(value_name = "volume")]
+    id: String,
+}
+
+impl DeleteArgs {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        let client = context.client(&self.global)?;
+        let of_host = match self.kind {
+            Some(kind) => kind == Kind::Host,
+            None => is_of_host(&client, &self.id).await?,
+        };
+        let asked = if of_host {
+            // A whole id is looked for by the server alone.
+            let is_whole = self.id.len() == WHOLE_ID;
+            let id =
+                if is_whole { self.id.clone() } else { find_host(&client, &self.id, Length::Short).await? };
+            // Without plugins no name can be meant, and scripts that give a short prefix go on working.
+            let may_be_name = self.kind.is_none()
+                && self.id.len() < SHORT_ID
+                && !client.csi().plugins(api::Query::default()).await.is_ok_and(|all| all.value.is_empty());
+            let is_vague = self.id.is_empty() || may_be_name;
+            let question = format!("{:?} matches the host volume {id}. Delete it with its data?", self.id);
+            if is_vague && !context.ui.confirm(&question) {
+                return Err(CommandError::failed("Nothing was deleted"));
+            }
+            client.volumes().delete(&id, self.force).await
+        } else {
+            client.csi().delete(&self.id, &self.secrets.secrets()?).await
+        };
+        asked.map_err(|error| CommandError::request("deleting volume", &error))?;
+        context.ui.print(&format!("Successfully deleted volume {:?}!", self.id));
+        Ok(Exit::OK)
+    }
+}

@@ -1,0 +1,40 @@
+//! `volume deregister`.
+
+use frontend::Context;
+use frontend::GlobalArgs;
+use frontend::{CommandError, CommandResult, Exit};
+
+use super::find::find_csi;
+
+/// Deregister a CSI volume and keep its data
+///
+/// The volume itself stays; `volume delete` deletes it.
+#[derive(clap::Args, Debug)]
+pub(crate) struct DeregisterArgs {
+    #[command(flatten)]
+    global: GlobalArgs,
+
+    /// Deregister the volume even if it cannot be detached from its last nodes
+    #[arg(long)]
+    force: bool,
+
+    /// Volume id or id prefix
+    #[arg(value_name = "volume")]
+    id: String,
+}
+
+impl DeregisterArgs {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        let client = context.client(&self.global)?;
+        let id = find_csi(&client, &self.id).await?;
+        let question = format!("Are you sure you want to deregister the volume {id:?}?");
+        if id != self.id && !context.ui.confirm(&question) {
+            context.ui.print("Cancelling volume deregister");
+            return Ok(Exit::OK);
+        }
+        let asked = client.csi().deregister(&id, self.force).await;
+        asked.map_err(|error| CommandError::request("deregistering volume", &error))?;
+        context.ui.print(&format!("Successfully deregistered volume {id:?}!"));
+        Ok(Exit::OK)
+    }
+}

@@ -1,0 +1,34 @@
+//! `volume snapshot delete`.
+
+use frontend::Context;
+use frontend::GlobalArgs;
+use frontend::{CommandError, CommandResult, Exit};
+
+use crate::volume::secrets::SecretArgs;
+
+/// Delete a snapshot of a CSI volume
+#[derive(clap::Args, Debug)]
+pub(crate) struct DeleteArgs {
+    #[command(flatten)]
+    global: GlobalArgs,
+    #[command(flatten)]
+    secrets: SecretArgs,
+
+    /// Id of a plugin
+    #[arg(value_name = "plugin")]
+    plugin: String,
+
+    /// Id of a snapshot
+    #[arg(value_name = "snapshot")]
+    snapshot: String,
+}
+
+impl DeleteArgs {
+    pub(super) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        let client = context.client(&self.global)?;
+        let secrets = self.secrets.secrets()?;
+        let asked = client.csi().delete_snapshot(&self.plugin, &self.snapshot, &secrets).await;
+        asked.map_err(|error| CommandError::request("deleting snapshot", &error))?;
+        Ok(Exit::OK)
+    }
+}

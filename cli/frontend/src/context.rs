@@ -1,0 +1,142 @@
+//! Context of a running command: client, output, clock and environment.
+//!
+//! Limits: lives for one command.
+
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use api::{Client, ClientConfig, LeaderlessReads};
+use parking_lot::Mutex;
+use wire::ca::Expiry;
+
+use crate::GlobalArgs;
+use crate::format::Clock;
+use crate::job_file::JobLanguage;
+use crate::{CommandError, Environment, Ui};
+
+/// Output, environment and clock of a command.
+#[derive(Clone, Copy, Debug)]
+pub struct Context<'a> {
+    /// The destination of output.
+    pub ui: &'a Ui,
+    /// Name that the program was called by.
+    pub program: &'static str,
+    /// Version of the program, without a `v`.
+    pub version: &'static str,
+    /// The job language.
+    pub jobs: &'a dyn JobLanguage,
+    /// Environment variables.
+    pub env: &'a Environment,
+    /// The present.
+    pub clock: &'a Clock,
+    /// The words after the program's name, for hints that repeat the command.
+    pub args: &'a [String],
+    /// Whether answers came from a server that knows no leader.
+    pub leaderless: &'a Arc<LeaderlessReads>,
+    /// The address of the web interface, from `-ui` until a page of it has been named.
+    pub wanted_ui: &'a Mutex<Option<String>>,
+}
+
+impl Context<'_> {
+    /// Makes the client of a command.
+    pub fn client(&self, global: &GlobalArgs) -> Result<Client, CommandError> {
+        let config = self.client_config(global)?;
+        if global.open_ui {
+            *self.wanted_ui.lock() = Some(config.address.to_string());
+        }
+        GlobalArgs::connect(ClientConfig { leaderless: Some(Arc::clone(self.leaderless)), ..config })
+    }
+
+    /// Makes the client of a command whose answers may take long.
+    pub fn patient_client(&self, global: &GlobalArgs) -> Result<Client, CommandError> {
+        const PATIENCE: Duration = Duration::from_secs(900);
+        let config = self.client_config(global)?;
+        GlobalArgs::connect(ClientConfig { timeout: PATIENCE, ..config })
+    }
+
+    /// Puts the settings of a client together, and warns if its certificate ends soon.
+    fn client_config(&self, global: &GlobalArgs) -> Result<ClientConfig, CommandError> {
+        let config = global.client_config(self.env)?;
+        let expiry = shown_certificate(&config).and_then(Expiry::of_command_line);
+        if let Some(warning) = expiry.and_then(|expiry| expiry.warning(SystemTime::now().into())) {
+            self.ui.warn(&format!("Warning: {warning}"));
+        }
+        Ok(config)
+    }
+
+    /// Tells whether what is printed may carry colours.
+    #[must_use]
+    pub fn colour(&self, global: &GlobalArgs) -> bool {
+        let set = |name: &str| self.env.get(name).is_some();
+        if global.no_color || set("NOMAD_CLI_NO_COLOR") || set("NO_COLOR") {
+            return false;
+        }
+        global.force_color || set("NOMAD_CLI_FORCE_COLOR") || self.ui.is_terminal()
+    }
+
+    /// Says how to get the next page, when there is one.
+    pub fn next_page(&self, token: &str) {
+        if token.is_empty() {
+            return;
+        }
+        let mut words = self.args.iter();
+        let mut kept: Vec<&str> = vec![crate::PROGRAM];
+        while let Some(word) = words.next() {
+            match word.trim_start_matches('-') {
+                "page-token" => drop(words.next()),
+                other if other.starts_with("page-token=") => {}
+                _ => kept.push(word),
+            }
+        }
+        let command = kept.join(" ");
+        self.ui.print(&format!(
+            "\nResults have been paginated. To get the next page run:\n\n{command} -page-token {token}"
+        ));
+    }
+
+    /// Points to a page of the web interface when `NOMAD_CLI_SHOW_HINTS` asks for it; `-ui` opens it as well.
+    pub fn web_hint(&self, client: &Client, what: &str, path: &str) {
+        let page = format!("{}/ui/{path}", client.config().address);
+        let is_wanted = self.take_wanted_ui().is_some();
+        if is_wanted || self.env.switch("NOMAD_CLI_SHOW_HINTS") == Some(true) {
+            self.ui.warn(&format!("\n\n==> View {what} in the Web UI: {page}"));
+        }
+        if is_wanted {
+            self.open_in_browser(&page);
+        }
+    }
+
+    /// Returns the address that `-ui` asked for, once.
+    pub fn take_wanted_ui(&self) -> Option<String> {
+        self.wanted_ui.lock().take()
+    }
+
+    /// Has the desktop open an address, if there is one.
+    pub fn open_in_browser(&self, address: &str) {
+        let desktop = ["DISPLAY", "WAYLAND_DISPLAY"].iter().any(|name| self.env.get(name).is_some());
+        if !desktop || !self.ui.is_terminal() || !address.starts_with("http") {
+            return;
+        }
+        let opened = Command::new("xdg-open")
+            .arg(address)
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .stderr(Stdio::null())
+            .spawn();
+        if opened.is_err() {
+            self.ui.warn("No program that opens addresses was found: xdg-open is missing.");
+        }
+    }
+}
+
+/// The file of the certificate that a client shows, if its address is one with TLS.
+pub fn shown_certificate(config: &ClientConfig) -> Option<&Path> {
+    let address = config.address.to_string();
+    config
+        .tls
+        .client_cert
+        .as_deref()
+        .filter(|_| address.starts_with("https:") || address.starts_with("quic:"))
+}

@@ -1,0 +1,34 @@
+//! Retries for commands that follow something: it goes on through the restart of an agent, and so should they.
+//!
+//! Limits: an agent that is away or has no leader is asked again for [`PATIENCE`].
+
+use std::time::{Duration, Instant};
+
+use api::ApiError;
+
+/// Time between two tries.
+const PAUSE: Duration = Duration::from_millis(250);
+/// The time for which a failing request is retried before the command gives up.
+const PATIENCE: Duration = Duration::from_mins(2);
+
+/// Asks until there is an answer or a refusal.
+pub async fn patiently<T, F>(ask: impl Fn() -> F) -> Result<T, ApiError>
+where
+    F: Future<Output = Result<T, ApiError>>,
+{
+    let started = Instant::now();
+    loop {
+        match ask().await {
+            Err(error) if may_pass(&error) && started.elapsed() < PATIENCE => {}
+            answer => return answer,
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
+fn may_pass(error: &ApiError) -> bool {
+    matches!(
+        error,
+        ApiError::Connect { .. } | ApiError::Broken { .. } | ApiError::Status { status: 429 | 500..=599, .. }
+    )
+}

@@ -1,0 +1,58 @@
+//! Certificate files.
+//!
+//! Limits: an existing file is never overwritten; keys are readable by their owner only.
+
+use std::io::Write as _;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::Path;
+
+use frontend::CommandError;
+use frontend::format::Clock;
+use wire::ca::{CaError, CertInfo};
+
+/// Writes new files, the first of which is a certificate and the second its key.
+pub(super) fn write_pair(cert: (&str, &str), key: (&str, &str)) -> Result<(), CommandError> {
+    // Both are looked for before either is written.
+    expect_absent(&[cert.0, key.0])?;
+    write_new(cert, 0o644)?;
+    write_new(key, 0o600)
+}
+
+/// Refuses to go on where one of the files exists.
+pub(super) fn expect_absent(paths: &[&str]) -> Result<(), CommandError> {
+    match paths.iter().find(|path| Path::new(path).exists()) {
+        Some(path) => Err(CommandError::failed(format!("{path} already exists"))),
+        None => Ok(()),
+    }
+}
+
+/// Writes a new file.
+pub(super) fn write_new((path, text): (&str, &str), mode: u32) -> Result<(), CommandError> {
+    let failed = |error: std::io::Error| CommandError::failed(format!("Error writing {path}: {error}"));
+    let mut options = std::fs::OpenOptions::new();
+    let mut file = options.write(true).create_new(true).mode(mode).open(path).map_err(failed)?;
+    file.write_all(text.as_bytes()).map_err(failed)
+}
+
+/// Reads a text file.
+pub(super) fn read(path: &str) -> Result<String, CommandError> {
+    let failed = |error: std::io::Error| CommandError::failed(format!("Error reading {path}: {error}"));
+    std::fs::read_to_string(path).map_err(failed)
+}
+
+/// Words a failure with its cause.
+pub(super) fn failed(error: &CaError) -> CommandError {
+    let cause = std::error::Error::source(error).map(|cause| format!(": {cause}")).unwrap_or_default();
+    CommandError::failed(format!("Error: {error}{cause}"))
+}
+
+/// Returns when a certificate expires.
+pub(super) fn expiry(info: &CertInfo, clock: &Clock) -> String {
+    clock.absolute(info.not_after_s.saturating_mul(1_000_000_000))
+}
+
+/// Words why a folder has no authority that can sign.
+pub(super) fn no_authority(reason: impl std::fmt::Display) -> CommandError {
+    CommandError::failed(format!("Error: {reason}"))
+        .hint("Run this as root on the first server, with the folder of 'nomadctl tls init' as -dir.")
+}
