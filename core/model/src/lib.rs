@@ -1,6 +1,6 @@
 //! The nouns of the system: cold documents, hot records and ids. It also exports all of `primitives`.
 //!
-//! A *document* ([`document!`]) is declared once and yields its canonical form, its draft, its JSON and its
+//! A *document* (`document!`) is declared once and yields its canonical form, its draft, its JSON and its
 //! table of fields: jobs, namespaces, node pools. A *record* is compact and internal: nodes, allocations,
 //! evaluations. What the API shows of a record is a view made elsewhere, when somebody asks.
 //!
@@ -49,6 +49,7 @@ pub use cluster::*;
 pub use cluster_id::*;
 pub use csi::*;
 pub use deployment::*;
+use document::declare::document;
 pub use eval::*;
 pub use id::*;
 pub use job::*;

@@ -18,6 +18,7 @@ use crate::drivers::Drivers;
 use crate::engine::{Engine, INBOX, recover};
 use crate::identity::{Identity, IdentityError};
 use crate::lock::{Lock, LockError};
+use crate::message::Message;
 use crate::network;
 use crate::node;
 use crate::node_record::NodeRecord;
@@ -120,25 +121,36 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
     }));
     let restored = recover(&shared, recorded).await;
     let (inbox, messages) = mpsc::channel(INBOX);
-    let mut engine = Engine::new(Arc::clone(&shared), inbox.clone());
     let mut tasks = JoinSet::new();
+    let mut engine = Engine::new(Arc::clone(&shared), inbox.clone());
     tasks.spawn(shared.db.clone().run().boxed());
     engine.restore(restored);
+    spawn_loops(&mut tasks, engine, messages, &shared, &inbox);
+    Ok(Client::new(shared, volumes, inbox, Loops { tasks, _lock: opened.lock }))
+}
+
+/// Spawns the engine and the loops beside it.
+fn spawn_loops(
+    tasks: &mut JoinSet<()>,
+    engine: Engine,
+    messages: mpsc::Receiver<Message>,
+    shared: &Arc<Shared>,
+    inbox: &mpsc::Sender<Message>,
+) {
     tasks.spawn(engine.run(messages).boxed());
-    tasks.spawn(session::run(Arc::clone(&shared), inbox.clone()).boxed());
+    tasks.spawn(session::run(Arc::clone(shared), inbox.clone()).boxed());
     if !shared.is_simulated() {
-        tasks.spawn(node::refresh::run(Arc::clone(&shared)).boxed());
-        tasks.spawn(node::room::run(Arc::clone(&shared), inbox.clone()).boxed());
-        tasks.spawn(csi::run(Arc::clone(&shared)).boxed());
-        tasks.spawn(remove_postponed(Arc::clone(&shared)).boxed());
-        tasks.spawn(node::devices::run(Arc::clone(&shared)).boxed());
-        tasks.spawn(external::record_events(Arc::clone(&shared), inbox.clone()).boxed());
-        tasks.spawn(network::run(Arc::clone(&shared)).boxed());
-        tasks.spawn(consul::run(Arc::clone(&shared), inbox.clone()).boxed());
-        tasks.spawn(node::vault::run(Arc::clone(&shared)).boxed());
+        tasks.spawn(node::refresh::run(Arc::clone(shared)).boxed());
+        tasks.spawn(node::room::run(Arc::clone(shared), inbox.clone()).boxed());
+        tasks.spawn(csi::run(Arc::clone(shared)).boxed());
+        tasks.spawn(remove_postponed(Arc::clone(shared)).boxed());
+        tasks.spawn(node::devices::run(Arc::clone(shared)).boxed());
+        tasks.spawn(external::record_events(Arc::clone(shared), inbox.clone()).boxed());
+        tasks.spawn(network::run(Arc::clone(shared)).boxed());
+        tasks.spawn(consul::run(Arc::clone(shared), inbox.clone()).boxed());
+        tasks.spawn(node::vault::run(Arc::clone(shared)).boxed());
         tasks.spawn(gc::run(inbox.clone(), shared.config.gc.interval.to_duration()).boxed());
     }
-    Ok(Client::new(shared, volumes, inbox, Loops { tasks, _lock: opened.lock }))
 }
 
 async fn open_and_describe(config: &Config, drivers: &Drivers) -> Result<(Opened, Node), StartError> {

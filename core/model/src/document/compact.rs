@@ -5,12 +5,16 @@
 
 use std::fmt;
 use std::marker::PhantomData;
+use std::slice;
 
-use serde::Deserializer;
-use serde::de::{DeserializeSeed, MapAccess, Visitor};
+use serde::de::{DeserializeSeed, IgnoredAny, MapAccess, Visitor};
+use serde::ser::SerializeStruct;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// A struct that is read field by field; [`document!`](crate::document!) implements it.
-pub trait Compact: Default {
+use super::field::AnyField;
+
+/// A struct that is read field by field; `document!` implements it.
+pub(crate) trait Compact: Default {
     /// Name of the struct.
     const NAME: &'static str;
     /// Stored names of its fields.
@@ -29,6 +33,67 @@ pub trait Compact: Default {
     fn read<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_struct(Self::NAME, Self::FIELDS, StructVisitor(PhantomData))
     }
+}
+
+/// Reads the next value into a field.
+#[inline(never)]
+pub(crate) fn read_into<'de, T: Deserialize<'de>, A: MapAccess<'de>>(
+    field: &mut T,
+    map: &mut A,
+) -> Result<(), A::Error> {
+    map.next_value().map(|value| *field = value)
+}
+
+/// Passes over the next value.
+pub(crate) fn pass_over<'de, A: MapAccess<'de>>(map: &mut A) -> Result<(), A::Error> {
+    map.next_value::<IgnoredAny>().map(drop)
+}
+
+/// Writes a document, of which it is given every field in the order of their names. The first error is kept for the end.
+pub(crate) struct CompactWriter<S: Serializer> {
+    fields: Result<S::SerializeStruct, S::Error>,
+    names: slice::Iter<'static, &'static str>,
+    /// A bit for each field that is still to come, the lowest for the next: whether it is written.
+    set: u128,
+}
+
+impl<S: Serializer> CompactWriter<S> {
+    #[inline]
+    pub(crate) fn new<const N: usize>(
+        serializer: S,
+        name: &'static str,
+        names: &'static [&'static str],
+        values: &[&dyn AnyField; N],
+    ) -> Self {
+        const { assert!(N <= 128, "a document has at most 128 fields") };
+        let set = fields_to_write(values);
+        Self {
+            fields: serializer.serialize_struct(name, set.count_ones() as usize),
+            names: names.iter(),
+            set,
+        }
+    }
+
+    #[inline(never)]
+    pub(crate) fn field<T: Serialize>(&mut self, value: &T) {
+        let (Ok(fields), Some(name)) = (&mut self.fields, self.names.next()) else { return };
+        let written =
+            if self.set & 1 == 1 { fields.serialize_field(name, value) } else { fields.skip_field(name) };
+        self.set >>= 1;
+        if let Err(error) = written {
+            self.fields = Err(error);
+        }
+    }
+
+    pub(crate) fn end(self) -> Result<S::Ok, S::Error> {
+        self.fields?.end()
+    }
+}
+
+/// Returns a bit for each value, the lowest for the first: whether it differs from its default.
+#[inline(never)]
+fn fields_to_write(values: &[&dyn AnyField]) -> u128 {
+    values.iter().rev().fold(0, |set, value| set << 1 | u128::from(!value.is_default()))
 }
 
 struct StructVisitor<T>(PhantomData<T>);

@@ -64,6 +64,8 @@ pub struct FieldDef {
     pub name: &'static str,
     /// Name in the API's JSON: `MaxParallel`.
     pub go: &'static str,
+    /// Name in canonical JSON, which is nearly always the same.
+    pub(crate) shown: &'static str,
     /// The shape of its content.
     pub kind: Kind,
     /// The type of its innermost values.
@@ -100,7 +102,28 @@ pub trait Field: Clone + PartialEq + Default + Debug {
     fn from_json(value: &Value, path: &mut JsonPath) -> Result<Option<Self::Draft>, DecodeError>;
 }
 
-/// A struct made by [`document!`](crate::document!).
+/// The field of a draft that stands for a `T`.
+pub type Drafted<T> = Option<<T as Field>::Draft>;
+
+/// A field of any type, for loops over all fields of a document.
+pub(crate) trait AnyField {
+    /// Whether it holds its type's default, which JSON and the compact form may leave out.
+    fn is_default(&self) -> bool;
+    /// See [`Field::to_json`].
+    fn json(&self) -> Value;
+}
+
+impl<T: Field> AnyField for T {
+    fn is_default(&self) -> bool {
+        *self == T::default()
+    }
+
+    fn json(&self) -> Value {
+        self.to_json()
+    }
+}
+
+/// A struct made by `document!`.
 pub trait Document: Field {
     /// Its table of fields, in declaration order.
     fn fields() -> &'static [FieldDef];

@@ -1,6 +1,6 @@
 //! Cold documents: one declaration of a noun yields everything that is said about it.
 //!
-//! [`document!`](crate::document!) turns a list of fields into
+//! `document!` turns a list of fields into
 //!
 //! * the canonical struct (`Job`): every field set, what the state holds and the scheduler reads;
 //! * its draft (`JobDraft`): every field optional, what job files and the API accept;
@@ -13,15 +13,15 @@
 //! Limits: documents nest at most [`MAX_DEPTH`] deep and take at most [`MAX_DRAFT_BYTES`] when read; unknown keys are ignored, as the API does.
 
 mod compact;
-mod declare;
+pub(crate) mod declare;
 mod decode;
+pub(crate) mod expansion;
 mod field;
+mod json;
 mod scalar;
 mod shared;
 
-pub use compact::Compact;
-pub use declare::{count_set, is_default, put_draft_json, put_json, read_into, read_json, write_field};
 pub use decode::{DecodeError, JsonPath, MAX_DEPTH, MAX_DRAFT_BYTES};
-pub use field::{Document, Field, FieldDef, Form, Kind, Leaf, SECRET};
+pub use field::{Document, Drafted, Field, FieldDef, Form, Kind, Leaf, SECRET};
 pub use scalar::{Any, GoMap};
 pub use shared::Shared;

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use control::alloc_watch::AllocWatch;
+use futures::future::BoxFuture;
 use model::NodeId;
 use model::link::{ClientMessage, LINK_VERSION, MAX_UPDATES, OLDEST_LINK_VERSION, ServerMessage};
 use parking_lot::Mutex;
@@ -74,13 +75,17 @@ impl Handler<ToServer> for Session {
         if message == ClientMessage::Watch {
             return self.watch(answer).await;
         }
-        // On the heap: each client has a watch that waits for ever, which should not be as large as the rest.
-        let reply = Box::pin(self.reply(message)).await?;
+        let reply = self.boxed_reply(message).await?;
         answer.send(&FromServer(reply)).await.map_err(|error| Refusal::new(500, error.to_string()))
     }
 }
 
 impl Session {
+    /// On the heap: each client has a watch that waits for ever, which should not be as large as the rest.
+    fn boxed_reply(&self, message: ClientMessage) -> BoxFuture<'_, Result<ServerMessage, Refusal>> {
+        Box::pin(self.reply(message))
+    }
+
     /// Answers what has one answer.
     async fn reply(&self, message: ClientMessage) -> Result<ServerMessage, Refusal> {
         match message {
