@@ -82,7 +82,7 @@ impl Budget {
         Budget { limits, steps: none.clone(), bytes: none.clone(), work: none.clone(), blocks: none }
     }
 
-    pub fn limits(&self) -> &Limits {
+    pub(crate) fn limits(&self) -> &Limits {
         &self.limits
     }
 
@@ -98,7 +98,7 @@ impl Budget {
     }
 
     /// Counts bytes of a value that an expression makes.
-    pub fn bytes(&self, bytes: usize) -> Result<(), LimitError> {
+    pub(crate) fn bytes(&self, bytes: usize) -> Result<(), LimitError> {
         self.bytes.set(self.bytes.get().saturating_add(bytes as u64));
         let limit = self.limits.expansion_bytes;
         if self.bytes.get() > limit { Err(LimitError::Expansion(limit)) } else { Ok(()) }
@@ -112,7 +112,7 @@ impl Budget {
     }
 
     /// Checks that a value may exist: a few nested values can stand for more than fits in memory.
-    pub fn value(&self, value: &Value) -> Result<(), LimitError> {
+    pub(crate) fn value(&self, value: &Value) -> Result<(), LimitError> {
         if value.bytes() > self.limits.expansion_bytes {
             Err(LimitError::Expansion(self.limits.expansion_bytes))
         } else if value.depth() as usize > self.limits.nesting {
@@ -123,7 +123,7 @@ impl Budget {
     }
 
     /// Counts a copy of a value in which nothing is shared.
-    pub fn copy(&self, value: &Value) -> Result<(), LimitError> {
+    pub(crate) fn copy(&self, value: &Value) -> Result<(), LimitError> {
         self.work(value.bytes())?;
         self.bytes(usize::try_from(value.bytes()).unwrap_or(usize::MAX))
     }

@@ -137,7 +137,7 @@ impl Parse<'_> {
             items.push(Diagnostic::global("Invalid job", "The job file was refused without a finding."));
         }
         items.lean_sort_by_key(|item| item.span.map(|span| (span.file, span.start)));
-        Diagnostics { items, dropped, stage, sources }
+        Diagnostics::new(items, dropped, stage, sources)
     }
 }
 
@@ -152,12 +152,8 @@ impl Decoder<'_> {
 fn parse_api_json(source: Source, limits: Limits) -> Result<Parsed, Diagnostics> {
     let mut sources = SourceMap::default();
     let file = sources.add(source.file_name, without_mark(&source.text));
-    let refuse = |finding: Diagnostic, sources: SourceMap| Diagnostics {
-        items: vec![finding],
-        dropped: 0,
-        stage: Stage::Decode,
-        sources,
-    };
+    let refuse =
+        |finding: Diagnostic, sources: SourceMap| Diagnostics::new(vec![finding], 0, Stage::Decode, sources);
     let text = sources.text(file);
     if text.len() > limits.source_bytes {
         let detail =

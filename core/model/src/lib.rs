@@ -1,10 +1,10 @@
-//! The nouns of the system: cold documents, hot records and ids. It also exports all of `primitives`.
+//! The nouns of the system: cold documents and hot records. It also exports all of `primitives`.
 //!
 //! A *document* (`document!`) is declared once and yields its canonical form, its draft, its JSON and its
 //! table of fields: jobs, namespaces, node pools. A *record* is compact and internal: nodes, allocations,
 //! evaluations. What the API shows of a record is a view made elsewhere, when somebody asks.
 //!
-//! Must never do: I/O, read a clock, draw random numbers, depend on a crate of ours but `primitives`.
+//! Must never do: I/O, read a clock, draw random numbers, depend on a crate of ours but `primitives` and `lean_serde`.
 
 #![forbid(unsafe_code)]
 #![warn(clippy::wildcard_enum_match_arm)]
@@ -22,8 +22,8 @@ mod deployment;
 pub mod diff;
 pub mod document;
 mod eval;
-mod id;
 mod job;
+mod job_key;
 pub mod link;
 pub mod lookup;
 mod node;
@@ -51,8 +51,8 @@ pub use csi::*;
 pub use deployment::*;
 use document::declare::document;
 pub use eval::*;
-pub use id::*;
 pub use job::*;
+pub use job_key::*;
 pub use node::*;
 pub use node_set::*;
 pub use plan::*;

@@ -1,7 +1,7 @@
-//! Primitive types: names, time, bytes, and the description of hardware.
+//! Primitive types: names, ids, secrets, time, bytes, and the description of hardware.
 //!
-//! They are apart from `model`, which exports them as well, so that drivers, gossip and metrics know nothing of jobs and are not
-//! compiled again when a job gets a field.
+//! They are apart from `model`, which exports them as well, so that crates which know nothing of jobs are not compiled again
+//! when a job gets a field.
 //!
 //! Must never do: I/O, read a clock, draw random numbers, depend on another crate of ours.
 
@@ -10,14 +10,22 @@
 #![warn(missing_docs)]
 
 mod blob;
+mod csi_error;
 mod duration;
 mod hardware;
+mod id;
 pub mod lean;
+mod secret;
 mod time;
 
 pub use blob::Blob;
+pub use csi_error::{CsiError, CsiErrorKind, csi_backoff};
 pub use duration::DurationError;
 pub use hardware::{AssignedDevice, Core, DeviceInstance, NodeDevice, TypedValue};
+pub use id::{
+    AllocId, DeploymentId, EvalId, LockId, NodeId, ParseIdError, RootKeyId, SecretId, folded, splitmix,
+};
+pub use secret::Secret;
 pub use time::{Nanos, Timestamp};
 
 /// A shared, immutable piece of text: job ids, group names, node names.

@@ -4,7 +4,6 @@ use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime};
 
-use crate::tokens::{self, CHECKED, Tokens};
 use axum::extract::Request;
 use axum::response::Response;
 use client::{Client, Registration};
@@ -13,7 +12,9 @@ use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt};
 use gossip::{Gossip, Member};
 use http::StatusCode;
-use http_api::authorize::{self, AclSettings, Caller, Identity, Permit, Token};
+use http_api::access;
+use http_api::access::{AclSettings, Identity};
+use http_api::authorize::{Caller, Permit, Token};
 use http_api::cluster::{AgentInfo, Cluster, Events, LocalClient, SearchLimits, ServerInfo};
 use http_api::csi::VolumeLocks;
 use http_api::query::Consistency;
@@ -37,6 +38,7 @@ use crate::local_client::ApiClient;
 use crate::new_hosts::NewHosts;
 use crate::reload::Reload;
 use crate::server_link::QuicLink;
+use crate::tokens::{self, CHECKED, Tokens};
 use crate::trust::Trust;
 
 /// The time that a request waits for a leader before it is refused.
@@ -250,7 +252,7 @@ impl Backend for AgentBackend {
     fn authenticate<'a>(&'a self, caller: &'a Caller) -> BoxFuture<'a, Result<Arc<dyn Permit>, ApiError>> {
         async move {
             if self.server.is_some() || !self.tokens.settings.enabled {
-                return authorize::authenticate(self, caller);
+                return access::authenticate(self, caller);
             }
             let own_server = |peer: &wire::PeerIdentity| peer.region == self.region;
             // Other regions have their own idea of tokens.
@@ -284,7 +286,7 @@ impl Backend for AgentBackend {
     fn revoked<'a>(&'a self, caller: &'a Caller, permit: &'a dyn Permit) -> BoxFuture<'a, ()> {
         async move {
             if self.server.is_some() {
-                authorize::revoked(self, caller, permit).await;
+                access::revoked(self, caller, permit).await;
             } else {
                 self.tokens.revoked(self, caller, permit).await;
             }

@@ -11,7 +11,8 @@ use axum::body::Body;
 use axum::extract::Request;
 use axum::response::Response;
 use http::{HeaderValue, StatusCode};
-use http_api::authorize::{Access, AclSettings, Caller, Management, Permit};
+use http_api::access::AclSettings;
+use http_api::authorize::{Access, Caller, Management, Permit};
 use http_api::{ApiError, Backend, Destination};
 use parking_lot::Mutex;
 use tokio::time::Instant;
@@ -117,5 +118,5 @@ async fn fetch(agent: &AgentBackend, secret: &str) -> Result<Access, ApiError> {
     let unreadable = || ApiError::internal("a server's answer about the token cannot be read");
     let body = axum::body::to_bytes(response.into_body(), MAX_ANSWER).await.map_err(|_| unreadable())?;
     let description = serde_json::from_slice(&body).map_err(|_| unreadable())?;
-    Access::told(&description).ok_or_else(unreadable)
+    http_api::access::from_description(&description).ok_or_else(unreadable)
 }

@@ -21,7 +21,7 @@ use serde_json::Value;
 use state::watch::WatchKey;
 use state::{Applied, Command, Snapshot};
 
-use crate::authorize::{AclSettings, Identity};
+use crate::access::{AclSettings, Identity};
 use crate::csi::VolumeLocks;
 use crate::routes::{MadeVolume, SharedJobIndex};
 use crate::{ApiError, Backend, Diagnostics, Operations, Secrets, TaskCommand};

@@ -38,12 +38,13 @@ const DRIVERS: [&str; 11] = [
 ];
 
 /// Ours from `net`: not for `drivers`.
-const NET: [&str; 13] = [
+const NET: [&str; 14] = [
     "agent",
     "api",
     "archive",
     "gossip",
     "http_api",
+    "http_server",
     "keyring",
     "login",
     "raft",

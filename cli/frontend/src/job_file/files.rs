@@ -20,7 +20,7 @@ const MAX_DEPTH: usize = 32;
 /// The file system of this machine.
 #[derive(Debug)]
 pub(super) struct LocalFiles {
-    pub home: Option<String>,
+    pub(super) home: Option<String>,
 }
 
 impl LocalFiles {

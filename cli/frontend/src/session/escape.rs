@@ -18,9 +18,9 @@ pub(super) struct Escape {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Typed {
     /// Keys for the command.
-    pub keys: Vec<u8>,
+    pub(super) keys: Vec<u8>,
     /// Whether the session is to end.
-    pub ends: bool,
+    pub(super) ends: bool,
 }
 
 impl Escape {

@@ -26,7 +26,7 @@ pub(super) struct Manner {
     /// Whether input is passed on.
     pub(super) interactive: bool,
     /// Whether this process has a terminal whose keys go to the command one by one.
-    pub raw: bool,
+    pub(super) raw: bool,
     /// Finds the letters that end the session.
     pub(super) escape: Escape,
 }

@@ -96,13 +96,19 @@ impl Diagnostic {
 /// The reasons for refusing a job file: at least one error, with the texts that the spans point into.
 #[derive(Clone, Debug)]
 pub struct Diagnostics {
-    pub items: Vec<Diagnostic>,
-    pub dropped: usize,
-    pub stage: Stage,
-    pub sources: SourceMap,
+    pub(crate) items: Vec<Diagnostic>,
+    pub(crate) dropped: usize,
+    pub(crate) stage: Stage,
+    pub(crate) sources: SourceMap,
 }
 
 impl Diagnostics {
+    /// Refuses a file at `stage` for `items`, beside which `dropped` more were found.
+    #[must_use]
+    pub fn new(items: Vec<Diagnostic>, dropped: usize, stage: Stage, sources: SourceMap) -> Self {
+        Self { items, dropped, stage, sources }
+    }
+
     /// Returns the findings in the order of their discovery.
     #[must_use]
     pub fn items(&self) -> &[Diagnostic] {

@@ -9,4 +9,5 @@ mod report;
 
 pub use finding::{Diagnostic, Diagnostics, Severity, Stage};
 pub use render::RenderStyle;
-pub use report::{Failed, Report};
+pub use report::Failed;
+pub use report::Report;

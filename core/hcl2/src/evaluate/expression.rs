@@ -99,12 +99,12 @@ impl Evaluator<'_> {
         self.within(span, self.budget.copy(value))
     }
 
-    pub fn fail(&self, span: Span, summary: &str, detail: impl Into<String>) -> Failed {
+    pub(super) fn fail(&self, span: Span, summary: &str, detail: impl Into<String>) -> Failed {
         self.report.fail(Diagnostic::error(span, summary, detail))
     }
 
     /// Evaluates all expressions and fails after the last if one failed.
-    pub fn all(&self, items: &[Expr], scope: &Scope) -> Result<Vec<Value>, Failed> {
+    pub(super) fn all(&self, items: &[Expr], scope: &Scope) -> Result<Vec<Value>, Failed> {
         let values: Vec<Result<Value, Failed>> = items.iter().map(|item| self.value(item, scope)).collect();
         values.into_iter().collect()
     }

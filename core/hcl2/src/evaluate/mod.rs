@@ -11,6 +11,7 @@ mod operator;
 mod scope;
 mod template;
 
-pub use expression::{Environment, Evaluator};
+pub use expression::Environment;
+pub use expression::Evaluator;
 pub use iterate::entries_of;
 pub use scope::Scope;

@@ -26,7 +26,7 @@ impl Scope {
         Scope { innermost: Some(Rc::new(binding)) }
     }
 
-    pub fn get(&self, name: &str) -> Option<&Value> {
+    pub(crate) fn get(&self, name: &str) -> Option<&Value> {
         let mut binding = self.innermost.as_deref();
         while let Some(bound) = binding {
             if bound.name.as_ref() == name {

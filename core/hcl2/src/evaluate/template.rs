@@ -13,7 +13,7 @@ use crate::values::Value;
 
 impl Evaluator<'_> {
     /// Returns the text of a template.
-    pub fn template(&self, parts: &[Part], scope: &Scope, span: Span) -> Result<String, Failed> {
+    pub(super) fn template(&self, parts: &[Part], scope: &Scope, span: Span) -> Result<String, Failed> {
         let mut text = String::new();
         self.parts(parts, scope, span, &mut text)?;
         Ok(text)

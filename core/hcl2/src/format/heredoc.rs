@@ -14,9 +14,9 @@ const MOST_DEPTH: usize = 8;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Heredoc {
     /// The name after `<<` or `<<-`.
-    pub marker: Range<usize>,
+    pub(crate) marker: Range<usize>,
     /// All lines between the markers.
-    pub content: Range<usize>,
+    pub(crate) content: Range<usize>,
     /// The name on the last line.
     pub(crate) end_marker: Range<usize>,
 }

@@ -53,9 +53,9 @@ pub(super) enum Kind {
 /// A piece of the text, and the spaces that stand before it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Token {
-    pub kind: Kind,
-    pub start: u32,
-    pub end: u32,
+    pub(super) kind: Kind,
+    pub(super) start: u32,
+    pub(super) end: u32,
     pub(super) spaces: u32,
 }
 

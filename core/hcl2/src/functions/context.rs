@@ -12,8 +12,8 @@ use crate::values::Value;
 
 /// The surroundings of one function call.
 pub(crate) struct FunctionContext<'a> {
-    pub environment: &'a Environment<'a>,
-    pub budget: &'a Budget,
+    pub(crate) environment: &'a Environment<'a>,
+    pub(crate) budget: &'a Budget,
 }
 
 impl FunctionContext<'_> {

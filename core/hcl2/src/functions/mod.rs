@@ -1,4 +1,4 @@
-//! The functions of the job language: `table.rs` lists them, the other files hold their bodies by subject.
+//! The functions of the language: `table.rs` lists them, the other files hold their bodies by subject.
 //!
 //! Limits: a body gets converted arguments and answers a value or a reason. Bodies that can make much
 //! out of little ask the context for room first. Files are reached through [`FileAccess`] only.

@@ -40,17 +40,17 @@ pub(crate) enum ParameterType {
 /// One parameter.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Param {
-    pub name: &'static str,
-    pub wanted: ParameterType,
+    pub(crate) name: &'static str,
+    pub(crate) wanted: ParameterType,
 }
 
 /// One function of the table.
 pub(crate) struct Function {
-    pub name: &'static str,
+    pub(crate) name: &'static str,
     pub(crate) params: &'static [Param],
     /// The parameter that takes all further arguments.
     pub(crate) variadic: Option<Param>,
-    pub run: fn(&FunctionContext<'_>, &[Value]) -> FunctionResult,
+    pub(crate) run: fn(&FunctionContext<'_>, &[Value]) -> FunctionResult,
 }
 
 impl Function {

@@ -14,13 +14,13 @@ pub(super) struct Verb {
     pub(super) zero: bool,
     pub(super) space: bool,
     pub(super) sharp: bool,
-    pub width: Option<usize>,
+    pub(super) width: Option<usize>,
     pub(super) precision: Option<usize>,
     /// Argument number from 1, when written as `%[n]d`.
     pub(super) argument: Option<usize>,
     pub(super) letter: char,
     /// The verb's own text, for messages.
-    pub text: String,
+    pub(super) text: String,
 }
 
 impl Verb {

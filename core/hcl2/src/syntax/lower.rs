@@ -19,11 +19,11 @@ use crate::values::Number;
 
 /// The origin of a tree's text.
 pub(super) struct Lowering<'a> {
-    pub file: FileId,
+    pub(super) file: FileId,
     /// The text that hcl-edit parsed.
-    pub text: &'a str,
+    pub(super) text: &'a str,
     pub(super) places: Places,
-    pub report: &'a Report,
+    pub(super) report: &'a Report,
 }
 
 /// The mapping from offsets in the parsed text to the file.

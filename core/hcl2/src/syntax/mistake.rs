@@ -10,8 +10,8 @@ use super::split::{Scan, TokenKind, skip_template};
 
 /// The position at which the parser gave up, and its message.
 pub(super) struct ParseFailure<'a> {
-    pub text: &'a str,
-    pub at: usize,
+    pub(super) text: &'a str,
+    pub(super) at: usize,
     pub(super) message: &'a str,
     pub(super) scan: &'a Scan,
 }
@@ -19,9 +19,9 @@ pub(super) struct ParseFailure<'a> {
 /// A known mistake.
 pub(super) struct Mistake {
     pub(super) range: Range<usize>,
-    pub summary: &'static str,
-    pub detail: String,
-    pub help: String,
+    pub(super) summary: &'static str,
+    pub(super) detail: String,
+    pub(super) help: String,
 }
 
 /// The advice for a text that is not a valid template.

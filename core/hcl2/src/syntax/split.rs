@@ -21,7 +21,7 @@ pub(super) enum TokenKind {
 
 #[derive(Clone, Debug)]
 pub(super) struct Token {
-    pub kind: TokenKind,
+    pub(super) kind: TokenKind,
     pub(super) range: Range<usize>,
 }
 

@@ -101,19 +101,19 @@ pub enum ExprKind {
 
 #[derive(Clone, Debug)]
 pub struct ObjectItem {
-    pub key: Expr,
-    pub value: Expr,
+    pub(crate) key: Expr,
+    pub(crate) value: Expr,
 }
 
 /// One step of a traversal.
 #[derive(Clone, Debug)]
 pub struct Step {
-    pub kind: StepKind,
-    pub span: Span,
+    pub(crate) kind: StepKind,
+    pub(crate) span: Span,
 }
 
 #[derive(Clone, Debug)]
-pub enum StepKind {
+pub(crate) enum StepKind {
     /// `.name`
     Attribute(Rc<str>),
     /// `[expr]`, and the legacy `.0`
@@ -129,10 +129,10 @@ pub enum StepKind {
 pub struct ForExpr {
     pub(crate) key_name: Option<Rc<str>>,
     pub(crate) value_name: Rc<str>,
-    pub collection: Expr,
+    pub(crate) collection: Expr,
     /// Present when the result is an object.
-    pub key: Option<Expr>,
-    pub value: Expr,
+    pub(crate) key: Option<Expr>,
+    pub(crate) value: Expr,
     pub(crate) grouping: bool,
     pub(crate) condition: Option<Expr>,
 }

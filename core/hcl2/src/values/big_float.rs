@@ -20,7 +20,7 @@ pub struct BigFloat {
 
 impl BigFloat {
     /// Bytes that the digits of a number take at most, near enough for a bound.
-    pub const MOST_BYTES: u64 = 1_200;
+    pub(crate) const MOST_BYTES: u64 = 1_200;
 
     /// Rounds `mantissa * 2^exponent` to 512 bits; `None` when it is out of range.
     fn rounded(mantissa: BigInt, exponent: i64) -> Option<BigFloat> {
@@ -55,7 +55,7 @@ impl BigFloat {
     }
 
     /// Reads a decimal number with optional sign, fraction and exponent.
-    pub fn parse(text: &str) -> Option<BigFloat> {
+    pub(crate) fn parse(text: &str) -> Option<BigFloat> {
         let (number, exponent) = match text.find(['e', 'E']) {
             Some(at) => (&text[..at], text[at + 1..].parse::<i64>().ok()?),
             None => (text, 0),
@@ -85,7 +85,7 @@ impl BigFloat {
         }
     }
 
-    pub fn is_zero(&self) -> bool {
+    pub(crate) fn is_zero(&self) -> bool {
         self.mantissa.sign() == Sign::NoSign
     }
 
@@ -126,7 +126,7 @@ impl BigFloat {
         }
     }
 
-    pub fn is_whole(&self) -> bool {
+    pub(crate) fn is_whole(&self) -> bool {
         self.exponent >= 0
     }
 

@@ -41,7 +41,7 @@ impl Value {
         Value::String(Rc::from(text.as_ref()))
     }
 
-    pub fn int(int: i64) -> Value {
+    pub(crate) fn int(int: i64) -> Value {
         Value::Number(Number::Int(int))
     }
 
@@ -49,12 +49,12 @@ impl Value {
         Value::Sequence(SequenceKind::Tuple, Shared::items(items))
     }
 
-    pub fn list(items: Vec<Value>) -> Value {
+    pub(crate) fn list(items: Vec<Value>) -> Value {
         Value::Sequence(SequenceKind::List, Shared::items(items))
     }
 
     /// Returns a set: sorted, each value once.
-    pub fn set(mut items: Vec<Value>) -> Value {
+    pub(crate) fn set(mut items: Vec<Value>) -> Value {
         items.sort_by(Value::order);
         items.dedup();
         Value::Sequence(SequenceKind::Set, Shared::items(items))
@@ -64,12 +64,12 @@ impl Value {
         Value::Mapping(MappingKind::Object, Shared::entries(entries))
     }
 
-    pub fn map(entries: BTreeMap<Rc<str>, Value>) -> Value {
+    pub(crate) fn map(entries: BTreeMap<Rc<str>, Value>) -> Value {
         Value::Mapping(MappingKind::Map, Shared::entries(entries))
     }
 
     /// Returns the bytes that the value would take if nothing in it were shared.
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         match self {
             Value::Null | Value::Bool(_) => 0,
             Value::Number(number) => number.bytes(),
@@ -110,7 +110,7 @@ impl Value {
     }
 
     /// Returns the type of the value.
-    pub fn kind(&self) -> Kind {
+    pub(crate) fn kind(&self) -> Kind {
         match self {
             Value::Null => Kind::Any,
             Value::Bool(_) => Kind::Bool,

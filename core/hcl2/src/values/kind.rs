@@ -8,7 +8,7 @@ use std::rc::Rc;
 /// One attribute of an object type.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ObjectAttribute {
-    pub kind: Kind,
+    pub(crate) kind: Kind,
     /// Whether a value without the attribute gets null for it.
     pub(crate) optional: bool,
 }

@@ -12,8 +12,9 @@ mod shared;
 
 pub use convert::convert;
 pub(crate) use convert::unify;
+pub use datum::MappingKind;
+pub use datum::SequenceKind;
 pub use datum::Value;
-pub use datum::{MappingKind, SequenceKind};
 pub use kind::Kind;
 pub use kind::ObjectAttribute;
 pub use number::Number;

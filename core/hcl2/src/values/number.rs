@@ -16,7 +16,7 @@ pub enum Number {
 
 impl Number {
     /// Reads a decimal number as HCL writes it.
-    pub fn parse(text: &str) -> Option<Number> {
+    pub(crate) fn parse(text: &str) -> Option<Number> {
         match text.parse::<i64>() {
             Ok(int) => Some(Number::Int(int)),
             Err(_) => BigFloat::parse(text).map(Number::of),
@@ -91,7 +91,7 @@ impl Number {
     }
 
     /// Returns the bytes that the number may take, its decimal digits included.
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         match self {
             Number::Int(_) => 0,
             Number::Big(_) => BigFloat::MOST_BYTES,
@@ -105,7 +105,7 @@ impl Number {
         }
     }
 
-    pub fn is_zero(&self) -> bool {
+    pub(crate) fn is_zero(&self) -> bool {
         *self == Number::Int(0)
     }
 

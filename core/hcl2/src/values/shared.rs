@@ -32,7 +32,7 @@ impl<T> Shared<T> {
     }
 
     /// Returns the bytes that the content would take if nothing in it were shared.
-    pub fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         self.inner.bytes
     }
 
@@ -43,13 +43,13 @@ impl<T> Shared<T> {
 }
 
 impl Shared<Vec<Value>> {
-    pub fn items(items: Vec<Value>) -> Self {
+    pub(super) fn items(items: Vec<Value>) -> Self {
         Shared::new(items, |items| measure(items.iter().map(|item| (0, item))))
     }
 }
 
 impl Shared<BTreeMap<Rc<str>, Value>> {
-    pub fn entries(entries: BTreeMap<Rc<str>, Value>) -> Self {
+    pub(super) fn entries(entries: BTreeMap<Rc<str>, Value>) -> Self {
         Shared::new(entries, |entries| measure(entries.iter().map(|(name, value)| (name.len(), value))))
     }
 }

@@ -19,7 +19,7 @@ use crate::values::{Kind, Value, convert};
 /// The value of a variable and where it was given.
 pub struct Assignment {
     pub value: Value,
-    pub span: Span,
+    pub(crate) span: Span,
     /// The origin of the value, as diagnostics name it.
     pub(crate) origin: Origin,
 }

@@ -16,18 +16,18 @@ use crate::values::{Kind, Value, convert};
 
 /// A declared variable.
 pub struct Declaration {
-    pub span: Span,
-    pub kind: Option<Kind>,
+    pub(crate) span: Span,
+    pub(crate) kind: Option<Kind>,
     /// The default and where it is written.
-    pub default: Option<(Value, Span)>,
+    pub(crate) default: Option<(Value, Span)>,
     pub(crate) validations: Vec<Validation>,
     /// Whether reading the declaration failed; using the variable then fails quietly.
-    pub broken: bool,
+    pub(crate) broken: bool,
 }
 
 /// One `validation` block.
 pub(crate) struct Validation {
-    pub header: Span,
+    pub(crate) header: Span,
     pub(crate) condition: Expr,
     pub(crate) message: Expr,
 }

@@ -9,7 +9,8 @@ mod kind;
 mod locals;
 mod validate;
 
-pub use assign::{InputTexts, assign_variables};
+pub use assign::InputTexts;
+pub use assign::assign_variables;
 pub use declare::declare_variables;
 pub use inputs::{Inputs, SuppliedVariables};
 pub(crate) use kind::read_kind;

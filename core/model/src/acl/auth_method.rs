@@ -1,6 +1,6 @@
 //! Auth methods: logins with a token of another issuer.
 
-use super::Secret;
+use crate::Secret;
 use crate::document::GoMap;
 use crate::{Nanos, Timestamp, document};
 

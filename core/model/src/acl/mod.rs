@@ -5,7 +5,6 @@
 mod auth_method;
 mod binding_rule;
 mod policy;
-mod secret;
 mod token;
 
 pub use auth_method::{AclAuthMethod, AclAuthMethodDraft, AuthMethodConfig, AuthMethodConfigDraft};
@@ -13,5 +12,4 @@ pub use binding_rule::{AclBindingRule, AclBindingRuleDraft};
 pub use policy::{
     AclPolicy, AclPolicyDraft, AclRole, AclRoleDraft, JobAcl, JobAclDraft, PolicyLink, PolicyLinkDraft,
 };
-pub use secret::Secret;
 pub use token::{AclToken, AclTokenDraft, OneTimeToken, RoleLink, RoleLinkDraft};

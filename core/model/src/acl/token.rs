@@ -3,7 +3,7 @@
 use lean_serde::LeanDeserialize;
 use serde::Serialize;
 
-use super::Secret;
+use crate::Secret;
 use crate::{Nanos, Timestamp, document};
 
 document! {

@@ -1,6 +1,6 @@
 //! The computed class: nodes that are alike for every constraint on non-unique attributes.
 
-use crate::id::splitmix;
+use crate::splitmix;
 use crate::{Name, Node, PortRange, TypedValue};
 
 /// The class of a node: a hash over datacenter, node class, pool, attributes and metadata whose keys do not

@@ -32,7 +32,8 @@ fn browses() -> [&'static str; 2] {
     headers.insert(header::HOST, HeaderValue::from_static("evil.example:4646"));
     headers.insert("sec-fetch-site", HeaderValue::from_static("same-origin"));
     let via = ListenerKind::Tcp { peer: "127.0.0.1:5000".parse().unwrap() };
-    let checked = Guard::default().check(&via, &Method::PUT, &"/v1/jobs".parse().unwrap(), &headers);
+    let checked =
+        Guard::default().check(&via, &Method::PUT, &"/v1/jobs".parse().unwrap(), &headers, |_| false);
     [if checked.is_ok() { "heard" } else { "refused" }; 2]
 }
 

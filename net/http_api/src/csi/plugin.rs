@@ -29,12 +29,6 @@ pub(crate) struct Plugin<'a, C> {
     pub(crate) secrets: GoMap,
 }
 
-impl From<CsiError> for ApiError {
-    fn from(error: CsiError) -> Self {
-        ApiError::internal(error.message)
-    }
-}
-
 impl<'a, C: Cluster> Plugin<'a, C> {
     /// The plugin of a registered volume, with the secrets that are stored for it.
     pub(crate) fn of(backend: &'a C, volume: &'a CsiVolume) -> Result<Self, CsiError> {

@@ -23,10 +23,8 @@ use crate::authorize::{Authorized, Capability, On, Scope};
 use crate::cluster::{Cluster, Events};
 use crate::query::parse_int;
 use crate::route::{Filter, Method, Reach, handler};
-use crate::{ApiError, Call, Reply, Route, views};
+use crate::{ApiError, Call, EVENT_STREAM, Reply, Route, views};
 
-/// The path of the stream.
-pub(crate) const EVENT_STREAM: &str = "/v1/event/stream";
 /// The interval between heartbeats of an idle stream.
 const SILENCE: Duration = Duration::from_secs(10);
 /// The line by which it says so.

@@ -11,16 +11,17 @@ use http::header::{self, HeaderValue};
 use http::{HeaderName, Uri};
 use model::{Alloc, AllocId, ClientStatus, DriverInfo};
 use state::State;
+use text::percent_encode;
 
 use super::locate::{CallTarget, alloc_id, namespace_of, place, unknown_alloc};
 use super::reading::job_key;
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, On, Scope, TOKEN_HEADER, Token};
 use crate::cluster::Cluster;
-use crate::exec::{MAX_MESSAGE, Manner, Owner, Sessions, attend, emulate, handshake, refuse, relay};
+use crate::exec::{MAX_MESSAGE, Manner, Owner, Sessions, attend, handshake, refuse, relay};
 use crate::route::{Filter, Method, Reach, handler};
+use crate::screen::emulate;
 use crate::{ApiError, Call, Reply, Route, body};
-use text::percent_encode;
 
 /// The further right that a command needs in a task that sees the whole host.
 const ON_HOST: Capability = Capability::Namespace("alloc-node-exec");

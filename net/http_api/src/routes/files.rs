@@ -76,19 +76,19 @@ fn path<C: Cluster>(call: &Call<C>) -> Result<String, ApiError> {
 }
 
 /// Ends a stream that may go on for long once the caller has lost the right to it.
-pub(super) fn lasting<C: Cluster>(call: &Call<C>, id: AllocId, reply: Reply) -> Reply {
+pub(super) fn lasting<C: Cluster>(call: &Call<C>, id: AllocId, mut reply: Reply) -> Reply {
     let (backend, authorized) = (Arc::clone(&call.backend), call.authorized.clone());
     let namespace = namespace_of(call, id);
     let revoked = async move { authorized.revoked(&*backend, &namespace).await };
     let end = |body: Body| Body::from_stream(body.into_data_stream().take_until(revoked));
-    let body = match reply.body {
+    reply.body = match reply.body {
         ReplyBody::Stream(kind, body) => ReplyBody::Stream(kind, end(body)),
         ReplyBody::Response(response) if response.status().is_success() => {
             ReplyBody::Response(Box::new(response.map(end)))
         }
         other => other,
     };
-    Reply { body, ..reply }
+    reply
 }
 
 /// Runs a short read of the disk where it blocks nobody.

@@ -75,7 +75,6 @@ pub use pages::{SharedJobIndex, keep_job_index};
 
 pub(crate) use body::field;
 pub(crate) use errors::refused;
-pub(crate) use events::EVENT_STREAM;
 pub(crate) use job_writes::job_draft;
 
 use crate::RouteTable;
@@ -131,4 +130,5 @@ pub fn all<C: Cluster>() -> RouteTable<C> {
         node_volumes::routes(),
     ];
     RouteTable::new(groups.into_iter().flatten().chain(events::routes()).chain([job_queue::route()]))
+        .with_static_files(|path| web::file(path).is_some())
 }

@@ -12,7 +12,7 @@ use state::{State, Table};
 
 use super::document::{change, check_path, hash, refused, stub, undecodable};
 use super::{enabled, own, shared};
-use crate::authorize::policy_names;
+use crate::access::policy_names;
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method};
 use crate::routes::reading::{Entry, Listing, object};
@@ -38,7 +38,7 @@ fn is_own<C: Cluster>(call: &Call<C>, state: &State, policy: &StoredPolicy) -> b
     }
     match (access.permit.workload(), &policy.policy.job_acl) {
         (Some(workload), Some(wanted)) => is_of(workload, wanted),
-        (None, _) => policy.policy.name == crate::authorize::ANONYMOUS,
+        (None, _) => policy.policy.name == crate::access::ANONYMOUS,
         (Some(_), None) => false,
     }
 }

@@ -8,7 +8,8 @@ use state::apply::AclCommand;
 use super::document::{new_id, propose};
 use super::tokens::{nobody, view};
 use super::{enabled, open, own};
-use crate::authorize::{ANONYMOUS, Capability, Scope};
+use crate::access::ANONYMOUS;
+use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
 use crate::routes::field;
@@ -64,7 +65,7 @@ async fn permit<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         return Err(if valid { off } else { ApiError::permission_denied() });
     }
     let Some(access) = call.authorized.access() else { return Err(ApiError::permission_denied()) };
-    Reply::json(&access.tell(&call.backend.snapshot()))
+    Reply::json(&crate::access::describe(access, &call.backend.snapshot()))
 }
 
 /// `POST /v1/acl/token/onetime`

@@ -25,8 +25,9 @@ use super::Source;
 use super::cache::{Address, Cache, Rendered, Slot};
 use super::render::{Drawn, render};
 use super::rest::Rest;
+use crate::access::policy_names;
 use crate::answer::ReplyBody;
-use crate::authorize::{On, policy_names};
+use crate::authorize::On;
 use crate::cluster::Cluster;
 use crate::{ApiError, Call, Reply};
 

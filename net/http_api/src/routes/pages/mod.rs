@@ -117,6 +117,7 @@ async fn plan<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let ReplyBody::Json(answer) = &reply.body else { return Ok(reply) };
     let plan: web::PlanResponse =
         serde_json::from_slice(answer).map_err(|error| ApiError::internal(error.to_string()))?;
-    let shown = Reply::json(&json!({ "html": web::plan(&plan), "index": plan.job_modify_index }))?;
-    Ok(Reply { meta: reply.meta, ..shown })
+    let mut shown = Reply::json(&json!({ "html": web::plan(&plan), "index": plan.job_modify_index }))?;
+    shown.meta = reply.meta;
+    Ok(shown)
 }

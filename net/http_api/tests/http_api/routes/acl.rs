@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::time::Duration;
 
 use http_api::Watch;
-use http_api::authorize::AclSettings;
+use http_api::access::AclSettings;
 use model::JobKey;
 use serde_json::{Value, json};
 use tokio::time::timeout;

@@ -14,7 +14,9 @@ use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream};
 use futures::{FutureExt as _, StreamExt as _};
 use gossip::{KeyOrder, KeyReport, Member, Profile, Status};
-use http_api::authorize::{self, AclSettings, Caller, Identity, Permit};
+use http_api::access::{AclSettings, Identity};
+use http_api::access;
+use http_api::authorize::{Caller, Permit};
 use http_api::cluster::{AgentInfo, Cluster, Events, LocalClient, ServerInfo};
 use http_api::query::Consistency;
 use http_api::{
@@ -151,11 +153,11 @@ impl Backend for Fake {
     }
 
     fn authenticate<'a>(&'a self, caller: &'a Caller) -> BoxFuture<'a, Result<Arc<dyn Permit>, ApiError>> {
-        Box::pin(async { authorize::authenticate(self, caller) })
+        Box::pin(async { access::authenticate(self, caller) })
     }
 
     fn revoked<'a>(&'a self, caller: &'a Caller, permit: &'a dyn Permit) -> BoxFuture<'a, ()> {
-        Box::pin(authorize::revoked(self, caller, permit))
+        Box::pin(access::revoked(self, caller, permit))
     }
 }
 

@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::StreamExt;
-use http_api::authorize::{AclSettings, Capability, Scope};
+use http_api::access::AclSettings;
+use http_api::authorize::{Capability, Scope};
 use http_api::route::{Filter, Method};
 use http_api::{Watch, routes};
 use model::JobKey;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use axum::extract::Request;
-use http_api::authorize::AclSettings;
+use http_api::access::AclSettings;
 use http_api::cluster::Cluster;
 use http_api::routes;
 use http_api::{Api, ApiConfig, Watch};

@@ -1,0 +1,19 @@
+//! Answers.
+//!
+//! Purpose: JSON and other bodies with the headers that clients read.
+//! Limits: bodies are whole, except streams; only whole ones are compressed.
+
+mod compress;
+mod pretty;
+mod render;
+mod reply;
+mod shared;
+
+pub use reply::{ContactMeta, Meta, Reply, ReplyBody};
+
+pub use compress::Compressed;
+pub use render::ResponseFormat;
+pub(crate) use render::render;
+pub(crate) use render::render_error;
+pub use shared::Asker;
+pub(crate) use shared::SharedAnswers;

@@ -1,0 +1,114 @@
+//! One request on its way to a handler.
+//!
+//! Purpose: everything a handler gets: the backend, the path's parameters, the query, the proof of the check and
+//! the body.
+//! Limits: a body is read once, up to [`body::MAX_BODY`](crate::body::MAX_BODY) bytes.
+
+use std::sync::Arc;
+
+use axum::body::Body;
+use futures::future::BoxFuture;
+use http::request::Parts;
+use parking_lot::Mutex;
+
+use crate::answer::{Asker, SharedAnswers};
+use crate::route::Params;
+use crate::{ApiError, Authorized, Backend, Meta, Query, body};
+
+/// A request that has been routed and checked.
+#[derive(Debug)]
+pub struct Call<B: ?Sized> {
+    /// The agent behind the API.
+    pub backend: Arc<B>,
+    /// The values in the path.
+    pub params: Params,
+    /// The common query parameters, and the raw ones.
+    pub query: Query,
+    /// Proof that the caller may ask this.
+    pub authorized: Authorized,
+    /// The request's head, for what needs it whole (a WebSocket upgrade, for example). Its listener is in the caller.
+    pub parts: Parts,
+    /// The body, unread; behind a lock only so that a call can be shared between threads.
+    pub body: Mutex<Body>,
+    pub(crate) answers: Arc<SharedAnswers>,
+}
+
+impl<B: Backend + ?Sized> Call<B> {
+    /// Adds to the body of a read what its headers say.
+    #[must_use]
+    pub fn with_read_meta(&self, mut body: serde_json::Value, index: u64) -> serde_json::Value {
+        let contact = self.backend.contact();
+        body["Index"] = index.into();
+        body["KnownLeader"] = contact.known_leader.into();
+        body["LastContact"] = contact.last_contact_ms.into();
+        body["NextToken"] = "".into();
+        body
+    }
+
+    /// Completes when the caller's rights change or end. Sessions that outlive their answer end with it.
+    pub fn revoked(&self) -> BoxFuture<'static, ()> {
+        if self.authorized.access().is_none() {
+            return Box::pin(std::future::pending());
+        }
+        let (backend, authorized) = (Arc::clone(&self.backend), self.authorized.clone());
+        Box::pin(async move { backend.revoked(authorized.caller(), &**authorized.permit()).await })
+    }
+
+    /// Returns the headers of a read at an index.
+    #[must_use]
+    pub fn read_meta(&self, index: u64) -> Meta {
+        Meta::read(index, self.backend.contact())
+    }
+}
+
+impl<B: ?Sized> Call<B> {
+    /// Returns a value of the path.
+    #[must_use]
+    pub fn param(&self, name: &str) -> &str {
+        self.params.get(name)
+    }
+
+    /// Counts a blocking query among those that ask the same; `None` for any other request.
+    pub fn asker(&self) -> Option<Asker> {
+        if self.parts.method != http::Method::GET || self.query.index == 0 {
+            return None;
+        }
+        let target = self.parts.uri.path_and_query()?.as_str();
+        Some(self.answers.join(target, self.authorized.caller(), Arc::clone(self.authorized.permit())))
+    }
+
+    /// Takes the body as it came.
+    pub fn unread_body(&mut self) -> Body {
+        std::mem::take(self.body.get_mut())
+    }
+
+    /// Puts a body back that was only looked at, so that the call can be passed on.
+    pub fn put_back(&mut self, body: bytes::Bytes) {
+        self.body = Mutex::new(Body::from(body));
+    }
+
+    /// Adds to the query the node that the body names, so that whoever the call is passed on to finds it.
+    pub fn name_node(&mut self, node: &str) -> Result<(), ApiError> {
+        let query = self.parts.uri.query().map(|query| format!("{query}&")).unwrap_or_default();
+        let uri = format!("{}?{query}node_id={}", self.parts.uri.path(), text::percent_encode(node));
+        self.parts.uri = uri.parse().map_err(|_| ApiError::bad_request("invalid node id"))?;
+        self.query = Query::parse(self.parts.uri.query().unwrap_or_default())?;
+        Ok(())
+    }
+
+    /// Reads the whole body.
+    pub async fn take_body(&mut self) -> Result<bytes::Bytes, ApiError> {
+        body::collect(self.unread_body()).await
+    }
+
+    /// Reads the body as JSON; an empty one is refused.
+    pub async fn take_json(&mut self) -> Result<serde_json::Value, ApiError> {
+        body::json(&self.take_body().await?)
+    }
+
+    /// Reads the body as JSON; `None` when it is empty.
+    pub async fn take_optional_json(&mut self) -> Result<Option<serde_json::Value>, ApiError> {
+        let bytes = self.take_body().await?;
+        if bytes.is_empty() { Ok(None) } else { body::json(&bytes).map(Some) }
+    }
+}

@@ -1,0 +1,49 @@
+//! The framework of the HTTP API: one router behind three listeners, TCP, unix socket and QUIC.
+//!
+//! Purpose: all that routes have in common: queries, blocking, filters, pages, authorization, forwarding, answers and sessions.
+//! The routes themselves are in `http_api`.
+//!
+//! ```text
+//! listen/ → guard → path → route table → query → forward? → authorize → handler → answer
+//! ```
+//!
+//! Limits: holds no state and knows no job or node; what it needs of the agent comes through [`Backend`]. No route exists outside
+//! the table ([`RouteTable`]), and no handler runs without a check of its capability.
+#![forbid(unsafe_code)]
+
+pub mod answer;
+mod api;
+pub mod aside;
+pub mod audit;
+pub mod authorize;
+mod backend;
+mod blocking;
+pub mod body;
+mod call;
+mod cors;
+mod error;
+pub mod exec;
+pub mod filter;
+pub mod forward;
+mod guard;
+pub mod listen;
+mod page;
+pub mod query;
+mod requests;
+pub mod route;
+mod short_text;
+mod streams;
+
+pub use answer::{Meta, Reply};
+pub use api::{Api, ApiConfig};
+pub use authorize::{Authorized, Filtered};
+pub use backend::{Backend, Contact, Destination, Position, Watch};
+pub use blocking::{Read, blocking};
+pub use call::Call;
+pub use error::ApiError;
+pub use exec::{CommandInput, CommandOutput, TaskCommand};
+pub use guard::{Guard, GuardError};
+pub use page::{Order, Page, PageKey, paginate};
+pub use query::Query;
+pub use route::{Route, RouteTable};
+pub use streams::EVENT_STREAM;

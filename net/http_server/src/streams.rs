@@ -1,0 +1,84 @@
+//! Streams of events that end when the agent does: their readers get what is there, and then the end of the answer.
+//!
+//! Limits: other answers that go on, such as a file or a log, are cut off, since half of them must not look whole. A reader that
+//! takes nothing is waited for only as long as the agent says.
+
+use std::future::Future as _;
+use std::task::Poll;
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::response::Response;
+use futures::StreamExt as _;
+use tokio::sync::watch;
+
+/// The path of the stream of events.
+pub const EVENT_STREAM: &str = "/v1/event/stream";
+
+/// The answers that end with the agent.
+#[derive(Debug, Default)]
+pub(crate) struct Streams {
+    /// Whether the agent stops; each of the answers listens.
+    stops: watch::Sender<bool>,
+}
+
+impl Streams {
+    /// Has the body of an answer end when the agent stops.
+    pub(crate) fn ends(&self, response: Response) -> Response {
+        let mut stops = self.stops.subscribe();
+        let mut told = Box::pin(async move {
+            // Nobody who could tell is left, which is an end, too.
+            let _ = stops.wait_for(|stops| *stops).await;
+        });
+        response.map(|body| {
+            let mut pieces = body.into_data_stream();
+            let rest = futures::stream::poll_fn(move |context| match pieces.poll_next_unpin(context) {
+                Poll::Pending => told.as_mut().poll(context).map(|()| None),
+                ready => ready,
+            });
+            Body::from_stream(rest.fuse())
+        })
+    }
+
+    /// Ends them all, and waits until they have ended, up to `limit`.
+    pub(crate) async fn end(&self, limit: Duration) {
+        self.stops.send_replace(true);
+        let _ = tokio::time::timeout(limit, self.stops.closed()).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::convert::Infallible;
+
+    use bytes::Bytes;
+    use futures::stream;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_stream_sends_what_it_has_and_ends_with_the_agent() {
+        let streams = Streams::default();
+        let lines =
+            stream::iter(["{}\n", "{\"Index\":7}\n"]).map(|line| Ok::<_, Infallible>(Bytes::from(line)));
+        let open = streams.ends(Response::new(Body::from_stream(lines.chain(stream::pending()))));
+        let read = tokio::spawn(axum::body::to_bytes(open.into_body(), 100));
+        streams.end(Duration::from_secs(1)).await;
+        assert_eq!(read.await.unwrap().unwrap(), "{}\n{\"Index\":7}\n");
+
+        let late =
+            streams.ends(Response::new(Body::from_stream(stream::pending::<Result<Bytes, Infallible>>())));
+        assert_eq!(axum::body::to_bytes(late.into_body(), 100).await.unwrap(), "", "the agent stops already");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_reader_that_takes_nothing_holds_up_no_agent() {
+        let streams = Streams::default();
+        let open =
+            streams.ends(Response::new(Body::from_stream(stream::pending::<Result<Bytes, Infallible>>())));
+        let start = tokio::time::Instant::now();
+        streams.end(Duration::from_millis(300)).await;
+        assert_eq!(start.elapsed(), Duration::from_millis(300));
+        drop(open);
+    }
+}
