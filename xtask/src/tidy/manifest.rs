@@ -1,4 +1,4 @@
-//! Rules about manifests: which area may depend on what.
+//! Rules about manifests: which area may depend on what, and which crates on `model`.
 
 use std::path::Path;
 
@@ -55,24 +55,49 @@ const NET: [&str; 14] = [
     "wire",
 ];
 
+/// `model` and all that is checked again when it changes, by the names of their folders.
+const MODEL_AND_ABOVE: [&str; 18] = [
+    "agent",
+    "archive",
+    "cli",
+    "client",
+    "control",
+    "fuzz",
+    "http_api",
+    "jobspec",
+    "keyring",
+    "lifecycle",
+    "login",
+    "model",
+    "scheduler",
+    "server",
+    "sim",
+    "state",
+    "testkit",
+    "web",
+];
+
 /// Checks the dependencies of one manifest.
 pub(super) fn check(path: &Path, text: &str, findings: &mut Vec<Finding>) {
     let banned: &[&str] = match area(path) {
         "core" => &NOT_FOR_CORE,
         "net" if !path.starts_with("net/agent") => &DRIVERS,
         "drivers" => &NET,
+        "net" | "cli" => &[],
         _ => return,
     };
-    let mut in_dependencies = false;
+    let folder = path.parent().and_then(Path::file_name).and_then(|name| name.to_str()).unwrap_or("");
+    let is_below_model = !MODEL_AND_ABOVE.contains(&folder);
+    let mut table = "";
     for (number, line) in (1..).zip(text.lines()) {
+        let mut find = |rule| findings.push(Finding { path: path.to_owned(), line: number, rule });
+        let name = line.split(['.', ' ', '=']).next().unwrap_or("");
         if line.starts_with('[') {
-            in_dependencies = line.contains("dependencies");
-        } else if in_dependencies {
-            let name = line.split(['.', ' ', '=']).next().unwrap_or("");
-            if banned.contains(&name) {
-                let rule = format!("{} must not depend on {name}", area(path));
-                findings.push(Finding { path: path.to_owned(), line: number, rule });
-            }
+            table = line;
+        } else if table.contains("dependencies") && banned.contains(&name) {
+            find(format!("{} must not depend on {name}", area(path)));
+        } else if table == "[dependencies]" && is_below_model && MODEL_AND_ABOVE.contains(&name) {
+            find(format!("{folder} must not depend on {name}: every change of model would compile it again"));
         }
     }
 }
@@ -89,6 +114,19 @@ mod tests {
             let mut findings = Vec::new();
             check(Path::new(path), &format!("[dependencies]\n{name}.workspace = true\n"), &mut findings);
             assert_eq!(findings.len(), 1, "{path}");
+        }
+    }
+
+    #[test]
+    fn a_crate_below_the_model_may_use_it_only_in_tests() {
+        for (path, table, count) in [
+            ("cli/commands/Cargo.toml", "dependencies", 1),
+            ("cli/commands/Cargo.toml", "dev-dependencies", 0),
+            ("cli/Cargo.toml", "dependencies", 0),
+        ] {
+            let mut findings = Vec::new();
+            check(Path::new(path), &format!("[{table}]\njobspec.workspace = true\n"), &mut findings);
+            assert_eq!(findings.len(), count, "{path}: {table}");
         }
     }
 }
