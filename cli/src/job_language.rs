@@ -19,7 +19,7 @@ impl JobLanguage for Jobspec {
     ) -> Result<ParsedJob, Diagnostics> {
         let parsed = jobspec::parse(source, inputs, Some(files), Limits::own())?;
         let warnings = parsed.warning_lines().collect();
-        Ok(ParsedJob { job: parsed.job.to_json(), warnings, supplied: parsed.given })
+        Ok(ParsedJob { job: parsed.job.to_json(), warnings, supplied: parsed.supplied })
     }
 
     fn validate(&self, job: &Value) -> Result<ValidateResponse, String> {

@@ -54,6 +54,8 @@ pub use gc::GcOptions;
 pub use heartbeat::HeartbeatOptions;
 pub use leader_call::LeaderCall;
 pub use plan_queue::{CallId, PlanError};
-pub use server::{Action, CallError, Event, Fate, Proposal, Server, ServerOptions, ServerStats, Start};
+pub use server::{
+    Action, CallError, Event, Proposal, ProposalOutcome, Server, ServerOptions, ServerStats, Start,
+};
 pub use token::{EvalIds, Token};
 pub use worker::{Worker, WorkerAction, WorkerEvent};

@@ -25,7 +25,7 @@ use state::{Command, Snapshot};
 
 use crate::plan_queue::{CallId, PlanError, PlanQueue, QueuedPlan};
 use crate::plan_split::{ENTRY_BYTES, size, split};
-use crate::plan_verify::{footprint, verify};
+use crate::plan_verify::{verify, without_scores};
 
 /// Groups in flight before new plans have to wait.
 pub const MAX_IN_FLIGHT: usize = 2;
@@ -113,7 +113,7 @@ pub struct PlanApplier {
     in_flight: VecDeque<Group>,
     /// Groups that go behind those in flight, in their order: the pieces of one large plan.
     next: VecDeque<NextGroup>,
-    /// The footprints of the plans of all groups in flight and of the next ones, in their order.
+    /// The plans of all groups in flight and of the next ones, in their order and without scores.
     plans: Vec<Plan>,
     /// The waiting callers, by proposal.
     waiting: BTreeMap<u64, Vec<Waiting>>,
@@ -317,7 +317,7 @@ impl PlanApplier {
             }
             let full = bytes + piece > ENTRY_BYTES;
             let mut pieces = split(verified.commit);
-            self.plans.extend(pieces.iter().map(|piece| footprint(&piece.plan)));
+            self.plans.extend(pieces.iter().map(|piece| without_scores(&piece.plan)));
             let last = pieces.pop();
             groups.extend(
                 pieces.into_iter().map(|piece| NextGroup { commits: vec![piece], waiting: Vec::new() }),

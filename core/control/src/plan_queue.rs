@@ -29,7 +29,7 @@ pub enum PlanError {
     /// Too many plans wait.
     #[error("the plan queue is full")]
     QueueFull,
-    /// Leadership was lost while the plan was being committed: its fate is open.
+    /// Leadership was lost while the plan was being committed: its outcome is open.
     #[error("the plan was not committed")]
     NotCommitted,
 }

@@ -120,7 +120,7 @@ pub(crate) fn empty(plan: &Plan) -> Plan {
 }
 
 /// What later plans are verified against while this one is being committed: its stops, and its placements without scores.
-pub(crate) fn footprint(plan: &Plan) -> Plan {
+pub(crate) fn without_scores(plan: &Plan) -> Plan {
     let placement = |one: &Placement| Placement {
         assigned: one.assigned.clone(),
         rare: None,

@@ -92,7 +92,7 @@ pub enum Event {
         /// The proposal.
         id: u64,
         /// Its outcome.
-        fate: Fate,
+        outcome: ProposalOutcome,
     },
     /// Somebody calls the leader.
     Call {
@@ -132,7 +132,7 @@ pub struct Start {
 
 /// The outcome of a proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Fate {
+pub enum ProposalOutcome {
     /// It was committed and carried out.
     Done {
         /// At this index.
@@ -149,7 +149,7 @@ pub enum Fate {
     Lost,
 }
 
-impl Fate {
+impl ProposalOutcome {
     /// Returns the outcome of a proposal from `applied`, which is none if the result is unknown. `snapshot` includes
     /// the proposal.
     #[must_use]

@@ -29,7 +29,7 @@ pub struct Parsed {
     /// Findings that do not refuse the job.
     pub warnings: Vec<Diagnostic>,
     /// The values that flags and the environment supplied for its variables.
-    pub given: SuppliedVariables,
+    pub supplied: SuppliedVariables,
     /// The texts that the warnings point into.
     pub sources: SourceMap,
 }
@@ -113,7 +113,7 @@ impl Parse<'_> {
         let Some(block) = blocks.job.as_ref().filter(|_| !self.report.has_errors()) else {
             return Err(self.refuse(Stage::Syntax, sources));
         };
-        let given = assigned.given;
+        let supplied = assigned.supplied;
         environment.variables =
             assigned.values.into_iter().map(|(name, assignment)| (name, assignment.value)).collect_map();
         environment.files = self.files;
@@ -125,7 +125,7 @@ impl Parse<'_> {
         match draft {
             Some(job) if !self.report.has_errors() => {
                 let (warnings, _) = self.report.finish();
-                Ok(Parsed { job, warnings, given, sources })
+                Ok(Parsed { job, warnings, supplied, sources })
             }
             _ => Err(self.refuse(Stage::Decode, sources)),
         }
@@ -177,7 +177,7 @@ fn parse_api_json(source: Source, limits: Limits) -> Result<Parsed, Diagnostics>
         object.iter().find(|(name, value)| name.eq_ignore_ascii_case("job") && value.is_object())
     });
     match JobDraft::from_json(wrapped.map_or(&json, |(_, job)| job)) {
-        Ok(job) => Ok(Parsed { job, warnings: Vec::new(), given: SuppliedVariables::default(), sources }),
+        Ok(job) => Ok(Parsed { job, warnings: Vec::new(), supplied: SuppliedVariables::default(), sources }),
         Err(error) => Err(refuse(Diagnostic::global("Invalid job", sentence(&error.to_string())), sources)),
     }
 }

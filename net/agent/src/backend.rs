@@ -220,7 +220,7 @@ impl Backend for AgentBackend {
         &self.config.region
     }
 
-    fn authority(&self) -> &str {
+    fn authoritative_region(&self) -> &str {
         self.authority.get().unwrap_or(&self.region).as_str()
     }
 
@@ -279,7 +279,7 @@ impl Backend for AgentBackend {
         .boxed()
     }
 
-    fn has_others_check(&self) -> bool {
+    fn delegates_authorization(&self) -> bool {
         self.server.is_none() && self.tokens.settings.enabled
     }
 

@@ -233,13 +233,14 @@ impl<B: Backend + ?Sized> Api<B> {
         wishes.pretty = query.pretty;
 
         let backend = &self.0.backend;
-        let unchecked = route.scope == Scope::Object && forwarded.is_none() && backend.has_others_check();
+        let unchecked =
+            route.scope == Scope::Object && forwarded.is_none() && backend.delegates_authorization();
         let elsewhere = self.elsewhere(route, &query);
         if let Some(destination) = elsewhere.or_else(|| unchecked.then_some(Destination::Server)) {
             if let Some(forwarded) = forwarded {
                 request.extensions_mut().insert(forwarded);
             }
-            if let (Destination::Region(region), Reach::Authority) = (&destination, route.reach) {
+            if let (Destination::Region(region), Reach::AuthoritativeRegion) = (&destination, route.reach) {
                 forward::name_region(&mut request, region);
             }
             let response = backend.forward(destination, request).await?;
@@ -325,9 +326,10 @@ impl<B: Backend + ?Sized> Api<B> {
     /// Decides whether a request has to be answered elsewhere.
     fn elsewhere(&self, route: &Route<B>, query: &Query) -> Option<Destination> {
         let backend = &self.0.backend;
-        let authority = Some(backend.authority()).filter(|authority| *authority != backend.region());
+        let authority =
+            Some(backend.authoritative_region()).filter(|authority| *authority != backend.region());
         let wanted = match route.reach {
-            Reach::Authority => authority.or(query.region.as_deref()),
+            Reach::AuthoritativeRegion => authority.or(query.region.as_deref()),
             Reach::Agent | Reach::Server | Reach::Region | Reach::Leader => query.region.as_deref(),
         };
         let is_other = |region: &&str| !region.eq_ignore_ascii_case(backend.region());
@@ -338,7 +340,7 @@ impl<B: Backend + ?Sized> Api<B> {
             Reach::Agent => return None,
             Reach::Server => false,
             Reach::Region => query.consistency != Consistency::Stale,
-            Reach::Leader | Reach::Authority => true,
+            Reach::Leader | Reach::AuthoritativeRegion => true,
         };
         match backend.position() {
             Position::Leader => None,

@@ -78,7 +78,7 @@ pub trait Backend: Watch {
     }
 
     /// Returns the region that decides about what all regions share, such as namespaces.
-    fn authority(&self) -> &str {
+    fn authoritative_region(&self) -> &str {
         self.region()
     }
 
@@ -109,7 +109,7 @@ pub trait Backend: Watch {
 
     /// Tells whether servers have to check what a token may do with an object. A client agent with ACLs knows no
     /// objects: it passes such requests on, and a server that allows them sends them back.
-    fn has_others_check(&self) -> bool {
+    fn delegates_authorization(&self) -> bool {
         false
     }
 

@@ -11,7 +11,8 @@ use std::time::Duration;
 
 use control::notice::notices;
 use control::{
-    Action, CallError, CallId, Delivery, Event, Fate, LeaderCall, PlanError, Proposal, ServerStats, Start,
+    Action, CallError, CallId, Delivery, Event, LeaderCall, PlanError, Proposal, ProposalOutcome,
+    ServerStats, Start,
 };
 use futures::{FutureExt as _, StreamExt as _};
 use model::{Nanos, NodeId, PlanResult, Timestamp};
@@ -53,7 +54,7 @@ pub(crate) type DequeueResult = Result<Option<Delivery>, CallError>;
 /// A result from a task that the loop started.
 enum Report {
     /// The outcome of a proposal.
-    Proposed { id: u64, fate: Fate },
+    Proposed { id: u64, outcome: ProposalOutcome },
     /// Everything that was committed before a term is applied here; none when that could not be found out.
     CaughtUp(Option<u64>),
 }
@@ -315,7 +316,7 @@ impl Running {
     fn report(&mut self, report: Report) {
         while self.tasks.try_join_next().is_some() {}
         match report {
-            Report::Proposed { id, fate } => self.handle(Event::Proposed { id, fate }),
+            Report::Proposed { id, outcome } => self.handle(Event::Proposed { id, outcome }),
             Report::CaughtUp(Some(term)) => self.handle(Event::CaughtUp { term, start: self.start() }),
             Report::CaughtUp(None) => self.handle(Event::NotCaughtUp),
         }
@@ -331,9 +332,9 @@ impl Running {
             let ids: Vec<u64> = run.iter().map(|proposal| proposal.id).collect();
             let applied = propose(&consensus, &levels, turn, run).await;
             for (id, applied) in ids.into_iter().zip(applied) {
-                let fate = Fate::of(applied.as_deref(), &store.snapshot());
+                let outcome = ProposalOutcome::of(applied.as_deref(), &store.snapshot());
                 // The loop ends with the server; nobody waits then.
-                let _ = reports.send(Report::Proposed { id, fate }).await;
+                let _ = reports.send(Report::Proposed { id, outcome }).await;
             }
         };
         self.tasks.spawn(commit.boxed());

@@ -92,13 +92,13 @@ fn submission(
     source: String,
     json: bool,
     mut variables: Vec<String>,
-    given: &SuppliedVariables,
+    supplied: &SuppliedVariables,
 ) -> Submission {
-    variables.extend(given.complex.iter().map(|(name, value)| format!("{name} = {value}")));
+    variables.extend(supplied.complex.iter().map(|(name, value)| format!("{name} = {value}")));
     Submission {
         source,
         format: if json { "json" } else { "hcl2" }.to_owned(),
-        variable_flags: given.simple.clone(),
+        variable_flags: supplied.simple.clone(),
         variables: variables.join("\n"),
     }
 }

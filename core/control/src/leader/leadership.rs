@@ -183,7 +183,7 @@ impl Leader {
             | Event::Replaced(_)
             | Event::AllKnow { .. } => {}
             Event::Applied { snapshot, applied } => self.applied(now, snapshot, &applied, actions),
-            Event::Proposed { id, fate } => self.proposed(now, id, fate, actions),
+            Event::Proposed { id, outcome } => self.proposed(now, id, outcome, actions),
             Event::Call { id, call } => self.take_call(now, id, call, actions),
             Event::Pings(nodes) => {
                 for node in nodes {

@@ -14,7 +14,7 @@ use crate::eval_broker::{Ahead, EvalBroker};
 use crate::lines::NotWoken;
 use crate::plan_apply::{Admission, Gate, PlanAnswer};
 use crate::plan_queue::{CallId, PlanError, QueuedPlan};
-use crate::server::{Action, Fate, Proposal};
+use crate::server::{Action, Proposal, ProposalOutcome};
 use crate::token::Token;
 use crate::turn::Turn;
 
@@ -125,11 +125,17 @@ impl Leader {
         self.answer_plans(now, answers, actions);
     }
 
-    pub(super) fn plans_proposed(&mut self, now: Timestamp, id: u64, fate: Fate, actions: &mut Vec<Action>) {
-        let answers = match fate {
-            Fate::Done { index, time } => self.applier.committed(id, index, time),
-            Fate::Refused { index } => self.applier.refused(id, index),
-            Fate::Lost => self.applier.lost(id),
+    pub(super) fn plans_proposed(
+        &mut self,
+        now: Timestamp,
+        id: u64,
+        outcome: ProposalOutcome,
+        actions: &mut Vec<Action>,
+    ) {
+        let answers = match outcome {
+            ProposalOutcome::Done { index, time } => self.applier.committed(id, index, time),
+            ProposalOutcome::Refused { index } => self.applier.refused(id, index),
+            ProposalOutcome::Lost => self.applier.lost(id),
         };
         self.answer_plans(now, answers, actions);
     }

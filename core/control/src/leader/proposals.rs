@@ -8,7 +8,7 @@ use state::{Command, Entry};
 
 use super::Leader;
 use crate::plan_queue::CallId;
-use crate::server::{Action, CallError, Fate, Proposal};
+use crate::server::{Action, CallError, Proposal, ProposalOutcome};
 
 /// The purpose of a proposal.
 #[derive(Debug)]
@@ -82,20 +82,26 @@ impl Leader {
         }
         let id = self.proposals.open(purpose);
         if !self.all_know(&command) {
-            return self.proposed(now, id, Fate::Lost, actions);
+            return self.proposed(now, id, ProposalOutcome::Lost, actions);
         }
         actions.push(Action::Propose(vec![Proposal { id, entry: Entry { now, command } }]));
     }
 
     /// Goes on after a proposal; what the state refused is as good as done: it would refuse it again.
-    pub(super) fn proposed(&mut self, now: Timestamp, id: u64, fate: Fate, actions: &mut Vec<Action>) {
-        let index = fate.index();
+    pub(super) fn proposed(
+        &mut self,
+        now: Timestamp,
+        id: u64,
+        outcome: ProposalOutcome,
+        actions: &mut Vec<Action>,
+    ) {
+        let index = outcome.index();
         self.committed_index = self.committed_index.max(index.unwrap_or(0));
         if index.is_some() {
             self.retries.succeeded();
         }
         match self.proposals.close(id) {
-            Some(Purpose::Plans) => self.plans_proposed(now, id, fate, actions),
+            Some(Purpose::Plans) => self.plans_proposed(now, id, outcome, actions),
             Some(Purpose::Updates(calls)) => {
                 let result = index.map(|_| ()).ok_or(CallError::NotCommitted);
                 actions.extend(calls.into_iter().map(|call| Action::Answer { call, result: result.clone() }));

@@ -15,7 +15,7 @@ use super::WhatIfError;
 use super::hypothesis::Cause;
 use crate::leader_call::LeaderCall;
 use crate::plan_queue::CallId;
-use crate::server::{Action, Event, Fate, Server, ServerOptions, Start};
+use crate::server::{Action, Event, ProposalOutcome, Server, ServerOptions, Start};
 use crate::worker::{Worker, WorkerAction, WorkerEvent};
 
 /// Events that are handled until the copy has come to rest.
@@ -141,14 +141,14 @@ impl<'a> Simulation<'a> {
         }
     }
 
-    fn apply(&mut self, entry: &Entry) -> (Fate, Step) {
+    fn apply(&mut self, entry: &Entry) -> (ProposalOutcome, Step) {
         let mut state = State::clone(&self.state);
         let index = state.index.saturating_sub(state.base) + 1;
         let applied = state.apply(index, entry);
         self.state = Arc::new(state);
-        let fate = Fate::of(Some(&applied), &self.state);
+        let outcome = ProposalOutcome::of(Some(&applied), &self.state);
         let event = Event::Applied { snapshot: Arc::clone(&self.state), applied: vec![Arc::new(applied)] };
-        (fate, Step::Server(event))
+        (outcome, Step::Server(event))
     }
 
     fn act(&mut self, action: Action) {
@@ -160,8 +160,8 @@ impl<'a> Simulation<'a> {
             Action::Leads { .. } => {}
             Action::Propose(proposals) => {
                 for proposal in proposals {
-                    let (fate, applied) = self.apply(&proposal.entry);
-                    let proposed = Step::Server(Event::Proposed { id: proposal.id, fate });
+                    let (outcome, applied) = self.apply(&proposal.entry);
+                    let proposed = Step::Server(Event::Proposed { id: proposal.id, outcome });
                     self.steps.extend([applied, proposed]);
                 }
             }

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use control::{
-    Action, CallId, Event, Fate, LeaderCall, Proposal, Server, ServerOptions, Start, Worker, WorkerAction,
-    WorkerEvent,
+    Action, CallId, Event, LeaderCall, Proposal, ProposalOutcome, Server, ServerOptions, Start, Worker,
+    WorkerAction, WorkerEvent,
 };
 use model::{JobKey, JobKind, Nanos, Timestamp, splitmix};
 use scheduler::{Options, schedule};
@@ -20,7 +20,7 @@ enum Step {
     Worker(usize, WorkerEvent),
 }
 
-/// The fate of proposals.
+/// The outcome of proposals.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Consensus {
     /// They are committed at once.
@@ -167,13 +167,13 @@ impl Cluster {
         counts.into_iter().map(|(text, count)| format!("{count} × {text}\n")).collect()
     }
 
-    fn apply(&mut self, entry: &Entry) -> (Fate, Step) {
+    fn apply(&mut self, entry: &Entry) -> (ProposalOutcome, Step) {
         let mut state = State::clone(&self.state);
         let applied = state.apply(state.index + 1, entry);
         self.state = Arc::new(state);
-        let fate = Fate::of(Some(&applied), &self.state);
+        let outcome = ProposalOutcome::of(Some(&applied), &self.state);
         let event = Event::Applied { snapshot: Arc::clone(&self.state), applied: vec![Arc::new(applied)] };
-        (fate, Step::Server(event))
+        (outcome, Step::Server(event))
     }
 
     /// The next step. Whatever the server is told comes in order.
@@ -219,8 +219,8 @@ impl Cluster {
     }
 
     fn agree(&mut self, Proposal { id, entry }: &Proposal) {
-        let (fate, applied) = self.apply(entry);
-        let committed = Step::Server(Event::Proposed { id: *id, fate });
+        let (outcome, applied) = self.apply(entry);
+        let committed = Step::Server(Event::Proposed { id: *id, outcome });
         if self.committed_first {
             self.steps.extend([committed, applied]);
         } else {
@@ -284,7 +284,10 @@ impl Cluster {
         match self.consensus {
             Consensus::Commits => self.agree(&proposal),
             Consensus::Loses => {
-                self.steps.push_back(Step::Server(Event::Proposed { id: proposal.id, fate: Fate::Lost }));
+                self.steps.push_back(Step::Server(Event::Proposed {
+                    id: proposal.id,
+                    outcome: ProposalOutcome::Lost,
+                }));
             }
             Consensus::Holds => self.held.push(proposal),
         }

@@ -49,7 +49,7 @@ pub struct Assignments {
     /// Variables that were given a value which does not fit; they are not unset.
     pub(crate) refused: BTreeSet<Rc<str>>,
     /// The values supplied by flags and the environment.
-    pub given: SuppliedVariables,
+    pub supplied: SuppliedVariables,
 }
 
 /// Returns the value of every variable that has one.
@@ -61,7 +61,7 @@ pub fn assign_variables(
     let found = Assignments {
         values: BTreeMap::new(),
         refused: BTreeSet::new(),
-        given: SuppliedVariables::default(),
+        supplied: SuppliedVariables::default(),
     };
     let mut assigner = Assigner { declared, texts, evaluator, found };
     assigner.defaults();
@@ -111,9 +111,9 @@ impl Assigner<'_> {
         let inferred = declaration.default.as_ref().map(|(value, _)| value.kind());
         let kind = declaration.kind.clone().or(inferred);
         let literal = matches!(kind, None | Some(Kind::Any | Kind::String | Kind::Number));
-        let given = &mut self.found.given;
+        let supplied = &mut self.found.supplied;
         let simple = literal || kind.as_ref().is_some_and(Kind::is_primitive);
-        let kept = if simple { &mut given.simple } else { &mut given.complex };
+        let kept = if simple { &mut supplied.simple } else { &mut supplied.complex };
         kept.insert(name.to_string(), text.to_owned());
         let value = if literal {
             Ok(Value::string(text))

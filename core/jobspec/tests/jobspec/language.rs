@@ -327,9 +327,10 @@ fn values_from_outside_are_kept_for_the_next_submission_by_whether_they_are_simp
         vars: vec![pair("n", "2"), pair("l", "[\"f\"]"), pair("m", "{ k = \"v\" }")],
         ..Inputs::default()
     };
-    let given = parse(hcl(text), &inputs, None, Limits::default()).expect("accepted").given;
-    let simple: Vec<(&str, &str)> = given.simple.iter().map(|(name, value)| (&**name, &**value)).collect();
+    let supplied = parse(hcl(text), &inputs, None, Limits::default()).expect("accepted").supplied;
+    let simple: Vec<(&str, &str)> = supplied.simple.iter().map(|(name, value)| (&**name, &**value)).collect();
     assert_eq!(simple, [("a", "env"), ("n", "2")]);
-    let complex: Vec<(&str, &str)> = given.complex.iter().map(|(name, value)| (&**name, &**value)).collect();
+    let complex: Vec<(&str, &str)> =
+        supplied.complex.iter().map(|(name, value)| (&**name, &**value)).collect();
     assert_eq!(complex, [("l", "[\"f\"]"), ("m", "{ k = \"v\" }")]);
 }

@@ -72,6 +72,7 @@ fn nodes(case: &Value, variant: &Value, recorded: &Value, differences: &mut Diff
         }
         statuses.insert(text(&node["ID"]).to_owned(), status);
     }
+    // Keys in which several recordings of the case differed.
     let unstable: Vec<&str> = list(&recorded["unstable"]).iter().map(text).collect();
     let mut got = json!({"nodes": statuses, "metrics": pass_json(&explained.pass), "scores": scores});
     feasible.sort_by(|left, right| text(left).cmp(text(right)));

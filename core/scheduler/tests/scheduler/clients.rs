@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 
-use crate::story::check;
+use crate::decisions::check;
 
 #[test]
 fn a_client_that_went_away_is_unknown_and_replaced() {

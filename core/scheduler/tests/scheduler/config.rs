@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use scheduler::{Options, schedule};
 
-use crate::story::story;
+use crate::decisions::decisions;
 use crate::world::World;
 
 /// An empty node, and one that is half full.
@@ -22,7 +22,7 @@ fn placed_on(lines: &str) -> String {
         "{lines}\n{}\njob web service cpu=100 mem=100 {job}\neval web job-register",
         NODES.replace("POOL", pool)
     );
-    story(&world).lines().next().unwrap_or_default().to_owned()
+    decisions(&world).lines().next().unwrap_or_default().to_owned()
 }
 
 #[test]
@@ -56,7 +56,7 @@ fn each_type_of_job_preempts_only_where_its_own_field_allows_it() {
     for (kind, own) in fields {
         for (_, field) in fields {
             let all = fields.map(|(_, name)| format!(r#""{name}": {}"#, name == field)).join(", ");
-            let text = story(&format!(
+            let text = decisions(&format!(
                 "config {{\"PreemptionConfig\": {{{all}}}}}\nnode a cpu=1000\njob low service prio=10 cpu=900\n\
                  job web {kind} prio=70 cpu=900\nalloc low 0 a running\neval web job-register"
             ));

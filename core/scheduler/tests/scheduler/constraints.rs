@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 
-use crate::story::check;
+use crate::decisions::check;
 
 #[test]
 fn equal_lets_these_nodes_be_used() {

@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 
-use crate::story::check;
+use crate::decisions::check;
 
 #[test]
 fn the_namesake_of_a_canary_stops_though_a_new_version_overtook_the_promotion() {

@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 
-use crate::story::check;
+use crate::decisions::check;
 
 #[test]
 fn a_spread_with_targets_follows_its_shares() {

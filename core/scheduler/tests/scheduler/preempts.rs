@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 
-use crate::story::{check, story};
+use crate::decisions::{check, decisions};
 
 #[test]
 fn the_lowest_priority_is_evicted_first() {
@@ -203,7 +203,7 @@ fn where_every_node_is_full_somebody_makes_room_in_each_dimension() {
                  node a {node}\nnode b {node}\njob low service prio=10 {low}\njob web {kind} prio=70 {web}\n\
                  alloc low 0 a running {used}\nalloc low 1 b running {used}\neval web job-register"
             );
-            let told = story(&world);
+            let told = decisions(&world);
             let evicted = told.matches("evicts low/").count();
             assert_eq!(evicted, if kind == "system" { 2 } else { 1 }, "{world}\n{told}");
         }

@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 
-use crate::story::check;
+use crate::decisions::check;
 
 #[test]
 fn the_delay_after_two_moves_is_constant() {

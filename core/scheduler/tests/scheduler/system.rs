@@ -2,7 +2,7 @@
 
 use expect_test::expect;
 
-use crate::story::check;
+use crate::decisions::check;
 
 #[test]
 fn every_node_gets_one() {

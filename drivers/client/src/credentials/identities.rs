@@ -71,7 +71,7 @@ pub(super) async fn renew(
     names: &[&str],
 ) -> Result<(), CredentialError> {
     let held = sign(shared, context, &task.name, names).await?;
-    let all = context.given.put_identities(&task.name, held);
+    let all = context.credentials.put_identities(&task.name, held);
     shared.db.put_identities(context.id, &task.name, &all);
     write(shared, context, task, names).await
 }
@@ -110,7 +110,7 @@ async fn write(
     let Some(paths) = &context.paths else { return Ok(()) };
     let mut files = Vec::new();
     for identity in wanted(task).filter(|one| one.file && names.contains(&one.name.as_str())) {
-        if let Some(held) = context.given.identity(&task.name, &identity.name) {
+        if let Some(held) = context.credentials.identity(&task.name, &identity.name) {
             files.push((inside(paths, &task.name, &file_of(identity))?, held.signed.token));
         }
     }

@@ -52,7 +52,7 @@ pub(crate) async fn follow(shared: Arc<Shared>, context: Arc<AllocContext>, note
 /// The identity that is to be renewed next, and when: after two thirds of its time, at once if it is lost.
 fn next<'a>(context: &AllocContext, task: &'a Task) -> Option<(Timestamp, &'a Identity)> {
     let due = |identity: &'a Identity| {
-        let held = context.given.identity(&task.name, &identity.name);
+        let held = context.credentials.identity(&task.name, &identity.name);
         let at = held.map_or(Timestamp::NEVER, |held| held.since + Nanos(identity.ttl.0 / 3 * 2));
         (at, identity)
     };

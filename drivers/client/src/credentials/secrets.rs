@@ -77,7 +77,7 @@ pub(crate) async fn fetch(
         let message = format!("Not replaced, because no secret of the task has such a key: {unknown}");
         notes.note(TaskEventKind::Setup { message: Name::from(message) }).await;
     }
-    context.given.put_secrets(&task.name, secrets);
+    context.credentials.put_secrets(&task.name, secrets);
     Ok(())
 }
 

@@ -35,6 +35,6 @@ pub(crate) fn serve(
     listener: UnixListener,
 ) -> io::Result<()> {
     let serving = tokio::spawn(shared.link.serve_api(tokio::net::UnixListener::from_std(listener)?));
-    context.given.serve(task, serving);
+    context.credentials.serve(task, serving);
     Ok(())
 }

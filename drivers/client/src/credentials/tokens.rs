@@ -167,7 +167,7 @@ pub(crate) fn release(
     // The task may have ended while no agent ran.
     let logs_in = spec.vault.is_some() || spec.has_identity(CONSUL_IDENTITY);
     let recorded = || logs_in.then(|| Access::load(&shared.db, context.id, task));
-    let tokens = context.given.take_access(task).or_else(recorded)?.end()?;
+    let tokens = context.credentials.take_access(task).or_else(recorded)?.end()?;
     if let Some(token) = tokens.consul {
         shared.consul.tokens.retire(&shared.db, token);
     }

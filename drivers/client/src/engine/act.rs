@@ -27,7 +27,7 @@ impl Engine {
     pub(super) fn tell(&mut self, id: AllocId, mut event: Event) {
         let Some(runner) = self.runners.get_mut(&id) else { return };
         if let Event::Task { task, event } = &mut event {
-            redact(&runner.context.given, task, event);
+            redact(&runner.context.credentials, task, event);
         }
         let was_over = runner.machine.is_over();
         let actions = runner.machine.handle(clock::now(), event);

@@ -201,7 +201,7 @@ pub(super) async fn stop(
 /// On a full disk only the driver knows how the task ended, and the next agent would run it again without that. So a task that
 /// has ended keeps its handle then, until it is started again or its allocation is removed.
 pub(super) async fn destroy(shared: &Arc<Shared>, context: &AllocContext, task: &Name) {
-    context.given.close(task);
+    context.credentials.close(task);
     if shared.db.synced().await.is_ok() || !has_ended(shared, context, task).await {
         forget(shared, context, task).await;
     }

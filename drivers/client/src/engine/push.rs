@@ -299,7 +299,7 @@ pub(super) fn context(shared: &Shared, assignment: &Assignment, job: &Arc<Job>) 
         index: assignment.index,
         assigned: assignment.assigned.clone(),
         paths: shared.paths(assignment.id),
-        given: shared.allocs.given(assignment.id),
+        credentials: shared.allocs.credentials(assignment.id),
     }
 }
 

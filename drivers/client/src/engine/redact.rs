@@ -8,9 +8,9 @@ use model::{Name, TaskEventKind};
 use crate::shared::credentials::TaskCredentials;
 
 /// Replaces the tokens and secrets of `task` by their references, in every text of an event.
-pub(super) fn redact(given: &TaskCredentials, task: &str, event: &mut Event) {
+pub(super) fn redact(credentials: &TaskCredentials, task: &str, event: &mut Event) {
     for text in texts(event).into_iter().filter(|text| !text.is_empty()) {
-        *text = Name::from(given.redact(task, text.to_string()));
+        *text = Name::from(credentials.redact(task, text.to_string()));
     }
 }
 
@@ -59,8 +59,8 @@ mod tests {
 
     #[test]
     fn no_kind_of_event_shows_a_secret_of_its_task() {
-        let given = TaskCredentials::default();
-        given.put_secrets("web", BTreeMap::from([("db.word".to_owned(), "hunter2".to_owned())]));
+        let credentials = TaskCredentials::default();
+        credentials.put_secrets("web", BTreeMap::from([("db.word".to_owned(), "hunter2".to_owned())]));
         let events = |text: &str| {
             let text = || Name::from(text);
             let details = BTreeMap::from([(Name::from("path"), text())]);
@@ -77,7 +77,7 @@ mod tests {
         };
         let mut shown = events("no file /srv/hunter2");
         for event in &mut shown {
-            redact(&given, "web", event);
+            redact(&credentials, "web", event);
         }
         assert_eq!(shown, events("no file /srv/${secret.db.word}"));
     }

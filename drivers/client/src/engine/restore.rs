@@ -147,7 +147,7 @@ impl Engine {
         let context = context(&self.shared, &assignment, &job);
         let has_dir = context.paths.as_ref().is_some_and(|paths| paths.root.is_dir());
         for (task, held) in identities {
-            context.given.put_identities(&task, held);
+            context.credentials.put_identities(&task, held);
         }
         let running = recovered(&found);
         let prepared = prepare(&self.shared, context, &assignment, Arc::clone(&job));

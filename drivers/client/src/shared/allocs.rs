@@ -27,7 +27,7 @@ pub(crate) struct Seen {
     /// Addresses that drivers have given to its tasks.
     pub(crate) addresses: BTreeMap<Name, DriverNetwork>,
     /// Identities and secrets of its tasks.
-    given: TaskCredentials,
+    credentials: TaskCredentials,
 }
 
 /// The views of all allocations.
@@ -66,13 +66,13 @@ impl AllocViews {
     }
 
     /// Returns the place of what the tasks of an allocation are given: always the same one.
-    pub(crate) fn given(&self, alloc: AllocId) -> TaskCredentials {
-        self.0.lock().entry(alloc).or_default().given.clone()
+    pub(crate) fn credentials(&self, alloc: AllocId) -> TaskCredentials {
+        self.0.lock().entry(alloc).or_default().credentials.clone()
     }
 
     /// Ends what serves the API to tasks, and what renews their tokens and secrets.
     pub(crate) fn close_sockets(&self) {
-        self.0.lock().values().for_each(|seen| seen.given.close_all());
+        self.0.lock().values().for_each(|seen| seen.credentials.close_all());
     }
 
     /// Shows what an allocation runs.

@@ -27,7 +27,7 @@ pub(crate) struct AllocContext {
     /// The paths of its files; none on a simulated node.
     pub(crate) paths: Option<AllocPaths>,
     /// Identities and secrets of its tasks.
-    pub(crate) given: TaskCredentials,
+    pub(crate) credentials: TaskCredentials,
 }
 
 impl AllocContext {
@@ -48,7 +48,7 @@ impl AllocContext {
 
     /// The access of one of its tasks to Vault and Consul.
     pub(crate) fn access(&self, db: &StateDb, task: &str) -> Arc<Access> {
-        self.given.access(db, self.id, task)
+        self.credentials.access(db, self.id, task)
     }
 
     /// Returns the id by which a driver knows one of its tasks.

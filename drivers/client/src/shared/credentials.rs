@@ -59,7 +59,7 @@ impl TaskCredentials {
 
     /// The secrets of a task, as `name.key`.
     pub(crate) fn secrets(&self, task: &str) -> Arc<BTreeMap<String, String>> {
-        self.0.lock().get(task).map(|given| Arc::clone(&given.secrets)).unwrap_or_default()
+        self.0.lock().get(task).map(|credentials| Arc::clone(&credentials.secrets)).unwrap_or_default()
     }
 
     /// Remembers what serves the API to a task; whatever did so before ends.
@@ -69,16 +69,16 @@ impl TaskCredentials {
 
     /// Ends what serves the API to a task.
     pub(crate) fn close(&self, task: &str) {
-        if let Some(given) = self.0.lock().get_mut(task) {
-            given.serving = None;
+        if let Some(credentials) = self.0.lock().get_mut(task) {
+            credentials.serving = None;
         }
     }
 
     /// Ends what serves the API to any task, and what renews tokens and secrets.
     pub(crate) fn close_all(&self) {
-        for given in self.0.lock().values_mut() {
-            given.serving = None;
-            given.access.iter().for_each(|access| access.stop());
+        for credentials in self.0.lock().values_mut() {
+            credentials.serving = None;
+            credentials.access.iter().for_each(|access| access.stop());
         }
     }
 
@@ -96,7 +96,7 @@ impl TaskCredentials {
 
     /// Replaces a task's tokens and the values of its secrets in a message by their references.
     pub(crate) fn redact(&self, task: &str, message: String) -> String {
-        let access = self.0.lock().get(task).and_then(|given| given.access.clone());
+        let access = self.0.lock().get(task).and_then(|credentials| credentials.access.clone());
         let message = access.iter().fold(message, |message, access| access.redact(message));
         let secrets = self.secrets(task);
         let references = secrets.iter().map(|(name, value)| (value.as_str(), format!("${{secret.{name}}}")));
@@ -117,7 +117,7 @@ impl TaskCredentials {
         if !env.is_empty() {
             env.insert("NOMAD_UNIX_ADDR".to_owned(), format!("unix://{}", secrets.join(SOCKET).display()));
         }
-        let access = self.0.lock().get(task.name.as_str()).and_then(|given| given.access.clone());
+        let access = self.0.lock().get(task.name.as_str()).and_then(|credentials| credentials.access.clone());
         env.extend(access.iter().flat_map(|access| access.environment(task)));
         env
     }

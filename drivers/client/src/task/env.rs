@@ -86,7 +86,7 @@ pub(super) fn environment(inputs: &Inputs<'_>, denied: &[String]) -> Env {
     }
     let devices = variables(&inputs.alloc.assigned, &inputs.task.name);
     env.extend(devices.clone());
-    let secrets = inputs.alloc.given.secrets(&inputs.task.name);
+    let secrets = inputs.alloc.credentials.secrets(&inputs.task.name);
     let scope = Scope { node: inputs.node, region: inputs.region, env: &env, secrets: &secrets };
     let own: Env =
         inputs.task.env.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect_map();
@@ -132,7 +132,7 @@ fn names(inputs: &Inputs<'_>, env: &mut Env) {
     put("NOMAD_ALLOC_DIR", shared.to_string_lossy().into_owned());
     put("NOMAD_TASK_DIR", local.to_string_lossy().into_owned());
     put("NOMAD_SECRETS_DIR", secrets.to_string_lossy().into_owned());
-    for (key, value) in alloc.given.environment(inputs.task, secrets) {
+    for (key, value) in alloc.credentials.environment(inputs.task, secrets) {
         put(&key, value);
     }
     put("NOMAD_PARENT_CGROUP", inputs.cgroup_parent.unwrap_or_default().to_owned());

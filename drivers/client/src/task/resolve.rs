@@ -78,7 +78,7 @@ impl Scene {
         Ok(Self {
             env: own(isolation)?,
             host_env: own(FsIsolation::None)?,
-            secrets: alloc.given.secrets(name),
+            secrets: alloc.credentials.secrets(name),
             default_user: driver.and_then(|driver| driver.default_user().map(str::to_owned)),
             node,
         })
@@ -126,7 +126,7 @@ fn add_rendered(
         return Ok(());
     };
     let host_env = job_environment(config, node, alloc, &task.name, FsIsolation::None, network)?;
-    let secrets = alloc.given.secrets(&task.name);
+    let secrets = alloc.credentials.secrets(&task.name);
     let scope = Scope { node, region: &config.region, env: &host_env, secrets: &secrets };
     let rendered = task.templates.iter().filter(|one| one.env).map(|one| scope.text(&one.destination));
     let rendered = env_of_templates(paths, &task.name, rendered);
@@ -151,7 +151,7 @@ pub(crate) fn resolve(
     let dirs = alloc.paths.as_ref().map_or_else(nowhere, |paths| paths.task(name));
     let mut env = job_environment(config, node, alloc, name, driver.capabilities().fs_isolation, network)?;
     add_rendered(&mut env, config, node, alloc, task, network)?;
-    let secrets = alloc.given.secrets(name);
+    let secrets = alloc.credentials.secrets(name);
     let scope = Scope { node, region: &config.region, env: &env, secrets: &secrets };
     let mut block = match &task.config {
         None => driver::ConfigMap::new(),

@@ -64,7 +64,7 @@ impl Plan {
             Ok(Planned { spec: spec.clone(), destination: place(&spec.destination)?, source })
         };
         let is_secret = |(name, value): &(&String, &String)| {
-            name.contains("_TOKEN") || context.given.redact(task, (*value).clone()) != **value
+            name.contains("_TOKEN") || context.credentials.redact(task, (*value).clone()) != **value
         };
         Ok(Some(Self {
             secret_variables: scene.env.iter().filter(is_secret).map(|(name, _)| name.clone()).collect_set(),

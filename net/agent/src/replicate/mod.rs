@@ -140,7 +140,7 @@ async fn whole(
 async fn ask(backend: &AgentBackend, uri: &str) -> Result<(Parts, Bytes), String> {
     let token = backend.config.acl.replication_token.reveal();
     let request = Request::builder().uri(uri).header("x-nomad-token", token).body(Body::empty());
-    let authority = Destination::Region(backend.authority().to_owned());
+    let authority = Destination::Region(backend.authoritative_region().to_owned());
     let response = backend.forward(authority, request.map_err(|error| error.to_string())?).await;
     let (head, body) = response.map_err(|error| error.to_string())?.into_parts();
     Ok((head, to_bytes(body, MAX_LIST).await.map_err(|error| error.to_string())?))

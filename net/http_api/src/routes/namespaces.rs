@@ -30,7 +30,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         capability: &[Capability::Management],
         scope: Scope::Cluster,
         filter: Filter::None,
-        reach: Reach::Authority,
+        reach: Reach::AuthoritativeRegion,
         handler,
     };
     vec![

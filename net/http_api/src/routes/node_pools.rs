@@ -37,7 +37,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         capability,
         scope: Scope::Object,
         filter: Filter::None,
-        reach: Reach::Authority,
+        reach: Reach::AuthoritativeRegion,
         handler,
     };
     vec![

@@ -36,7 +36,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
         handler,
     };
     let write = |method, path, handler: Handler<C>| {
-        Route::of_cluster(method, path, &[Capability::QuotaWrite], Reach::Authority, handler)
+        Route::of_cluster(method, path, &[Capability::QuotaWrite], Reach::AuthoritativeRegion, handler)
     };
     vec![
         get("/v1/quotas", Filter::Entries, handler(list::<C>)),

@@ -56,7 +56,7 @@ pub enum Reach {
     /// The leader of the wanted region.
     Leader,
     /// The leader of the region that decides about what all regions share.
-    Authority,
+    AuthoritativeRegion,
 }
 
 /// The way in which a list is reduced to the entries that the caller may see.

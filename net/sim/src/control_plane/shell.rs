@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use control::request::{self, Dispatch, RequestError};
-use control::{Action, CallId, EvalIds, Event, Fate, LeaderCall, PlanError, Proposal, Start};
+use control::{Action, CallId, EvalIds, Event, LeaderCall, PlanError, Proposal, ProposalOutcome, Start};
 use futures::StreamExt;
 use futures::channel::oneshot;
 use model::{Nanos, Outcome, PlanResult, Timestamp};
@@ -48,7 +48,7 @@ pub(crate) enum Input {
     /// The outcome of a proposal.
     Proposed {
         id: u64,
-        fate: Fate,
+        outcome: ProposalOutcome,
     },
     /// A wake-up that was asked for; only the last one counts.
     Wake(u64),
@@ -103,7 +103,7 @@ impl Shell {
             }
             Input::CaughtUp(Some(term)) => self.handle(Event::CaughtUp { term, start: self.start() }),
             Input::CaughtUp(None) => self.handle(Event::NotCaughtUp),
-            Input::Proposed { id, fate } => self.handle(Event::Proposed { id, fate }),
+            Input::Proposed { id, outcome } => self.handle(Event::Proposed { id, outcome }),
             Input::Wake(number) if number == self.wake => self.handle(Event::Tick),
             Input::Wake(_) => {}
         }
@@ -267,8 +267,8 @@ impl Shell {
             let mut committed = committed.unwrap_or_default().into_iter();
             for id in ids {
                 let applied = committed.next().and_then(|one| one.ok()?.reply.get::<Applied>());
-                let fate = Fate::of(applied.as_deref(), &boot.machine.subject().snapshot());
-                boot.machine.subject().tell(Input::Proposed { id, fate });
+                let outcome = ProposalOutcome::of(applied.as_deref(), &boot.machine.subject().snapshot());
+                boot.machine.subject().tell(Input::Proposed { id, outcome });
             }
         }));
     }

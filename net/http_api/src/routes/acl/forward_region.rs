@@ -15,7 +15,7 @@ pub(super) async fn ask_authority<C: Cluster>(
     call: &mut Call<C>,
     body: &Value,
 ) -> Result<Option<Reply>, ApiError> {
-    let authority = call.backend.authority().to_owned();
+    let authority = call.backend.authoritative_region().to_owned();
     if authority == call.backend.region() {
         return Ok(None);
     }

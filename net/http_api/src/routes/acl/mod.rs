@@ -68,7 +68,7 @@ fn changed<C: Cluster>(method: Method, path: &'static str, handler: Handler<C>) 
 
 /// Something that management tokens change for all regions.
 fn shared<C: Cluster>(method: Method, path: &'static str, handler: Handler<C>) -> Route<C> {
-    Route { reach: Reach::Authority, ..changed(method, path, handler) }
+    Route { reach: Reach::AuthoritativeRegion, ..changed(method, path, handler) }
 }
 
 /// Something of which every token sees what is its own.

@@ -38,7 +38,7 @@ const STUB: [&str; 11] = [
 
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     vec![
-        open(Method::Write, "/v1/acl/bootstrap", Reach::Authority, enabled(bootstrap::<C>)),
+        open(Method::Write, "/v1/acl/bootstrap", Reach::AuthoritativeRegion, enabled(bootstrap::<C>)),
         managed("/v1/acl/tokens", Filter::Entries, enabled(list::<C>)),
         own("/v1/acl/token/:accessor", Filter::None, enabled(one::<C>)),
         changed(Method::Write, "/v1/acl/token", enabled(create::<C>)),

@@ -9,22 +9,22 @@ use state::State;
 
 use crate::world::World;
 
-/// Runs the scheduler on a world and tells what it decided.
-pub(crate) fn story(world: &str) -> String {
+/// Runs the scheduler on a world and returns what it decided.
+pub(crate) fn decisions(world: &str) -> String {
     let world = World::parse(world);
     let eval = world.eval.clone().expect("the world says which evaluation is run");
     let options = Options { now: world.now, annotate: true, ..Options::default() };
     let state = Arc::new(world.state.clone());
     let outcome = schedule(&state, &eval, &options).unwrap();
-    Teller { world: &world, state: &state, outcome: &outcome, eval: &eval, text: String::new() }.tell()
+    Printer { world: &world, state: &state, outcome: &outcome, eval: &eval, text: String::new() }.print()
 }
 
 /// Compares what is decided with what is expected.
 pub(crate) fn check(world: &str, expected: &expect_test::Expect) {
-    expected.assert_eq(&story(world));
+    expected.assert_eq(&decisions(world));
 }
 
-struct Teller<'a> {
+struct Printer<'a> {
     world: &'a World,
     state: &'a State,
     outcome: &'a Outcome,
@@ -32,8 +32,8 @@ struct Teller<'a> {
     text: String,
 }
 
-impl Teller<'_> {
-    fn tell(mut self) -> String {
+impl Printer<'_> {
+    fn print(mut self) -> String {
         self.placements();
         self.changes();
         self.deployments();
