@@ -30,7 +30,7 @@ impl JobLanguage for Jobspec {
             max_priority: JobLimits::HIGHEST_PRIORITY,
             ..JobLimits::default()
         };
-        let job = draft.admit("global");
+        let job = draft.into_job("global");
         let mut report = job.validate_within(&limits);
         report.warnings.extend(job.unsupported().iter().map(ToString::to_string));
         let warnings = report.warnings.iter().map(|warning| format!("* {warning}"));

@@ -1,5 +1,6 @@
 //! The root of the command tree, and the commands that run an agent or use its code: on its files, on snapshots, or on the
-//! documents of another cluster. All other commands only ask a cluster, and are in the crate `commands`.
+//! documents of another cluster. A noun is here with all its verbs, even if some only ask a cluster; the other nouns are in the
+//! crate `commands`.
 
 mod agent;
 mod agent_consul;
@@ -31,6 +32,8 @@ subcommands! {
     enum Command {
         Dev(dev::DevArgs),
         Agent(Box<agent::AgentArgs>),
+        #[command(flatten)]
+        Remote(commands::Command),
         /// Work with configuration files of agents
         #[command(subcommand)]
         Config(config::ConfigCommand),
@@ -45,8 +48,6 @@ subcommands! {
         /// Simulate a change to the cluster without making it
         #[command(subcommand)]
         Whatif(what_if::WhatIfCommand),
-        #[command(flatten)]
-        Remote(commands::Command),
     }
 }
 

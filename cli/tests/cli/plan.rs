@@ -62,7 +62,7 @@ impl Case {
         let asked = agent.asked().remove(0);
         let start = asked.find('{').unwrap();
         let sent: Value = serde_json::from_str(&asked[start..]).unwrap();
-        let job = |json: &Value| JobDraft::from_json(json).unwrap().admit("global");
+        let job = |json: &Value| JobDraft::from_json(json).unwrap().into_job("global");
         assert!(job(&sent["Job"]) == job(&new), "{}: another job was sent", self.0.display());
     }
 }

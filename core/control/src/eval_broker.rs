@@ -145,7 +145,7 @@ impl EvalBroker {
         if is_early(now, until) {
             self.delay(id, until);
         } else {
-            self.admit(id);
+            self.make_ready(id);
         }
     }
 
@@ -277,7 +277,7 @@ impl EvalBroker {
                 break;
             }
             self.delayed.pop_first();
-            self.admit(id);
+            self.make_ready(id);
         }
         while let Some(&(at, id)) = self.deadlines.first() {
             if at > now {
@@ -378,7 +378,7 @@ impl EvalBroker {
         fetch
     }
 
-    fn admit(&mut self, id: EvalId) {
+    fn make_ready(&mut self, id: EvalId) {
         let Some(tracked) = self.tracked.get_mut(&id) else { return };
         let eval = Arc::clone(&tracked.eval);
         let slot = self.jobs.entry(eval.job.clone()).or_default();
@@ -467,7 +467,7 @@ impl EvalBroker {
             }
         }
         if let Some((_, _, id)) = best {
-            self.admit(id);
+            self.make_ready(id);
         }
     }
 }

@@ -12,8 +12,10 @@ use crate::structs::ShapeVisitor;
 
 /// An enum that is read variant by variant. The derive implements it.
 pub trait Enum: Sized {
-    /// Name of the enum.
+    /// Stored name of the enum.
     const NAME: &'static str;
+    /// What errors call it: `enum Command`.
+    const EXPECTING: &'static str;
     /// Stored names of its variants.
     const VARIANTS: &'static [&'static str];
 
@@ -71,7 +73,7 @@ impl<'de, T: Enum> Visitor<'de> for EnumVisitor<T> {
     type Value = T;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "enum {}", T::NAME)
+        f.write_str(T::EXPECTING)
     }
 
     fn visit_enum<A: EnumAccess<'de>>(self, input: A) -> Result<T, A::Error> {

@@ -83,8 +83,10 @@ fn enum_items(input: &DeriveInput, data: &DataEnum, shapes: &mut Vec<Shape>) -> 
         });
     }
     let (name, chosen) = (attributes.name(&input.ident, None), choose(&quote!(variant), &arms));
+    let expecting = format!("enum {}", input.ident);
     Ok(quote! {
         const NAME: &'static str = #name;
+        const EXPECTING: &'static str = #expecting;
         const VARIANTS: &'static [&'static str] = &[#(#names),*];
 
         fn from_variant<'de, A: ::serde::de::VariantAccess<'de>>(

@@ -133,25 +133,23 @@ impl<'p> Picking<'p> {
         numa: Option<u8>,
         worth: &mut DeviceAffinity,
     ) -> Option<AssignedDevice> {
-        let mut best: Option<(f64, f64, &NodeDevice, Vec<Name>, u64)> = None;
-        let total: f64 = ask.affinities.iter().map(|rule| f64::from(rule.weight).abs()).sum();
+        let mut best: Option<(f64, DeviceAffinity, &NodeDevice, Vec<Name>, u64)> = None;
         for (device, ids) in usable(self.node, self.used, self.before, same_task, ask) {
             if numa.is_some_and(|numa| !is_near(device, numa)) || (ids.len() as u64) < ask.count {
                 continue;
             }
-            let met = ask.affinities.iter().filter(|rule| DeviceRule::of_affinity(rule).matches(device));
-            let met: f64 = met.map(|rule| f64::from(rule.weight)).sum();
-            let score = if total == 0.0 { 0.0 } else { met / total };
+            let affinity = DeviceAffinity::of(ask, device);
+            let score = affinity.score().unwrap_or(0.0);
             if best.as_ref().is_none_or(|best| score > best.0) {
                 let free = ids.len() as u64;
                 let ids = ids.into_iter().take(usize::try_from(ask.count).ok()?).collect();
-                best = Some((score, met, device, ids, free));
+                best = Some((score, affinity, device, ids, free));
             }
         }
-        let (_, met, device, ids, free) = best?;
+        let (_, affinity, device, ids, free) = best?;
         let instances = device.instances.len() as u64;
-        worth.met += met;
-        worth.total += total;
+        worth.met += affinity.met;
+        worth.total += affinity.total;
         worth.instances += instances;
         worth.taken += (instances - free) + ask.count;
         Some(AssignedDevice {

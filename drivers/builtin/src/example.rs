@@ -24,7 +24,7 @@ pub const KEYS: DriverKeys = DriverKeys {
     plugin: &[Field::optional("default_shell", Kind::Text)],
 };
 
-/// The operator's settings: the `config` block of `plugin "example"`.
+/// The operator's settings: the `config` block of `plugin "example"`. A driver without settings keeps an empty struct, and `plugin: &[]`.
 #[derive(Clone, Debug, Default)]
 pub struct ExampleSettings {
     default_shell: Option<String>,
@@ -86,7 +86,7 @@ impl ProcessKind for ExampleKind {
     }
 
     /// `Fingerprint::undetected("why")` keeps tasks off this node, as when `fingerprint::find_program("name", &[])` returns `None`. Start the
-    /// path that it returns otherwise, since the task's `PATH` may lead to another. Constraints of jobs see what is added to `attributes`, a map of `String`s.
+    /// `PathBuf` that it finds in the agent's `PATH`, since the task's `PATH` may lead to another. Constraints of jobs see what is added to `attributes`, a map of `String`s.
     fn fingerprint(&self) -> BoxFuture<'_, Fingerprint> {
         Box::pin(async { Fingerprint::healthy(KEYS.driver) })
     }
@@ -126,7 +126,8 @@ fn launch_spec(
     task: &TaskConfig,
 ) -> Result<LaunchSpec, StartError> {
     let shell = config.shell.or(settings.default_shell);
-    // A plain name is looked for in the task's directories, then in its `PATH`. Artifacts and templates usually write to `task.dirs.local`.
+    // A plain name is looked for in the task's directories, then in its `PATH`, and is made executable. That suits a program only: a file
+    // for a runtime is `task.dirs.task.join(path)`, or is below `task.dirs.local`, where a job's artifacts and templates usually write.
     let program = host_command::resolve(shell.as_deref().unwrap_or("/bin/sh"), task)
         .map_err(|error| StartError::Fatal(error.to_string()))?;
     let user = task.user.as_deref().filter(|user| !user.is_empty());

@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn only_raw_exec_is_unconfined_and_its_report_is_that_of_the_first_release() {
+    fn by_default_only_raw_exec_is_unconfined_and_its_report_is_that_of_the_first_release() {
         let dir = tempfile::tempdir().expect("a directory");
         let mut config = Config::new(dir.path().join("state"), dir.path().join("alloc"));
         config.drivers.switch_off("docker");

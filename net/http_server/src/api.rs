@@ -149,7 +149,7 @@ impl<B: Backend + ?Sized> Api<B> {
         let api = self.clone();
         Box::pin(async move {
             let mut recording: Option<Box<Recording>> = None;
-            let routed = Box::pin(api.admit(request, &mut wishes, &mut recording)).await;
+            let routed = Box::pin(api.route_request(request, &mut wishes, &mut recording)).await;
             let outcome = match routed {
                 Ok(Routed::Running(running, measured)) => api.finish(running, measured).await,
                 Ok(Routed::Replied(reply)) => Ok(reply),
@@ -193,7 +193,7 @@ impl<B: Backend + ?Sized> Api<B> {
     }
 
     /// Does all that comes before the handler. The recording is left to the caller, who completes it for errors too.
-    async fn admit(
+    async fn route_request(
         &self,
         mut request: Request,
         wishes: &mut ResponseFormat,

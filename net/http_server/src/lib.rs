@@ -8,7 +8,8 @@
 //! ```
 //!
 //! Limits: holds no state and knows no job or node; what it needs of the agent comes through [`Backend`]. No route exists outside
-//! the table ([`RouteTable`]), and no handler runs without a check of its capability.
+//! the table ([`RouteTable`]), and no handler runs without a check of its capability. Lines of the log name `http_api` as their
+//! module, which is what operators filter by.
 #![forbid(unsafe_code)]
 
 pub mod answer;
@@ -45,5 +46,6 @@ pub use exec::{CommandInput, CommandOutput, TaskCommand};
 pub use guard::{Guard, GuardError};
 pub use page::{Order, Page, PageKey, paginate};
 pub use query::Query;
+pub use requests::counted_routes;
 pub use route::{Route, RouteTable};
 pub use streams::EVENT_STREAM;

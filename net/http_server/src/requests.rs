@@ -22,6 +22,11 @@ struct Endpoint {
     timer: &'static str,
 }
 
+/// Returns the method and path of each route that metrics count; `PUT` stands for all writes.
+pub fn counted_routes() -> impl Iterator<Item = (&'static str, &'static str)> {
+    ENDPOINTS.iter().map(|endpoint| (endpoint.method, endpoint.path))
+}
+
 macro_rules! endpoints {
     ($($method:ident $path:literal $counter:literal $($timer:literal)?;)*) => {
         &[$(Endpoint {
@@ -176,7 +181,7 @@ pub(crate) fn count(method: &Method) {
 
 /// Notes a request that was answered.
 pub(crate) fn note(method: &Method, target: &Target, status: StatusCode, start: Instant) {
-    tracing::debug!(%method, path = target.as_str(), status = status.as_u16(), duration = ?start.elapsed(), "request complete");
+    tracing::debug!(target: "http_api::requests", %method, path = target.as_str(), status = status.as_u16(), duration = ?start.elapsed(), "request complete");
     if status.is_server_error() {
         metrics::count("nomad.nomad.rpc.request_error", 1);
     }
@@ -225,22 +230,5 @@ mod tests {
         assert_eq!(names(Method::PUT, "/v1/jobs"), register);
         assert_eq!(names(Method::GET, "/v1/agent/host"), Some(("nomad.nomad.rpc.agent.read", "")));
         assert_eq!(names(Method::GET, "/v1/metrics"), None);
-    }
-
-    #[test]
-    fn each_endpoint_has_a_route() {
-        let routes: Vec<(&str, &str)> = include_str!("../../http_api/tests/http_api/routes/routes.txt")
-            .lines()
-            .filter_map(|line| line.split_whitespace().next().zip(line.split_whitespace().nth(1)))
-            .collect();
-        for Endpoint { method, path, .. } in ENDPOINTS {
-            let methods: &[&str] = match *method {
-                "GET" => &["Get", "GetOrWrite", "Any"],
-                "PUT" => &["Write", "Put", "Post", "GetOrWrite", "Any"],
-                _ => &["Delete", "Any"],
-            };
-            let served = |(takes, at): &(&str, &str)| at == path && methods.contains(takes);
-            assert!(routes.iter().any(served), "{method} {path}");
-        }
     }
 }

@@ -55,7 +55,7 @@ pub(super) fn check(path: &Path, text: &str, findings: &mut Vec<Finding>) {
     let is_root = name == "lib.rs" || (name == "main.rs" && path.iter().any(|part| part == "src"));
     let may_be_unsafe = path.starts_with("drivers/sandbox") || path.starts_with("cli/src");
     if is_root && !may_be_unsafe && name == "lib.rs" && !text.contains("#![forbid(unsafe_code)]") {
-        find(1, "a crate outside drivers/sandbox and cli forbids unsafe code".to_owned());
+        find(1, "a crate outside drivers/sandbox and cli/src forbids unsafe code".to_owned());
     }
 }
 

@@ -15,7 +15,5 @@ pub use deployment::deployment_block;
 pub use drain::DrainMonitor;
 pub use eval::{EvalMonitor, Verdict};
 pub use lost_work::is_lost;
-pub use monitor::Monitor;
-pub use monitor::monitor_deployment;
-pub use monitor::say;
+pub use monitor::{Monitor, monitor_deployment, say};
 pub use retry::patiently;

@@ -39,7 +39,7 @@ pub(super) fn registrable(job: &Value) -> Value {
 
 /// Returns the job with the defaults of this release and without what its cluster gave it.
 pub(super) fn specification(job: &Value) -> Result<Job, DecodeError> {
-    let mut job = JobDraft::from_json(&registrable(job))?.admit("global");
+    let mut job = JobDraft::from_json(&registrable(job))?.into_job("global");
     for policy in job.scaling_policies_mut() {
         (policy.create_index, policy.modify_index) = (0, 0);
         policy.id.clear();

@@ -10,7 +10,7 @@ use state::apply::{AdoptedAlloc, AdoptedVersion, JobAdoption};
 use state::{ApplyError, Command, State};
 
 use super::RequestError;
-use super::job::{admit, eval_of};
+use super::job::{check_against_state, eval_of};
 
 /// The reason for refusing to adopt a job.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -75,7 +75,7 @@ impl ForeignJob {
             if let Some(text) = version.job.validate_within(limits).error_text() {
                 return Err(RequestError::InvalidJob(text).into());
             }
-            admit(state, region, &mut version.job)?;
+            check_against_state(state, region, &mut version.job)?;
             check_volumes(state, version)?;
         }
         let newest = versions.last().ok_or(RequestError::NoJobId)?;

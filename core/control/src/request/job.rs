@@ -72,7 +72,7 @@ pub fn register_job(
     if state.config.reject_job_registration && !management {
         return Err(RequestError::RegistrationRejected);
     }
-    admit(state, region, &mut job)?;
+    check_against_state(state, region, &mut job)?;
     check_priority(eval_priority)?;
     let key = job.key();
     let existing = state.job(&key);
@@ -173,11 +173,11 @@ pub fn evaluate_job(state: &State, now: Timestamp, request: &EvaluateJob) -> Res
 pub fn check_job(state: &State, job: &Job) -> Result<(), RequestError> {
     let mut job = job.clone();
     let region = job.region.clone();
-    admit(state, &region, &mut job)
+    check_against_state(state, &region, &mut job)
 }
 
 /// Checks what depends on the state: region, namespace and node pool. The job itself is validated by `model`.
-pub(super) fn admit(state: &State, region: &str, job: &mut Job) -> Result<(), RequestError> {
+pub(super) fn check_against_state(state: &State, region: &str, job: &mut Job) -> Result<(), RequestError> {
     if job.id.is_empty() {
         return Err(RequestError::NoJobId);
     }

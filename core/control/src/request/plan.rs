@@ -8,7 +8,7 @@ use state::apply::JobRegistration;
 use state::{Command, Entry, Snapshot, State};
 
 use super::RequestError;
-use super::job::{admit, new_eval, priority_of};
+use super::job::{check_against_state, new_eval, priority_of};
 
 /// The result of a dry run.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -59,7 +59,7 @@ pub fn planned_state(
     region: &str,
     mut job: Job,
 ) -> Result<Snapshot, RequestError> {
-    admit(state, region, &mut job)?;
+    check_against_state(state, region, &mut job)?;
     let registration = JobRegistration {
         job,
         submission: None,

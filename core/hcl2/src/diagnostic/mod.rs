@@ -9,5 +9,4 @@ mod report;
 
 pub use finding::{Diagnostic, Diagnostics, Severity, Stage};
 pub use render::RenderStyle;
-pub use report::Failed;
-pub use report::Report;
+pub use report::{Failed, Report};

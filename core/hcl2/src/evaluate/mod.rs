@@ -11,7 +11,6 @@ mod operator;
 mod scope;
 mod template;
 
-pub use expression::Environment;
-pub use expression::Evaluator;
+pub use expression::{Environment, Evaluator};
 pub use iterate::entries_of;
 pub use scope::Scope;

@@ -16,6 +16,6 @@ mod scan;
 mod space;
 mod token;
 
-pub use format_text::format_text;
-pub use format_text::layout;
+pub use format_text::{format_text, layout};
+
 pub(crate) use heredoc::{Heredoc, heredocs};

@@ -28,9 +28,10 @@ mod verb;
 mod yaml;
 mod yaml_write;
 
-pub(crate) use context::FunctionContext;
 pub use file_access::{FileAccess, FileAccessError};
 pub use json::value_to_json;
+
+pub(crate) use context::FunctionContext;
 pub(crate) use regex::LastPattern;
 pub(crate) use signature::{Function, FunctionError, ParameterType};
 pub(crate) use table::{find_function, function_names};

@@ -18,17 +18,7 @@ mod tree;
 
 pub use json_blocks::json_blocks;
 pub use read::read_body;
+pub use tree::{Attribute, Block, Body, Expr, ExprKind, ForExpr, Label, ObjectItem, Part, Step, Syntax};
+
 pub(crate) use read::{check_syntax, read_expression, read_quoted_expression};
-pub use tree::Attribute;
-pub use tree::Block;
-pub use tree::Body;
-pub use tree::Expr;
-pub use tree::ExprKind;
-pub use tree::ForExpr;
-pub use tree::Label;
-pub use tree::ObjectItem;
-pub use tree::Part;
-pub use tree::Step;
-pub(crate) use tree::StepKind;
-pub use tree::Syntax;
-pub(crate) use tree::{BinaryOperator, UnaryOperator};
+pub(crate) use tree::{BinaryOperator, StepKind, UnaryOperator};

@@ -11,10 +11,8 @@ mod number;
 mod shared;
 
 pub use convert::convert;
-pub(crate) use convert::unify;
-pub use datum::MappingKind;
-pub use datum::SequenceKind;
-pub use datum::Value;
-pub use kind::Kind;
-pub use kind::ObjectAttribute;
+pub use datum::{MappingKind, SequenceKind, Value};
+pub use kind::{Kind, ObjectAttribute};
 pub use number::Number;
+
+pub(crate) use convert::unify;

@@ -9,10 +9,10 @@ mod kind;
 mod locals;
 mod validate;
 
-pub use assign::InputTexts;
-pub use assign::assign_variables;
+pub use assign::{InputTexts, assign_variables};
 pub use declare::declare_variables;
 pub use inputs::{Inputs, SuppliedVariables};
-pub(crate) use kind::read_kind;
 pub use locals::resolve_locals;
 pub use validate::validate_variables;
+
+pub(crate) use kind::read_kind;

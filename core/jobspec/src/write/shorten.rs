@@ -33,7 +33,7 @@ pub fn shorten(job: &JobDraft) -> JobDraft {
     let without_groups = |key: &str| key != "TaskGroups";
     Shortening::of(&mut short).fields("", without_groups);
     match JobDraft::from_json(&short) {
-        Ok(draft) if draft.clone().admit(REGION) == job.clone().admit(REGION) => draft,
+        Ok(draft) if draft.clone().into_job(REGION) == job.clone().into_job(REGION) => draft,
         _ => job.clone(),
     }
 }
@@ -103,5 +103,5 @@ impl Shortening<'_> {
 
 /// Returns what a server stores.
 fn stored(json: &Json) -> Option<Job> {
-    JobDraft::from_json(json).ok().map(|draft| draft.admit(REGION))
+    JobDraft::from_json(json).ok().map(|draft| draft.into_job(REGION))
 }

@@ -44,7 +44,7 @@ fn hold_for_draft(draft: JobDraft) {
     let once = canonical.to_json();
     canonical.canonicalise();
     assert_eq!(once, canonical.to_json(), "canonicalising twice changes nothing");
-    hold_for_job(&draft.admit("global"));
+    hold_for_job(&draft.into_job("global"));
 }
 
 fn hold_for_job(job: &Job) {

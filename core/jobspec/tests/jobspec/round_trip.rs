@@ -181,7 +181,7 @@ fn the_recorded_jobs_are_written_and_read_back() {
 
 /// Returns a recorded job as a server stores it, with its validation errors.
 fn stored(job: JobDraft) -> (Value, Vec<String>) {
-    let job = job.admit("global");
+    let job = job.into_job("global");
     let report = job.validate();
     (job.to_json(), report.flat_errors())
 }

@@ -17,7 +17,7 @@ pub(crate) fn admitted(kind: &str, job: &str, group: &str, task: &str) -> Job {
     let text = format!(
         "job \"j\" {{\n  type = \"{kind}\"\n{job}\n  group \"g\" {{\n{group}\n    task \"t\" {{\n      driver = \"raw_exec\"\n{task}\n    }}\n  }}\n}}\n"
     );
-    draft(&text).unwrap_or_else(|error| panic!("{error}\n{text}")).admit("global")
+    draft(&text).unwrap_or_else(|error| panic!("{error}\n{text}")).into_job("global")
 }
 
 /// Returns a job's errors, one per line, and its warnings.

@@ -225,7 +225,7 @@ fn a_stored_job_is_shortened_to_what_its_file_said() {
   }
 }
 "#;
-    let stored = draft(text, Format::Hcl).admit("global");
+    let stored = draft(text, Format::Hcl).into_job("global");
     let whole = JobDraft::from_json(&stored.to_json()).expect("a job");
     assert!(write_job(&whole).expect("written").lines().count() > 100);
     assert_eq!(write_job(&shorten(&whole)).expect("written"), text);

@@ -22,7 +22,7 @@ macro_rules! types {
             }
 
             #[derive(Debug, serde::Serialize, $derive)]
-            #[serde(rename_all = "PascalCase", default)]
+            #[serde(rename = "Another", rename_all = "PascalCase", default)]
             pub(crate) struct Defaults {
                 a: u8,
                 #[serde(default)]
@@ -39,7 +39,7 @@ macro_rules! types {
             }
 
             #[derive(Debug, serde::Serialize, $derive)]
-            #[serde(rename_all = "lowercase")]
+            #[serde(rename = "Other", rename_all = "lowercase")]
             pub(crate) enum Choice {
                 A,
                 B(Box<Plain>),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::admit::{constraint, imply_constraints};
+use super::server_defaults::{constraint, imply_constraints};
 use crate::{Identity, Job, Nanos, Service, Task, TaskGroup};
 
 /// Name of the identity with which a task logs in to Vault.

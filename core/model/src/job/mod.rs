@@ -1,6 +1,5 @@
 //! The job: what people ask the cluster to run. A cold document, one file per noun.
 
-mod admit;
 mod canonicalise;
 mod connect;
 mod constraint;
@@ -15,6 +14,7 @@ mod launch;
 mod network;
 mod policy;
 mod resources;
+mod server_defaults;
 mod service;
 mod support;
 mod task;

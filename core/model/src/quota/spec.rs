@@ -128,7 +128,7 @@ impl QuotaSpec {
     ///
     /// # Errors
     /// [`QuotaError`] names the first thing that is wrong.
-    pub fn admit(mut self) -> Result<Self, QuotaError> {
+    pub fn normalised(mut self) -> Result<Self, QuotaError> {
         let fits = |c: char| c.is_ascii_alphanumeric() || c == '-';
         if self.name.is_empty() || self.name.len() > 128 || !self.name.chars().all(fits) {
             return Err(QuotaError::Name(self.name));
@@ -148,14 +148,14 @@ impl QuotaSpec {
             if earlier.iter().any(|other| other.region == limit.region) {
                 return Err(QuotaError::RegionTwice(limit.region.clone()));
             }
-            limit.admit()?;
+            limit.normalise()?;
         }
         Ok(self)
     }
 }
 
 impl QuotaLimit {
-    fn admit(&mut self) -> Result<(), QuotaError> {
+    fn normalise(&mut self) -> Result<(), QuotaError> {
         let limit = &mut self.region_limit;
         let not_counted = [
             (limit.disk_mb != 0, "disk"),
@@ -247,16 +247,16 @@ mod tests {
 
     use super::*;
 
-    fn admit(limits: &serde_json::Value) -> Result<QuotaSpec, QuotaError> {
+    fn normalised(limits: &serde_json::Value) -> Result<QuotaSpec, QuotaError> {
         let spec = json!({ "Name": "team", "Limits": limits });
-        QuotaSpecDraft::from_json(&spec).expect("it is a document").resolve().admit()
+        QuotaSpecDraft::from_json(&spec).expect("it is a document").resolve().normalised()
     }
 
     #[test]
     fn what_is_not_counted_is_refused() {
-        let said = |limit: serde_json::Value| admit(&json!([limit])).expect_err("refused").to_string();
+        let said = |limit: serde_json::Value| normalised(&json!([limit])).expect_err("refused").to_string();
         let of_region = |limit: serde_json::Value| said(json!({ "Region": "global", "RegionLimit": limit }));
-        assert_eq!(admit(&json!([])).expect_err("refused"), QuotaError::NoLimit);
+        assert_eq!(normalised(&json!([])).expect_err("refused"), QuotaError::NoLimit);
         assert_eq!(said(json!({})), "limit 1 must name a region");
         assert_eq!(
             of_region(json!({ "DiskMB": 5 })),
@@ -266,7 +266,7 @@ mod tests {
             of_region(json!({ "Networks": [{ "MBits": 5 }] })),
             r#"limit of region "global": quotas do not limit networks"#
         );
-        let twice = admit(&json!([{ "Region": "a" }, { "Region": "a" }])).expect_err("refused");
+        let twice = normalised(&json!([{ "Region": "a" }, { "Region": "a" }])).expect_err("refused");
         assert_eq!(twice.to_string(), r#"region "a" has more than one limit"#);
     }
 
@@ -276,7 +276,7 @@ mod tests {
             json!({ "Region": "global", "VariablesLimit": 3 }),
             json!({ "Region": "global", "RegionLimit": { "Storage": { "VariablesMB": 3 } } }),
         ] {
-            let spec = admit(&json!([limit])).expect("accepted");
+            let spec = normalised(&json!([limit])).expect("accepted");
             assert_eq!(spec.limits[0].variables_limit, 3);
             let quota = Quota { spec, region: "global".into() };
             assert_eq!(quota.variables_bytes(), Some(3 << 20));
@@ -286,7 +286,7 @@ mod tests {
 
     #[test]
     fn a_limit_below_zero_forbids_and_zero_does_not_limit() {
-        let spec = admit(&json!([{ "Region": "global", "RegionLimit": {
+        let spec = normalised(&json!([{ "Region": "global", "RegionLimit": {
             "CPU": -1, "MemoryMB": 1000, "Devices": [{ "Name": "nvidia/gpu", "Count": 0 }],
         } }]));
         let quota = Quota { spec: spec.expect("accepted"), region: "global".into() };

@@ -18,7 +18,7 @@ fn refused(change: impl FnOnce(&mut Value)) -> String {
         Err(error) => return error.to_string(),
     };
     let start = Instant::now();
-    let errors = draft.admit("global").validate().flat_errors();
+    let errors = draft.into_job("global").validate().flat_errors();
     assert!(start.elapsed() < Duration::from_secs(5), "{:?}", start.elapsed());
     let first = errors.into_iter().next().expect("it is refused");
     assert!(first.len() < 2_000, "{} bytes", first.len());

@@ -124,7 +124,7 @@ fn diffs_of_jobs_are_as_recorded() {
         let Some(want) = plan.get("Diff") else { continue };
         let job = |file: &str| {
             let path = case.join(file);
-            path.exists().then(|| JobDraft::from_json(&read(path)).unwrap().admit("global"))
+            path.exists().then(|| JobDraft::from_json(&read(path)).unwrap().into_job("global"))
         };
         let (mut old, new) = (job("old.json"), job("new.json"));
         if let Some(old) = old.as_mut().filter(|_| name == "stopped-restart") {

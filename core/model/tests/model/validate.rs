@@ -28,7 +28,7 @@ fn admitted(path: &std::path::Path) -> Option<Job> {
     parsed.exists().then(|| {
         let mut draft = JobDraft::from_json(&read(parsed)).unwrap();
         draft.namespace.get_or_insert_with(|| "default".to_owned());
-        draft.admit("global")
+        draft.into_job("global")
     })
 }
 
@@ -59,13 +59,13 @@ fn what_a_server_shows_of_a_job_can_be_registered_again() {
         let path = file.unwrap().path();
         let mut recording = path.is_file().then(|| read(path))?;
         let body = recording["response"]["body"].take();
-        body["TaskGroups"].is_array().then(|| JobDraft::from_json(&body).unwrap().admit("global"))
+        body["TaskGroups"].is_array().then(|| JobDraft::from_json(&body).unwrap().into_job("global"))
     });
     let written =
         cases().into_iter().filter_map(|(_, path)| admitted(&path)).filter(|job| job.validate().is_valid());
     let (mut seen, mut failures) = (0, Vec::new());
     for job in shown.chain(written) {
-        let again = JobDraft::from_json(&job.to_json()).unwrap().admit("global");
+        let again = JobDraft::from_json(&job.to_json()).unwrap().into_job("global");
         if let Some(text) = again.validate().error_text() {
             failures.push(format!("{}: {text}", job.id));
         } else if again.to_json() != job.to_json() {

@@ -70,7 +70,9 @@ impl Trial<'_> {
             Change::Provide { volume, name, node } => {
                 self.with_state(provide(self.snapshot, *node, *volume, name))
             }
-            Change::Admit { node, .. } => self.with_state(admit(self.snapshot, *node).into_iter().collect()),
+            Change::Admit { node, .. } => {
+                self.with_state(make_eligible(self.snapshot, *node).into_iter().collect())
+            }
         }
     }
 
@@ -108,7 +110,7 @@ impl Trial<'_> {
             .nodes()
             .filter(|node| !node.is_ready() && crate::feasible::in_scope(self.job, node));
         let shut: Vec<NodeId> = shut.map(|node| node.id).take(ADMITTED).collect();
-        let commands = shut.iter().filter_map(|id| admit(self.snapshot, *id)).collect();
+        let commands = shut.iter().filter_map(|id| make_eligible(self.snapshot, *id)).collect();
         let mut open = self.with_state(commands);
         open.retain(|id| shut.contains(id));
         open
@@ -116,7 +118,7 @@ impl Trial<'_> {
 }
 
 /// The command that lets a connected node take allocations; none for a node that is not connected.
-fn admit(state: &State, id: NodeId) -> Option<Command> {
+fn make_eligible(state: &State, id: NodeId) -> Option<Command> {
     let node = state.node(id).filter(|node| node.status == model::NodeStatus::Ready)?;
     Some(if node.drain.is_some() {
         Command::SetNodeDrain {

@@ -1,5 +1,9 @@
 //! Devices: the share of the affinities' weights that the picked ones meet, and how full their groups are.
 
+use model::{Affinity, DeviceAsk, NodeDevice};
+
+use crate::feasible::DeviceRule;
+
 /// Sums over the requests of one placement.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
 pub(crate) struct DeviceAffinity {
@@ -13,6 +17,14 @@ pub(crate) struct DeviceAffinity {
 }
 
 impl DeviceAffinity {
+    /// Returns the weights of one request for one group of devices.
+    pub(crate) fn of(ask: &DeviceAsk, device: &NodeDevice) -> Self {
+        let weight = |rule: &Affinity| f64::from(rule.weight);
+        let met = ask.affinities.iter().filter(|rule| DeviceRule::of_affinity(rule).matches(device));
+        let total = ask.affinities.iter().map(|rule| weight(rule).abs()).sum();
+        Self { met: met.map(weight).sum(), total, ..Self::default() }
+    }
+
     /// Returns the fill of the device groups that were picked from; none where nothing was picked.
     #[expect(clippy::cast_precision_loss, reason = "devices of one node")]
     pub(crate) fn fill(self) -> Option<f64> {

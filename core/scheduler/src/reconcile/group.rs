@@ -100,7 +100,7 @@ pub(crate) fn reconcile_group(
         if delayed { Vec::new() } else { wanted.placements(scope, &outcome.group.clone(), &mut names) };
     let ready = !scope.paused() && !scope.failed() && !canarying;
     let left = limit.saturating_sub(if ready { place.len() } else { 0 });
-    admit(scope, &mut outcome, place, ready);
+    take_placements(scope, &mut outcome, place, ready);
     // The numbers of lost ones that may still run only look free.
     let mut bearers = Bearers::new(if delayed { 0 } else { count }, planned(&kinds, &outcome), doubles);
     destroy(&mut outcome, &updates, if ready { left } else { 0 }, &mut bearers);
@@ -387,7 +387,7 @@ fn limit(
 
 /// Takes placements into the plan: all when the deployment allows it, else only what an older version lacks, what replaces
 /// lost ones and what failed outside of the failed deployment.
-fn admit(scope: &Scope<'_>, outcome: &mut GroupOutcome, place: Vec<PendingPlacement>, ready: bool) {
+fn take_placements(scope: &Scope<'_>, outcome: &mut GroupOutcome, place: Vec<PendingPlacement>, ready: bool) {
     for place in place {
         let previous = place.previous.as_ref();
         let of_failed = previous.is_some_and(|alloc| is_of_failed_deployment(scope, alloc));

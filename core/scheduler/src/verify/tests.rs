@@ -39,7 +39,7 @@ fn seeded(mut seed: u64) -> (State, Plan, Plan) {
     }
     let limits = json!([{ "Region": "global", "RegionLimit": { "CPU": 500 * (1 + below(80)) } }]);
     let spec = QuotaSpecDraft::from_json(&json!({ "Name": "team", "Limits": limits })).unwrap().resolve();
-    let quota = Quota { spec: spec.admit().unwrap(), region: "global".into() };
+    let quota = Quota { spec: spec.normalised().unwrap(), region: "global".into() };
     let namespace =
         Namespace { name: "default".to_owned(), quota: "team".to_owned(), ..Namespace::default() };
     let mut builder =

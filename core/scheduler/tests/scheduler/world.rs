@@ -252,7 +252,7 @@ impl World {
 fn held(builder: Builder, limit: &Value) -> Builder {
     let limits = json!([{ "Region": "global", "RegionLimit": limit }]);
     let spec = QuotaSpecDraft::from_json(&json!({ "Name": "team", "Limits": limits })).unwrap().resolve();
-    let quota = Quota { spec: spec.admit().unwrap(), region: "global".into() };
+    let quota = Quota { spec: spec.normalised().unwrap(), region: "global".into() };
     let namespace =
         Namespace { name: "default".to_owned(), quota: "team".to_owned(), ..Namespace::default() };
     builder.quota(quota).namespace(namespace)

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 
-use crate::program::Program;
+use crate::program::ProgramFile;
 
 /// The timeout for Java to print its version.
 const ANSWER: Duration = Duration::from_secs(10);
@@ -24,10 +24,10 @@ pub(super) struct Version {
 }
 
 /// Answers of this process, so that a Java is started once and not twice a minute.
-static KNOWN: Mutex<BTreeMap<Program, Version>> = Mutex::new(BTreeMap::new());
+static KNOWN: Mutex<BTreeMap<ProgramFile, Version>> = Mutex::new(BTreeMap::new());
 
 /// Returns what is known of a Java without starting it: an earlier answer, or the version that is written beside it.
-pub(super) fn quick(program: &Program) -> Option<Version> {
+pub(super) fn quick(program: &ProgramFile) -> Option<Version> {
     if let Some(known) = KNOWN.lock().get(program) {
         return Some(known.clone());
     }
@@ -36,7 +36,7 @@ pub(super) fn quick(program: &Program) -> Option<Version> {
 }
 
 /// Returns whether a Java has answered in this process.
-pub(super) fn has_answered(program: &Program) -> bool {
+pub(super) fn has_answered(program: &ProgramFile) -> bool {
     KNOWN.lock().contains_key(program)
 }
 
@@ -44,7 +44,7 @@ pub(super) fn has_answered(program: &Program) -> bool {
 ///
 /// # Errors
 /// Text that says what went wrong.
-pub(super) async fn ask(program: &Program) -> Result<Version, String> {
+pub(super) async fn ask(program: &ProgramFile) -> Result<Version, String> {
     let (file, _) = program;
     let output =
         tokio::process::Command::new(file).arg("-version").stdin(Stdio::null()).kill_on_drop(true).output();

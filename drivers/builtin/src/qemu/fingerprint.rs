@@ -8,7 +8,7 @@ use std::time::Duration;
 use driver::Fingerprint;
 use parking_lot::Mutex;
 
-use crate::program::{self, Program};
+use crate::program::{self, ProgramFile};
 
 /// Kinds of machines whose emulator is asked, after that of the host's own kind. Any of them makes the driver work: jobs
 /// name theirs.
@@ -17,7 +17,7 @@ const KINDS: [&str; 7] = ["x86_64", "aarch64", "i386", "arm", "riscv64", "ppc64"
 const ANSWER: Duration = Duration::from_secs(10);
 
 /// The last answer, so that QEMU is started once and not twice a minute.
-static KNOWN: Mutex<Option<(Program, String)>> = Mutex::new(None);
+static KNOWN: Mutex<Option<(ProgramFile, String)>> = Mutex::new(None);
 
 /// Returns the driver's state.
 pub(super) async fn fingerprint(name: &str) -> Fingerprint {
@@ -56,7 +56,7 @@ fn installed(path: &OsStr) -> String {
     Vec::from_iter(kinds).join(",")
 }
 
-async fn ask(program: &Program) -> Option<String> {
+async fn ask(program: &ProgramFile) -> Option<String> {
     let mut command = tokio::process::Command::new(&program.0);
     let output = command.arg("--version").stdin(Stdio::null()).kill_on_drop(true).output();
     let output = tokio::time::timeout(ANSWER, output).await.ok()?.ok()?;

@@ -8,6 +8,7 @@ use driver::{Driver, Health, TaskConfig};
 use serde_json::json;
 
 use crate::exec_fixture::{ExecHost, stdout};
+use crate::fixture::output_of;
 use crate::raw_exec::on_runtime;
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
@@ -20,16 +21,6 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_task_opens_its_own_devices_and_the_usual_ones", opens_its_own_devices),
     ("an_exec_task_starts_in_milliseconds", starts_in_milliseconds),
 ];
-
-/// Returns what a task prints, and asserts that it succeeds.
-pub(crate) async fn output_of(driver: &Exec, task: TaskConfig) -> String {
-    let handle = driver.start(task.clone()).await.unwrap_or_else(|error| panic!("{error:?}"));
-    let exit = driver.wait(&handle.id).await.expect("exit");
-    let text = std::fs::read_to_string(stdout(&task)).expect("log");
-    assert!(exit.is_success(), "{exit:?} {text}");
-    driver.destroy(&handle.id).await.expect("destroy");
-    text
-}
 
 fn passes_the_suite() {
     let Some(host) = ExecHost::new() else { return };

@@ -139,3 +139,14 @@ impl Drop for Host {
         }
     }
 }
+
+/// Returns what a task prints, and asserts that it succeeds.
+pub(crate) async fn output_of(driver: &dyn Driver, task: TaskConfig) -> String {
+    let handle = driver.start(task.clone()).await.unwrap_or_else(|error| panic!("{error:?}"));
+    let exit = driver.wait(&handle.id).await.expect("exit");
+    let text =
+        std::fs::read_to_string(task.logs.dir.join(format!("{}.stdout.0", task.id.task))).expect("log");
+    assert!(exit.is_success(), "{exit:?} {text}");
+    driver.destroy(&handle.id).await.expect("destroy");
+    text
+}

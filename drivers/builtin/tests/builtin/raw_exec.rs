@@ -5,11 +5,11 @@ use std::time::{Duration, Instant};
 
 use builtin::RawExec;
 use driver::conformance::{self, Fixture};
-use driver::{Driver, Health, RecoverError, TaskConfig};
+use driver::{Driver, Health, RecoverError};
 use sandbox::pidfd::PidFd;
 use serde_json::json;
 
-use crate::fixture::Host;
+use crate::fixture::{Host, output_of};
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("raw_exec_passes_the_suite_with_a_cgroup", || passes_the_suite(true)),
@@ -29,14 +29,6 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
 pub(crate) fn on_runtime<T>(future: impl Future<Output = T>) -> T {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
     runtime.expect("runtime").block_on(future)
-}
-
-async fn output_of(driver: &RawExec, task: TaskConfig) -> String {
-    let handle = driver.start(task.clone()).await.expect("start");
-    let exit = driver.wait(&handle.id).await.expect("exit");
-    assert!(exit.is_success(), "{exit:?}");
-    driver.destroy(&handle.id).await.expect("destroy");
-    std::fs::read_to_string(task.logs.dir.join("web 1.stdout.0")).expect("log")
 }
 
 fn passes_the_suite(by_cgroup: bool) {

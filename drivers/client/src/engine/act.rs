@@ -198,7 +198,7 @@ impl Engine {
     }
 
     /// Prepares an allocation that waited, unless there is another one to wait for.
-    pub(super) fn take_turn(&mut self, id: AllocId) {
+    pub(super) fn prepare_when_free(&mut self, id: AllocId) {
         if self.waiting.remove(&id).is_some() {
             self.prepare_in_turn(id);
         }
@@ -335,7 +335,7 @@ impl Engine {
         let follows = |(heir, previous): (&AllocId, &AllocId)| (*previous == id).then_some(*heir);
         let heirs: Vec<AllocId> = self.waiting.iter().filter_map(follows).collect();
         for id in heirs {
-            self.take_turn(id);
+            self.prepare_when_free(id);
         }
         self.collect_garbage();
     }

@@ -20,7 +20,7 @@ use crate::task::AllocContext;
 
 impl Engine {
     /// Learns from a complete push whose servers these are, and which allocations are another cluster's.
-    pub(super) fn meet(&mut self, push: &AllocPush) {
+    pub(super) fn identify_cluster(&mut self, push: &AllocPush) {
         if !push.cluster.is_empty() && push.cluster != self.cluster {
             self.cluster = Name::clone(&push.cluster);
             self.shared.db.put_cluster(None, &self.cluster);

@@ -28,7 +28,7 @@ impl Engine {
             return;
         }
         let adopted = if push.complete {
-            self.meet(&push);
+            self.identify_cluster(&push);
             Vec::new()
         } else {
             self.note_adoptions(&push)
@@ -50,7 +50,7 @@ impl Engine {
                 Step::GoOn(id) => {
                     if let Some(runner) = self.runners.get_mut(&id) {
                         runner.waits = false;
-                        self.take_turn(id);
+                        self.prepare_when_free(id);
                     }
                 }
                 Step::Reconnect(id) => self.tell(id, Event::Reconnected),
@@ -59,7 +59,7 @@ impl Engine {
         }
         adopted.into_iter().for_each(|id| self.report_again(id));
         if push.complete {
-            self.confirm();
+            self.resume_unconfirmed();
         }
         if push.complete
             && !std::mem::replace(&mut self.had_complete_push, true)

@@ -130,7 +130,7 @@ impl Engine {
 
     /// Lets allocations of an earlier agent start, now that the servers have said which of them they still want. What belongs
     /// to another cluster waits for its own servers.
-    pub(super) fn confirm(&mut self) {
+    pub(super) fn resume_unconfirmed(&mut self) {
         let leaving = self.is_leaving();
         for (id, actions) in std::mem::take(&mut self.unconfirmed) {
             if !leaving && self.runners.get(&id).is_some_and(|runner| runner.foreign) {

@@ -137,7 +137,7 @@ impl Engine {
                     Event::Stop { no_shutdown_delay: true }
                 };
                 self.tell_all(&event);
-                self.confirm();
+                self.resume_unconfirmed();
             }
         }
     }

@@ -266,7 +266,7 @@ pub(super) fn admitted<C: Cluster>(
         let pools = namespace.and_then(|namespace| namespace.node_pool.as_ref());
         draft.node_pool = pools.map(|pools| pools.default.clone());
     }
-    let mut job = draft.admit(call.backend.region());
+    let mut job = draft.into_job(call.backend.region());
     limits.integrations.apply(&mut job);
     let bytes = codec::size_of(&job);
     if bytes > MAX_JOB_BYTES {

@@ -57,7 +57,7 @@ mod operator_snapshot;
 mod pages;
 mod quotas;
 mod reading;
-pub mod scaling;
+mod scaling;
 mod search;
 mod search_fuzzy;
 mod services;

@@ -150,7 +150,7 @@ fn usage_of(state: &State, quota: &Quota) -> Value {
 async fn upsert<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let body = call.take_json().await?;
     let draft = QuotaSpecDraft::from_json(&body).map_err(|error| ApiError::bad_request(error.to_string()))?;
-    let spec = draft.resolve().admit().map_err(|error| ApiError::bad_request(error.to_string()))?;
+    let spec = draft.resolve().normalised().map_err(|error| ApiError::bad_request(error.to_string()))?;
     let path = call.parts.uri.path().trim_end_matches('/');
     if path != "/v1/quota" && call.param("name") != spec.name {
         return Err(ApiError::bad_request("Quota name does not match request path"));

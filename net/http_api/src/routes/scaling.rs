@@ -20,30 +20,30 @@ use crate::{ApiError, Call, PageKey, Read, Reply, Route};
 /// A scaling policy, as the routes answer with it.
 #[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "PascalCase")]
-pub struct ScalingPolicy {
+struct ScalingPolicy {
     /// Index of its creation.
-    pub create_index: u64,
+    create_index: u64,
     /// Whether it is in force.
-    pub enabled: bool,
+    enabled: bool,
     /// Id.
     #[serde(rename = "ID")]
-    pub id: String,
+    id: String,
     /// Index of its last change.
-    pub modify_index: u64,
+    modify_index: u64,
     /// The target of scaling: namespace, job, group, task.
-    pub target: Option<GoMap>,
+    target: Option<GoMap>,
     /// `horizontal`, `vertical_cpu` or `vertical_mem`.
     #[serde(rename = "Type")]
-    pub kind: String,
+    kind: String,
     /// Largest count; not in lists.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub max: Option<i64>,
+    max: Option<i64>,
     /// Smallest count; not in lists.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub min: Option<i64>,
+    min: Option<i64>,
     /// Settings that only the autoscaler understands; not in lists.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub policy: Option<Value>,
+    policy: Option<Value>,
 }
 
 /// The endpoints of scaling policies.

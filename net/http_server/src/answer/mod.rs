@@ -9,11 +9,10 @@ mod render;
 mod reply;
 mod shared;
 
-pub use reply::{ContactMeta, Meta, Reply, ReplyBody};
-
 pub use compress::Compressed;
 pub use render::ResponseFormat;
-pub(crate) use render::render;
-pub(crate) use render::render_error;
+pub use reply::{ContactMeta, Meta, Reply, ReplyBody};
 pub use shared::Asker;
+
+pub(crate) use render::{render, render_error};
 pub(crate) use shared::SharedAnswers;

@@ -13,10 +13,9 @@ mod revalidate;
 
 pub use access::Access;
 pub use authorized::{Authorized, Filtered};
-pub use caller::{Caller, Token};
+pub use caller::{Caller, TOKEN_HEADER, Token};
 pub use capability::{Capability, Scope};
 pub use permit::{Management, On, Permit};
 
 pub(crate) use authorized::authorize;
-pub use caller::TOKEN_HEADER;
 pub(crate) use permit::Nothing;

@@ -12,14 +12,11 @@ mod local;
 mod plain;
 mod relay;
 
-pub use command::{CommandInput, CommandOutput, TaskCommand};
-
 pub use close::refuse;
+pub use command::{CommandInput, CommandOutput, TaskCommand};
 pub use frame::handshake;
-pub use local::Manner;
-pub use local::attend;
-pub use plain::Owner;
-pub use plain::Sessions;
+pub use local::{Manner, attend};
+pub use plain::{Owner, Sessions};
 pub use relay::relay;
 
 use std::time::Duration;

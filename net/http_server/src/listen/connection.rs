@@ -101,7 +101,7 @@ async fn serve_until_parked(stream: Box<Rewind>, requests: Requests) -> Option<(
     let answer = poll_fn(|cx| match Pin::new(&mut connection).poll(cx) {
         Poll::Ready(Ok(())) => Poll::Ready(None),
         Poll::Ready(Err(error)) => {
-            tracing::debug!(%error, "a connection has ended early");
+            tracing::debug!(target: "http_api::listen::connection", %error, "a connection has ended early");
             Poll::Ready(None)
         }
         // The end of an earlier response would be lost with hyper's buffers.

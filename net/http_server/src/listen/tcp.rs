@@ -53,7 +53,7 @@ pub async fn serve_tcp<B: Backend + ?Sized>(listener: TcpListener, config: TcpCo
                     connections.spawn(converse(stream, permit, (acceptor, limit), via, service.clone()));
                 }
                 Err(error) => {
-                    tracing::warn!(%error, "cannot accept a connection");
+                    tracing::warn!(target: "http_api::listen::tcp", %error, "cannot accept a connection");
                     tokio::time::sleep(ACCEPT_PAUSE).await;
                 }
             },
@@ -83,8 +83,12 @@ async fn converse(
     let secured = Box::pin(async move {
         match tokio::time::timeout(limit, handshake(&acceptor, stream)).await {
             Ok(Ok(stream)) => connection::serve(Rewind::boxed(stream), service, via).await,
-            Ok(Err(error)) => tracing::debug!(%error, peer = ?peer_of(&via), "a TLS handshake failed"),
-            Err(_) => tracing::debug!(peer = ?peer_of(&via), "a TLS handshake took too long"),
+            Ok(Err(error)) => {
+                tracing::debug!(target: "http_api::listen::tcp", %error, peer = ?peer_of(&via), "a TLS handshake failed")
+            }
+            Err(_) => {
+                tracing::debug!(target: "http_api::listen::tcp", peer = ?peer_of(&via), "a TLS handshake took too long")
+            }
         }
     });
     secured.await;

@@ -39,7 +39,7 @@ impl<Rt: AsyncRuntime> Node<Rt> {
             let mut results = self.propose_all(vec![command]).await?;
             return results.pop().unwrap_or(Err(ProposeError::Unknown));
         }
-        let _room = self.admit(std::slice::from_ref(&command))?;
+        let _room = self.reserve_room(std::slice::from_ref(&command))?;
         let mut patience = self.patience();
         let deadline = Rt::Instant::now() + self.config.timing.propose;
         loop {
@@ -65,7 +65,7 @@ impl<Rt: AsyncRuntime> Node<Rt> {
         &self,
         commands: Vec<Encoded>,
     ) -> Result<Vec<Result<Committed, ProposeError>>, ProposeError> {
-        let room = self.admit(&commands)?;
+        let room = self.reserve_room(&commands)?;
         let count = commands.len();
         let cut = |command| parts::cut(command, self.config.entry_bytes);
         let entries: Vec<Encoded> = commands.into_iter().flat_map(cut).collect();
@@ -118,7 +118,7 @@ impl<Rt: AsyncRuntime> Node<Rt> {
         Patience { end, pause: Duration::from_millis(1) }
     }
 
-    fn admit(&self, commands: &[Encoded]) -> Result<Room<'_, Rt>, ProposeError> {
+    fn reserve_room(&self, commands: &[Encoded]) -> Result<Room<'_, Rt>, ProposeError> {
         let mut bytes = 0;
         for command in commands {
             let len = command.bytes.len();

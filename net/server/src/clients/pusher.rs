@@ -36,7 +36,7 @@ impl Pusher<'_> {
 
     async fn catch_up(&mut self) -> Result<(), FrameError> {
         if let Some(push) = self.next_push() {
-            let has_waited = self.take_turn().await?;
+            let has_waited = self.enter_window().await?;
             self.send_push(push).await?;
             // What has changed during a long wait, such as the stop of the same job, must not wait as long again.
             if has_waited && let Some(correction) = self.next_push() {
@@ -54,7 +54,7 @@ impl Pusher<'_> {
 
     /// Takes a place in the window, and returns whether it had to wait for one. Notices do not wait: one may tell the client to
     /// leave before it is given up.
-    async fn take_turn(&mut self) -> Result<bool, FrameError> {
+    async fn enter_window(&mut self) -> Result<bool, FrameError> {
         let (pushes, clients) = (self.pushes, self.clients);
         let signs_of = |node| clients.signs_of_life(node);
         if pushes.try_enter(self.client.node, &signs_of) {

@@ -239,7 +239,7 @@ async fn tokens_of_another_cluster_keep_their_ids() {
 
 #[tokio::test]
 async fn nothing_asks_for_tokens_while_acls_are_off() {
-    let world = World::empty();
+    let world = World::one_node();
     let mut session = Session::new(&world);
     session
         .replay(&[

@@ -30,7 +30,7 @@ async fn ids_are_found_by_a_prefix_without_dashes_and_in_capitals() {
 
 #[tokio::test]
 async fn what_is_not_there_is_stopped_already_and_has_nothing() {
-    let world = World::empty();
+    let world = World::one_node();
     let stopped = world.ask("DELETE", "/v1/job/nosuch", None).await;
     assert_eq!((stopped.status, &stopped.json()["EvalID"]), (200, &json!("")));
     for path in
@@ -44,14 +44,14 @@ async fn what_is_not_there_is_stopped_already_and_has_nothing() {
 
 #[tokio::test]
 async fn a_job_without_an_id_is_invalid_and_no_bad_request() {
-    let answer = World::empty().put("/v1/validate/job", &json!({ "Job": { "Name": "a" } })).await;
+    let answer = World::one_node().put("/v1/validate/job", &json!({ "Job": { "Name": "a" } })).await;
     let errors = answer.json()["ValidationErrors"].to_string();
     assert!(answer.status == 200 && errors.contains("Missing job ID"), "{} {errors}", answer.status);
 }
 
 #[tokio::test]
 async fn a_group_is_missed_before_its_job() {
-    let world = World::empty();
+    let world = World::one_node();
     for (group, status) in [("", 400), ("g", 404)] {
         let body = json!({ "Count": 1, "Target": { "Group": group } });
         assert_eq!(world.put("/v1/job/nosuch/scale", &body).await.status, status, "{group:?}");
@@ -74,7 +74,7 @@ async fn resources_are_kept_when_a_client_asks_for_it() {
 
 #[tokio::test]
 async fn an_evaluation_keeps_what_it_placed_when_another_one_stops_it() {
-    let world = World::empty();
+    let world = World::one_node();
     world.run_file("web").await;
     world.settle();
     let placed = world.get("/v1/job/web/allocations").await.json();
@@ -98,14 +98,14 @@ async fn a_service_that_waits_for_room_is_shown_as_running() {
 
 #[tokio::test]
 async fn a_write_to_an_unclean_path_stays_a_write() {
-    let world = World::empty();
+    let world = World::one_node();
     assert_eq!(world.put("/v1/job//scale", &json!({})).await.status, 307);
     assert_eq!(world.get("/v1//jobs").await.status, 301);
 }
 
 #[tokio::test]
 async fn what_clients_cannot_do_is_told_before_a_job_is_registered() {
-    let world = World::empty();
+    let world = World::one_node();
     let task = json!({
         "Name": "t", "Driver": "mock_driver", "Config": { "run_for": "1h" },
         "Resources": { "Networks": [{ "MBits": 1, "DynamicPorts": [{ "Label": "h" }] }] },
@@ -126,7 +126,7 @@ async fn what_clients_cannot_do_is_told_before_a_job_is_registered() {
 
 #[tokio::test]
 async fn a_gateway_without_a_task_is_planned_and_registered_with_a_warning() {
-    let world = World::empty();
+    let world = World::one_node();
     let listener = json!({ "Port": 8080, "Protocol": "tcp", "Services": [{ "Name": "a" }] });
     let connect = json!({ "Gateway": { "Ingress": { "Listeners": [listener] } } });
     let service = json!({ "Name": "s", "PortLabel": "8080", "Connect": connect });
@@ -146,7 +146,7 @@ async fn the_next_launch_is_told_in_the_zone_of_the_job() {
         json!({ "Enabled": true, "SpecType": "cron", "Specs": ["0 2 * * *"], "TimeZone": "Asia/Tokyo" });
     let groups = json!([{ "Name": "g", "Tasks": [task] }]);
     let body = json!({ "Job": { "ID": "j", "Type": "batch", "Periodic": periodic, "TaskGroups": groups } });
-    let world = World::empty();
+    let world = World::one_node();
     let answer = world.put("/v1/job/j/plan", &body).await;
     assert!(answer.text.contains("T02:00:00+09:00"), "{}", answer.text);
 }

@@ -93,7 +93,7 @@ async fn the_journal_is_read_of_units_of_this_program_only() {
 #[tokio::test]
 async fn with_acls_a_token_opens_an_agent_and_without_them_the_configuration_does() {
     for path in ["/v1/agent/host", "/v1/agent/pprof/cmdline"] {
-        assert_eq!(World::empty().get(path).await.status, 200, "{path}: enable_debug is set");
+        assert_eq!(World::one_node().get(path).await.status, 200, "{path}: enable_debug is set");
         let world = secured();
         let bootstrapped = world.ask("PUT", "/v1/acl/bootstrap", None).await.json();
         let token = bootstrapped["SecretID"].as_str().unwrap();

@@ -110,7 +110,7 @@ async fn a_job_of_another_index_is_not_overwritten() {
 
 #[tokio::test]
 async fn a_read_that_would_wait_for_no_index_is_refused() {
-    let world = World::empty();
+    let world = World::one_node();
     for path in ["/v1/jobs?index=abc", "/v1/job/web?index=-1", "/v1/nodes?index=1.5"] {
         let answer = world.get(path).await;
         assert_eq!((answer.status, answer.text.as_str()), (400, "Invalid index"), "{path}");

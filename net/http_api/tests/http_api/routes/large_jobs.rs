@@ -17,7 +17,7 @@ fn job(bytes: usize) -> Value {
 
 #[tokio::test]
 async fn a_job_of_ten_megabytes_is_registered() {
-    let world = World::empty();
+    let world = World::one_node();
     for path in ["/v1/validate/job", "/v1/job/large/plan", "/v1/jobs"] {
         let answer = world.put(path, &job(10_000_000)).await;
         assert_eq!(answer.status, 200, "{path}: {}", answer.text);
@@ -28,7 +28,7 @@ async fn a_job_of_ten_megabytes_is_registered() {
 
 #[tokio::test]
 async fn a_larger_job_is_refused_with_the_bound_wherever_it_is_looked_at() {
-    let world = World::empty();
+    let world = World::one_node();
     // The last one is more than any request may hold.
     for bytes in [MAX_JOB_BYTES, 20_000_000, 40_000_000] {
         let job = job(bytes);

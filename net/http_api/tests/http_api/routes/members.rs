@@ -17,7 +17,7 @@ async fn check(world: &World, names: &[&str]) {
 
 #[tokio::test]
 async fn joining_and_leaving_answer_as_recorded() {
-    let world = World::empty();
+    let world = World::one_node();
     let names =
         ["431-agent-keyring-list", "433-agent-join-none", "434-agent-join-bad", "436-agent-force-leave-none"];
     check(&world, &names).await;
@@ -31,7 +31,7 @@ async fn joining_and_leaving_answer_as_recorded() {
 
 #[tokio::test]
 async fn the_keys_of_gossip_are_changed_as_recorded() {
-    let world = World::empty();
+    let world = World::one_node();
     world.fake.encrypt("9Ea1xkT0OjWx3gkU0zZyXlT5Z4J2r1zj3Qy1lqf0m8A=");
     check(&world, &["1103-srv-gossip-list", "1104-srv-gossip-install"]).await;
     let key = json!({ "Key": "MTIzNDU2Nzg5MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTI=" });
@@ -44,7 +44,7 @@ async fn the_keys_of_gossip_are_changed_as_recorded() {
 
 #[tokio::test]
 async fn a_job_of_another_region_goes_there_unless_the_query_says_otherwise() {
-    let world = World::empty();
+    let world = World::one_node();
     let job = |region: &str| {
         json!({ "Job": { "ID": "far", "Region": region, "TaskGroups": [{ "Name": "g", "Tasks": [
             { "Name": "t", "Driver": "mock_driver", "Config": { "run_for": "1h" } },

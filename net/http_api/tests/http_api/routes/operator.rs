@@ -47,7 +47,7 @@ async fn the_configuration_of_the_autopilot_is_changed_only_by_who_knows_it() {
 
 #[tokio::test]
 async fn clients_see_two_algorithms_and_change_the_score_of_binpack_only_by_its_setting() {
-    let world = World::empty();
+    let world = World::one_node();
     const PATH: &str = "/v1/operator/scheduler/configuration";
     let mut seen = Vec::new();
     for body in [
@@ -81,7 +81,7 @@ async fn clients_see_two_algorithms_and_change_the_score_of_binpack_only_by_its_
 
 #[tokio::test]
 async fn pools_have_an_algorithm_and_a_score_of_their_own() {
-    let world = World::empty();
+    let world = World::one_node();
     let put = async |scheduler: serde_json::Value| {
         let pool = json!({ "Name": "gpu", "SchedulerConfiguration": scheduler });
         world.ask("PUT", "/v1/node/pools", Some(pool.to_string())).await

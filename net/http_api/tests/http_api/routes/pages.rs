@@ -33,7 +33,7 @@ async fn next_frame(body: &mut Body) -> Option<Value> {
 
 #[tokio::test]
 async fn readers_hear_of_a_change_after_the_one_who_watched_for_them_has_left() {
-    let world = World::empty();
+    let world = World::one_node();
     let next = next_of(&world).await;
     let mut readers = [(); 3].map(|()| Box::pin(world.get(&next)));
     assert!(readers.iter_mut().all(|reader| reader.as_mut().now_or_never().is_none()));
@@ -46,7 +46,7 @@ async fn readers_hear_of_a_change_after_the_one_who_watched_for_them_has_left() 
 
 #[tokio::test(start_paused = true)]
 async fn a_page_that_keeps_changing_is_streamed_until_it_is_quiet() {
-    let world = World::empty();
+    let world = World::one_node();
     let next = format!("{}&follow=true", next_of(&world).await);
     // Opening the page renders it at once, so that the clock stands still until the stream waits.
     world.run_file("web").await;
@@ -67,7 +67,7 @@ async fn a_page_that_keeps_changing_is_streamed_until_it_is_quiet() {
 
 #[tokio::test(start_paused = true)]
 async fn a_reader_without_an_index_does_not_wait() {
-    let world = World::empty();
+    let world = World::one_node();
     let next = next_of(&world).await.replace("&index=1", "");
     let start = Instant::now();
     assert_eq!(world.get(&next).await.json()["html"], Value::Null);
@@ -102,4 +102,12 @@ async fn a_stream_ends_with_its_token_while_others_go_on() {
     let page = Some(change("three").await);
     assert_eq!(next_frame(&mut ends).await, None);
     assert_eq!(next_frame(&mut stays).await, page);
+}
+
+#[tokio::test]
+async fn another_site_may_load_the_static_files_and_nothing_else() {
+    let world = World::one_node();
+    assert_eq!(world.status_across_sites(&format!("/ui/files/nomadctl-{}.css", *web::BUILD)).await, 200);
+    assert_eq!(world.status_across_sites("/ui/files/other.css").await, 403);
+    assert_eq!(world.status_across_sites("/v1/ui/jobs").await, 403);
 }

@@ -44,7 +44,7 @@ impl Answer {
 
 impl World {
     /// The node of the recordings, and nothing else.
-    pub(super) fn empty() -> World {
+    pub(super) fn one_node() -> World {
         let mut node = testkit::big_node(1);
         for driver in ["raw_exec", "exec"] {
             let info = node.drivers.values().next().unwrap().clone();
@@ -74,7 +74,7 @@ impl World {
 
     /// The cluster of the recordings.
     pub(super) async fn populated() -> World {
-        let world = World::empty();
+        let world = World::one_node();
         world.put("/v1/namespace", &json!({ "Name": "team-a", "Description": "Team A" })).await;
         world
             .put(
@@ -150,6 +150,14 @@ impl World {
         let mut request = request(method, path, body);
         request.headers_mut().insert("x-nomad-token", token.parse().unwrap());
         self.api.clone().oneshot(request).await.unwrap()
+    }
+
+    /// Returns the status that a page of another site gets when it loads `path`.
+    pub(super) async fn status_across_sites(&self, path: &str) -> u16 {
+        let mut request = request("GET", path, None);
+        request.extensions_mut().insert(ListenerKind::Tcp { peer: "127.0.0.1:5000".parse().unwrap() });
+        request.headers_mut().insert("sec-fetch-site", "cross-site".parse().unwrap());
+        self.api.clone().oneshot(request).await.unwrap().status().as_u16()
     }
 
     /// Asks for a stream and returns its body unread.

@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use expect_test::expect_file;
+use http_api::route::Method;
 use http_api::routes;
 
 use super::fake::Fake;
@@ -24,4 +25,20 @@ fn the_route_table_is_what_it_was() {
         .unwrap();
     }
     expect_file!["routes.txt"].assert_eq(&text);
+}
+
+#[test]
+fn every_route_that_metrics_count_exists() {
+    let table = routes::all::<Fake>();
+    for (method, path) in http_api::counted_routes() {
+        let methods: &[Method] = match method {
+            "GET" => &[Method::Get, Method::GetOrWrite, Method::Any],
+            "PUT" => &[Method::Write, Method::Put, Method::Post, Method::GetOrWrite, Method::Any],
+            _ => &[Method::Delete, Method::Any],
+        };
+        assert!(
+            table.all_routes().any(|route| route.path == path && methods.contains(&route.method)),
+            "{method} {path}"
+        );
+    }
 }

@@ -9,7 +9,7 @@ use super::shapes::RULES;
 
 /// The variables that the recordings begin with.
 async fn world() -> World {
-    let world = World::empty();
+    let world = World::one_node();
     for (path, items) in [
         ("nomad/jobs/pod", json!({ "token": "t" })),
         ("app/db", json!({ "user": "admin", "pass": "s3cret" })),

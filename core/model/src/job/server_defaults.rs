@@ -15,7 +15,7 @@ const DEFAULT_PRIORITY: i64 = 50;
 impl JobDraft {
     /// The canonical job that a server of `region` stores for this draft.
     #[must_use]
-    pub fn admit(mut self, region: &str) -> Job {
+    pub fn into_job(mut self, region: &str) -> Job {
         self.canonicalise();
         let mut job = self.resolve();
         if job.region.is_empty() || job.region == "global" {
