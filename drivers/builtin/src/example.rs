@@ -1,4 +1,4 @@
-//! `example`: a whole driver in one file, to be copied for a new one. Its tasks are shell scripts on the host.
+//! `example`: a whole driver in one file, to be copied for a new one. Its tasks are files that a runtime of the host runs, here `sh`.
 //!
 //! Limits: it passes the conformance suite, but has no row in `DRIVERS`, so no agent offers it. It isolates nothing: see `exec` for that.
 
@@ -11,23 +11,29 @@ use driver::{
 };
 use executor::link::Program;
 use executor::{CgroupPlan, LaunchSpec};
+use fingerprint::find_program;
 
 use crate::process::{self, DeniedIds, ProcessDriver, ProcessKind, Tasks, host_command};
 
+/// The runtime. [`find_program`] looks for it in the agent's `PATH`, which may lead to another than the task's.
+const RUNTIME: &str = "sh";
+
 /// The driver's name and the keys that it takes.
 ///
-/// The other kinds are `Bool`, `Int { min, max }`, `Duration`, `TextList` and `TextMap`. What [`decode`] returns has a getter for each:
-/// `bool`, `int`, `duration`, `text_list`, `text_map`. Each returns an `Option`, which is `None` for a key that is not given.
+/// The other kinds are `Bool`, `Int { min, max }`, `Duration` and `TextMap`. What [`decode`] returns has a getter for each:
+/// `bool`, `int`, `duration`, `text_map`. Each returns an `Option`, which is `None` for a key that is not given.
 pub const KEYS: DriverKeys = DriverKeys {
     driver: "example",
-    task: &[Field::required("script", Kind::Text), Field::optional("shell", Kind::Text)],
-    plugin: &[Field::optional("default_shell", Kind::Text)],
+    task: &[Field::required("script", Kind::Text), Field::optional("args", Kind::TextList)],
+    plugin: &[Field::optional("runtime_args", Kind::TextList)],
 };
 
-/// The operator's settings: the `config` block of `plugin "example"`. A driver without settings keeps an empty struct, and `plugin: &[]`.
+/// The operator's settings: the `config` block of `plugin "example"`. The `plugin` block itself switches the driver on.
+///
+/// A driver without settings has `plugin: &[]` and no fields here, and changes nothing else.
 #[derive(Clone, Debug, Default)]
 pub struct ExampleSettings {
-    default_shell: Option<String>,
+    runtime_args: Vec<String>,
 }
 
 impl ExampleSettings {
@@ -36,14 +42,14 @@ impl ExampleSettings {
     /// # Errors
     /// Every mistake, each with its place.
     pub fn decode(config: &ConfigMap) -> Result<Self, ConfigErrors> {
-        Ok(Self { default_shell: decode(KEYS.plugin, config)?.text("default_shell") })
+        Ok(Self { runtime_args: decode(KEYS.plugin, config)?.text_list("runtime_args").unwrap_or_default() })
     }
 }
 
 /// The `config` block of a task.
 struct Config {
     script: String,
-    shell: Option<String>,
+    args: Vec<String>,
 }
 
 impl Config {
@@ -54,7 +60,7 @@ impl Config {
         if script.is_empty() {
             return Err(ConfigError::new("config.script", "must not be empty").into());
         }
-        Ok(Self { script, shell: decoded.text("shell") })
+        Ok(Self { script, args: decoded.text_list("args").unwrap_or_default() })
     }
 }
 
@@ -85,10 +91,16 @@ impl ProcessKind for ExampleKind {
         Capabilities { send_signals: true, exec: true, fs_isolation: FsIsolation::None }
     }
 
-    /// `Fingerprint::undetected("why")` keeps tasks off this node, as when `fingerprint::find_program("name", &[])` returns `None`. Start the
-    /// `PathBuf` that it finds in the agent's `PATH`, since the task's `PATH` may lead to another. Constraints of jobs see what is added to `attributes`, a map of `String`s.
+    /// An undetected driver keeps tasks off this node. Constraints of jobs see the attributes.
     fn fingerprint(&self) -> BoxFuture<'_, Fingerprint> {
-        Box::pin(async { Fingerprint::healthy(KEYS.driver) })
+        Box::pin(async {
+            let Some(runtime) = find_program(RUNTIME, &[]) else {
+                return Fingerprint::undetected(&format!("{RUNTIME} is not in PATH"));
+            };
+            let mut found = Fingerprint::healthy(KEYS.driver);
+            found.attributes.insert(format!("driver.{}.path", KEYS.driver), process::text(&runtime));
+            found
+        })
     }
 
     fn validate(&self, config: &ConfigMap) -> Result<(), ConfigErrors> {
@@ -125,17 +137,18 @@ fn launch_spec(
     config: Config,
     task: &TaskConfig,
 ) -> Result<LaunchSpec, StartError> {
-    let shell = config.shell.or(settings.default_shell);
-    // A plain name is looked for in the task's directories, then in its `PATH`, and is made executable. That suits a program only: a file
-    // for a runtime is `task.dirs.task.join(path)`, or is below `task.dirs.local`, where a job's artifacts and templates usually write.
-    let program = host_command::resolve(shell.as_deref().unwrap_or("/bin/sh"), task)
-        .map_err(|error| StartError::Fatal(error.to_string()))?;
+    let missing = |what: &str| StartError::Fatal(format!("{what} not found"));
+    let runtime = find_program(RUNTIME, &[]).ok_or_else(|| missing(RUNTIME))?;
+    // An absolute path stays as it is. Artifacts and templates usually write below `local/`. A driver that starts the task's own program
+    // takes `host_command::resolve` instead.
+    let script = Some(task.dirs.task.join(&config.script)).filter(|path| path.is_file());
+    let script = script.ok_or_else(|| missing(&format!("script {:?}", config.script)))?;
     let user = task.user.as_deref().filter(|user| !user.is_empty());
     // This denies nobody, not even root. `raw_exec` shows how to deny ids; only `exec` and `java` heed `user.denylist` (`exec/rights.rs`).
     let identity = process::check_user(&DeniedIds::default(), user)?;
     Ok(LaunchSpec {
-        program: process::text(&program),
-        args: vec!["-c".to_owned(), config.script],
+        program: process::text(&runtime),
+        args: [settings.runtime_args, vec![process::text(&script)], config.args].concat(),
         env: task.env.clone().into_iter().collect(),
         cwd: process::text(&task.dirs.task),
         // Without one the task runs as the agent's user.

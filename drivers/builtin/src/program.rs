@@ -1,4 +1,4 @@
-//! Programs of the host that drivers run.
+//! Programs of the host with the time of their last change, for drivers that remember a program's version.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt;

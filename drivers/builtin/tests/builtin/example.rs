@@ -15,21 +15,36 @@ pub(crate) const TESTS: &[(&str, fn())] =
     &[("example_passes_the_suite", passes_the_suite), ("example_runs_its_script", runs_its_script)];
 
 fn passes_the_suite() {
-    // A driver with a runtime begins each test so: `if fingerprint::find_program("name", &[]).is_none() { return; }`
-    let by_cgroup = false;
-    let report = on_runtime(conformance::run(&ExampleFixture(Host::new(by_cgroup))));
+    let Some(fixture) = ExampleFixture::new() else { return };
+    let report = on_runtime(conformance::run(&fixture));
     // Without a cgroup nothing limits a task's memory.
     assert_eq!(report.not_applicable.len(), 1, "{report:?}");
 }
 
 fn runs_its_script() {
-    let fixture = ExampleFixture(Host::new(false));
-    let task = fixture.0.config(json!({ "script": "cat local/greeting" }));
-    std::fs::write(task.dirs.local.join("greeting"), "hello").expect("a file of the task");
-    assert_eq!(on_runtime(async { output_of(&*fixture.driver(), task).await }), "hello");
+    let Some(fixture) = ExampleFixture::new() else { return };
+    let task = fixture.task_of("echo \"$1\"", &["hello"]);
+    // `output_of` starts the task, asserts that it succeeds, and returns its stdout.
+    assert_eq!(on_runtime(async { output_of(&*fixture.driver(), task).await }), "hello\n");
 }
 
+/// A `Host` is a temporary directory, in which `config` makes the directories of a new task with the given `config` block.
 struct ExampleFixture(Host);
+
+impl ExampleFixture {
+    /// Returns `None` on a host without the runtime.
+    fn new() -> Option<Self> {
+        let by_cgroup = false;
+        fingerprint::find_program("sh", &[]).map(|_| Self(Host::new(by_cgroup)))
+    }
+
+    /// Returns a task whose script has this text.
+    fn task_of(&self, text: &str, args: &[&str]) -> TaskConfig {
+        let task = self.0.config(json!({ "script": "local/script", "args": args }));
+        std::fs::write(task.dirs.local.join("script"), text).expect("the task's directory exists");
+        task
+    }
+}
 
 impl Fixture for ExampleFixture {
     fn driver(&self) -> Arc<dyn Driver> {
@@ -37,22 +52,17 @@ impl Fixture for ExampleFixture {
         Arc::new(Example::new(ExampleSettings::default(), options.executor, options.state_root))
     }
 
-    /// The `config` block of a task that behaves as the suite asks; `None` skips the case.
+    /// Returns a task that behaves as the suite asks; `None` skips the case.
     fn task(&self, script: &Script) -> Option<TaskConfig> {
-        let block = match script {
-            // Its start must fail with an error that says "not found", of a program or of a file to run.
-            Script::Missing => json!({ "script": "true", "shell": "no-such-program" }),
-            // `validate` must refuse it.
-            Script::BadConfig => json!({ "script": "true", "no_such_key": 1 }),
-            other => {
-                // Text for `/bin/sh -c`, with quotes and `$` in it. A task in another language replaces itself with that
-                // shell (`exec`), so that signals reach it, and is best given the text as an argument. A task that cannot
-                // execute a shell needs a small program of its own for each `Script`, or `None`: see `qemu.rs`.
-                let text = self.0.shell_script(other)?;
-                json!({ "script": text })
-            }
-        };
-        Some(self.0.config(block))
+        Some(match script {
+            // Its start must fail with an error that says "not found".
+            Script::Missing => self.0.config(json!({ "script": "no-such-file" })),
+            // `validate` must refuse the key.
+            Script::BadConfig => self.0.config(json!({ "script": "any", "no_such_key": 1 })),
+            // All others exit, print, or wait for signals, and come as a text for `sh -c`. A script in another language needs to know
+            // no more of them: like this one it replaces itself with that shell (`execv`), so that signals reach it.
+            other => self.task_of("exec /bin/sh -c \"$1\"", &[&self.0.shell_script(other)?]),
+        })
     }
 
     /// Whether tasks outlive the driver, as those under an executor do; the suite then checks that a new driver finds them again.
