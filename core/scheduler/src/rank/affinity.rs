@@ -1,7 +1,7 @@
 //! Node affinities: the share of the weights whose rule a node meets.
 //!
-//! Limits: the term is between -1 and 1, or the quick path may leave out the best node. It is computed once for each computed
-//! class and kept between evaluations, so it depends on nothing but the weights and the rules that a node meets.
+//! Limits: the term is between -1 and 1, or the quick path may leave out the best node. It is kept between evaluations,
+//! for a whole computed class where the rules allow that, so it depends on nothing but the weights and the rules that a node meets.
 
 use model::{Affinity, Job, Node, TaskGroup};
 

@@ -235,9 +235,10 @@ pub(crate) fn job_draft(body: &Value) -> Result<JobDraft, ApiError> {
 
 /// Fills in defaults and checks; returns the canonical job with its warnings.
 pub(super) fn prepare<C: Cluster>(call: &Call<C>, draft: JobDraft) -> Result<(Job, Vec<String>), ApiError> {
-    let (job, limits) = admitted(call, draft)?;
+    let (job, limits) = with_defaults(call, draft)?;
     let report = job.validate_within(&limits);
     if let Some(text) = report.error_text() {
+        // Nomad answers an invalid job with 500, and clients expect that.
         return Err(ApiError::internal(text));
     }
     let warnings = with_unsupported(&job, report.warnings);
@@ -251,7 +252,7 @@ pub(super) fn with_unsupported(job: &Job, mut warnings: Vec<String>) -> Vec<Stri
 }
 
 /// Fills in the defaults that this server has; returns the canonical job, and the limits that it has to keep.
-pub(super) fn admitted<C: Cluster>(
+pub(super) fn with_defaults<C: Cluster>(
     call: &Call<C>,
     mut draft: JobDraft,
 ) -> Result<(Job, JobLimits), ApiError> {

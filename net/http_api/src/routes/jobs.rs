@@ -139,7 +139,7 @@ fn parse_text(text: String, variables: String, random: u128) -> Result<JobDraft,
 /// `PUT /v1/validate/job`
 async fn validate<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let body = job_writes::take_job(&mut call).await?;
-    let (job, limits) = job_writes::admitted(&call, any_job_draft(&body)?)?;
+    let (job, limits) = job_writes::with_defaults(&call, any_job_draft(&body)?)?;
     let report = job.validate_within(&limits);
     let mut errors = (!report.is_valid()).then(|| report.flat_errors());
     let mut text = report.error_text();
