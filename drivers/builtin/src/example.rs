@@ -30,7 +30,7 @@ pub const KEYS: DriverKeys = DriverKeys {
 
 /// The operator's settings: the `config` block of `plugin "example"`. The `plugin` block itself switches the driver on.
 ///
-/// A driver without settings has `plugin: &[]` and no fields here, and changes nothing else.
+/// A driver without settings has `plugin: &[]`, and keeps this struct without fields for its row in `DRIVERS`.
 #[derive(Clone, Debug, Default)]
 pub struct ExampleSettings {
     runtime_args: Vec<String>,
