@@ -118,6 +118,22 @@ fn without_a_single_change_and_without_nodes_that_is_said() {
 }
 
 #[test]
+fn batch_work_that_is_done_counts_as_complete() {
+    let headline = |kind: &str| {
+        let json = format!(
+            r#"{{"JobID":"j","Type":"{kind}","Groups":[{{"Group":"g","Count":3,"Live":1,"Complete":2}}]}}"#
+        );
+        show::explained(&serde_json::from_str(&json).unwrap(), Length::Short)
+            .lines()
+            .next()
+            .unwrap()
+            .to_owned()
+    };
+    assert_eq!(headline("batch"), r#"Job "j", group "g": 3 wanted, 1 placed, 2 complete"#);
+    assert_eq!(headline("sysbatch"), r#"Job "j", group "g": one on every node, 1 placed, 2 complete"#);
+}
+
+#[test]
 fn a_job_is_looked_up_and_flags_may_stand_behind_it() {
     let jobs = r#"[{"ID":"web","Namespace":"default"}]"#;
     let agent = Agent::start(&[("GET /v1/jobs", 200, jobs), ("GET /v1/job/web/explain", 200, FITS)]);

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use model::{AllocId, Eval, EvalId, EvalTrigger, Job, JobKey, NodeId};
+use model::{AllocId, ClientStatus, DesiredStatus, Eval, EvalId, EvalTrigger, Job, JobKey, NodeId};
 use scheduler::{GroupExplained, Question, explain_group};
 use state::Snapshot;
 
@@ -64,6 +64,8 @@ pub struct GroupAnswer {
     pub count: i64,
     /// Allocations that run or are about to.
     pub live: u32,
+    /// Allocations of a batch job that have done their work, and so are not placed again.
+    pub complete: u32,
     /// Allocations that wait for room.
     pub queued: u32,
     /// The scheduler's explanation.
@@ -111,11 +113,19 @@ fn answer(state: &Snapshot, asked: &ExplainInput, name: &str) -> Option<GroupAns
     };
     let explained = explain_group(state, &question)?;
     let key = asked.job.key();
-    let live = state.allocs_of_job(&key).filter(|alloc| *alloc.group == *name && !alloc.is_terminal());
+    let allocs = || state.allocs_of_job(&key).filter(|alloc| *alloc.group == *name);
+    let live = allocs().filter(|alloc| !alloc.is_terminal());
+    let complete = allocs().filter(|alloc| {
+        asked.job.kind().is_batch()
+            && alloc.job.create_index == asked.job.create_index
+            && alloc.desired == DesiredStatus::Run
+            && alloc.client == ClientStatus::Complete
+    });
     let summary = state.job_summary(&key).and_then(|summary| summary.groups.get(name));
     Some(GroupAnswer {
         count: asked.job.group(name).map_or(0, |group| group.count),
         live: u32::try_from(live.count()).unwrap_or(u32::MAX),
+        complete: u32::try_from(complete.count()).unwrap_or(u32::MAX),
         queued: summary.map_or(0, |summary| summary.queued),
         explained,
     })

@@ -52,8 +52,10 @@ fn headline(view: &ExplainView, group: &GroupExplainedView, length: Length) -> S
         "system" | "sysbatch" => format!("one on every node, {} placed", group.live),
         _ => format!("{} wanted, {} placed", group.count, group.live),
     };
-    if group.queued > 0 {
-        counts.push_str(&format!(", {} waiting", group.queued));
+    for (allocs, what) in [(group.complete, "complete"), (group.queued, "waiting")] {
+        if allocs > 0 {
+            counts.push_str(&format!(", {allocs} {what}"));
+        }
     }
     let mut lines = vec![format!("Job {job:?}, group {name:?}: {counts}"), String::new()];
     let what = if view.runs_on.is_empty() { "One more allocation" } else { "The allocation" };

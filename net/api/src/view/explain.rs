@@ -33,6 +33,8 @@ view! {
         count: i64,
         /// Allocations that run or are about to.
         live: u64,
+        /// Allocations of a batch job that have done their work.
+        complete: u64,
         /// Allocations that wait for room.
         queued: u64,
         /// The resources that one allocation requests.

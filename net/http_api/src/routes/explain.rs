@@ -137,8 +137,10 @@ fn groups<C: Cluster>(call: &Call<C>, state: &Snapshot, explained: &Explained, s
     let may_see = |namespace: &str| call.authorized.allows(READ[0], On::Namespace(namespace));
     let group = |group: &GroupAnswer| {
         let mut json = views::group_explained(state, &group.explained, shown, &may_see);
-        (json["Count"], json["Live"], json["Queued"]) =
-            (group.count.into(), group.live.into(), group.queued.into());
+        json["Count"] = group.count.into();
+        json["Live"] = group.live.into();
+        json["Complete"] = group.complete.into();
+        json["Queued"] = group.queued.into();
         json
     };
     explained.groups.iter().map(group).collect()

@@ -93,11 +93,12 @@ fn job_key(explained: &ExplainView) -> JobKey {
 
 fn placed(explained: &ExplainView, group: &GroupExplainedView) -> String {
     let everywhere = matches!(explained.kind.as_str(), "system" | "sysbatch");
-    if everywhere {
+    let placed = if everywhere {
         format!("{} placed", group.live)
     } else {
         format!("{} of {} placed", group.live, group.count)
-    }
+    };
+    if group.complete > 0 { format!("{placed}, {} complete", group.complete) } else { placed }
 }
 
 /// The reasons with the node that came closest to each.

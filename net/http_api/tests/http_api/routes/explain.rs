@@ -139,3 +139,17 @@ async fn a_plan_says_of_every_node_what_is_asked_for() {
     assert_eq!(group["Changes"][0]["Kind"], "lower");
     assert_eq!(plan(false).await.get("Explained"), None);
 }
+
+#[tokio::test]
+async fn batch_work_that_is_done_counts_as_complete() {
+    let world = World::one_node();
+    world.run_file("batch-fail").await;
+    world.schedule();
+    let id = get(&world, "/v1/job/batch-fail/allocations").await[0]["ID"].as_str().unwrap().parse().unwrap();
+    let updates = vec![testkit::update(id, model::ClientStatus::Complete)];
+    world.fake.apply(state::Command::UpdateAllocs { updates, evals: Vec::new() });
+    let group = &get(&world, "/v1/job/batch-fail/explain").await["Groups"][0];
+    assert_eq!((&group["Live"], &group["Complete"]), (&json!(0), &json!(1)));
+    let page = get(&world, "/v1/ui/job/batch-fail?view=placement").await;
+    assert!(page["html"].as_str().unwrap().contains("0 of 1 placed, 1 complete"), "{page}");
+}

@@ -165,8 +165,8 @@ impl World {
         self.api.clone().oneshot(request("GET", path, None)).await.unwrap().into_body()
     }
 
-    /// Runs the scheduler for every pending evaluation, then the tasks of every new allocation.
-    pub(super) fn settle(&self) {
+    /// Runs the scheduler for every pending evaluation.
+    pub(super) fn schedule(&self) {
         for _ in 0..10 {
             let state = self.fake.snapshot();
             let Some(eval) = state.evals().find(|eval| eval.status == EvalStatus::Pending) else { break };
@@ -176,6 +176,11 @@ impl World {
             let commits = vec![PlanCommit { plan: outcome.plan, evals }];
             self.fake.apply(Command::ApplyPlans(PlanGroup::on(&state, commits)));
         }
+    }
+
+    /// Runs the scheduler, then the tasks of every new allocation.
+    pub(super) fn settle(&self) {
+        self.schedule();
         let state = self.fake.snapshot();
         let started = state.allocs().filter(|alloc| alloc.client == ClientStatus::Pending);
         let updates = started.map(|alloc| self.started(alloc)).collect();
