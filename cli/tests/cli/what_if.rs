@@ -65,6 +65,13 @@ fn who_moves_who_waits_and_how_full_nodes_are_is_shown() {
 }
 
 #[test]
+fn a_job_that_would_still_wait_is_not_called_unchanged() {
+    let json = r#"{"Unplaced":[{"JobID":"web","TaskGroup":"front","Queued":2,"QueuedBefore":2}]}"#;
+    let text = show::what_if(&serde_json::from_str(json).unwrap(), Length::Short);
+    assert!(text.starts_with("2 allocations would still wait for room\n"), "{text}");
+}
+
+#[test]
 fn many_moves_are_counted_by_group_unless_all_are_wanted() {
     let mut answer: serde_json::Value = serde_json::from_str(ANSWER).unwrap();
     let moves: Vec<serde_json::Value> =

@@ -27,7 +27,7 @@ pub struct Move {
     pub preempted: bool,
 }
 
-/// A group that would wait for room with more allocations than before.
+/// A group that would wait for room: with more allocations than before, or with any if its job is the one in question.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Unplaced {
     /// The job.
@@ -36,7 +36,7 @@ pub struct Unplaced {
     pub group: Name,
     /// Allocations that would wait.
     pub count: u32,
-    /// Allocations that wait already.
+    /// Those of them that wait already.
     pub before: u32,
     /// The cause and possible remedies; none beyond the first few groups.
     pub why: Option<Box<GroupExplained>>,
@@ -151,8 +151,8 @@ fn origin(after: &State, alloc: &Alloc, gone: &BTreeMap<AllocId, &Arc<Alloc>>) -
     None
 }
 
-/// Groups with more allocations waiting than before, most first.
-pub(super) fn unplaced(before: &State, after: &State) -> Vec<Unplaced> {
+/// Returns the groups with more allocations waiting than before, most first, and all waiting groups of the job `asked`.
+pub(super) fn unplaced(before: &State, after: &State, asked: Option<&JobKey>) -> Vec<Unplaced> {
     let mut all = Vec::new();
     for job in after.jobs() {
         let key = job.key();
@@ -160,9 +160,9 @@ pub(super) fn unplaced(before: &State, after: &State) -> Vec<Unplaced> {
         for (group, counts) in summary.groups.iter().filter(|entry| entry.1.queued > 0) {
             let known = before.job_summary(&key).and_then(|summary| summary.groups.get(group));
             let waited = known.map_or(0, |known| known.queued);
-            if counts.queued > waited {
+            if counts.queued > waited || asked == Some(&key) {
                 let (group, count) = (group.clone(), counts.queued);
-                all.push(Unplaced { job: key.clone(), group, count, before: waited, why: None });
+                all.push(Unplaced { job: key.clone(), group, count, before: waited.min(count), why: None });
             }
         }
     }

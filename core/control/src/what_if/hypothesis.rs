@@ -84,6 +84,15 @@ pub enum WhatIfError {
 }
 
 impl Hypothesis {
+    /// Returns the job that it changes, if it is about one.
+    pub(super) fn job(&self) -> Option<JobKey> {
+        match self {
+            Self::Run(job) => Some(job.key()),
+            Self::Scale { job, .. } => Some(job.clone()),
+            Self::Drain(_) | Self::Lose(_) | Self::Add { .. } => None,
+        }
+    }
+
     /// Returns the causes that bring the hypothesis about, in order. `seed` keeps the ids of different questions apart.
     ///
     /// # Errors

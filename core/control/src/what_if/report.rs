@@ -52,7 +52,7 @@ pub fn what_if(
     }
     simulation.settle()?;
     let after = Arc::clone(&simulation.state);
-    let mut unplaced = unplaced(&before, &after);
+    let mut unplaced = unplaced(&before, &after, hypothesis.job().as_ref());
     for group in unplaced.iter_mut().take(EXPLAINED) {
         if !go_on() {
             break;

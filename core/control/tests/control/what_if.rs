@@ -136,6 +136,25 @@ fn a_rollout_is_carried_out_to_its_end() {
 }
 
 #[test]
+fn the_job_that_is_asked_about_says_what_would_still_wait() {
+    let mut cluster = world();
+    // A batch job has no deployment, during which it could not be scaled.
+    let mut work = testkit::batch_job("work");
+    work.task_groups[0].count = 40;
+    register(&mut cluster, work.clone(), 3);
+    let waiting = |hypothesis: Hypothesis| -> Vec<(u32, u32)> {
+        let what = ask(&cluster, &hypothesis).expect("the question can be answered");
+        what.unplaced.iter().map(|group| (group.count, group.before)).collect()
+    };
+    let scale = |count| Hypothesis::Scale { job: work.key(), group: String::new(), count };
+    assert_eq!(waiting(Hypothesis::Run(Box::new(work.clone()))), [(23, 23)]);
+    assert_eq!(waiting(scale(30)), [(13, 13)]);
+    assert_eq!(waiting(scale(4)), []);
+    // What waits anyway is no result of a question about something else.
+    assert_eq!(waiting(Hypothesis::Run(Box::new(counted("other", 0)))), []);
+}
+
+#[test]
 fn scaling_says_what_would_wait_and_why() {
     let (job, group) = (JobKey::new("default", "web"), String::new());
     check(

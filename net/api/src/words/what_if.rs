@@ -6,12 +6,14 @@ use crate::view::WhatIfView;
 #[must_use]
 pub fn what_if_summary(view: &WhatIfView) -> String {
     let waiting: u64 = view.unplaced.iter().map(|group| group.queued - group.queued_before).sum();
+    let unchanged = view.unplaced.iter().filter(|group| group.queued == group.queued_before);
     let counts = [
         (view.moved, "would move to another node"),
         (view.replaced, "would be replaced where it is"),
         (view.started, "would start"),
         (view.stopped, "would end"),
         (waiting, "would find no room"),
+        (unchanged.map(|group| group.queued).sum(), "would still wait for room"),
     ];
     let lines: Vec<String> = counts
         .into_iter()

@@ -120,7 +120,7 @@ fn drain_button(reader: &Reader<'_>, nodes: &[NodeId]) -> Markup {
 }
 
 fn outcome(view: &WhatIfView) -> Markup {
-    let fits = view.unplaced.iter().all(|group| group.queued <= group.queued_before);
+    let fits = view.unplaced.is_empty();
     let mark = if fits { Mark::Ok } else { Mark::Wait };
     let row = |name: &str, before: &AmountView, after: &AmountView| {
         html! { tr { td { (name) } td { (fill(before.used, before.has)) } td { (fill(after.used, after.has)) } } }
