@@ -57,9 +57,10 @@ constraint {
   value     = "linux"
 }
 
-# What the plugin wants to know.
+# Options of the plugin. Without mode, uid or gid, mkdir makes a directory that
+# only root can use. Tasks of the exec driver run as nobody, usually 65534.
 # parameters {
-#   mode = "0755"
+#   uid = "65534"
 # }
 "#;
 

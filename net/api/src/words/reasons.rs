@@ -40,7 +40,7 @@ pub fn main_reason(metric: &Metric) -> Option<String> {
     } else if miss.has.is_some() || miss.unset {
         format!("The constraint {reason} rules out {nodes}")
     } else {
-        format!("It cannot run on {nodes}: {reason}")
+        format!("It is ruled out on {nodes}: {reason}")
     };
     let nearest = if miss.nodes == 1 { "that node" } else { &miss.node_name };
     Some(match lack(miss) {
@@ -242,6 +242,8 @@ mod tests {
         );
         let empty = r#"{"Reason":"${node.class} = big","Nodes":3,"NodeName":"a","Has":""}"#;
         assert!(main(empty).unwrap().ends_with("; a has no value for it"));
+        let volume = r#"{"Reason":"missing CSI volume notes","Nodes":3}"#;
+        assert_eq!(main(volume).unwrap(), "It is ruled out on all 3 nodes: missing CSI volume notes");
         assert_eq!(main(""), None);
     }
 
