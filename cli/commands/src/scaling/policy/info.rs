@@ -6,7 +6,7 @@ use frontend::GlobalArgs;
 use frontend::format::{KeyValue, Length, OutputArgs, ordered_json};
 use frontend::{CommandError, CommandResult, Exit};
 
-use super::{ScalingPolicy, table, target};
+use super::list::{ScalingPolicy, table, target};
 
 /// Show a scaling policy
 #[derive(clap::Args, Debug)]

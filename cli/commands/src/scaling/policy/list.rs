@@ -1,12 +1,14 @@
 //! `scaling policy list`.
 
+use std::collections::BTreeMap;
+
 use api::Query;
 use frontend::Context;
 use frontend::GlobalArgs;
-use frontend::format::{Length, OutputArgs};
+use frontend::format::{Length, OutputArgs, Table};
 use frontend::{CommandError, CommandResult, Exit};
-
-use super::{ScalingPolicy, table};
+use serde::Deserialize;
+use serde_json::Value;
 
 /// List scaling policies
 #[derive(clap::Args, Debug)]
@@ -49,4 +51,40 @@ impl ListArgs {
         }
         Ok(Exit::OK)
     }
+}
+
+/// The fields of a scaling policy that the commands show. Lists have no `min`, `max` and `policy`.
+#[derive(Debug, Default, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub(super) struct ScalingPolicy {
+    #[serde(rename = "ID")]
+    pub(super) id: String,
+    pub(super) enabled: bool,
+    #[serde(rename = "Type")]
+    pub(super) kind: String,
+    pub(super) target: Option<BTreeMap<String, String>>,
+    pub(super) min: Option<i64>,
+    pub(super) max: Option<i64>,
+    pub(super) policy: Option<Value>,
+}
+
+/// Returns policies as a table.
+pub(super) fn table(policies: &[ScalingPolicy], length: Length) -> String {
+    let mut table = Table::new(&["ID", "Enabled", "Type", "Target"]);
+    for policy in policies {
+        table.row([
+            length.id(&policy.id).to_owned(),
+            policy.enabled.to_string(),
+            policy.kind.clone(),
+            target(policy),
+        ]);
+    }
+    table.render()
+}
+
+/// Formats the scaling target, from the namespace to the task.
+pub(super) fn target(policy: &ScalingPolicy) -> String {
+    let part = |name: &&str| Some(format!("{name}:{}", policy.target.as_ref()?.get(*name)?));
+    let parts: Vec<String> = ["Namespace", "Job", "Group", "Task"].iter().filter_map(part).collect();
+    parts.join(",")
 }
