@@ -231,7 +231,7 @@ pub struct Assignment {
     pub assigned: Assigned,
     /// Allocation that it replaces.
     pub previous: AllocId,
-    /// Whether it belongs to a deployment, and as a canary.
+    /// `None` outside of a deployment; within one, whether it is a canary.
     pub deployment: Option<bool>,
     /// Stops without waiting for the shutdown delay.
     pub no_shutdown_delay: bool,

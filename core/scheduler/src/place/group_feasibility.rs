@@ -17,7 +17,7 @@ use crate::assign::{has_ports_when_idle, pick};
 use crate::candidate_set::{CandidateSet, Recent, index};
 use crate::cluster::Cluster;
 use crate::feasible::{DistinctProperty, Feasibility, GroupFilter, Target, names_networks_plainly};
-use crate::rank::{NodeAffinity, Property, Telling, spread_blocks};
+use crate::rank::{NodeAffinity, Property, SpreadValues, spread_blocks};
 use crate::usage::NodeUse;
 
 /// The results of filters and affinities for every candidate.
@@ -214,15 +214,15 @@ impl GroupFeasibility {
     }
 
     fn group_by_values(&self, candidate_set: &CandidateSet, job: &Job, group: &TaskGroup) -> Sets {
-        let telling =
-            |spread: &Spread| Telling::new(spread, self.property(&Target::parse(&spread.attribute)));
-        let tellings: Vec<Telling> = spread_blocks(job, group).map(telling).collect();
+        let values_of =
+            |spread: &Spread| SpreadValues::new(spread, self.property(&Target::parse(&spread.attribute)));
+        let spreads: Vec<SpreadValues> = spread_blocks(job, group).map(values_of).collect();
         let mut ids: BTreeMap<Vec<u32>, u32> = BTreeMap::new();
         let mut grouped = Sets { sets: Vec::new(), of_row: Vec::with_capacity(candidate_set.len()) };
         let mut values: Vec<u32> = Vec::new();
         for row in 0..candidate_set.len() {
             values.clear();
-            values.extend(tellings.iter().map(|telling| telling.value(row)));
+            values.extend(spreads.iter().map(|spread| spread.value(row)));
             let set = ids.get(&values).copied().unwrap_or(index(grouped.sets.len()));
             if set as usize == grouped.sets.len() {
                 ids.insert(values.clone(), set);

@@ -30,6 +30,6 @@ pub(crate) use preemption_cost::{lost_work_score, preemption_score};
 pub(crate) use property::{NO_VALUE, Property};
 pub use scan::vector_level;
 pub(crate) use scan::{Columns, LANES, Scan};
-pub(crate) use spread::{Spreads, Telling, blocks as spread_blocks};
+pub(crate) use spread::{SpreadValues, Spreads, blocks as spread_blocks};
 pub(crate) use terms::Terms;
 pub(crate) use tournament::Tournament;

@@ -184,15 +184,15 @@ impl Targets {
     }
 }
 
-/// Tells values apart as far as a spread does: all that one with targets does not name are one.
+/// The nodes' values of a spread's attribute. If the spread has targets, all values that they do not name count as one.
 #[derive(Debug)]
-pub(crate) struct Telling {
+pub(crate) struct SpreadValues {
     property: Property,
     /// None for an even spread.
     named: Option<BTreeSet<u32>>,
 }
 
-impl Telling {
+impl SpreadValues {
     pub(crate) fn new(spread: &Spread, property: Property) -> Self {
         let named = spread.targets.iter().filter_map(|target| property.known(&target.value)).collect();
         Self { property, named: (!spread.targets.is_empty()).then_some(named) }
@@ -201,7 +201,7 @@ impl Telling {
     /// The value of a row.
     pub(crate) fn value(&self, row: usize) -> u32 {
         let value = self.property.by_row[row];
-        let told = value == NO_VALUE || self.named.as_ref().is_none_or(|named| named.contains(&value));
-        if told { value } else { UNNAMED }
+        let distinct = value == NO_VALUE || self.named.as_ref().is_none_or(|named| named.contains(&value));
+        if distinct { value } else { UNNAMED }
     }
 }

@@ -1,4 +1,4 @@
-//! Registering a job: a new version if its specification changed, and its evaluation in any case.
+//! Registering a job: a new version if its specification changed, and its evaluation, if it comes with one, even if nothing changed.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
