@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::lean::LeanSort as _;
-use model::{Alloc, AllocId, EvalStatus, JobKey, Name, NodeId};
+use model::{Alloc, AllocId, JobKey, Name, NodeId};
 use scheduler::GroupExplained;
 use state::State;
 
@@ -151,11 +151,6 @@ fn origin(after: &State, alloc: &Alloc, gone: &BTreeMap<AllocId, &Arc<Alloc>>) -
     None
 }
 
-/// Whether an evaluation of the job waits for room. The summary alone does not tell: it keeps the counts of one that `apply` canceled.
-fn is_blocked(state: &State, job: &JobKey) -> bool {
-    state.evals_of_job(job).any(|eval| eval.status == EvalStatus::Blocked)
-}
-
 /// Returns the groups with more allocations waiting than before, most first, and all waiting groups of the job `asked`.
 pub(super) fn unplaced(before: &State, after: &State, asked: Option<&JobKey>) -> Vec<Unplaced> {
     let mut all = Vec::new();
@@ -165,7 +160,8 @@ pub(super) fn unplaced(before: &State, after: &State, asked: Option<&JobKey>) ->
         for (group, counts) in summary.groups.iter().filter(|entry| entry.1.queued > 0) {
             let known = before.job_summary(&key).and_then(|summary| summary.groups.get(group));
             let waited = known.map_or(0, |known| known.queued);
-            if counts.queued > waited || (asked == Some(&key) && is_blocked(after, &key)) {
+            // The summary alone does not tell what still waits: it keeps the counts of an evaluation that `apply` canceled.
+            if counts.queued > waited || (asked == Some(&key) && after.work_of(job).is_blocked()) {
                 let (group, count) = (group.clone(), counts.queued);
                 all.push(Unplaced { job: key.clone(), group, count, before: waited.min(count), why: None });
             }
