@@ -131,8 +131,6 @@ impl Leader {
                     let mut eval = Eval::clone(eval);
                     eval.status = EvalStatus::Canceled;
                     eval.nodes = NodeSet::default();
-                    // Its counts would replace those of a later evaluation in the job's summary.
-                    eval.queued.clear();
                     eval.status_description = Name::from(description);
                     eval.modify_time = now;
                     eval

@@ -160,7 +160,7 @@ pub(super) fn unplaced(before: &State, after: &State, asked: Option<&JobKey>) ->
         for (group, counts) in summary.groups.iter().filter(|entry| entry.1.queued > 0) {
             let known = before.job_summary(&key).and_then(|summary| summary.groups.get(group));
             let waited = known.map_or(0, |known| known.queued);
-            // The summary alone does not tell what still waits: it keeps the counts of an evaluation that `apply` canceled.
+            // The summary alone does not tell what still waits: one that the first release stored may have a canceled evaluation's counts.
             if counts.queued > waited || (asked == Some(&key) && after.work_of(job).is_blocked()) {
                 let (group, count) = (group.clone(), counts.queued);
                 all.push(Unplaced { job: key.clone(), group, count, before: waited.min(count), why: None });

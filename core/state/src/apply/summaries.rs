@@ -1,6 +1,8 @@
 //! Summaries of jobs, kept incrementally: a count moves when an allocation does.
 
-use model::{Alloc, ChildrenSummary, ClientStatus, Eval, GroupSummary, Job, JobKey, JobStatus, Name};
+use model::{
+    Alloc, ChildrenSummary, ClientStatus, Eval, EvalStatus, GroupSummary, Job, JobKey, JobStatus, Name,
+};
 
 use super::Change;
 use crate::State;
@@ -98,9 +100,9 @@ impl Txn<'_> {
         }
     }
 
-    /// Takes over how many allocations an evaluation left to be placed.
+    /// Takes over how many allocations an evaluation left to be placed. A canceled one has been overtaken, and so have its counts.
     pub(crate) fn count_queued(&mut self, eval: &Eval) {
-        if eval.queued.is_empty() {
+        if eval.queued.is_empty() || eval.status == EvalStatus::Canceled {
             return;
         }
         let Some(summary) = self.summary_mut(&eval.job) else { return };

@@ -1,8 +1,8 @@
 //! Committing plans.
 
 use model::{
-    AllocStop, ClientStatus, DesiredStatus, EvalId, InPlaceUpdate, Placement, PlacementRare, Preemption,
-    StopReason,
+    AllocStop, ClientStatus, DesiredStatus, EvalId, EvalStatus, InPlaceUpdate, Placement, PlacementRare,
+    Preemption, StopReason,
 };
 use state::{Change, Command};
 use testkit::{alloc_id, batch_job, job, node_id};
@@ -88,6 +88,29 @@ fn queued_counts_what_evaluations_could_not_place() {
     assert_eq!(queued(&world), 2);
     world.done(Command::DeregisterJob { key: web.key(), purge: false, no_shutdown_delay: false, eval: None });
     assert_eq!(queued(&world), 0);
+}
+
+#[test]
+fn a_canceled_evaluation_leaves_the_queued_counts_of_the_one_that_replaced_it() {
+    let mut world = World::with_nodes(1);
+    let web = world.register(job("web"));
+    let queued = |world: &World| world.state.job_summary(&web.key()).unwrap().groups["web"].queued;
+    let mut blocked = world.eval(&web);
+    blocked.status = EvalStatus::Blocked;
+    blocked.queued.insert("web".into(), 3);
+    world.done(Command::UpsertEvals(vec![blocked.clone()]));
+    assert_eq!(queued(&world), 3);
+
+    let mut complete = world.eval(&web);
+    complete.status = EvalStatus::Complete;
+    complete.queued.insert("web".into(), 0);
+    world.done(Command::UpsertEvals(vec![complete]));
+    assert_eq!(world.state.eval(blocked.id).unwrap().status, EvalStatus::Canceled);
+    assert_eq!(queued(&world), 0, "canceled by the state");
+
+    blocked.status = EvalStatus::Canceled;
+    world.done(Command::UpsertEvals(vec![blocked]));
+    assert_eq!(queued(&world), 0, "canceled by the leader");
 }
 
 fn stop(id: model::AllocId, client: Option<ClientStatus>, reason: StopReason) -> AllocStop {
