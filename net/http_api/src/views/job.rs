@@ -1,6 +1,6 @@
 //! Stubs and summaries of jobs. Jobs themselves are documents.
 
-use model::{EvalStatus, Job, JobKey, JobKind, JobStatus};
+use model::{Job, JobKey, JobKind, JobStatus};
 use serde_json::{Map, Value, json};
 use state::State;
 use state::tables::JobSummary;
@@ -9,9 +9,7 @@ use state::tables::JobSummary;
 #[must_use]
 pub fn job_status<'a>(state: &State, job: &'a Job) -> &'a str {
     let lasts = matches!(job.kind(), JobKind::Service | JobKind::System);
-    let waits = lasts
-        && job.status == JobStatus::Pending.as_str()
-        && state.evals_of_job(&job.key()).any(|eval| eval.status == EvalStatus::Blocked);
+    let waits = lasts && job.status == JobStatus::Pending.as_str() && state.work_of(job).is_blocked();
     if waits { JobStatus::Running.as_str() } else { &job.status }
 }
 
