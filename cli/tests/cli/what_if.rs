@@ -46,7 +46,7 @@ fn who_moves_who_waits_and_how_full_nodes_are_is_shown() {
         agent.g[0]  358315db  n1    -
         low.g[0]    9999aaaa  n2    -   preempted
 
-        Job "db", group "data": 3 would wait for room, 1 of them wait already
+        Job "db", group "data": 3 would wait for room, 1 of them already waiting
           2 nodes checked, 2 without room
           What would make it fit
             ask for 4000 instead of 4096 MiB of memory in task "t": it would then fit on n2
@@ -87,7 +87,7 @@ fn many_moves_are_counted_by_group_unless_all_are_wanted() {
         web    api    10    0         10     0
         -verbose lists every allocation
 
-        Job "db", group "data": 3 would wait for room, 1 of them wait already
+        Job "db", group "data": 3 would wait for room, 1 of them already waiting
           2 nodes checked, 2 without room
           What would make it fit
             ask for 4000 instead of 4096 MiB of memory in task "t": it would then fit on n2"#]]

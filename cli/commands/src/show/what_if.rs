@@ -73,7 +73,7 @@ fn by_group(moves: &[MoveView]) -> String {
 fn unplaced(group: &UnplacedView, length: Length) -> String {
     let (job, name, queued) = (&group.job_id, &group.task_group, group.queued);
     let before = if group.queued_before > 0 {
-        format!(", {} of them wait already", group.queued_before)
+        format!(", {} of them already waiting", group.queued_before)
     } else {
         String::new()
     };
