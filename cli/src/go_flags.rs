@@ -18,6 +18,8 @@ pub(crate) enum Parsed {
     Words(Vec<String>),
     /// Help was asked for.
     Help,
+    /// A flag of the command stands in a list of arguments, where it would be taken for one of them.
+    Misplaced(String),
 }
 
 /// Rewrites the flags of a command that has no subcommands.
@@ -28,9 +30,11 @@ pub(crate) fn rewrite(command: &Command, words: &[String]) -> Result<Parsed, Str
     let mut flags = Flags::default();
     let mut rest = words.iter();
     let mut arguments: Vec<String> = Vec::new();
+    let mut is_ended_explicitly = false;
     while let Some(word) = rest.next() {
         let Some(body) = flag_body(word) else {
-            arguments.extend((word != "--").then(|| word.clone()));
+            is_ended_explicitly = word == "--";
+            arguments.extend((!is_ended_explicitly).then(|| word.clone()));
             arguments.extend(rest.by_ref().cloned());
             break;
         };
@@ -51,6 +55,9 @@ pub(crate) fn rewrite(command: &Command, words: &[String]) -> Result<Parsed, Str
     if arguments.iter().any(|word| matches!(word.as_str(), "-h" | "-help" | "--help")) && !takes_rest(command)
     {
         return Ok(Parsed::Help);
+    }
+    if !is_ended_explicitly && let Some(flag) = misplaced(command, &arguments) {
+        return Ok(Parsed::Misplaced(flag.clone()));
     }
     let mut out = flags.words;
     out.extend(flags.single.into_values().flatten());
@@ -138,6 +145,18 @@ fn flag_body(word: &str) -> Option<&str> {
 fn find<'a>(command: &'a Command, name: &str) -> Option<&'a Arg> {
     command.get_arguments().find(|arg| {
         arg.get_long() == Some(name) || arg.get_all_aliases().is_some_and(|aliases| aliases.contains(&name))
+    })
+}
+
+/// Finds a flag among the arguments of a command that takes any number of them, which would act on the others without it.
+fn misplaced<'a>(command: &Command, arguments: &'a [String]) -> Option<&'a String> {
+    let takes_list = command.get_positionals().any(|arg| matches!(arg.get_action(), ArgAction::Append));
+    if !takes_list || takes_rest(command) {
+        return None;
+    }
+    arguments.iter().find(|word| {
+        let name = flag_body(word).map(|body| body.split_once('=').map_or(body, |(name, _)| name));
+        name.is_some_and(|name| find(command, name).is_some())
     })
 }
 

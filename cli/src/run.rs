@@ -202,12 +202,17 @@ fn leaf(invocation: &Invocation, ui: &Ui, root: clap::Command, path: &[&str], wo
     let command = walk(&root, path);
     let name = path.join(" ");
     let usage_code = if matches!(path, ["job", "plan"] | ["plan"]) { 255 } else { 1 };
+    let help_hint = format!("For additional help try '{} {name} -help'", invocation.program);
     let ours = matches!(path, ["explain" | "whatif", ..]);
     let words = if ours { go_flags::flags_first(command, words) } else { words.to_vec() };
     let flags = match go_flags::rewrite(command, &words) {
         Ok(Parsed::Help) => {
             ui.print(&named(invocation, &help::leaf(&name, command)));
             return 0;
+        }
+        Ok(Parsed::Misplaced(flag)) => {
+            ui.warn(&format!("{}\n{help_hint}", move_to_front(&flag)));
+            return usage_code;
         }
         Ok(Parsed::Words(flags)) => flags,
         Err(text) => {
@@ -220,9 +225,9 @@ fn leaf(invocation: &Invocation, ui: &Ui, root: clap::Command, path: &[&str], wo
     if arguments.len() < least || most.is_some_and(|most| arguments.len() > most) {
         ui.warn(&help::argument_rule(command));
         if let Some(flag) = arguments.iter().find(|word| word.starts_with('-') && word.len() > 1) {
-            ui.warn(&format!("Flags come before arguments: move {flag} to the front"));
+            ui.warn(&move_to_front(flag));
         }
-        ui.warn(&format!("For additional help try '{} {name} -help'", invocation.program));
+        ui.warn(&help_hint);
         return usage_code;
     }
     let all = [PROGRAM].iter().chain(path).map(|&word| word.to_owned()).chain(flags);
@@ -235,10 +240,16 @@ fn leaf(invocation: &Invocation, ui: &Ui, root: clap::Command, path: &[&str], wo
             let text = text.trim_start_matches("error: ").split("\n\n").next().unwrap_or_default().trim();
             // clap writes two dashes where this program shows one.
             let text = text.replace("'--", "'-");
-            ui.warn(&format!("{text}\nFor additional help try '{} {name} -help'", invocation.program));
+            ui.warn(&format!("{text}\n{help_hint}"));
             usage_code
         }
     }
+}
+
+/// Says where a flag belongs. Its value is left out, since that may be a secret.
+fn move_to_front(flag: &str) -> String {
+    let name = flag.split_once('=').map_or(flag, |(name, _)| name);
+    format!("Flags come before arguments: move {name} to the front")
 }
 
 fn execute(invocation: &Invocation, ui: &Ui, cli: Cli) -> i32 {

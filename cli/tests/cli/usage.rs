@@ -69,6 +69,30 @@ fn lists_of_commands_have_the_summary_of_each() {
 }
 
 #[test]
+fn a_flag_in_a_list_of_arguments_is_refused_before_anything_is_done() {
+    for (line, flag) in [
+        ("job stop web -namespace team-a", "-namespace"),
+        ("stop web api --purge", "--purge"),
+        ("var put app/db user=a -token=secret", "-token"),
+        ("node meta apply rack=1 -node-id=ab", "-node-id"),
+        ("eval delete abcd -region east", "-region"),
+        ("fmt web.nomad.hcl -check", "-check"),
+    ] {
+        let ran = run(&line.split(' ').collect::<Vec<_>>());
+        let wanted = format!("Flags come before arguments: move {flag} to the front");
+        assert_eq!((ran.err.lines().next(), ran.code), (Some(wanted.as_str()), 1), "{line}");
+    }
+}
+
+#[test]
+fn words_that_only_look_like_flags_stay_arguments() {
+    for words in [&["fmt", "--", "no-such-file", "-check"][..], &["fmt", "no-such-file", "-no-such-flag"]] {
+        let ran = run(words);
+        assert!(ran.err.contains("no-such-file"), "{words:?}: {}", ran.err);
+    }
+}
+
+#[test]
 fn wrong_flags_and_arguments_are_named() {
     expect![[r#"
         exit 1: flag provided but not defined: -adress (did you mean -address?)
