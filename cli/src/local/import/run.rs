@@ -195,7 +195,7 @@ async fn warn_of_limits(context: &Context<'_>, cluster: &Reader<'_>) -> Result<(
     };
     if text(&token, "Type") == "client" && text(&token, "AccessorID") != "acls-disabled" {
         context.ui.warn(&format!(
-            "The token for {} is no management token: what it may not see is left out.",
+            "There is no management token for {} in NOMAD_FROM_TOKEN: what needs one is left out.",
             cluster.client.config().address
         ));
     }
