@@ -188,6 +188,7 @@ mod tests {
         let text = match rewrite(&command(), &words) {
             Ok(Parsed::Words(words)) => words.join(" "),
             Ok(Parsed::Help) => "help".to_owned(),
+            Ok(Parsed::Misplaced(flag)) => format!("misplaced {flag}"),
             Err(text) => text,
         };
         assert_eq!(text, wanted, "{words:?}");
