@@ -13,7 +13,7 @@
 //!
 //! Storage plugins stay until the node has released its volumes, for at most [`RELEASE_GRACE`] beyond the deadline.
 //!
-//! Limits: one entry per draining node; [`BATCH`] wishes in one command.
+//! Limits: one entry per draining node; [`BATCH`] transitions in one command.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +26,7 @@ use state::{Command, State};
 use crate::request::eval_of;
 use crate::token::EvalIds;
 
-/// Wishes in one command.
+/// Transitions in one command.
 pub const BATCH: usize = 512;
 
 /// The time by which storage plugins may outlast the deadline of a drain.
@@ -92,12 +92,12 @@ impl Moves {
     /// Has an allocation leave its node. Batch work is not repeated elsewhere.
     fn add(&mut self, alloc: &Alloc) {
         let ends = alloc.job.kind().is_batch();
-        let wish = AllocTransition {
+        let transition = AllocTransition {
             migrate: Some(true),
             migrate_disable_placement: ends.then_some(true),
             ..AllocTransition::default()
         };
-        self.ids.push((alloc.id, alloc.job_key(), wish));
+        self.ids.push((alloc.id, alloc.job_key(), transition));
     }
 
     fn commands(self, state: &State, now: Timestamp, ids: &mut EvalIds) -> Vec<Command> {
@@ -110,7 +110,7 @@ impl Moves {
                     .filter_map(|key| state.job(key))
                     .map(|job| eval_of(now, ids.next_id(), job, EvalTrigger::NodeDrain))
                     .collect();
-                let transitions = chunk.iter().map(|(id, _, wish)| (*id, *wish)).collect();
+                let transitions = chunk.iter().map(|(id, _, transition)| (*id, *transition)).collect();
                 Command::SetAllocTransitions { transitions, evals }
             })
             .collect()

@@ -241,7 +241,7 @@ pub enum Action {
         /// The answer.
         result: Result<(), CallError>,
     },
-    /// Send [`Event::Tick`] at this time; it replaces the last wish.
+    /// Send [`Event::Tick`] at this time; it replaces the time asked for before.
     WakeAt(Timestamp),
 }
 

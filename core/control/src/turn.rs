@@ -92,7 +92,7 @@ pub struct QueuedEval {
 }
 
 impl QueuedEval {
-    /// The wish of a new evaluation.
+    /// Queues a new evaluation.
     #[must_use]
     pub fn new(eval: Arc<Eval>) -> Self {
         Self { turn: Turn::of(&eval), eval, woken_after: None, postponed: 0 }

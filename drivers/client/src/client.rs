@@ -25,7 +25,7 @@ use crate::migrate;
 use crate::node::{self, metadata::Metadata};
 use crate::services::consul;
 use crate::shared::checks::CheckResult;
-use crate::shared::{Seen, Shared};
+use crate::shared::{Shared, SharedAlloc};
 use crate::state_db::NodeVolume;
 use crate::stats::{self, AllocStats, HostStats, Samples};
 use crate::sweep::{Roots, remove_empty_cgroup, sweep_leftovers};
@@ -172,7 +172,7 @@ impl Client {
     /// Returns the allocations that are here.
     #[must_use]
     pub fn allocations(&self) -> Vec<LocalAlloc> {
-        let local = |seen: Seen| {
+        let local = |seen: SharedAlloc| {
             let context = seen.context?;
             let all = |wanted| !seen.tasks.is_empty() && seen.tasks.iter().all(|(_, state)| *state == wanted);
             Some(LocalAlloc {
@@ -376,7 +376,7 @@ impl Client {
     /// Has the servers move the allocations elsewhere, and waits until they have ended here or the time is over.
     ///
     /// # Errors
-    /// No server takes the wish.
+    /// No server takes the request.
     pub async fn drain(&self, deadline: Nanos, ignore_system_jobs: bool) -> Result<(), LinkError> {
         self.shared.link.drain(deadline, ignore_system_jobs).await?;
         let stays = |alloc: &LocalAlloc| ignore_system_jobs && alloc.job.kind().is_system();

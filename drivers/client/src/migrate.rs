@@ -23,7 +23,7 @@ use tokio::sync::oneshot;
 use crate::alloc_dir::{AllocPaths, pack, remove_alloc, take_data, unpack};
 use crate::background::spawn_blocking;
 use crate::server_link::{DataAnswer, DataRequest, LinkError};
-use crate::shared::{Seen, Shared};
+use crate::shared::{Shared, SharedAlloc};
 use crate::stats;
 
 /// The first pause between two tries; it doubles.
@@ -78,7 +78,7 @@ pub(crate) async fn fetch(
 
 /// Packs the data of an allocation while the result is read; `None` while it runs, and while others are packed.
 pub(crate) fn send(shared: &Shared, alloc: AllocId, paths: AllocPaths) -> io::Result<Option<File>> {
-    let runs = |seen: &Seen| seen.tasks.iter().any(|(_, state)| *state != RunState::Dead);
+    let runs = |seen: &SharedAlloc| seen.tasks.iter().any(|(_, state)| *state != RunState::Dead);
     let Some(seen) = shared.allocs.seen(alloc).filter(|seen| !runs(seen)) else { return Ok(None) };
     let Ok(permit) = Arc::clone(&shared.throttles.packing).try_acquire_owned() else { return Ok(None) };
     let tasks: Vec<Name> = seen.tasks.into_iter().map(|(name, _)| name).collect();

@@ -22,7 +22,7 @@ pub(crate) fn replaces_hosts(network: &TaskNetwork) -> bool {
     network.hosts.is_some()
 }
 
-/// Whether a container finds its resolvers in a file of the allocation, or of its own where it has wishes.
+/// Whether a container finds its resolvers in a file of the allocation, or of its own where it has DNS settings.
 pub(crate) fn replaces_resolvers(network: &TaskNetwork) -> bool {
     network.resolv_conf.is_some() || network.namespace.is_some()
 }

@@ -18,8 +18,8 @@ use crate::logs::Copier;
 
 const AGAIN: Duration = Duration::from_secs(1);
 
-/// The container that is stayed with.
-pub(crate) struct Kept {
+/// A container that is monitored until it ends.
+pub(crate) struct MonitoredContainer {
     /// Its id.
     pub(crate) container: String,
     /// Whether this driver sent it a signal.
@@ -31,7 +31,7 @@ pub(crate) struct Kept {
 /// Stays with a container to its end; the result is told when all its output is written.
 pub(crate) async fn keep(
     daemon: Arc<Daemon>,
-    kept: Kept,
+    kept: MonitoredContainer,
     output: Option<Copier>,
     end: watch::Sender<Option<ExitResult>>,
 ) {
@@ -59,7 +59,7 @@ pub(crate) async fn finish_logs(collector: Option<Collector>) {
     }
 }
 
-async fn wait(daemon: &Daemon, kept: &Kept) -> ExitResult {
+async fn wait(daemon: &Daemon, kept: &MonitoredContainer) -> ExitResult {
     loop {
         if let Some(exit) = look(daemon, kept).await {
             return exit;
@@ -79,7 +79,7 @@ async fn wait(daemon: &Daemon, kept: &Kept) -> ExitResult {
 }
 
 /// Returns how a container ended; `None` while it runs, and while nobody can tell.
-async fn look(daemon: &Daemon, kept: &Kept) -> Option<ExitResult> {
+async fn look(daemon: &Daemon, kept: &MonitoredContainer) -> Option<ExitResult> {
     let connection = daemon.connect().await.ok()?;
     match connection.state(&kept.container).await {
         Ok(state) => (!state.running && state.finished_at.is_some())

@@ -27,7 +27,7 @@ use crate::exit::now_ns;
 use crate::image::Images;
 use crate::launch::{Blueprint, Launch};
 use crate::logs::Copier;
-use crate::monitor::Kept;
+use crate::monitor::MonitoredContainer;
 use crate::record::{LogFiles, Record, Records};
 use crate::settings::DockerSettings;
 use crate::{monitor, network, stats};
@@ -277,7 +277,7 @@ impl Tasks {
             None
         });
         let signalled = Arc::new(AtomicBool::new(false));
-        let kept = Kept {
+        let kept = MonitoredContainer {
             container: record.container.clone(),
             signalled: Arc::clone(&signalled),
             collector: record.collector.clone(),

@@ -141,7 +141,7 @@ impl<B: Backend + ?Sized> Api<B> {
         let target = Target::new(request.uri().path_and_query().map_or("", PathAndQuery::as_str));
         let is_events = request.uri().path() == EVENT_STREAM;
         requests::count(&method);
-        let mut wishes = ResponseFormat::of(request.headers());
+        let mut format = ResponseFormat::of(request.headers());
         let below_v1 = request.uri().path().starts_with("/v1/");
         let follows = request.uri().query().is_some_and(|query| query.contains("follow=true"));
         let streams_to_browser = follows && crate::guard::may_be_browser(request.headers());
@@ -149,13 +149,13 @@ impl<B: Backend + ?Sized> Api<B> {
         let api = self.clone();
         Box::pin(async move {
             let mut recording: Option<Box<Recording>> = None;
-            let routed = Box::pin(api.route_request(request, &mut wishes, &mut recording)).await;
+            let routed = Box::pin(api.route_request(request, &mut format, &mut recording)).await;
             let outcome = match routed {
                 Ok(Routed::Running(running, measured)) => api.finish(running, measured).await,
                 Ok(Routed::Replied(reply)) => Ok(reply),
                 Err(error) => Err(error),
             };
-            let mut response = Box::pin(respond(outcome, recording, wishes)).await;
+            let mut response = Box::pin(respond(outcome, recording, format)).await;
             if let Some(sharing) = sharing {
                 sharing.put(&mut response);
             }
@@ -196,7 +196,7 @@ impl<B: Backend + ?Sized> Api<B> {
     async fn route_request(
         &self,
         mut request: Request,
-        wishes: &mut ResponseFormat,
+        format: &mut ResponseFormat,
         recording: &mut Option<Box<Recording>>,
     ) -> Result<Routed<'_, B>, ApiError> {
         *recording = self.record(&request).await?.map(Box::new);
@@ -230,7 +230,7 @@ impl<B: Backend + ?Sized> Api<B> {
         let RouteMatch { route, params } = self.0.routes.find(request.method(), &path)?;
         let measured = Measured::new(request.method(), route.path);
         let query = Query::parse(request.uri().query().unwrap_or_default())?;
-        wishes.pretty = query.pretty;
+        format.pretty = query.pretty;
 
         let backend = &self.0.backend;
         let unchecked =
@@ -381,14 +381,14 @@ struct Running<'a, B: ?Sized> {
 async fn respond(
     mut outcome: Result<Reply, ApiError>,
     recording: Option<Box<Recording>>,
-    wishes: ResponseFormat,
+    format: ResponseFormat,
 ) -> Response {
     if let Some(recording) = recording {
         outcome = recording.complete(outcome);
     }
     match outcome {
-        Ok(reply) => render(reply, wishes).await,
-        Err(error) => render_error(&error, wishes).await,
+        Ok(reply) => render(reply, format).await,
+        Err(error) => render_error(&error, format).await,
     }
 }
 

@@ -18,12 +18,12 @@ use super::lost_work::{is_lost, lost_of};
 pub struct DrainMonitor {
     complete: bool,
     stopped: bool,
-    allocs: BTreeMap<String, Seen>,
+    allocs: BTreeMap<String, AllocProgress>,
 }
 
 /// The last known state of an allocation.
 #[derive(Clone, Debug)]
-struct Seen {
+struct AllocProgress {
     marked: bool,
     draining: bool,
     client_status: String,
@@ -73,7 +73,7 @@ impl DrainMonitor {
             }
             lines.extend(marked.then(|| format!("Alloc {id:?} marked for migration")));
             lines.extend(draining.then(|| format!("Alloc {id:?} draining")));
-            let seen = Seen { marked, draining, client_status: alloc.client_status.clone() };
+            let seen = AllocProgress { marked, draining, client_status: alloc.client_status.clone() };
             self.allocs.insert(id.clone(), seen);
             return;
         };
@@ -82,7 +82,7 @@ impl DrainMonitor {
         if alloc.client_status != seen.client_status {
             lines.push(format!("Alloc {id:?} status {} -> {}", seen.client_status, alloc.client_status));
         }
-        *seen = Seen { marked, draining, client_status: alloc.client_status.clone() };
+        *seen = AllocProgress { marked, draining, client_status: alloc.client_status.clone() };
     }
 }
 

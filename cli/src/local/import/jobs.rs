@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use super::item::{Item, Kind, Step};
 use super::reader::{Reader, text};
 use super::specification::{Places, difference, registrable, specification};
-use super::survey::{Listing, Pair, Survey, Wishes, namespace};
+use super::survey::{ImportOptions, Listing, Pair, Survey, namespace};
 
 /// Jobs that are looked at at the same time.
 const AT_ONCE: usize = 8;
@@ -90,7 +90,7 @@ async fn register(
     Pair { there, here }: &Pair,
     (wanted, mut item): (&Job, Item),
 ) -> Result<Item, ApiError> {
-    let arrival = if here.is_some() { Arrival::Stays } else { arrival(there, wanted, survey.wishes) };
+    let arrival = if here.is_some() { Arrival::Stays } else { arrival(there, wanted, survey.options) };
     let mut job = registrable(there);
     job["Stop"] = match here {
         Some(here) => here["Stop"].clone(),
@@ -127,13 +127,13 @@ fn version_of(wanted: &Job, versions: &[Value]) -> Option<u64> {
 }
 
 /// Whether a job that is new here runs at once.
-fn arrival(there: &Value, job: &Job, wishes: &Wishes) -> Arrival {
+fn arrival(there: &Value, job: &Job, options: &ImportOptions) -> Arrival {
     let is_dead = text(there, "Status") == "dead";
     if there["Stop"] == true {
         Arrival::Stopped
     } else if is_dead && job.kind().is_batch() && !job.is_parent() {
         Arrival::Ended
-    } else if wishes.jobs_stopped {
+    } else if options.jobs_stopped {
         Arrival::Waits
     } else {
         Arrival::Runs

@@ -19,7 +19,7 @@ use super::page::{STAYS, plan};
 use super::reader::{MAX_READ, Reader, text};
 use super::scheduler::scheduler;
 use super::source::SourceArgs;
-use super::survey::{Regions, Survey, Wishes};
+use super::survey::{ImportOptions, Regions, Survey};
 use super::tokens::tokens;
 use super::variables::variables;
 use super::volumes::volumes;
@@ -117,12 +117,14 @@ impl ImportArgs {
         there: &Client,
         here: &Client,
     ) -> Result<Vec<Item>, CommandError> {
-        let wishes = Wishes { namespaces: self.from_namespace.clone(), jobs_stopped: self.jobs_stopped };
+        let options =
+            ImportOptions { namespaces: self.from_namespace.clone(), jobs_stopped: self.jobs_stopped };
         let left = Cell::new(MAX_READ);
         let (there, here) = (Reader::new(there, &left), Reader::new(here, &left));
         warn_of_limits(context, &there).await?;
         let regions = Regions { there: region(&there).await?, here: region(&here).await? };
-        let survey = Survey { there, here, regions, wishes: &wishes, now: Timestamp(context.clock.now_ns()) };
+        let survey =
+            Survey { there, here, regions, options: &options, now: Timestamp(context.clock.now_ns()) };
         let live = context.ui.live();
         let mut items = Vec::new();
         for kind in Kind::value_variants() {

@@ -16,7 +16,7 @@ const AT_ONCE: usize = 8;
 
 /// The options for importing from the other cluster.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Wishes {
+pub(super) struct ImportOptions {
     /// Only these namespaces; all when empty.
     pub(super) namespaces: Vec<String>,
     /// Registers jobs without running them.
@@ -31,7 +31,7 @@ pub(super) struct Survey<'a> {
     pub(super) here: Reader<'a>,
     /// Their regions.
     pub(super) regions: Regions,
-    pub(super) wishes: &'a Wishes,
+    pub(super) options: &'a ImportOptions,
     pub(super) now: Timestamp,
 }
 
@@ -107,7 +107,7 @@ impl Survey<'_> {
 
     /// Whether a namespace is wanted; what belongs to none always is.
     pub(super) fn takes(&self, namespace: &str) -> bool {
-        let wanted = &self.wishes.namespaces;
+        let wanted = &self.options.namespaces;
         namespace.is_empty() || wanted.is_empty() || wanted.iter().any(|one| one == namespace)
     }
 }

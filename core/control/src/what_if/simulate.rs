@@ -22,7 +22,7 @@ use crate::worker::{Worker, WorkerAction, WorkerEvent};
 pub const MAX_STEPS: usize = 2_000_000;
 /// Rounds in which clients report until nothing is left to report.
 pub const MAX_ROUNDS: usize = 10_000;
-/// Wishes to be woken are granted that lie no further ahead: steps that follow each other, not delays.
+/// Timers fire only if they lie no further ahead than this: steps that follow each other, not delays.
 const SOON: Nanos = Nanos::from_millis(100);
 /// Reports in one event.
 const REPORTS: usize = 1_024;

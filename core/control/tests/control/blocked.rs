@@ -37,7 +37,7 @@ fn block(machine: &mut BlockedEvals, eval: Arc<Eval>) -> Blocked {
 
 /// Takes all that are due, in their order.
 fn woken(machine: &mut BlockedEvals) -> Vec<model::EvalId> {
-    std::iter::from_fn(|| machine.take_due(NOW)).map(|wish| wish.eval.id).collect()
+    std::iter::from_fn(|| machine.take_due(NOW)).map(|queued| queued.eval.id).collect()
 }
 
 fn ids(evals: &[Arc<Eval>]) -> Vec<model::EvalId> {

@@ -198,7 +198,7 @@ fn parameterized(cluster: &mut Cluster) -> JobKey {
 fn a_dispatch_makes_a_child_with_its_meta_and_payload() {
     let mut cluster = Cluster::new(0);
     let key = parameterized(&mut cluster);
-    let wish = DispatchJob {
+    let asked = DispatchJob {
         payload_bytes: 6,
         payload: Some("cGl4ZWxz".to_owned()),
         id_prefix: "blue".to_owned(),
@@ -206,7 +206,7 @@ fn a_dispatch_makes_a_child_with_its_meta_and_payload() {
         idempotency_token: "once".to_owned(),
         ..dispatch(&key)
     };
-    let made = request::dispatch_job(&cluster.state, cluster.now, wish.clone()).unwrap();
+    let made = request::dispatch_job(&cluster.state, cluster.now, asked.clone()).unwrap();
     let Dispatch::New(child, command) = made else { panic!("{made:?}") };
     assert_eq!(*child.id, format!("resize/dispatch-blue-{START}-2c42dbb9"));
     cluster.commit(*command);
@@ -215,7 +215,7 @@ fn a_dispatch_makes_a_child_with_its_meta_and_payload() {
     assert_eq!((meta, stored.payload.as_deref(), stored.priority), (vec!["ops", "10"], Some("cGl4ZWxz"), 70));
     assert!(stored.dispatched && stored.parameterized.is_some());
     assert_eq!(cluster.state.evals_of_job(&child).count(), 1);
-    let again = request::dispatch_job(&cluster.state, cluster.now, wish).unwrap();
+    let again = request::dispatch_job(&cluster.state, cluster.now, asked).unwrap();
     assert_eq!(again, Dispatch::Existing(child));
 }
 
@@ -248,8 +248,8 @@ fn dispatches_that_break_the_rules_are_refused() {
         (dispatch(&web), "Specified job \"web\" is not a parameterized job"),
         (dispatch(&JobKey::new("default", "ghost")), "parameterized job not found"),
     ];
-    for (wish, problem) in cases {
-        let refused = request::dispatch_job(&cluster.state, cluster.now, wish).unwrap_err();
+    for (asked, problem) in cases {
+        let refused = request::dispatch_job(&cluster.state, cluster.now, asked).unwrap_err();
         assert_eq!(refused.to_string(), problem);
     }
     stop(&mut cluster, &key);
@@ -291,8 +291,8 @@ fn scaling_obeys_policy_and_says_what_was_wrong() {
     let mut job = testkit::job("web");
     job.task_groups[0].scaling = Some(Scaling { min: 1, max: 5, ..Scaling::default() });
     let key = register(&mut cluster, job);
-    let ask = |cluster: &Cluster, wish: ScaleJob| -> Result<Command, RequestError> {
-        request::scale_job(&cluster.state, cluster.now, wish)
+    let ask = |cluster: &Cluster, asked: ScaleJob| -> Result<Command, RequestError> {
+        request::scale_job(&cluster.state, cluster.now, asked)
     };
     let cases = [
         (scale(&key, Some(0)), "group count was less than scaling policy minimum: 0 < 1"),
@@ -311,8 +311,8 @@ fn scaling_obeys_policy_and_says_what_was_wrong() {
             "task group \"x\" specified for scaling does not exist in job",
         ),
     ];
-    for (wish, problem) in cases {
-        assert_eq!(ask(&cluster, wish).unwrap_err().to_string(), problem);
+    for (asked, problem) in cases {
+        assert_eq!(ask(&cluster, asked).unwrap_err().to_string(), problem);
     }
     let command = ask(&cluster, scale(&key, Some(4))).unwrap();
     cluster.commit(command);

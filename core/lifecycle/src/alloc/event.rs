@@ -88,6 +88,6 @@ pub enum Action {
     Cleanup,
     /// Delete its directory and forget it; the last action there is.
     Remove,
-    /// Send [`Event::Tick`] at this time; it replaces the last wish.
+    /// Send [`Event::Tick`] at this time; it replaces the time asked for before.
     WakeAt(Timestamp),
 }

@@ -70,7 +70,7 @@ pub struct Alloc {
 #[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct AllocRare {
-    /// Wishes that wait for the next evaluation.
+    /// Desired transitions, which wait for the next evaluation.
     pub transition: AllocTransition,
     /// Earlier moves.
     pub reschedule: Option<RescheduleTracker>,
@@ -154,7 +154,7 @@ impl Alloc {
         self.client.is_terminal()
     }
 
-    /// Wishes that wait for the next evaluation.
+    /// Desired transitions, which wait for the next evaluation.
     #[must_use]
     pub fn transition(&self) -> AllocTransition {
         self.rare.as_ref().map_or_else(AllocTransition::default, |rare| rare.transition)

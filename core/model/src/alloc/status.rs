@@ -103,7 +103,7 @@ impl StopReason {
     }
 }
 
-/// Wishes that wait for the next evaluation of the job.
+/// Desired transitions, which wait for the next evaluation of the job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
 #[serde(default)]
 pub struct AllocTransition {

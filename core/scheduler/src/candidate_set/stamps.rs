@@ -10,10 +10,10 @@ use state::columns::NodeChunk;
 
 /// The chunks that were seen last.
 #[derive(Debug, Default)]
-pub(crate) struct Stamps(Mutex<Seen>);
+pub(crate) struct Stamps(Mutex<StampedChunks>);
 
 #[derive(Debug, Default)]
-struct Seen {
+struct StampedChunks {
     chunks: Vec<(Weak<NodeChunk>, u64)>,
     newest: u64,
 }

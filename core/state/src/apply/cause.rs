@@ -9,7 +9,7 @@ pub enum Cause {
     Plan,
     /// Reports of clients about their allocations.
     Reports,
-    /// Wishes about allocations: to move, to restart elsewhere.
+    /// Desired transitions of allocations: to move, to restart elsewhere.
     Transitions,
     /// The registration of jobs.
     Registration,

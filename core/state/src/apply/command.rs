@@ -247,9 +247,9 @@ pub enum Command {
         /// Its id.
         id: Name,
     },
-    /// Records wishes about allocations.
+    /// Records desired transitions of allocations.
     SetAllocTransitions {
-        /// The wishes.
+        /// The transitions.
         transitions: Vec<(AllocId, AllocTransition)>,
         /// Evaluations of their jobs.
         evals: Vec<Eval>,

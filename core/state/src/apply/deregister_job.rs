@@ -45,7 +45,7 @@ impl Txn<'_> {
     }
 
     fn skip_shutdown_delay(&mut self, key: &JobKey) {
-        let wish = AllocTransition { no_shutdown_delay: Some(true), ..AllocTransition::default() };
+        let transition = AllocTransition { no_shutdown_delay: Some(true), ..AllocTransition::default() };
         let live: Vec<_> = self
             .state
             .allocs_of_job(key)
@@ -53,7 +53,7 @@ impl Txn<'_> {
             .map(|alloc| alloc.id)
             .collect();
         for id in live {
-            self.wish(id, &wish);
+            self.add_transition(id, &transition);
         }
     }
 }

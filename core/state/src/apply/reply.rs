@@ -285,7 +285,7 @@ pub enum Change {
     Eval(EvalId),
     /// An evaluation was forgotten.
     EvalRemoved(EvalId),
-    /// An allocation: by a plan, a wish, or its client.
+    /// An allocation: by a plan, a transition, or its client.
     Alloc {
         /// The allocation as it is now.
         alloc: Arc<Alloc>,

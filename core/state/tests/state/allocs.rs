@@ -48,20 +48,20 @@ fn health_is_recorded_outside_deployments_too() {
 }
 
 #[test]
-fn wishes_add_up() {
+fn transitions_add_up() {
     let mut world = World::with_nodes(1);
     let ids = world.run(job("web"), &[node_id(0)]);
     let migrate = AllocTransition { migrate: Some(true), ..AllocTransition::default() };
     let hurry = AllocTransition { no_shutdown_delay: Some(true), ..AllocTransition::default() };
     world.done(Command::SetAllocTransitions { transitions: vec![(ids[0], migrate)], evals: Vec::new() });
     world.done(Command::SetAllocTransitions { transitions: vec![(ids[0], hurry)], evals: Vec::new() });
-    let wishes = world.alloc(ids[0]).transition();
-    assert!(wishes.should_migrate());
-    assert_eq!(wishes.no_shutdown_delay, Some(true));
+    let transitions = world.alloc(ids[0]).transition();
+    assert!(transitions.should_migrate());
+    assert_eq!(transitions.no_shutdown_delay, Some(true));
 }
 
 #[test]
-fn wishes_about_a_missing_allocation_are_refused_together() {
+fn transitions_of_a_missing_allocation_are_refused_together() {
     let mut world = World::with_nodes(1);
     let ids = world.run(job("web"), &[node_id(0)]);
     let migrate = AllocTransition { migrate: Some(true), ..AllocTransition::default() };

@@ -210,9 +210,10 @@ fn command(world: &mut World, step: Step) -> Option<Command> {
             };
         }
         8 => {
-            let wish = AllocTransition { migrate: Some(b.is_multiple_of(2)), ..AllocTransition::default() };
+            let transition =
+                AllocTransition { migrate: Some(b.is_multiple_of(2)), ..AllocTransition::default() };
             Command::SetAllocTransitions {
-                transitions: vec![(pick(&known.allocs, a)?.id, wish)],
+                transitions: vec![(pick(&known.allocs, a)?.id, transition)],
                 evals: Vec::new(),
             }
         }

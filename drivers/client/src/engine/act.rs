@@ -137,9 +137,9 @@ impl Engine {
         match &action {
             task::Action::Interrupt => return drop(slot.interrupt.take()),
             task::Action::Prepare(_) => {
-                let (interrupt, wish) = oneshot::channel();
+                let (interrupt, receiver) = oneshot::channel();
                 slot.interrupt = Some(interrupt);
-                interrupted = Some(wish);
+                interrupted = Some(receiver);
             }
             task::Action::Destroy => {
                 watcher = slot.watcher.take();

@@ -103,10 +103,10 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
 }
 
 /// A sentence for a task.
-type Said = (AllocId, Name, String);
+type TaskMessage = (AllocId, Name, String);
 
 /// Tells the agent once what has changed. Returns what it refuses now and did not before.
-pub(crate) async fn sync(shared: &Shared) -> Result<Vec<Said>, RemoteError> {
+pub(crate) async fn sync(shared: &Shared) -> Result<Vec<TaskMessage>, RemoteError> {
     let Some(settings) = &shared.config.consul else { return Ok(Vec::new()) };
     let mut told = shared.consul.told.lock().await;
     if told.looked.is_none_or(|at| at.elapsed() >= LOOK) {

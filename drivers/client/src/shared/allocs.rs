@@ -13,7 +13,7 @@ use crate::{AllocWait, TaskCounts};
 
 /// The view of an allocation that others may read while the engine owns it.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Seen {
+pub(crate) struct SharedAlloc {
     /// States of its tasks.
     pub(crate) tasks: Vec<(Name, RunState)>,
     /// The event counters of its tasks.
@@ -32,11 +32,11 @@ pub(crate) struct Seen {
 
 /// The views of all allocations.
 #[derive(Default)]
-pub(crate) struct AllocViews(Mutex<BTreeMap<AllocId, Seen>>);
+pub(crate) struct AllocViews(Mutex<BTreeMap<AllocId, SharedAlloc>>);
 
 impl AllocViews {
     /// Returns what may be seen of an allocation.
-    pub(crate) fn seen(&self, alloc: AllocId) -> Option<Seen> {
+    pub(crate) fn seen(&self, alloc: AllocId) -> Option<SharedAlloc> {
         self.0.lock().get(&alloc).cloned()
     }
 
@@ -81,7 +81,7 @@ impl AllocViews {
     }
 
     /// Returns everything that may be seen.
-    pub(crate) fn all_seen(&self) -> Vec<Seen> {
+    pub(crate) fn all_seen(&self) -> Vec<SharedAlloc> {
         self.0.lock().values().cloned().collect()
     }
 

@@ -20,7 +20,7 @@ use std::sync::Arc;
 use model::AllocId;
 use tokio::sync::watch;
 
-pub(crate) use allocs::Seen;
+pub(crate) use allocs::SharedAlloc;
 
 use self::allocs::AllocViews;
 use self::checks::Results;

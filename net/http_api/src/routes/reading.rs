@@ -41,7 +41,7 @@ pub(super) async fn answer_once<C: Cluster, T>(
 ) -> Result<Reply, ApiError> {
     let asker = call.asker();
     // Before the wait, while the headers are in the processor's cache.
-    let wishes = ResponseFormat { pretty: call.query.pretty, ..ResponseFormat::of(&call.parts.headers) };
+    let format = ResponseFormat { pretty: call.query.pretty, ..ResponseFormat::of(&call.parts.headers) };
     let mut arrival: Option<u64> = None;
     let found = blocking(&*call.backend, &call.query, topics, |state: &Snapshot| {
         let since = *arrival.get_or_insert(state.index);
@@ -54,7 +54,7 @@ pub(super) async fn answer_once<C: Cluster, T>(
     .await?;
     let Read { index, value } = found;
     match value {
-        Either::Left(shared) => Ok(shared.reply(wishes).await),
+        Either::Left(shared) => Ok(shared.reply(format).await),
         Either::Right((state, value)) => {
             let reply = encode(Read { index, value })?;
             // One whose time was up has nothing that others wait for.

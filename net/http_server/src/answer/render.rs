@@ -32,18 +32,18 @@ pub struct ResponseFormat {
 }
 
 impl ResponseFormat {
-    /// Reads the wishes of a request, except `pretty`, which the query tells.
+    /// Reads the preferences of a request, except `pretty`, which the query tells.
     pub fn of(headers: &HeaderMap) -> ResponseFormat {
         ResponseFormat { pretty: false, gzip: compress::accepted(headers) }
     }
 }
 
 /// Makes the response of a reply.
-pub(crate) async fn render(reply: Reply, wishes: ResponseFormat) -> Response {
+pub(crate) async fn render(reply: Reply, format: ResponseFormat) -> Response {
     let (content_type, body) = match reply.body {
         ReplyBody::Response(response) => return *response,
         ReplyBody::Empty => (None, Bytes::new()),
-        ReplyBody::Json(json) if wishes.pretty => (Some(JSON), Bytes::from(pretty::indent(&json))),
+        ReplyBody::Json(json) if format.pretty => (Some(JSON), Bytes::from(pretty::indent(&json))),
         ReplyBody::Json(json) => (Some(JSON), Bytes::from(json)),
         ReplyBody::Bytes(content_type, bytes) => (Some(content_type), bytes),
         ReplyBody::Stream(content_type, body) => {
@@ -53,17 +53,17 @@ pub(crate) async fn render(reply: Reply, wishes: ResponseFormat) -> Response {
             return response;
         }
     };
-    let gzip = wishes.gzip && !reply.headers.iter().any(|(name, _)| name == CONTENT_ENCODING);
-    let mut response = whole(body, ResponseFormat { gzip, ..wishes }).await;
+    let gzip = format.gzip && !reply.headers.iter().any(|(name, _)| name == CONTENT_ENCODING);
+    let mut response = whole(body, ResponseFormat { gzip, ..format }).await;
     *response.status_mut() = reply.status;
     put_headers(response.headers_mut(), content_type, reply.meta.as_ref(), reply.headers);
     response
 }
 
 /// Makes the response of an error: plain text, or nothing at all for an unknown path.
-pub(crate) async fn render_error(error: &ApiError, wishes: ResponseFormat) -> Response {
+pub(crate) async fn render_error(error: &ApiError, format: ResponseFormat) -> Response {
     let content_type = Some(TEXT).filter(|_| !error.text().is_empty());
-    let mut response = whole(Bytes::from(error.text().to_owned()), wishes).await;
+    let mut response = whole(Bytes::from(error.text().to_owned()), format).await;
     *response.status_mut() = error.status();
     let mut further = Vec::new();
     if error.status() == StatusCode::TOO_MANY_REQUESTS {
@@ -73,8 +73,8 @@ pub(crate) async fn render_error(error: &ApiError, wishes: ResponseFormat) -> Re
     response
 }
 
-async fn whole(body: Bytes, wishes: ResponseFormat) -> Response {
-    let packed = if wishes.gzip { compress::gzip(&body).await } else { None };
+async fn whole(body: Bytes, format: ResponseFormat) -> Response {
+    let packed = if format.gzip { compress::gzip(&body).await } else { None };
     let Some(packed) = packed else { return Response::new(Body::from(body)) };
     let mut response = Response::new(Body::from(packed));
     response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));

@@ -122,10 +122,10 @@ impl SharedAnswer {
     }
 
     /// Makes a reply of it.
-    pub async fn reply(&self, wishes: ResponseFormat) -> Reply {
-        let reply = if wishes.pretty {
+    pub async fn reply(&self, format: ResponseFormat) -> Reply {
+        let reply = if format.pretty {
             Reply::new(ReplyBody::Json(self.json.to_vec()))
-        } else if wishes.gzip
+        } else if format.gzip
             && let Some(packed) = self.packed.get_or_init(|| compress::gzip(&self.json)).await
         {
             Reply::new(ReplyBody::Bytes(JSON, packed.clone()))

@@ -40,19 +40,19 @@ pub struct Ledger {
 
 impl Ledger {
     /// A request is sent: from now on it may be carried out.
-    pub(crate) fn sent(&self, job: &JobKey, wish: DesiredJob) {
-        self.jobs.lock().entry(job.clone()).or_default().open.push(wish);
+    pub(crate) fn sent(&self, job: &JobKey, desired: DesiredJob) {
+        self.jobs.lock().entry(job.clone()).or_default().open.push(desired);
     }
 
     /// A request was acknowledged.
-    pub(crate) fn acknowledge(&self, job: &JobKey, wish: DesiredJob) {
-        self.jobs.lock().insert(job.clone(), Promise { acknowledged: Some(wish), open: Vec::new() });
+    pub(crate) fn acknowledge(&self, job: &JobKey, desired: DesiredJob) {
+        self.jobs.lock().insert(job.clone(), Promise { acknowledged: Some(desired), open: Vec::new() });
     }
 
     /// A request was surely not carried out.
-    pub(crate) fn refused(&self, job: &JobKey, wish: DesiredJob) {
+    pub(crate) fn refused(&self, job: &JobKey, desired: DesiredJob) {
         if let Some(promise) = self.jobs.lock().get_mut(job) {
-            promise.open.retain(|open| *open != wish);
+            promise.open.retain(|open| *open != desired);
         }
     }
 

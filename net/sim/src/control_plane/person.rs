@@ -56,39 +56,39 @@ impl Person {
         });
         let key = job::key(self.number, job);
         let before = self.site.ledger.promise(&key);
-        let settled = before.acknowledged.filter(|wish| before.open.is_empty() && !wish.stopped);
+        let settled = before.acknowledged.filter(|desired| before.open.is_empty() && !desired.stopped);
         let count = i64::try_from(count).expect("a small number");
         // A job that is stopped or scaled keeps the number of the request that registered it.
-        let (wish, ask) = match (settled, what) {
-            (Some(wish), 0) => (DesiredJob { stopped: true, ..wish }, self.stop(&key)),
+        let (desired, ask) = match (settled, what) {
+            (Some(desired), 0) => (DesiredJob { stopped: true, ..desired }, self.stop(&key)),
             (Some(_), 1..=4) if job::is_dispatched(&key) => return self.dispatch(leader, key).await,
-            (Some(wish), 1..=2) if job::has_count(&key) => {
-                (DesiredJob { count: Some(count), ..wish }, self.scale(&key, count))
+            (Some(desired), 1..=2) if job::has_count(&key) => {
+                (DesiredJob { count: Some(count), ..desired }, self.scale(&key, count))
             }
             _ => {
                 let wished = job::has_count(&key).then_some(count);
-                let wish = DesiredJob { number: request, count: wished, stopped: false };
-                (wish, self.register(job::job(&key, request, count, version)))
+                let desired = DesiredJob { number: request, count: wished, stopped: false };
+                (desired, self.register(job::job(&key, request, count, version)))
             }
         };
-        self.site.ledger.sent(&key, wish);
+        self.site.ledger.sent(&key, desired);
         // A deployment may be under way, and what was done may have been forgotten.
-        let refusable = matches!(ask, Ask::ScaleJob(_)) || (wish.stopped && job::ends(&key));
+        let refusable = matches!(ask, Ask::ScaleJob(_)) || (desired.stopped && job::ends(&key));
         let begun = self.site.stage.oracle().begin();
         match leader.ask(ask).await {
             LeaderAnswer::Committed { index, command } => {
-                let about = [self.number, job, wish.number, index, command];
+                let about = [self.number, job, desired.number, index, command];
                 self.site.stage.trace("job acknowledged", &about);
                 self.site.stage.oracle().acknowledge(begun, index, command);
-                self.site.ledger.acknowledge(&key, wish);
+                self.site.ledger.acknowledge(&key, desired);
             }
             // Only a leader with a planted bug says so.
-            LeaderAnswer::Done => self.site.ledger.acknowledge(&key, wish),
-            LeaderAnswer::NotLeader => self.site.ledger.refused(&key, wish),
+            LeaderAnswer::Done => self.site.ledger.acknowledge(&key, desired),
+            LeaderAnswer::NotLeader => self.site.ledger.refused(&key, desired),
             LeaderAnswer::Unknown if self.site.plant == Plant::UnknownIsNo => {
-                self.site.ledger.refused(&key, wish)
+                self.site.ledger.refused(&key, desired)
             }
-            LeaderAnswer::Refused(_) if refusable => self.site.ledger.refused(&key, wish),
+            LeaderAnswer::Refused(_) if refusable => self.site.ledger.refused(&key, desired),
             LeaderAnswer::Refused(reason) => {
                 self.site.stage.oracle().violation(format!("job {key} is refused: {reason}"));
             }

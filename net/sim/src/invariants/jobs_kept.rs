@@ -17,9 +17,10 @@ pub(crate) fn violations(state: &State, ledger: &Ledger) -> Vec<String> {
                 Some(DesiredJob { number: request_of(job)?, count, stopped: job.stopped() })
             });
             let kept = match there {
-                Some(wish) => promise.acknowledged == Some(wish) || promise.open.contains(&wish),
+                Some(desired) => promise.acknowledged == Some(desired) || promise.open.contains(&desired),
                 None => {
-                    let stopped = promise.open.iter().chain(&promise.acknowledged).any(|wish| wish.stopped);
+                    let stopped =
+                        promise.open.iter().chain(&promise.acknowledged).any(|desired| desired.stopped);
                     job.is_none() && (promise.acknowledged.is_none() || stopped || ends(&key))
                 }
             };
