@@ -10,6 +10,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::NodeId;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
@@ -30,6 +31,7 @@ const QUICKEST_PING: Duration = Duration::from_millis(10);
 /// Talks to the servers for ever.
 pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
     let mut outage = Outage::default();
+    let node = || shared.node.current().id;
     loop {
         let began = Instant::now();
         let wait = match shared.link.register(shared.node.announced()).await {
@@ -45,7 +47,7 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
                 let error = serve(&shared, &engine, registered).await;
                 tracing::debug!(%error, "the connection to the servers ended");
                 shared.contact.registration.send_replace(Registration::Pending);
-                backoff(&shared, 0)
+                backoff(node(), 0, Duration::ZERO)
             }
             Err(LinkError::Refused(reason)) => {
                 tracing::error!(reason, "the servers refuse this node");
@@ -54,11 +56,11 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
             }
             Err(LinkError::Unavailable(reason)) => {
                 tell(&mut outage, began, &reason);
-                backoff(&shared, outage.failures())
+                backoff(node(), outage.failures(), began.elapsed())
             }
             Err(LinkError::Busy(reason)) => {
                 tell(&mut outage, began, &reason);
-                busy_backoff(&shared, outage.failures())
+                busy_backoff(node(), outage.failures())
             }
         };
         if engine.send(Message::Connected(false)).await.is_err() {
@@ -130,22 +132,37 @@ async fn renew(shared: &Shared) -> LinkError {
     }
 }
 
-/// Returns how long to wait after so many failures.
-fn backoff(shared: &Shared, failures: u32) -> Duration {
-    spread(shared, failures, FIRST_WAIT.saturating_mul(1 << failures.min(10)).min(LONGEST_WAIT))
+/// Returns how long to wait after so many failures, the last of which `took` so long. That time counts as waiting: a pause on top of
+/// a slow try could outlast the 10 s that a new leader waits for this client.
+fn backoff(node: NodeId, failures: u32, took: Duration) -> Duration {
+    let longest = FIRST_WAIT.saturating_mul(1 << failures.min(10)).min(LONGEST_WAIT);
+    spread(node, failures, longest).saturating_sub(took)
 }
 
-/// The same when the servers were busy.
-fn busy_backoff(shared: &Shared, failures: u32) -> Duration {
+/// Returns how long to wait after so many failures, when the servers were busy at the last.
+fn busy_backoff(node: NodeId, failures: u32) -> Duration {
     let doublings = failures.saturating_sub(1).min(10);
-    spread(shared, failures, FIRST_BUSY_WAIT.saturating_mul(1 << doublings).min(LONGEST_BUSY_WAIT))
+    spread(node, failures, FIRST_BUSY_WAIT.saturating_mul(1 << doublings).min(LONGEST_BUSY_WAIT))
 }
 
 /// Returns half of a time or more: different for every node, so that they do not come all at once.
-fn spread(shared: &Shared, failures: u32, longest: Duration) -> Duration {
+fn spread(node: NodeId, failures: u32, longest: Duration) -> Duration {
     #[expect(clippy::cast_possible_truncation, reason = "half of the id is as random as all of it")]
-    let random = model::splitmix(shared.node.current().id.0 as u64 ^ u64::from(failures));
+    let random = model::splitmix(node.0 as u64 ^ u64::from(failures));
     let half = longest / 2;
     let span = u64::try_from(half.as_millis()).unwrap_or(u64::MAX).max(1);
     half + Duration::from_millis(random % span)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_slow_try_is_followed_by_the_next_at_once_and_a_quick_one_by_a_pause() {
+        for node in (0..100).map(NodeId) {
+            assert_eq!(backoff(node, 20, LONGEST_WAIT), Duration::ZERO);
+            assert!((LONGEST_WAIT / 2..LONGEST_WAIT).contains(&backoff(node, 20, Duration::ZERO)));
+        }
+    }
 }

@@ -15,7 +15,7 @@ use wire::{Credentials, Region};
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-const USAGE: &str = "usage: fleet CA CERTIFICATE KEY SERVER FIRST COUNT running|idle";
+const USAGE: &str = "usage: fleet CA CERTIFICATE KEY SERVER[,SERVER...] FIRST COUNT running|idle";
 
 fn main() -> ExitCode {
     match serve() {
@@ -32,7 +32,7 @@ fn main() -> ExitCode {
 
 fn serve() -> Result<(), String> {
     let args: Vec<String> = std::env::args().skip(1).collect();
-    let [ca, certificate, key, server, first, count, kind] = args.as_slice() else {
+    let [ca, certificate, key, servers, first, count, kind] = args.as_slice() else {
         return Err(USAGE.to_owned());
     };
     let read = |path: &str| std::fs::read_to_string(path).map_err(|error| format!("{path}: {error}"));
@@ -43,7 +43,7 @@ fn serve() -> Result<(), String> {
         first: number(first)?,
         count: number(count)?,
         region: Region::new("global").map_err(|error| error.to_string())?,
-        servers: vec![server.clone()],
+        servers: servers.split(',').map(str::to_owned).collect(),
     };
     let runtime = tokio::runtime::Runtime::new().map_err(|error| error.to_string())?;
     let fleet = runtime.block_on(async {

@@ -16,6 +16,21 @@ pub(crate) enum CallFailure {
     Busy(String),
 }
 
+impl CallFailure {
+    /// Sums up why none of several servers could be reached.
+    pub(crate) fn of_all(failures: &[Self]) -> Self {
+        let mut reasons: Vec<String> = failures.iter().map(Self::to_string).collect();
+        reasons.dedup();
+        if reasons.is_empty() {
+            Self::Unavailable("no server is configured".to_owned())
+        } else if failures.iter().any(|failure| matches!(failure, Self::Busy(_))) {
+            Self::Busy(reasons.join("; "))
+        } else {
+            Self::Unavailable(reasons.join("; "))
+        }
+    }
+}
+
 impl From<CallFailure> for LinkError {
     fn from(failure: CallFailure) -> Self {
         match failure {

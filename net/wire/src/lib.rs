@@ -37,7 +37,7 @@ pub use endpoint::{DialError, Endpoint, EndpointConfig, Expect};
 pub use identity::{IdentityError, PeerIdentity};
 pub use pool::{Backoff, Pool, PoolError, Target};
 pub use protocol::{Client, Gossip, Http, Peer, Protocol, Raft};
-pub use resolve::{ResolveError, resolve, resolve_all};
+pub use resolve::{ResolveError, resolve, resolve_all, with_port};
 pub use role::{Region, RegionError, Role};
 pub use text::with_causes;
 pub use tls::{Credentials, CredentialsError};

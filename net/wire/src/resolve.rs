@@ -46,14 +46,19 @@ pub async fn resolve(name: &str) -> Result<SocketAddr, ResolveError> {
 
 /// Returns the addresses of `host:port`; without a port, the one that servers listen on.
 pub async fn resolve_all(name: &str) -> Result<Vec<SocketAddr>, ResolveError> {
-    let has_port = name.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
-    let full = if has_port { name.to_owned() } else { format!("{name}:{DEFAULT_PORT}") };
     let named = || name.to_owned();
-    match tokio::time::timeout(LIMIT, tokio::net::lookup_host(full)).await {
+    match tokio::time::timeout(LIMIT, tokio::net::lookup_host(with_port(name))).await {
         Ok(Ok(addresses)) => Ok(addresses.take(MAX_ADDRESSES).collect()),
         Ok(Err(source)) => Err(ResolveError::Lookup { name: named(), source }),
         Err(_) => Err(ResolveError::Slow { name: named() }),
     }
+}
+
+/// Adds the port that servers listen on to a name that has none.
+#[must_use]
+pub fn with_port(name: &str) -> String {
+    let has_port = name.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
+    if has_port { name.to_owned() } else { format!("{name}:{DEFAULT_PORT}") }
 }
 
 #[cfg(test)]

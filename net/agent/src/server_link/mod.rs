@@ -8,6 +8,7 @@
 //! Limits: one connection at a time; a call takes at most [`CALL_LIMIT`]; servers are tried in turn, and what
 //! they say about further servers replaces the list. Those of the configuration are tried after it: all may have moved.
 
+mod dial;
 mod link;
 mod notice;
 #[cfg(test)]
@@ -22,9 +23,8 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::extract::Request;
-use axum::handler::HandlerWithoutStateExt as _;
 use client::{DataAnswer, DataRequest, LinkError};
-use futures::{FutureExt as _, StreamExt};
+use futures::StreamExt;
 use http::StatusCode;
 use http_api::Api;
 use http_api::routes::{HEIR, heir_proof};
@@ -36,7 +36,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::unix::pipe;
 use tokio::sync::{Semaphore, mpsc};
 use wire::frame::CallError;
-use wire::{Client, Connection, DialError, Endpoint, Expect, Region, with_causes};
+use wire::{Client, Connection, Endpoint, Region, with_causes, with_port};
 
 use crate::backend::AgentBackend;
 use crate::call_failure::CallFailure;
@@ -80,6 +80,8 @@ struct State {
     servers: Vec<String>,
     /// Those that the configuration or an operator names.
     configured: Vec<String>,
+    /// The place in `servers` to begin at. It moves on with each connection, not with each try: while no server answers, each is
+    /// dialled at even intervals, and one that comes back is found soon.
     next: usize,
     /// The address of the server of the last connection.
     last: Option<String>,
@@ -94,21 +96,22 @@ struct State {
 impl State {
     /// Returns the servers in the order in which they are tried: the known ones from the next on, then the other configured ones.
     ///
-    /// The last server follows the other known ones. If it has died, its silence and a handshake with it together take as long as
-    /// a new leader waits for the client.
+    /// The last server follows the other known ones, since it has probably died or lost its leader.
     fn in_turn(&self) -> Vec<String> {
         let (last, mut servers): (Vec<_>, Vec<_>) =
             self.servers.iter().cloned().partition(|server| self.last.as_ref() == Some(server));
         let first = self.next.checked_rem(servers.len()).unwrap_or(0);
         servers.rotate_left(first);
         servers.extend(last);
-        servers.extend(self.configured.iter().filter(|one| !self.servers.contains(one)).cloned());
+        let is_known = |name: &str| self.servers.iter().any(|known| with_port(known) == with_port(name));
+        servers.extend(self.configured.iter().filter(|name| !is_known(name)).cloned());
         servers
     }
 
     /// Takes a new connection and closes the one before. What its server knows is said by the registration.
     fn connect(&mut self, connection: Connection<Client>, reason: &str) {
         self.traffic.dialled += 1;
+        self.next = self.next.wrapping_add(1);
         self.last = Some(server_address(&connection));
         self.version = OLDEST_LINK_VERSION;
         if let Some(before) = self.connection.replace(connection).filter(|before| !before.is_closed()) {
@@ -314,22 +317,12 @@ impl QuicLink {
     /// Turns to other servers, if one of them answers.
     pub(crate) async fn turn_to(&self, servers: Vec<String>) -> Result<(), CallFailure> {
         let _one_at_a_time = self.dialling.lock().await;
-        let mut problem = "no server is named".to_owned();
-        for server in &servers {
-            let connection = match self.dial(server).await {
-                Ok(connection) => connection,
-                Err(error) => {
-                    problem = format!("{server}: {error}");
-                    continue;
-                }
-            };
-            let mut state = self.state();
-            state.servers.clone_from(&servers);
-            state.configured.clone_from(&servers);
-            state.connect(connection, "the client turns to other servers");
-            return Ok(());
-        }
-        Err(CallFailure::Unavailable(problem))
+        let connection = self.dial_any(&servers).await?;
+        let mut state = self.state();
+        state.servers.clone_from(&servers);
+        state.configured = servers;
+        state.connect(connection, "the client turns to other servers");
+        Ok(())
     }
 
     /// Ends the connection; the next call dials again.
@@ -379,61 +372,9 @@ impl QuicLink {
         if let Some(connection) = present.filter(|connection| !connection.is_closed()) {
             return Ok(connection);
         }
-        let servers = {
-            let mut state = self.state();
-            state.next = state.next.wrapping_add(1);
-            state.in_turn()
-        };
-        let mut problem = CallFailure::Unavailable("no server is configured".to_owned());
-        for server in &servers {
-            match self.dial(server).await {
-                Ok(connection) => {
-                    self.state().connect(connection.clone(), "the client has another connection");
-                    return Ok(connection);
-                }
-                Err(_) if matches!(problem, CallFailure::Busy(_)) => {}
-                Err(error) => problem = error,
-            }
-        }
-        Err(problem)
-    }
-
-    async fn dial(&self, server: &str) -> Result<Connection<Client>, CallFailure> {
-        let address = wire::resolve(server).await;
-        let address = address.map_err(|error| CallFailure::Unavailable(with_causes(&error)))?;
-        if let Some(trust) = self.trust.get() {
-            trust.admitted_at(server).await.map_err(CallFailure::Unavailable)?;
-        }
-        let _turn = match &self.handshakes {
-            Some(handshakes) => handshakes.acquire().await.ok(),
-            None => None,
-        };
-        let expect = Expect::server(self.region.clone());
-        let connection: Connection<Client> = match self.endpoint.dial(address, &expect).await {
-            Ok(connection) => connection,
-            Err(error) => return Err(self.explain(server, error).await),
-        };
-        tokio::spawn(connection.clone().close_when_silent());
-        if let Some(api) = self.api.get() {
-            tokio::spawn(http_api::listen::serve_quic(connection.clone(), api.clone()).boxed());
-        } else if let Some(refusal) = self.refusal {
-            let refuse = move || std::future::ready((StatusCode::NOT_FOUND, refusal));
-            tokio::spawn(http_api::listen::serve_quic(connection.clone(), refuse.into_service()).boxed());
-        }
+        let servers = self.state().in_turn();
+        let connection = self.dial_any(&servers).await?;
+        self.state().connect(connection.clone(), "the client has another connection");
         Ok(connection)
-    }
-
-    /// Says why a server cannot be connected to. One that proves nothing to this agent may belong to another authority.
-    async fn explain(&self, server: &str, error: DialError) -> CallFailure {
-        let is_unknown = matches!(error, DialError::WrongPeer { .. } | DialError::NotTrusted { .. });
-        if let Some(trust) = self.trust.get().filter(|_| is_unknown)
-            && let Some(difference) = trust.difference(server).await
-        {
-            return CallFailure::Unavailable(format!("{server}: {difference}"));
-        }
-        match error {
-            DialError::Busy { .. } => CallFailure::Busy(error.to_string()),
-            error => CallFailure::Unavailable(with_causes(&error)),
-        }
     }
 }

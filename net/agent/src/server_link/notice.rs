@@ -84,7 +84,10 @@ impl QuicLink {
     ) -> Option<(String, Candidate, bool)> {
         let candidate = match kept.filter(Candidate::is_open) {
             Some(candidate) => candidate,
-            None => Candidate(Some(self.dial(&server).await.ok()?)),
+            None => {
+                let _turn = self.handshake_turn().await;
+                Candidate(Some(self.dial(&server).await.ok()?))
+            }
         };
         let question = ToServer(ClientMessage::HasLeader);
         let FromServer(answer) =

@@ -1,10 +1,12 @@
 //! Tests of the link, with servers that only say whether they have a leader.
 
 use std::collections::BTreeSet;
+use std::net::UdpSocket;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::SystemTime;
 
 use client::ServerLink as _;
+use futures::future::join_all;
 use model::link::SLOW_PING;
 use wire::ca::{CaRequest, ClusterCa, LeafRequest};
 use wire::frame::{Handler, Refusal, ResponseSender};
@@ -80,6 +82,57 @@ async fn a_client_that_lost_its_server_tries_another_one_first() {
         link.hang_up("its server is silent");
         assert_ne!(link.connection().await.unwrap().remote_address(), lost);
     }
+}
+
+/// Returns sockets that never answer, as the hosts of dead servers, and their addresses.
+fn dead_servers(count: usize) -> (Vec<UdpSocket>, Vec<String>) {
+    let sockets: Vec<_> = (0..count).map(|_| UdpSocket::bind("127.0.0.1:0").unwrap()).collect();
+    let addresses = sockets.iter().map(|socket| socket.local_addr().unwrap().to_string()).collect();
+    (sockets, addresses)
+}
+
+#[tokio::test]
+async fn dead_servers_hold_a_client_up_for_less_than_the_limit_of_one_handshake() {
+    let (_servers, living, endpoint) = two_servers();
+    let (_sockets, mut addresses) = dead_servers(2);
+    addresses.push(living[0].clone());
+    let in_any_order = (0..addresses.len()).map(|first| {
+        let link = QuicLink::new(endpoint.clone(), region(), addresses.clone());
+        link.state().next = first;
+        async move { link.connection().await.unwrap().remote_address().to_string() }
+    });
+    let by_an_operator = QuicLink::new(endpoint.clone(), region(), Vec::new());
+    let all = futures::future::join(join_all(in_any_order), by_an_operator.turn_to(addresses.clone()));
+    let (reached, turned) = tokio::time::timeout(Duration::from_millis(4_900), all).await.unwrap();
+    assert_eq!(reached, [living[0].as_str(); 3]);
+    turned.unwrap();
+}
+
+#[tokio::test]
+async fn a_server_that_is_configured_without_its_port_is_dialled_once() {
+    let (_servers, _, endpoint) = two_servers();
+    let link = QuicLink::new(endpoint, region(), vec!["127.0.0.1".to_owned(), "127.0.0.2".to_owned()]);
+    link.state().servers = vec!["127.0.0.1:4647".to_owned()];
+    assert_eq!(link.state().in_turn(), ["127.0.0.1:4647", "127.0.0.2"]);
+}
+
+#[tokio::test]
+async fn any_address_of_a_name_will_do() {
+    let (_servers, living, endpoint) = two_servers();
+    let (_sockets, dead) = dead_servers(1);
+    let addresses = [&dead[0], &living[0]].map(|address| address.parse().unwrap());
+    let link = QuicLink::new(endpoint, region(), Vec::new());
+    let connection = link.dial_addresses("servers.example", addresses.to_vec()).await.unwrap();
+    assert_eq!(connection.remote_address(), addresses[1]);
+}
+
+#[tokio::test]
+async fn a_client_that_reaches_no_server_gives_the_reason_of_each() {
+    let (_servers, _, endpoint) = two_servers();
+    let (_of_another_authority, addresses, _) = two_servers();
+    let link = QuicLink::new(endpoint, region(), addresses.clone());
+    let reason = link.connection().await.unwrap_err().to_string();
+    assert!(addresses.iter().all(|address| reason.contains(address)), "{reason}");
 }
 
 #[tokio::test]

@@ -16,7 +16,7 @@ use super::gate::Gate;
 use super::hello;
 use super::queue::{Queue, Turn};
 use super::{ConnectionTask, Endpoint, Newcomer};
-use crate::connection::CLOSE_REFUSED;
+use crate::connection::{CLOSE_DONE, CLOSE_REFUSED};
 use crate::limit::{Counter, Permit};
 use crate::{Accepted, AdmissionError, Alpn, IdentityError, PeerIdentity, admit};
 
@@ -161,9 +161,7 @@ fn log_rejected(addr: SocketAddr, error: &RejectError, is_provisional: bool) {
     if is_provisional && matches!(error, RejectError::Handshake(_)) {
         return tracing::debug!(%addr, %error, "a connection came before this agent had its certificate");
     }
-    if let RejectError::Handshake(quinn::ConnectionError::ConnectionClosed(close)) = error
-        && close.error_code == quinn::TransportErrorCode::APPLICATION_ERROR
-    {
+    if matches!(error, RejectError::Handshake(error) if is_abandoned(error)) {
         return tracing::debug!(%addr, "a connection was given up by the other side");
     }
     let code = if let RejectError::Handshake(quinn::ConnectionError::TransportError(own)) = error {
@@ -175,6 +173,18 @@ fn log_rejected(addr: SocketAddr, error: &RejectError, is_provisional: bool) {
     };
     let error = code.and_then(in_plain_words).map_or_else(|| without_times(error.to_string()), str::to_owned);
     tracing::warn!(%addr, %error, "a connection was refused");
+}
+
+/// Whether the dialler has closed the connection without a complaint, as a client does when another server was quicker.
+fn is_abandoned(error: &quinn::ConnectionError) -> bool {
+    match error {
+        // Before it has the keys, QUIC cannot send the application's code.
+        quinn::ConnectionError::ConnectionClosed(close) => {
+            close.error_code == quinn::TransportErrorCode::APPLICATION_ERROR
+        }
+        quinn::ConnectionError::ApplicationClosed(close) => close.error_code == CLOSE_DONE.into(),
+        _ => false,
+    }
 }
 
 /// Explains the alerts of TLS that a mistake in setting a host up causes.
@@ -316,6 +326,15 @@ mod tests {
         assert!(said(48).is_some_and(|text| text.contains("different authorities")));
         assert!(said(120).is_some_and(|text| text.contains("tls block is missing")));
         assert_eq!(said(45), None, "an expired certificate has its own words");
+    }
+
+    #[test]
+    fn a_dialler_that_hangs_up_is_told_from_one_that_refuses() {
+        let closed = |code: u32| {
+            let close = quinn::ApplicationClose { error_code: code.into(), reason: bytes::Bytes::new() };
+            super::is_abandoned(&quinn::ConnectionError::ApplicationClosed(close))
+        };
+        assert!(closed(super::CLOSE_DONE) && !closed(super::CLOSE_REFUSED));
     }
 
     #[test]
