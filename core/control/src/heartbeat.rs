@@ -17,7 +17,8 @@
 //! leader waits for those that it has not heard yet, for [`LONGEST_RETURN`] at most, or [`RETURN_OF_ONE`] for each node if that is longer.
 //!
 //! The grace grows while hundreds are silent at once. Overload or the network is the likely cause then, and they can only
-//! come back one after another. Replacing all their work would add to the load and silence the rest. With more than
+//! come back one after another. Replacing all their work would add to the load and silence the rest. Each that comes back then
+//! renews the grace of the others, or the last hundred would be given up; this too has the limit of a new leader's wait. With more than
 //! [`QUICK_CLIENTS`] nodes, the grace and a new leader's wait are [`SLOW_TO_NOTICE`] longer: some may ping less often.
 //!
 //! A tick that comes much too late says nothing about the nodes: this server was paused, or its clock was set forward,
@@ -36,7 +37,7 @@ const NOTICE_AFTER: Nanos = Nanos::from_millis(2_700);
 /// A tick that is later than this was held up, with whatever else this server should have heard.
 const HELD_UP: Nanos = Nanos::from_secs(1);
 
-/// The longest time that a new leader waits for nodes that it has never heard from while others are coming back, in a small region.
+/// The longest time that a leader waits for nodes because others are coming back, in a small region.
 const LONGEST_RETURN: Nanos = Nanos::from_mins(1);
 
 /// Nodes that can be silent at once before the grace grows.
@@ -120,6 +121,8 @@ pub struct Heartbeats {
     returned: Timestamp,
     /// Nodes that fell silent under this leader and are not given up yet.
     silent: usize,
+    /// The last time that one of them came back while they were many.
+    crowd_returned: Timestamp,
 }
 
 impl Heartbeats {
@@ -132,6 +135,7 @@ impl Heartbeats {
             deadlines: BTreeSet::new(),
             returned: Timestamp::NEVER,
             silent: 0,
+            crowd_returned: Timestamp::NEVER,
         }
     }
 
@@ -187,6 +191,9 @@ impl Heartbeats {
         if known.is_some_and(|beat| !beat.heard) {
             self.returned = now;
         }
+        if known.is_some_and(|beat| beat.fell_silent()) && self.silent > FEW_SILENT {
+            self.crowd_returned = now;
+        }
         let deadline = now + self.options.notice_after;
         self.set(node, Beat { phase: Phase::Alive, heard: true, last: now, back_at: None, deadline });
         known.is_none_or(|beat| beat.phase != Phase::Alive).then_some(Pulse::Alive(node))
@@ -228,9 +235,9 @@ impl Heartbeats {
                 break;
             }
             let mut beat = *self.nodes.get(&node).expect("every deadline belongs to a tracked node");
-            let longest = beat.last + self.options.grace + self.slowness() + self.further_grace();
+            let longest = self.longest_grace(&beat);
             match beat.phase {
-                Phase::Silent if beat.heard && self.silent > FEW_SILENT && now < longest => {
+                Phase::Silent if beat.heard && now < longest => {
                     // Fewer may be silent by then.
                     beat.deadline = longest.min(now + self.options.notice_after);
                 }
@@ -285,13 +292,23 @@ impl Heartbeats {
         if self.nodes.len() > QUICK_CLIENTS { SLOW_TO_NOTICE } else { Nanos::ZERO }
     }
 
-    fn further_grace(&self) -> Nanos {
-        return_of(self.silent.saturating_sub(FEW_SILENT))
+    /// Returns the end of a silent node's grace, given how many others are silent or coming back.
+    fn longest_grace(&self, beat: &Beat) -> Timestamp {
+        let alone = beat.last + self.options.grace + self.slowness();
+        let among_the_silent = alone + return_of(self.silent.saturating_sub(FEW_SILENT));
+        let among_the_returning =
+            (self.crowd_returned + self.options.grace).min(alone + self.longest_return());
+        among_the_silent.max(among_the_returning)
+    }
+
+    /// The longest wait for a node because others are coming back.
+    fn longest_return(&self) -> Nanos {
+        LONGEST_RETURN.max(return_of(self.nodes.len()))
     }
 
     /// Whether a node was never heard, and may not have missed its server yet, or others like it are still coming back.
     fn may_still_return(&self, now: Timestamp, beat: &Beat) -> bool {
-        let longest = LONGEST_RETURN.max(return_of(self.nodes.len()));
+        let longest = self.longest_return();
         let others_return = now < self.returned + self.options.notice_after && now < beat.last + longest;
         let slowness = self.slowness();
         let may_be_slow = slowness > Nanos::ZERO && now < beat.last + self.options.failover + slowness;

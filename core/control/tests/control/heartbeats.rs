@@ -298,7 +298,26 @@ fn given_up_after(nodes: u64, gone: u64) -> (i64, i64) {
 fn the_grace_grows_while_hundreds_are_silent() {
     assert_eq!(given_up_after(100, 100), (10, 10));
     assert_eq!(given_up_after(2_100, 2_100), (30, 30));
-    assert_eq!(given_up_after(2_100, 5), (15, 15));
+}
+
+#[test]
+fn the_last_of_a_returning_crowd_get_a_grace_of_their_own() {
+    assert_eq!(given_up_after(2_100, 5), (25, 25));
+    assert_eq!(given_up_after(2_100, 150), (25, 25));
+}
+
+#[test]
+fn a_node_that_comes_and_goes_holds_the_end_of_a_crowd_up_for_a_minute_at_most() {
+    let at = |tenth: i64| Timestamp(1_000_000_000_000) + Nanos::from_millis(100 * tenth);
+    let mut machine = Heartbeats::new(HeartbeatOptions::default());
+    (0..200).for_each(|node| _ = machine.registered(at(0), node_id(node)));
+    let given_up = (1..1_200).find(|tenth| {
+        if tenth % 50 == 0 {
+            machine.ping(at(*tenth), node_id(0));
+        }
+        machine.tick(at(*tenth)).contains(&Pulse::GraceOver(node_id(1)))
+    });
+    assert_eq!(given_up, Some(700));
 }
 
 #[test]
