@@ -30,6 +30,14 @@ impl Filter {
         if text.is_empty() { Ok(None) } else { Filter::parse(text).map(Some) }
     }
 
+    /// Parses text that may as well be words to look for; `None` if it is no expression and has no operator of one.
+    /// `in` and `is` do not count, since they are common words.
+    pub fn parse_unless_words(text: &str) -> Option<Result<Filter, ParseError>> {
+        let has_symbol = text.contains("==") || text.contains("!=");
+        let has_word = text.split_whitespace().skip(1).any(|word| matches!(word, "contains" | "matches"));
+        Some(Filter::parse(text)).filter(|parsed| parsed.is_ok() || has_symbol || has_word)
+    }
+
     /// Tells whether a document fits.
     pub fn matches(&self, document: &Value) -> Result<bool, EvaluateError> {
         evaluate::evaluate(&self.0, document)

@@ -15,7 +15,7 @@ use crate::answer::Compressed;
 use crate::aside::aside;
 use crate::authorize::{Capability, On};
 use crate::cluster::{Cluster, ServerInfo};
-use crate::filter::{Filter, ParseError};
+use crate::filter::Filter;
 use crate::routes::explain;
 use crate::routes::members::member;
 use crate::routes::reading::job_key;
@@ -53,7 +53,7 @@ pub(super) async fn render<C: Cluster>(
         let now = backend.now();
         let jobs = matches!(source, Source::Jobs(_)).then(|| backend.job_index().for_page(&state, now));
         let start = Instant::now();
-        let filter = expression(address.question.text("q"));
+        let filter = Filter::parse_unless_words(address.question.text("q"));
         let matches = |record: Record<'_>| match &filter {
             Some(Ok(filter)) => filter.matches(&document(record)).map_err(|error| error.to_string()),
             Some(Err(error)) => Err(format!("The filter is not a valid expression: {error}")),
@@ -81,12 +81,6 @@ pub(super) async fn render<C: Cluster>(
         Drawn { hash, body, took: prepared + start.elapsed() }
     });
     work.await.map_err(|_| ApiError::internal("the page could not be rendered"))
-}
-
-/// Reads the text of a list's filter; `None` if it is words to look for. With a comparison in it, it is meant as an expression.
-fn expression(text: &str) -> Option<Result<Filter, ParseError>> {
-    let parsed = Filter::parse(text);
-    (parsed.is_ok() || text.contains("==") || text.contains("!=")).then_some(parsed)
 }
 
 /// Returns a record as a filter expression sees it: the same as in the lists of the API.

@@ -116,7 +116,7 @@ async fn another_site_may_load_the_static_files_and_nothing_else() {
 async fn a_broken_expression_is_an_error_and_other_text_is_words_to_look_for() {
     let world = World::one_node();
     world.run_file("web").await;
-    for filter in ["ID+%3D%3D+%22web", "ID+!%3D", "(ID+%3D%3D+web"] {
+    for filter in ["ID+%3D%3D+%22web", "ID+!%3D", "(ID+%3D%3D+web", "ID+matches+%22(%22", "ID+contains"] {
         let page = world.get(&format!("/v1/ui/jobs?q={filter}")).await.json();
         let html = page["html"].as_str().unwrap();
         assert!(html.contains("The filter is not a valid expression: "), "{filter}: {html}");
