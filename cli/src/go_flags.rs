@@ -11,6 +11,8 @@ use clap::{Arg, ArgAction, Command};
 use model::Nanos;
 use text::{nearest_name, parse_bool};
 
+use crate::help;
+
 /// The result of parsing the words after a command's name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Parsed {
@@ -150,10 +152,12 @@ fn find<'a>(command: &'a Command, name: &str) -> Option<&'a Arg> {
 
 /// Finds a flag among the arguments of a command that takes any number of them, which would act on the others without it.
 fn misplaced<'a>(command: &Command, arguments: &'a [String]) -> Option<&'a String> {
-    let takes_list = command.get_positionals().any(|arg| matches!(arg.get_action(), ArgAction::Append));
-    if !takes_list || takes_rest(command) {
-        return None;
-    }
+    let (_, most) = help::argument_counts(command);
+    if most.is_some() || takes_rest(command) { None } else { flag_among(command, arguments) }
+}
+
+/// Returns the first argument that is written like one of the command's flags.
+pub(crate) fn flag_among<'a>(command: &Command, arguments: &'a [String]) -> Option<&'a String> {
     arguments.iter().find(|word| {
         let name = flag_body(word).map(|body| body.split_once('=').map_or(body, |(name, _)| name));
         name.is_some_and(|name| find(command, name).is_some())

@@ -224,7 +224,7 @@ fn leaf(invocation: &Invocation, ui: &Ui, root: clap::Command, path: &[&str], wo
     let (least, most) = help::argument_counts(command);
     if arguments.len() < least || most.is_some_and(|most| arguments.len() > most) {
         ui.warn(&help::argument_rule(command));
-        if let Some(flag) = arguments.iter().find(|word| word.starts_with('-') && word.len() > 1) {
+        if let Some(flag) = go_flags::flag_among(command, arguments) {
             ui.warn(&move_to_front(flag));
         }
         ui.warn(&help_hint);
