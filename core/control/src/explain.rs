@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use model::{AllocId, ClientStatus, DesiredStatus, Eval, EvalId, EvalTrigger, Job, JobKey, NodeId};
+use model::{Alloc, AllocId, ClientStatus, DesiredStatus, Eval, EvalId, EvalTrigger, Job, JobKey, NodeId};
 use scheduler::{GroupExplained, Question, explain_group};
 use state::Snapshot;
 
@@ -113,19 +113,22 @@ fn answer(state: &Snapshot, asked: &ExplainInput, name: &str) -> Option<GroupAns
     };
     let explained = explain_group(state, &question)?;
     let key = asked.job.key();
-    let allocs = || state.allocs_of_job(&key).filter(|alloc| *alloc.group == *name);
-    let live = allocs().filter(|alloc| !alloc.is_terminal());
-    let complete = allocs().filter(|alloc| {
+    let is_complete = |alloc: &Alloc| {
         asked.job.kind().is_batch()
             && alloc.job.create_index == asked.job.create_index
             && alloc.desired == DesiredStatus::Run
             && alloc.client == ClientStatus::Complete
-    });
+    };
+    let (mut live, mut complete) = (0, 0);
+    for alloc in state.allocs_of_job(&key).filter(|alloc| *alloc.group == *name) {
+        live += u32::from(!alloc.is_terminal());
+        complete += u32::from(is_complete(alloc));
+    }
     let summary = state.job_summary(&key).and_then(|summary| summary.groups.get(name));
     Some(GroupAnswer {
         count: asked.job.group(name).map_or(0, |group| group.count),
-        live: u32::try_from(live.count()).unwrap_or(u32::MAX),
-        complete: u32::try_from(complete.count()).unwrap_or(u32::MAX),
+        live,
+        complete,
         queued: summary.map_or(0, |summary| summary.queued),
         explained,
     })
