@@ -124,14 +124,14 @@ impl Client {
     /// Tells whether an allocation's directory is here.
     #[must_use]
     pub fn knows(&self, alloc: AllocId) -> bool {
-        self.shared.allocs.seen(alloc).is_some_and(|seen| seen.has_dir)
+        self.shared.allocs.get(alloc).is_some_and(|view| view.has_dir)
     }
 
     /// Tells whether a task has not ended; `None` when there is no such task.
     #[must_use]
     pub fn is_running(&self, alloc: AllocId, task: &str) -> Option<bool> {
-        let seen = self.shared.allocs.seen(alloc)?;
-        let (_, state) = seen.tasks.iter().find(|(name, _)| **name == *task)?;
+        let view = self.shared.allocs.get(alloc)?;
+        let (_, state) = view.tasks.iter().find(|(name, _)| **name == *task)?;
         Some(*state != RunState::Dead)
     }
 
@@ -172,21 +172,21 @@ impl Client {
     /// Returns the allocations that are here.
     #[must_use]
     pub fn allocations(&self) -> Vec<LocalAlloc> {
-        let local = |seen: SharedAlloc| {
-            let context = seen.context?;
-            let all = |wanted| !seen.tasks.is_empty() && seen.tasks.iter().all(|(_, state)| *state == wanted);
+        let local = |view: SharedAlloc| {
+            let context = view.context?;
+            let all = |wanted| !view.tasks.is_empty() && view.tasks.iter().all(|(_, state)| *state == wanted);
             Some(LocalAlloc {
                 id: context.id,
                 job: Arc::clone(&context.job),
                 group: Name::clone(&context.group),
-                running: seen.tasks.iter().any(|(_, state)| *state == RunState::Running),
+                running: view.tasks.iter().any(|(_, state)| *state == RunState::Running),
                 ended: all(RunState::Dead),
-                tasks: seen.tasks,
-                counts: seen.counts,
-                wait: seen.wait,
+                tasks: view.tasks,
+                counts: view.counts,
+                wait: view.wait,
             })
         };
-        self.shared.allocs.all_seen().into_iter().filter_map(local).collect()
+        self.shared.allocs.all().into_iter().filter_map(local).collect()
     }
 
     /// Uses other settings for Vault from the next request on. A client that started without Vault stays without.
@@ -339,15 +339,15 @@ impl Client {
     /// # Errors
     /// No such task, or none that runs; what the driver says.
     pub async fn signal(&self, alloc: AllocId, task: Option<&str>, signal: &str) -> Result<(), ControlError> {
-        let seen =
-            self.shared.allocs.seen(alloc).ok_or_else(|| ControlError::UnknownAlloc(alloc.to_string()))?;
+        let view =
+            self.shared.allocs.get(alloc).ok_or_else(|| ControlError::UnknownAlloc(alloc.to_string()))?;
         if let Some(task) = task
-            && !seen.tasks.iter().any(|(name, _)| **name == *task)
+            && !view.tasks.iter().any(|(name, _)| **name == *task)
         {
             return Err(ControlError::UnknownTask(task.to_owned()));
         }
         let wanted = |name: &str| task.is_none_or(|task| task == name);
-        let running: Vec<Name> = seen
+        let running: Vec<Name> = view
             .tasks
             .into_iter()
             .filter(|(name, state)| *state == RunState::Running && wanted(name))
@@ -357,7 +357,7 @@ impl Client {
             return Err(ControlError::NotRunning);
         }
         let parse = |name: &Name| {
-            let task = seen.context.as_ref().and_then(|context| context.task(name));
+            let task = view.context.as_ref().and_then(|context| context.task(name));
             let driver = task.and_then(|task| self.shared.drivers.get(&task.driver));
             let parsed = driver.ok_or(ControlError::NotRunning)?.parse_signal(signal);
             parsed.map_err(|error| ControlError::Driver(error.to_string()))

@@ -78,10 +78,10 @@ pub(crate) async fn fetch(
 
 /// Packs the data of an allocation while the result is read; `None` while it runs, and while others are packed.
 pub(crate) fn send(shared: &Shared, alloc: AllocId, paths: AllocPaths) -> io::Result<Option<File>> {
-    let runs = |seen: &SharedAlloc| seen.tasks.iter().any(|(_, state)| *state != RunState::Dead);
-    let Some(seen) = shared.allocs.seen(alloc).filter(|seen| !runs(seen)) else { return Ok(None) };
+    let runs = |view: &SharedAlloc| view.tasks.iter().any(|(_, state)| *state != RunState::Dead);
+    let Some(view) = shared.allocs.get(alloc).filter(|view| !runs(view)) else { return Ok(None) };
     let Ok(permit) = Arc::clone(&shared.throttles.packing).try_acquire_owned() else { return Ok(None) };
-    let tasks: Vec<Name> = seen.tasks.into_iter().map(|(name, _)| name).collect();
+    let tasks: Vec<Name> = view.tasks.into_iter().map(|(name, _)| name).collect();
     let (from, to) = pipe_with(PipeFlags::CLOEXEC)?;
     spawn_blocking(move || {
         // Whoever reads sees that the end is missing.

@@ -64,7 +64,7 @@ impl Tasks {
         };
         match started.await {
             Ok(handle) => {
-                self.hold(record);
+                self.track(record);
                 Ok(handle)
             }
             Err(error) => {

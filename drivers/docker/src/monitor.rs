@@ -1,7 +1,7 @@
 //! Monitoring of a container: its output while it runs, and its exit.
 //!
-//! One keeper per task that is held, on a task of the runtime. It never changes the container. While the daemon is away it
-//! asks again every second, for as long as the task is held.
+//! Each container of the driver has one monitor, on a task of the runtime. It never changes the container. While the daemon is away it
+//! asks again every second, for as long as the driver tracks the container.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -28,26 +28,26 @@ pub(crate) struct MonitoredContainer {
     pub(crate) collector: Option<Collector>,
 }
 
-/// Stays with a container to its end; the result is told when all its output is written.
-pub(crate) async fn keep(
+/// Monitors a container until it ends, and sends the result when all its output is written.
+pub(crate) async fn run(
     daemon: Arc<Daemon>,
-    kept: MonitoredContainer,
+    monitored: MonitoredContainer,
     output: Option<Copier>,
     end: watch::Sender<Option<ExitResult>>,
 ) {
-    let (ended, told) = watch::channel(false);
+    let (ended, has_ended) = watch::channel(false);
     let wait = async {
-        let exit = wait(&daemon, &kept).await;
+        let exit = wait(&daemon, &monitored).await;
         ended.send_replace(true);
         exit
     };
     let copy = async {
         if let Some(output) = output {
-            output.run(told).await;
+            output.run(has_ended).await;
         }
     };
     let (exit, ()) = tokio::join!(wait, copy);
-    finish_logs(kept.collector).await;
+    finish_logs(monitored.collector).await;
     end.send_replace(Some(exit));
 }
 
@@ -59,19 +59,19 @@ pub(crate) async fn finish_logs(collector: Option<Collector>) {
     }
 }
 
-async fn wait(daemon: &Daemon, kept: &MonitoredContainer) -> ExitResult {
+async fn wait(daemon: &Daemon, monitored: &MonitoredContainer) -> ExitResult {
     loop {
-        if let Some(exit) = look(daemon, kept).await {
+        if let Some(exit) = look(daemon, monitored).await {
             return exit;
         }
         if let Ok(connection) = daemon.connect().await {
-            let path = format!("/containers/{}/wait?condition=not-running", kept.container);
+            let path = format!("/containers/{}/wait?condition=not-running", monitored.container);
             if let Ok(mut answer) = connection.api.open(Call::new("POST", &path)).await {
                 // Whatever it says, a look tells more.
                 let _ = answer.report().await;
             }
         }
-        if let Some(exit) = look(daemon, kept).await {
+        if let Some(exit) = look(daemon, monitored).await {
             return exit;
         }
         tokio::time::sleep(AGAIN).await;
@@ -79,11 +79,11 @@ async fn wait(daemon: &Daemon, kept: &MonitoredContainer) -> ExitResult {
 }
 
 /// Returns how a container ended; `None` while it runs, and while nobody can tell.
-async fn look(daemon: &Daemon, kept: &MonitoredContainer) -> Option<ExitResult> {
+async fn look(daemon: &Daemon, monitored: &MonitoredContainer) -> Option<ExitResult> {
     let connection = daemon.connect().await.ok()?;
-    match connection.state(&kept.container).await {
+    match connection.state(&monitored.container).await {
         Ok(state) => (!state.running && state.finished_at.is_some())
-            .then(|| exit_result(&state, kept.signalled.load(Ordering::Relaxed), now_ns())),
+            .then(|| exit_result(&state, monitored.signalled.load(Ordering::Relaxed), now_ns())),
         Err(error) if is_missing(&error) => {
             Some(ExitResult::unknown("somebody removed the container", now_ns()))
         }

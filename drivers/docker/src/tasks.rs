@@ -48,7 +48,7 @@ pub(crate) struct Tasks {
     pub(crate) records: Records,
     /// The program that collects logs.
     pub(crate) executor: Program,
-    held: Mutex<BTreeMap<TaskId, Arc<TrackedContainer>>>,
+    tracked: Mutex<BTreeMap<TaskId, Arc<TrackedContainer>>>,
     /// Requests to stop that the daemon has not answered yet.
     stops: Mutex<JoinSet<()>>,
 }
@@ -60,7 +60,7 @@ struct TrackedContainer {
     signalled: Arc<AtomicBool>,
     end: watch::Receiver<Option<ExitResult>>,
     /// Ends with this.
-    _keeper: JoinSet<()>,
+    _monitor: JoinSet<()>,
 }
 
 impl TrackedContainer {
@@ -85,7 +85,7 @@ impl Tasks {
             images,
             records,
             executor: Program::current(),
-            held: Mutex::default(),
+            tracked: Mutex::default(),
             stops: Mutex::default(),
         }
     }
@@ -98,12 +98,12 @@ impl Tasks {
 
     /// Whether a task's container is held.
     pub(crate) fn holds(&self, task: &str) -> bool {
-        self.held.lock().keys().any(|id| id.to_string() == task)
+        self.tracked.lock().keys().any(|id| id.to_string() == task)
     }
 
     /// As [`Tasks::holds`], by id.
     pub(crate) fn is_held(&self, id: &TaskId) -> bool {
-        self.held.lock().contains_key(id)
+        self.tracked.lock().contains_key(id)
     }
 
     /// Connects to the daemon in order to start a task, which must not be held yet.
@@ -166,7 +166,7 @@ impl Tasks {
             tracing::warn!(task = %record.task, %error, "cannot collect logs");
         }
         self.images.hold(&record.image, &handle.id);
-        self.hold(record);
+        self.track(record);
         Ok(())
     }
 
@@ -247,7 +247,7 @@ impl Tasks {
 
     /// Kills and forgets a task; one that is neither held nor recorded is fine.
     pub(crate) async fn destroy(&self, id: &TaskId) -> Result<(), TaskError> {
-        let forgotten = self.held.lock().remove(id);
+        let forgotten = self.tracked.lock().remove(id);
         let Some(record) = forgotten.map(|held| held.record.clone()).or_else(|| self.records.get(id)) else {
             return Ok(());
         };
@@ -269,27 +269,29 @@ impl Tasks {
         self.records.dir().to_string_lossy().into_owned()
     }
 
-    pub(crate) fn hold(&self, record: Record) {
-        let (told, end) = watch::channel(None);
+    pub(crate) fn track(&self, record: Record) {
+        let (end_sender, end) = watch::channel(None);
         let opened = Copier::open(Arc::clone(&self.daemon), self.records.clone(), &record);
         let output = opened.unwrap_or_else(|error| {
             tracing::warn!(task = %record.task, error = chain(&error), "the output of the container is not kept");
             None
         });
         let signalled = Arc::new(AtomicBool::new(false));
-        let kept = MonitoredContainer {
+        let monitored = MonitoredContainer {
             container: record.container.clone(),
             signalled: Arc::clone(&signalled),
             collector: record.collector.clone(),
         };
-        let mut keeper = JoinSet::new();
-        keeper.spawn(monitor::keep(Arc::clone(&self.daemon), kept, output, told));
+        let mut monitor = JoinSet::new();
+        monitor.spawn(monitor::run(Arc::clone(&self.daemon), monitored, output, end_sender));
         let id = record.task.clone();
-        self.held.lock().insert(id, Arc::new(TrackedContainer { record, signalled, end, _keeper: keeper }));
+        self.tracked
+            .lock()
+            .insert(id, Arc::new(TrackedContainer { record, signalled, end, _monitor: monitor }));
     }
 
     fn get(&self, id: &TaskId) -> Result<Arc<TrackedContainer>, TaskError> {
-        self.held.lock().get(id).cloned().ok_or_else(|| TaskError::NotFound(id.clone()))
+        self.tracked.lock().get(id).cloned().ok_or_else(|| TaskError::NotFound(id.clone()))
     }
 
     fn running(&self, id: &TaskId) -> Result<Arc<TrackedContainer>, TaskError> {

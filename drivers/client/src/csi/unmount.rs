@@ -52,7 +52,7 @@ fn mark_ended(shared: &Shared, has_ended: impl Fn(&MountRecord) -> bool) {
 
 /// Unmounts what has ended, for as long as the client runs.
 pub(crate) async fn run(shared: Arc<Shared>) {
-    mark_ended(&shared, |record| shared.allocs.seen(record.alloc).is_none());
+    mark_ended(&shared, |record| shared.allocs.get(record.alloc).is_none());
     let mut changes = shared.csi_mounts.records.subscribe();
     let (mut running, mut targets) = (JoinSet::new(), BTreeSet::new());
     loop {

@@ -225,7 +225,7 @@ impl Engine {
         let removing = async move {
             // What is assigned while this goes on is shown before its first task is started.
             let later = Arc::clone(&shared);
-            let keep = move |alloc: AllocId| known.contains(&alloc) || later.allocs.seen(alloc).is_some();
+            let keep = move |alloc: AllocId| known.contains(&alloc) || later.allocs.get(alloc).is_some();
             let orphans = shared.networks.allocs().into_iter().filter(|alloc| !keep(*alloc));
             let orphans: Vec<AllocId> = orphans.collect();
             shared.drivers.remove_leftovers(keep).await;
@@ -284,7 +284,7 @@ fn place<'a>(
         node,
         region: &shared.config.region,
         network: shared.networks.of(alloc.id).and_then(|network| network.status),
-        addresses: shared.allocs.seen(alloc.id).map(|seen| seen.addresses).unwrap_or_default(),
+        addresses: shared.allocs.get(alloc.id).map(|view| view.addresses).unwrap_or_default(),
         canary,
         consul: shared.config.consul.is_some(),
     }

@@ -98,7 +98,7 @@ impl Engine {
             }
             Message::Task { id, task, event } => {
                 if event == lifecycle::task::Event::Started {
-                    if self.shared.allocs.seen(id).is_some_and(|seen| !seen.addresses.is_empty()) {
+                    if self.shared.allocs.get(id).is_some_and(|view| !view.addresses.is_empty()) {
                         self.renew_offers(id);
                     }
                     self.log(id, &task, "started");

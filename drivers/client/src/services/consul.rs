@@ -295,8 +295,8 @@ async fn look(
 /// Whether the allocation of a service has a task that runs.
 fn runs(shared: &Shared, service: &str) -> bool {
     let alloc = service.strip_prefix(SERVICE_ID_PREFIX).and_then(|rest| rest.get(..36)?.parse().ok());
-    let seen = alloc.and_then(|alloc| shared.allocs.seen(alloc));
-    seen.is_some_and(|seen| seen.tasks.iter().any(|(_, state)| *state == RunState::Running))
+    let view = alloc.and_then(|alloc| shared.allocs.get(alloc));
+    view.is_some_and(|view| view.tasks.iter().any(|(_, state)| *state == RunState::Running))
 }
 
 /// Passes on what checks have found, before Consul takes the last word for too old.

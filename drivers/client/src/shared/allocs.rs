@@ -35,33 +35,33 @@ pub(crate) struct SharedAlloc {
 pub(crate) struct AllocViews(Mutex<BTreeMap<AllocId, SharedAlloc>>);
 
 impl AllocViews {
-    /// Returns what may be seen of an allocation.
-    pub(crate) fn seen(&self, alloc: AllocId) -> Option<SharedAlloc> {
+    /// Returns the view of an allocation.
+    pub(crate) fn get(&self, alloc: AllocId) -> Option<SharedAlloc> {
         self.0.lock().get(&alloc).cloned()
     }
 
     /// Shows the states of an allocation's tasks.
     pub(crate) fn show_tasks(&self, alloc: AllocId, tasks: &TaskStates) {
         let mut all = self.0.lock();
-        let seen = all.entry(alloc).or_default();
-        seen.tasks = tasks.iter().map(|(name, state)| (Name::clone(name), state.state)).collect();
+        let view = all.entry(alloc).or_default();
+        view.tasks = tasks.iter().map(|(name, state)| (Name::clone(name), state.state)).collect();
         for (name, state) in tasks.iter() {
-            let counts = seen.counts.entry(Name::clone(name)).or_default();
+            let counts = view.counts.entry(Name::clone(name)).or_default();
             (counts.restarts, counts.failed) = (state.restarts, state.failed);
         }
     }
 
     /// Shows what an allocation waits for.
     pub(crate) fn show_wait(&self, alloc: AllocId, wait: Option<AllocWait>) {
-        if let Some(seen) = self.0.lock().get_mut(&alloc) {
-            seen.wait = wait;
+        if let Some(view) = self.0.lock().get_mut(&alloc) {
+            view.wait = wait;
         }
     }
 
     /// Counts that a task was killed for lack of memory.
     pub(crate) fn count_oom_kill(&self, alloc: AllocId, task: &Name) {
-        if let Some(seen) = self.0.lock().get_mut(&alloc) {
-            seen.counts.entry(Name::clone(task)).or_default().oom_kills += 1;
+        if let Some(view) = self.0.lock().get_mut(&alloc) {
+            view.counts.entry(Name::clone(task)).or_default().oom_kills += 1;
         }
     }
 
@@ -72,7 +72,7 @@ impl AllocViews {
 
     /// Ends what serves the API to tasks, and what renews their tokens and secrets.
     pub(crate) fn close_sockets(&self) {
-        self.0.lock().values().for_each(|seen| seen.credentials.close_all());
+        self.0.lock().values().for_each(|view| view.credentials.close_all());
     }
 
     /// Shows what an allocation runs.
@@ -80,8 +80,8 @@ impl AllocViews {
         self.0.lock().entry(context.id).or_default().context = Some(Arc::clone(context));
     }
 
-    /// Returns everything that may be seen.
-    pub(crate) fn all_seen(&self) -> Vec<SharedAlloc> {
+    /// Returns the views of all allocations.
+    pub(crate) fn all(&self) -> Vec<SharedAlloc> {
         self.0.lock().values().cloned().collect()
     }
 

@@ -104,12 +104,12 @@ pub(crate) async fn alloc(
     alloc: AllocId,
     task: Option<&str>,
 ) -> Option<AllocStats> {
-    let seen = shared.allocs.seen(alloc)?;
+    let view = shared.allocs.get(alloc)?;
     let node = shared.node.current();
     let mhz = node.resources.cores.first().map_or(0, |core| core.mhz);
     let mut stats = AllocStats { at: clock::now(), ..AllocStats::default() };
     let wanted = |name: &Name| task.is_none_or(|task| task == &**name);
-    let running = seen.tasks.into_iter().filter(|(name, state)| *state == RunState::Running && wanted(name));
+    let running = view.tasks.into_iter().filter(|(name, state)| *state == RunState::Running && wanted(name));
     for (name, _) in running {
         let id = TaskId { alloc: alloc.to_string(), task: name.to_string() };
         // One that has just ended uses nothing.
@@ -118,11 +118,11 @@ pub(crate) async fn alloc(
         let usage = usage(&now, before.as_ref(), f64::from(mhz));
         add(&mut stats.total, &usage);
         let at = Timestamp(i64::try_from(now.at_ns).unwrap_or(i64::MAX));
-        let devices = match &seen.context {
+        let devices = match &view.context {
             Some(context) => shared.devices.usage_of(&context.assigned, &name).await,
             None => Vec::new(),
         };
-        let of_plugins = seen
+        let of_plugins = view
             .context
             .as_ref()
             .map(|context| crate::devices::plugin_stats(&shared.drivers, &context.assigned, &name));
