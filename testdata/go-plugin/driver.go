@@ -66,6 +66,13 @@ var driverHandlers = map[string]handler{
 	"WaitTask": ofTask(func(c *call, r run) error {
 		return c.send(object{"result": r.await(c.stream.Context(), "exit")})
 	}),
+	"InspectTask": ofTask(func(c *call, r run) error {
+		const running, exited = 1, 2
+		if _, err := os.Stat(r.Dir + "/exit"); err != nil {
+			return c.send(object{"task": object{"state": running}})
+		}
+		return c.send(object{"task": object{"state": exited}})
+	}),
 	"StopTask": ofTask(func(c *call, r run) error {
 		if timeout := must(time.ParseDuration(c.Timeout)); timeout > 0 {
 			r.signal(unix.SignalNum(cmp.Or(c.Signal, "SIGINT")))

@@ -34,6 +34,8 @@ use crate::{monitor, network, stats};
 
 /// The time to wait for a stop request; by then the daemon has received it and enforces the timeout itself.
 const ASKED: Duration = Duration::from_millis(250);
+/// The time that a recovery waits for the remaining output of a container that has ended.
+const LAST_OUTPUT: Duration = Duration::from_secs(2);
 /// The extra time that a stop may take beyond its timeout.
 const MARGIN: Duration = Duration::from_secs(60);
 /// Pause before a name is tried again that another container has.
@@ -147,9 +149,11 @@ impl Tasks {
         let newest = self.records.get(&handle.id).filter(|record| record.container == first.container);
         let record = newest.unwrap_or(first);
         let lost = |reason: &str| RecoverError::Lost { id: handle.id.clone(), reason: reason.to_owned() };
+        let mut has_ended = false;
         if let Ok(connection) = self.daemon.connect().await {
             match connection.state(&record.container).await {
                 Ok(state) => {
+                    has_ended = !state.running && state.finished_at.is_some();
                     let trouble = match state.started_at.as_deref().and_then(crate::exit::nanoseconds) {
                         None => Some("its container never started".to_owned()),
                         Some(_) => state.error.filter(|_| connection.libpod.is_some()),
@@ -167,6 +171,10 @@ impl Tasks {
         }
         self.images.hold(&record.image, &handle.id);
         self.track(record);
+        if has_ended {
+            // After the timeout the exit is reported like any later one.
+            let _ = tokio::time::timeout(LAST_OUTPUT, self.wait(&handle.id)).await;
+        }
         Ok(())
     }
 

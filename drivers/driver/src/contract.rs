@@ -144,7 +144,7 @@ pub trait Driver: Send + Sync {
     }
 
     /// Takes over a task that an earlier agent started; one that has ended meanwhile counts as found, and
-    /// [`Driver::wait`] then says how it ended.
+    /// [`Driver::wait`] then says at once how it ended. Otherwise a stop could overtake the exit, and hide a failure.
     ///
     /// # Errors
     /// [`RecoverError::Lost`] if it cannot be found; nothing of it runs any more then.

@@ -3,6 +3,7 @@
 use std::io::Read;
 use std::os::fd::OwnedFd;
 use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
 use super::{Fixture, Script};
@@ -306,7 +307,9 @@ async fn recover_ended(fixture: &dyn Fixture, case: &'static str) -> Verdict {
     let running = Running { driver: fixture.driver(), task, handle, case };
     let recovered = running.driver.recover(&running.handle).await;
     recovered.unwrap_or_else(|error| panic!("{case}: {error}"));
-    assert_eq!(running.wait().await.exit_code, 5, "{case}");
+    let polled = running.driver.wait(&running.task.id).as_mut().poll(&mut Context::from_waker(Waker::noop()));
+    let Poll::Ready(exit) = polled else { panic!("{case}: the exit is not known right after the recovery") };
+    assert_eq!(exit.ok().map(|exit| exit.exit_code), Some(5), "{case}");
     running.end(fixture).await
 }
 

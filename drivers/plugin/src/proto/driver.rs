@@ -71,6 +71,22 @@ pub(crate) struct IdAndValue {
 }
 
 #[derive(Clone, PartialEq, Message)]
+pub(crate) struct InspectResponse {
+    #[prost(message, optional, tag = "1")]
+    pub(crate) task: Option<TaskStatus>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct TaskStatus {
+    #[prost(int32, tag = "3")]
+    pub(crate) state: i32,
+}
+
+impl TaskStatus {
+    pub(crate) const EXITED: i32 = 2;
+}
+
+#[derive(Clone, PartialEq, Message)]
 pub(crate) struct WaitResponse {
     #[prost(message, optional, tag = "1")]
     pub(crate) result: Option<Exit>,

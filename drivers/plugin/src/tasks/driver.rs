@@ -22,7 +22,7 @@ use tokio::time::{timeout, timeout_at};
 
 use super::record::{Record, Stop};
 use super::start::{RESTART, collect_logs, start};
-use super::wait::{State, keep};
+use super::wait::{State, keep, recovered};
 use super::{destroy, exec, network, stats};
 use crate::proto::driver::{self as proto, IdAndValue};
 use crate::schema;
@@ -141,8 +141,8 @@ impl ExternalDriver {
         }
         let mut state = self.hold(record, None);
         self.plugin.session()?;
-        let settled = state.wait_for(|state| state.session.is_some() || state.record.exit.is_some());
-        timeout_at(self.plugin.context.started + RECOVERY, settled).await.ok()?.ok()?.record.exit.clone()?.err
+        timeout_at(self.plugin.context.started + RECOVERY, recovered(&mut state)).await.ok()?;
+        state.borrow().record.exit.clone()?.err
     }
 }
 

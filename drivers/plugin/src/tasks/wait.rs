@@ -16,7 +16,9 @@ use super::Record;
 use super::destroy::{destroy_task, recover_task};
 use super::record::Stop;
 use crate::output::shorten;
-use crate::proto::driver::{Exit, StatsRequest, StatsResponse, StopRequest, Usage, WaitResponse};
+use crate::proto::driver::{
+    Exit, InspectResponse, StatsRequest, StatsResponse, StopRequest, TaskStatus, Usage, WaitResponse,
+};
 use crate::session::{CALL, Service, Session, is_unanswered};
 use crate::supervisor::Plugin;
 
@@ -43,6 +45,18 @@ pub(super) async fn keep(plugin: Arc<Plugin>, state: watch::Sender<State>) {
         (state.record.exit, state.session) = (Some(exit), None);
         state.record.update(&plugin.dir);
     });
+}
+
+/// Waits until the plugin knows a recorded task again and, if the task has ended, until its exit is known.
+pub(super) async fn recovered(state: &mut watch::Receiver<State>) {
+    let settled = state.wait_for(|state| state.session.is_some() || state.record.exit.is_some()).await;
+    let running = settled.ok().and_then(|state| Some((state.session.clone()?, state.record.run.clone())));
+    let Some((session, run)) = running else { return };
+    let inspected = session.service.call::<InspectResponse>("InspectTask", &run).await;
+    if inspected.is_ok_and(|response| response.task.is_some_and(|task| task.state == TaskStatus::EXITED)) {
+        // Fails only if the task is destroyed meanwhile.
+        let _ = state.wait_for(|state| state.record.exit.is_some()).await;
+    }
 }
 
 async fn follow(plugin: &Plugin, state: &watch::Sender<State>, record: &Record) -> ExitResult {

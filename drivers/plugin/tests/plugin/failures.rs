@@ -5,6 +5,7 @@ use std::time::Duration;
 use driver::conformance::{Fixture, Script, eventually, run_to_end, stdout};
 use driver::signal::Signal;
 use driver::{Driver, Health, RecoverError, StartError, StopRequest};
+use futures::FutureExt as _;
 use plugin::PluginConfig;
 use sandbox::pidfd::PidFd;
 use serde_json::json;
@@ -44,6 +45,20 @@ pub(crate) async fn a_task_and_its_output_outlive_plugin_and_agent(node: &Node) 
         !output.is_empty() && output.lines().zip(0..).all(|(line, number)| line.parse() == Ok(number)),
         "{output}"
     );
+}
+
+pub(crate) async fn the_exit_of_a_task_that_ended_without_an_agent_is_known_on_recovery(node: &Node) {
+    let driver = node.driver_with(&[]).await;
+    let task = node.shell("echo $$; exec sleep 60");
+    let handle = driver.start(task.clone()).await.expect("start");
+    let pid = eventually(async || stdout(&task).trim().parse().ok()).await;
+    drop(driver);
+    PidFd::open(pid).and_then(|process| process.signal(Signal::KILL.number())).expect("kill");
+    eventually(async || PidFd::open(pid).err()).await;
+    let driver = node.driver_with(&[]).await;
+    driver.recover(&handle).await.expect("recovered");
+    let exit = driver.wait(&task.id).now_or_never().expect("known at once").expect("exit");
+    assert_eq!(exit.signal, Signal::KILL.number());
 }
 
 pub(crate) async fn a_stop_is_repeated_to_the_next_process(node: &Node) {

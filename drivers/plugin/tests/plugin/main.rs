@@ -29,6 +29,7 @@ fn main() {
         features::commands_run_without_streaming_and_cpu_rates_are_kept,
         features::devices_come_and_go_and_are_reserved,
         failures::a_task_and_its_output_outlive_plugin_and_agent,
+        failures::the_exit_of_a_task_that_ended_without_an_agent_is_known_on_recovery,
         failures::a_stop_is_repeated_to_the_next_process,
         failures::tasks_are_kept_while_their_plugin_is_broken,
         failures::a_task_that_cannot_be_recovered_is_killed,
