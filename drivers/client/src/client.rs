@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use driver::signal::Signal;
 use driver::{ExecRequest, ExecSession, TaskError, TaskId};
@@ -25,7 +25,7 @@ use crate::migrate;
 use crate::node::{self, metadata::Metadata};
 use crate::services::consul;
 use crate::shared::checks::CheckResult;
-use crate::shared::{Shared, SharedAlloc};
+use crate::shared::{Shared, SharedAlloc, ShutdownDrain};
 use crate::state_db::NodeVolume;
 use crate::stats::{self, AllocStats, HostStats, Samples};
 use crate::sweep::{Roots, remove_empty_cgroup, sweep_leftovers};
@@ -378,6 +378,8 @@ impl Client {
     /// # Errors
     /// No server takes the request.
     pub async fn drain(&self, deadline: Nanos, ignore_system_jobs: bool) -> Result<(), LinkError> {
+        *self.shared.contact.drain.lock() =
+            Some(ShutdownDrain { began: Instant::now(), deadline, ignore_system_jobs });
         self.shared.link.drain(deadline, ignore_system_jobs).await?;
         let stays = |alloc: &LocalAlloc| ignore_system_jobs && alloc.job.kind().is_system();
         let emptied = async {

@@ -34,7 +34,7 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
     let node = || shared.node.current().id;
     loop {
         let began = Instant::now();
-        let wait = match shared.link.register(shared.node.announced()).await {
+        let wait = match register(&shared).await {
             Ok(registered) => {
                 if outage.end() {
                     tracing::info!("this client is registered with a server again");
@@ -72,6 +72,16 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
             () = shared.node.changed.notified() => {}
         }
     }
+}
+
+/// Registers the node, and asks again for the drain that this has ended.
+async fn register(shared: &Shared) -> Result<Registered, LinkError> {
+    let registered = shared.link.register(shared.node.announced()).await?;
+    let drain = *shared.contact.drain.lock();
+    if let Some(drain) = drain {
+        shared.link.drain(drain.remaining(), drain.ignore_system_jobs).await?;
+    }
+    Ok(registered)
 }
 
 /// Notes that the registration which `began` then has failed.
@@ -122,11 +132,14 @@ async fn receive(link: &dyn ServerLink, engine: &mpsc::Sender<Message>) -> LinkE
     LinkError::Unavailable("the watch of allocations ended".to_owned())
 }
 
-/// Registers the node again whenever it changes.
+/// Registers the node again whenever it changes, unless it is being emptied: it would take new work for a moment.
 async fn renew(shared: &Shared) -> LinkError {
     loop {
         shared.node.changed.notified().await;
-        if let Err(error) = shared.link.register(shared.node.announced()).await {
+        if shared.contact.drain.lock().is_some() {
+            continue;
+        }
+        if let Err(error) = register(shared).await {
             return error;
         }
     }

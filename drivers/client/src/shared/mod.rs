@@ -21,6 +21,7 @@ use model::AllocId;
 use tokio::sync::watch;
 
 pub(crate) use allocs::SharedAlloc;
+pub(crate) use contact::ShutdownDrain;
 
 use self::allocs::AllocViews;
 use self::checks::Results;

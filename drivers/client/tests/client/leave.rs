@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use client::{Client, ShutdownMode, StartError};
-use model::{AllocId, ClientStatus};
+use model::{AllocId, ClientStatus, Nanos};
 use sandbox::cgroup::Hierarchies;
 
 use crate::fixture::{Host, alive, block_on, eventually, id, shell};
@@ -13,6 +13,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("an_ephemeral_client_leaves_nothing", nothing),
     ("a_start_sweeps_what_a_killed_client_left", swept),
     ("a_second_client_is_told_who_is_there", second),
+    ("a_drain_outlasts_a_changed_node_and_a_new_connection", drained),
 ];
 
 async fn family(host: &Host, ephemeral: bool) -> (Client, AllocId, i32) {
@@ -82,6 +83,27 @@ fn swept() {
         };
         assert!(left.iter().all(own), "{left:?}");
         drop(client);
+    });
+}
+
+fn drained() {
+    block_on(async {
+        let (host, deadline) = (Host::new(), Nanos::from_mins(1));
+        let client = host.client().await;
+        let servers = &host.servers;
+        eventually(|| servers.pings() > 0, || "it is not registered".to_owned()).await;
+        client.drain(deadline, false).await.expect("asked");
+
+        let (registrations, pings) = (servers.nodes().len(), servers.pings());
+        client.change_metadata([("zone".to_owned(), Some("z9".to_owned()))].into()).await.expect("change");
+        eventually(|| servers.pings() > pings + 2, || "it does not ping".to_owned()).await;
+        assert_eq!((servers.nodes().len(), servers.drain_deadline()), (registrations, Some(deadline)));
+
+        // The connection ends, and the next one is taken.
+        servers.set_down(false);
+        let is_shorter =
+            || servers.drain_deadline().is_some_and(|left| Nanos::ZERO < left && left < deadline);
+        eventually(is_shorter, || format!("{:?}", servers.drain_deadline())).await;
     });
 }
 

@@ -33,6 +33,8 @@ struct State {
     watchers: Vec<mpsc::Sender<AllocPush>>,
     pings: u32,
     left: Option<Nanos>,
+    /// The deadline of the drain that the client has asked for. A registration ends it, as with real servers.
+    drain: Option<Nanos>,
     index: u64,
     /// Id of their cluster; empty as from those of the first release.
     cluster: Name,
@@ -214,6 +216,10 @@ impl Servers {
         self.0.lock().signed
     }
 
+    pub(crate) fn drain_deadline(&self) -> Option<Nanos> {
+        self.0.lock().drain
+    }
+
     pub(crate) fn left(&self) -> Option<Nanos> {
         self.0.lock().left
     }
@@ -258,6 +264,7 @@ impl ServerLink for Servers {
     fn register(&self, node: Node) -> BoxFuture<'_, Result<Registered, LinkError>> {
         self.answer(|state| {
             state.nodes.push(node);
+            state.drain = None;
             Registered { ping_every: PING_EVERY / 2, grace: Duration::from_secs(10) }
         })
     }
@@ -282,6 +289,10 @@ impl ServerLink for Servers {
 
     fn leaving(&self, back_in: Nanos) -> BoxFuture<'_, Result<(), LinkError>> {
         self.answer(|state| state.left = Some(back_in))
+    }
+
+    fn drain(&self, deadline: Nanos, _: bool) -> BoxFuture<'_, Result<(), LinkError>> {
+        self.answer(|state| state.drain = Some(deadline))
     }
 
     fn data(&self, asked: DataRequest, to: OwnedFd) -> BoxFuture<'_, Result<DataAnswer, LinkError>> {
