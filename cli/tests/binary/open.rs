@@ -145,12 +145,20 @@ pub(crate) fn five_hosts_form_a_cluster() {
 /// A client that names no server does not take itself for one, and joins when it is told of one.
 pub(crate) fn a_client_is_told_of_its_server() {
     let mut open = Open::new("told");
-    open.host("s1", 11, "server {\n  enabled          = true\n  bootstrap_expect = 1\n}");
+    open.host(
+        "s1",
+        11,
+        "enable_debug = true\nserver {\n  enabled          = true\n  bootstrap_expect = 1\n}",
+    );
     open.host("c1", 21, "client { enabled = true }");
     let known = eventually(SETTLE, || open.get("c1", "/v1/agent/servers").as_array().cloned());
     assert_eq!(known, Vec::<Value>::new());
+    assert_eq!(open.get("c1", "/v1/agent/health")["client"]["ok"], false);
     open.nomadctl("c1", &["node", "config", "-update-servers", "10.77.0.11"]).expect(0);
     open.await_ready("s1", 1);
+    assert_eq!(open.get("c1", "/v1/agent/health")["client"]["ok"], true);
+    // What is meant for another agent is passed on.
+    assert!(open.get("c1", "/v1/agent/host?server_id=leader").is_object());
 }
 
 /// A blank server is taken in by `server join`, typed on either side; two that have an authority each stay apart.

@@ -83,7 +83,7 @@ async fn health<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         body["server"] = json!({ "message": if ok { "ok" } else { "No cluster leader" }, "ok": ok });
     }
     if asks("client") && call.backend.local_client().is_some() {
-        let ok = !call.backend.servers().is_empty();
+        let ok = call.backend.client_servers().is_some_and(|servers| !servers.is_empty());
         healthy &= ok;
         body["client"] = json!({ "message": if ok { "ok" } else { "no known servers" }, "ok": ok });
     }

@@ -5,7 +5,7 @@ use model::NodeId;
 use super::locate::request;
 use crate::answer::ReplyBody;
 use crate::cluster::Cluster;
-use crate::{ApiError, Call, Reply};
+use crate::{ApiError, Call, Destination, Position, Reply};
 
 /// Passes the call on when it names another agent; none when this one is to answer.
 pub(super) async fn answered_elsewhere<C: Cluster>(call: &mut Call<C>) -> Result<Option<Reply>, ApiError> {
@@ -13,6 +13,15 @@ pub(super) async fn answered_elsewhere<C: Cluster>(call: &mut Call<C>) -> Result
     let server = call.query.raw.text("server_id").to_owned();
     let response = match (node.as_str(), server.as_str()) {
         ("", "") => return Ok(None),
+        (node, "") if is_local(call, node) => return Ok(None),
+        // A client knows no other agent. What a server has sent here is not sent back.
+        (_, "") | ("", _)
+            if call.backend.position() == Position::Client
+                && call.authorized.caller().forwarded.is_none() =>
+        {
+            let request = request(call);
+            call.backend.forward(Destination::Server, request).await?
+        }
         ("", server) => {
             let own = call.backend.agent().name;
             let servers = call.backend.servers();
@@ -31,10 +40,6 @@ pub(super) async fn answered_elsewhere<C: Cluster>(call: &mut Call<C>) -> Result
             call.backend.to_server(&address, request).await?
         }
         (node, "") => {
-            let local = call.backend.local_client();
-            if local.is_some_and(|local| local.node().to_string() == node) {
-                return Ok(None);
-            }
             let unknown = || ApiError::not_found(format!("Unknown node {node:?}"));
             let id: NodeId = node.parse().map_err(|_| unknown())?;
             call.backend.snapshot().node(id).ok_or_else(unknown)?;
@@ -44,6 +49,10 @@ pub(super) async fn answered_elsewhere<C: Cluster>(call: &mut Call<C>) -> Result
         _ => return Err(ApiError::bad_request("Cannot target node and server simultaneously")),
     };
     Ok(Some(Reply::new(ReplyBody::Response(Box::new(response)))))
+}
+
+fn is_local<C: Cluster>(call: &Call<C>, node: &str) -> bool {
+    call.backend.local_client().is_some_and(|local| local.node().to_string() == node)
 }
 
 /// Whether `wanted` is a server's id, its name, or its name with the region.
