@@ -88,6 +88,10 @@ pub(crate) fn two_of_three_are_lost() {
     };
     eventually(SETTLE, || (voters().len() == 3).then_some(()));
     write(&hosts.http(last), "three");
+    for new in lost {
+        let log = hosts.server_log(new);
+        assert!(!log.contains("no server has this root key"), "{log}");
+    }
     eventually(SETTLE, || (running(&hosts.http(last), "sleep").len() == 1).then_some(()));
     assert_eq!(task_pids(&alloc).into_iter().collect::<BTreeSet<u32>>(), pids, "no task was touched");
 

@@ -136,6 +136,8 @@ async fn carry_out(calls: &Calls, snapshot: &Snapshot, task: KeyringTask, server
             let fetched = fetch(calls, id).await;
             if fetched == Fetched::Nowhere && server.lost.insert(id) {
                 tracing::warn!(key = %id, "no server has this root key: what it sealed cannot be read");
+            } else if fetched == Fetched::Here && server.lost.contains(&id) {
+                tracing::info!(key = %id, "this root key was found after all: what it sealed can be read");
             }
             return fetched != Fetched::Unknown;
         }
@@ -166,7 +168,9 @@ pub(crate) enum Fetched {
 /// Asks the other servers for a key.
 pub(crate) async fn fetch(calls: &Calls, id: RootKeyId) -> Fetched {
     let local = &calls.local;
-    let mut result = Fetched::Nowhere;
+    // A server that joins applies old entries first, and with them a list of servers that may lack those with the key.
+    let is_member = calls.consensus.status().members.iter().any(|one| one.member.id.0 == local.this.id);
+    let mut result = if is_member { Fetched::Nowhere } else { Fetched::Unknown };
     for address in calls.addresses().into_iter().filter(|address| *address != local.this.address) {
         let request = PeerRequest::RootKey { id, door: local.keyring.public_sealing_key() };
         match calls.peer(&address, &request).await {
