@@ -128,3 +128,32 @@ fn a_configuration_that_would_not_start_here_gets_warnings() {
         WARNING: tls.region "west": there is no file /no/such.pem, so the agent would not start here
         WARNING: client.cgroup_parent: cgroup name "mine" is refused: the first component must start with "nomad", so the agent would not start here"#]].assert_eq(&obstacles.join("\n"));
 }
+
+#[test]
+fn settings_that_cannot_do_what_they_are_meant_for_get_warnings() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("agent.hcl");
+    let text = r#"
+        data_dir = "/var/lib/nomadctl"
+        bind_addr = "127.0.0.1"
+        server { enabled = true, bootstrap_expect = 3, job_max_priority = 10, oidc_issuer = "example.org" }
+        client {
+          enabled = true
+          drain_on_shutdown { deadline = "1m" }
+          host_volume "data" { path = "/no/such" }
+        }
+        consul { ca_file = "/no/such.pem" }
+        telemetry { prefix_filter = ["-nomad.raft", "nomad.client"] }
+    "#;
+    std::fs::write(&file, text).unwrap();
+    let ran = crate::run(&["config", "validate", file.to_str().unwrap()]);
+    assert_eq!(ran.code, 0, "{}", ran.err);
+    let warnings: Vec<_> = ran.err.lines().filter(|line| !line.contains("no tls block")).collect();
+    expect![[r#"
+        WARNING: server.job_default_priority is 50, and priorities are 1 to 10: jobs that have none of their own are refused
+        WARNING: server.oidc_issuer is no http:// or https:// address: others cannot find the signing keys by it
+        WARNING: client.drain_on_shutdown has no effect without leave_on_terminate or leave_on_interrupt
+        WARNING: client.host_volume "data": /no/such does not exist
+        WARNING: consul.ca_file: /no/such.pem does not exist
+        WARNING: telemetry.prefix_filter: "nomad.client" has no effect, since it begins with neither + nor -"#]].assert_eq(&warnings.join("\n"));
+}

@@ -32,8 +32,16 @@ pub(crate) fn of_agent(
         let credentials = Credentials::from_pem(&ca, &cert, &key).map_err(certificate_error)?;
         let identity = credentials.identity();
         if identity.role != role || identity.region != *region {
+            let advice = if identity.region == *region {
+                String::new()
+            } else {
+                format!(
+                    "; if the certificate is right, add region = \"{}\" to the configuration",
+                    identity.region
+                )
+            };
             return Err(AgentError::Certificates(format!(
-                "{} belongs to {}, this agent is {}",
+                "{} belongs to {}, this agent is {}{advice}",
                 tls.cert_file,
                 identity.dns_name(),
                 role.dns_name(region)

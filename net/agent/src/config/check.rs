@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use gossip::Keyring;
-use keyring::SnapshotKey;
 use model::JobLimits;
 use wire::Region;
 
@@ -25,9 +24,15 @@ impl AgentConfig {
         if self.data_dir.is_none() {
             return invalid("data_dir is missing: the agent keeps everything there");
         }
-        let dirs = [&self.data_dir, &self.server.data_dir, &self.client.alloc_dir, &self.client.state_dir];
-        if let Some(dir) = dirs.into_iter().flatten().find(|dir| !dir.is_absolute()) {
-            return invalid(&format!("{} must be an absolute path", dir.display()));
+        for (key, dir) in [
+            ("data_dir", &self.data_dir),
+            ("server.data_dir", &self.server.data_dir),
+            ("client.alloc_dir", &self.client.alloc_dir),
+            ("client.state_dir", &self.client.state_dir),
+        ] {
+            if let Some(dir) = dir.as_ref().filter(|dir| !dir.is_absolute()) {
+                return invalid(&format!("{key}: {} must be an absolute path", dir.display()));
+            }
         }
         if self.datacenter.contains(['*', '\0']) || self.region.contains('\0') {
             return invalid("names of regions and datacenters hold no * and no NUL");
@@ -147,60 +152,5 @@ impl AgentConfig {
             obstacles.push(format!("client.cgroup_parent: {error}"));
         }
         obstacles
-    }
-
-    /// Returns warnings about settings that are allowed but rarely wanted in production.
-    #[must_use]
-    pub fn warnings(&self) -> Vec<String> {
-        let mut warnings = Vec::new();
-        if self.tls.insecure {
-            warnings.push(
-                "tls.insecure: whoever reaches the port for agents can join and run anything".to_owned(),
-            );
-        }
-        warnings.extend(self.openness().map(|openness| openness.to_string()));
-        self.warn_of_discovery(&mut warnings);
-        if self.client.enabled && !self.server.enabled && self.lacks_servers() && !self.joins_by_consul() {
-            warnings.push(
-                "client.servers is missing: the client waits until `node config -update-servers` names some"
-                    .to_owned(),
-            );
-        }
-        if self.client.enabled {
-            let client = client_config(self, self.data_dir.as_deref().unwrap_or(Path::new("")));
-            let left_out = client.map(|client| client.drivers.left_out).unwrap_or_default();
-            warnings
-                .extend(left_out.iter().map(|(name, why)| format!("the plugin {name:?} is left out: {why}")));
-        }
-        // It is read anew whenever it is needed, so that an agent starts without it.
-        let key_file = self.server.limits.snapshot_key_file.as_deref().filter(|_| self.server.enabled);
-        if let Some(Err(error)) = key_file.map(SnapshotKey::read) {
-            warnings.push(format!("server.snapshot_key_file: {error}: no state can be saved meanwhile"));
-        }
-        match self.server.bootstrap_expect {
-            _ if !self.server.enabled => {}
-            0 if self.server.join.addresses().next().is_none() => warnings.push(
-                "server.bootstrap_expect and server.server_join.retry_join are missing: the server waits for \
-                 `server join`"
-                    .to_owned(),
-            ),
-            1 => warnings.push(
-                "bootstrap_expect = 1: a single server, without another that could take over".to_owned(),
-            ),
-            even if even > 0 && even % 2 == 0 => warnings.push(format!(
-                "bootstrap_expect = {even}: an even number of servers survives no more failures than one less"
-            )),
-            _ => {}
-        }
-        warnings
-    }
-
-    /// Warns of an agent that neither knows servers nor looks for them.
-    fn warn_of_discovery(&self, warnings: &mut Vec<String>) {
-        if self.consul.is_some() && self.lacks_servers() && !self.joins_by_consul() {
-            let key = if self.server.enabled { "server.server_join.retry_join" } else { "client.servers" };
-            warnings
-                .push(format!("this agent does not look for servers in Consul: name the servers in {key}"));
-        }
     }
 }

@@ -20,6 +20,7 @@ mod server_limits;
 mod telemetry_section;
 mod ui_section;
 mod vault_section;
+mod warnings;
 
 pub use agent_config::{
     AclSection, AgentConfig, ClientSection, DrainSection, HostNetworkSection, HostVolumeSection,

@@ -59,7 +59,7 @@ impl TelemetrySection {
     #[must_use]
     pub fn shows(&self, name: &str) -> bool {
         let rule = |rule: &String| {
-            let (sign, prefix) = rule.split_at_checked(1)?;
+            let (sign, prefix) = rule.split_at_checked(1).filter(|(sign, _)| matches!(*sign, "+" | "-"))?;
             name.starts_with(prefix).then_some((prefix.len(), sign == "+"))
         };
         self.prefix_filter.iter().filter_map(rule).max().map_or(self.filter_default, |(_, shown)| shown)
@@ -72,7 +72,7 @@ mod tests {
 
     #[test]
     fn the_longest_filter_decides() {
-        let prefix_filter = vec!["-nomad.client".to_owned(), "+nomad.client.host".to_owned()];
+        let prefix_filter = vec!["-nomad.client".to_owned(), "+nomad.client.host".to_owned(), "x".to_owned()];
         let telemetry = TelemetrySection { prefix_filter, ..TelemetrySection::default() };
         let shown = |name| telemetry.shows(name);
         assert!(shown("nomad.client.host.cpu") && !shown("nomad.client.allocs") && shown("nomad.raft"));
