@@ -89,3 +89,16 @@ fn a_method_that_trusts_another_cluster_is_pointed_out() {
     assert_eq!((ran.code, written(&vault).len()), (0, 0), "{}{}", ran.out, ran.err);
     assert!(ran.out.contains("is left as it is, although it differs in jwks_url\n"), "{}", ran.out);
 }
+
+#[test]
+fn the_check_points_out_a_role_that_mixes_namespaces() {
+    for (claim, mark) in [("/nomad_job_id", "[!]"), ("/extra_claims/job", "[✔]")] {
+        let role = format!(r#"{{"data":{{"user_claim":"{claim}"}}}}"#);
+        let both = Agent::start(&[
+            ("GET /v1/operator/upgrade-check/vault-workload-identity", 200, "{}"),
+            ("GET /v1/auth/jwt-nomad/role/nomad-workloads", 200, &role),
+        ]);
+        let ran = setup(&["vault", "-check", "-address", &both.address], &both);
+        assert!(ran.out.contains(&format!("{mark} role ")), "{}{}", ran.out, ran.err);
+    }
+}

@@ -82,7 +82,7 @@ fn done(context: &Context<'_>, what: &str, is_new: bool, verb: &str) {
     context.ui.print(&if is_new {
         format!("[✔] {verb} {what}")
     } else {
-        format!("[ ] {what}: nothing to do")
+        format!("[-] {what}: nothing to do")
     });
 }
 

@@ -138,6 +138,10 @@ impl VaultArgs {
             let mut is_complete = true;
             for (title, _, path, _) in self.objects("", "") {
                 match vault.find(&path).await {
+                    Ok(Some(found)) if mixes_namespaces(&found["data"]) => context.ui.print(&format!(
+                        "[!] {title} takes the job's id for the user, so jobs of one name share their rights across \
+                         namespaces; see 'nomadctl help secrets'"
+                    )),
                     Ok(found) => {
                         checked(context, &title, found.is_some());
                         is_complete &= found.is_some();
@@ -148,9 +152,16 @@ impl VaultArgs {
             if !is_complete {
                 context.ui.print("Tasks cannot log in yet: `nomadctl setup vault` creates the rest.");
             }
+        } else {
+            context.ui.warn("Vault itself was not checked, since VAULT_ADDR is not set.");
         }
         Ok(Exit::OK)
     }
+}
+
+/// Whether a role gives jobs of the same name in different namespaces one entity.
+fn mixes_namespaces(role: &Value) -> bool {
+    matches!(role["user_claim"].as_str(), Some("nomad_job_id" | "/nomad_job_id"))
 }
 
 async fn destroy(vault: &ExternalService, context: &Context<'_>) -> Result<(), ApiError> {
