@@ -84,6 +84,9 @@ impl CommandError {
                 "No agent listens there. Start one with 'nomadctl dev', or give -address or NOMAD_ADDR.",
             ),
             api::ApiError::Connect { failure: api::ConnectFailure::Tls(_), .. } => failed.hint(HTTPS),
+            api::ApiError::Connect { failure: api::ConnectFailure::WrongName(_), .. } => failed.hint(
+                "Use an address that the certificate has, or give one of its names with -tls-server-name.",
+            ),
             api::ApiError::Status { status: 400, text } if text.contains("to an HTTPS server") => {
                 failed.hint("Begin -address or NOMAD_ADDR with https://.")
             }

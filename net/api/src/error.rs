@@ -117,6 +117,9 @@ pub enum ConnectFailure {
     /// The TLS handshake failed.
     #[error("tls: {0}")]
     Tls(String),
+    /// The agent's certificate is trusted, but is for other names than the one that was asked for.
+    #[error("tls: failed to verify the agent's certificate: {0}")]
+    WrongName(String),
     /// Anything else.
     #[error("{0}")]
     Other(String),

@@ -57,7 +57,7 @@ impl AdoptArgs {
         if reply.value.iter().all(|job| job.refusal.is_empty()) {
             return Ok(Exit::OK);
         }
-        context.ui.warn("What is left out keeps running; 'nomadctl node stop-foreign NODE' ends it.");
+        context.ui.warn("What is left out keeps running. Create what it lacks and adopt it again, or end it with 'nomadctl node stop-foreign NODE'.");
         Ok(Exit::LEFT_OUT)
     }
 

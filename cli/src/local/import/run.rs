@@ -184,6 +184,9 @@ fn no_contact(error: &ApiError) -> CommandError {
     match error {
         ApiError::Connect { failure: api::ConnectFailure::Tls(_), .. } | ApiError::Alert { .. } => failed
             .hint("Give the other cluster's certificates with -from-ca-cert, -from-client-cert and -from-client-key."),
+        ApiError::Connect { failure: api::ConnectFailure::WrongName(_), .. } => {
+            failed.hint("Give -from an address that the certificate has, or one of its names with -from-tls-server-name.")
+        }
         _ => failed.hint("-from is the address of the other cluster's HTTP API."),
     }
 }

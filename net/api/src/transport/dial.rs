@@ -59,24 +59,30 @@ async fn handshake(
     let connecting = TlsConnector::from(config.clone()).connect(name, stream);
     match tokio::time::timeout(LIMIT, connecting).await {
         Err(_) => Err(ConnectFailure::Timeout),
-        Ok(Err(error)) => Err(ConnectFailure::Tls(explain(&error))),
+        Ok(Err(error)) => Err(explain(&error)),
         Ok(Ok(stream)) => Ok(Box::new(stream)),
     }
 }
 
 /// Words a failed handshake; a plain HTTP answer is the most common reason.
-fn explain(error: &std::io::Error) -> String {
+fn explain(error: &std::io::Error) -> ConnectFailure {
+    use rustls::CertificateError::{NotValidForName, NotValidForNameContext};
     let inner = error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>());
-    match inner {
+    ConnectFailure::Tls(match inner {
         Some(rustls::Error::InvalidMessage(_)) => {
             "the agent does not speak TLS here (try http:// instead of https://)".to_owned()
+        }
+        Some(rustls::Error::InvalidCertificate(
+            reason @ (NotValidForName | NotValidForNameContext { .. }),
+        )) => {
+            return ConnectFailure::WrongName(reason.to_string());
         }
         Some(rustls::Error::InvalidCertificate(reason)) => {
             format!("failed to verify the agent's certificate: {reason}")
         }
         Some(other) => other.to_string(),
         None => error.to_string(),
-    }
+    })
 }
 
 async fn within<T>(connecting: impl Future<Output = std::io::Result<T>>) -> Result<T, ConnectFailure> {
