@@ -23,6 +23,11 @@ pub(crate) struct ContainerState {
 }
 
 impl ContainerState {
+    /// Whether the container has run to its end.
+    pub(crate) const fn has_ended(&self) -> bool {
+        !self.running && self.finished_at.is_some()
+    }
+
     /// Reads the `State` of a container.
     pub(crate) fn of(state: &Value) -> Self {
         Self {

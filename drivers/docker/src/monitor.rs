@@ -82,7 +82,8 @@ async fn wait(daemon: &Daemon, monitored: &MonitoredContainer) -> ExitResult {
 async fn look(daemon: &Daemon, monitored: &MonitoredContainer) -> Option<ExitResult> {
     let connection = daemon.connect().await.ok()?;
     match connection.state(&monitored.container).await {
-        Ok(state) => (!state.running && state.finished_at.is_some())
+        Ok(state) => state
+            .has_ended()
             .then(|| exit_result(&state, monitored.signalled.load(Ordering::Relaxed), now_ns())),
         Err(error) if is_missing(&error) => {
             Some(ExitResult::unknown("somebody removed the container", now_ns()))

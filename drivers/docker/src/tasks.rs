@@ -153,7 +153,7 @@ impl Tasks {
         if let Ok(connection) = self.daemon.connect().await {
             match connection.state(&record.container).await {
                 Ok(state) => {
-                    has_ended = !state.running && state.finished_at.is_some();
+                    has_ended = state.has_ended();
                     let trouble = match state.started_at.as_deref().and_then(crate::exit::nanoseconds) {
                         None => Some("its container never started".to_owned()),
                         Some(_) => state.error.filter(|_| connection.libpod.is_some()),

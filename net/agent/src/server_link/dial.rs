@@ -12,7 +12,6 @@ use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
 use http::StatusCode;
-use tokio::sync::SemaphorePermit;
 use wire::{Client, Connection, DialError, Expect, with_causes};
 
 use super::QuicLink;
@@ -26,17 +25,15 @@ type Outcome = Result<Connection<Client>, CallFailure>;
 impl QuicLink {
     /// Connects to the first of these servers that answers.
     pub(super) async fn dial_any(&self, servers: &[String]) -> Outcome {
-        let _turn = self.handshake_turn().await;
+        let _turn = match &self.handshakes {
+            Some(handshakes) => handshakes.acquire().await.ok(),
+            None => None,
+        };
         first_connection(servers.iter().map(|server| self.dial(server).boxed()).collect()).await
     }
 
-    /// Waits until this client may dial, if it is one of many in a process.
-    pub(super) async fn handshake_turn(&self) -> Option<SemaphorePermit<'_>> {
-        self.handshakes.as_ref()?.acquire().await.ok()
-    }
-
     /// Connects to a server. A name may stand for several, of which any will do.
-    pub(super) async fn dial(&self, server: &str) -> Outcome {
+    async fn dial(&self, server: &str) -> Outcome {
         let addresses = wire::resolve_all(server).await;
         let addresses = addresses.map_err(|error| CallFailure::Unavailable(with_causes(&error)))?;
         if let Some(trust) = self.trust.get() {

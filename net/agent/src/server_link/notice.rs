@@ -84,10 +84,7 @@ impl QuicLink {
     ) -> Option<(String, Candidate, bool)> {
         let candidate = match kept.filter(Candidate::is_open) {
             Some(candidate) => candidate,
-            None => {
-                let _turn = self.handshake_turn().await;
-                Candidate(Some(self.dial(&server).await.ok()?))
-            }
+            None => Candidate(Some(self.dial_any(std::slice::from_ref(&server)).await.ok()?)),
         };
         let question = ToServer(ClientMessage::HasLeader);
         let FromServer(answer) =

@@ -2,10 +2,10 @@
 
 use model::NodeId;
 
-use super::locate::request;
+use super::locate::{forward_to_server, request};
 use crate::answer::ReplyBody;
 use crate::cluster::Cluster;
-use crate::{ApiError, Call, Destination, Position, Reply};
+use crate::{ApiError, Call, Position, Reply};
 
 /// Passes the call on when it names another agent; none when this one is to answer.
 pub(super) async fn answered_elsewhere<C: Cluster>(call: &mut Call<C>) -> Result<Option<Reply>, ApiError> {
@@ -19,8 +19,7 @@ pub(super) async fn answered_elsewhere<C: Cluster>(call: &mut Call<C>) -> Result
             if call.backend.position() == Position::Client
                 && call.authorized.caller().forwarded.is_none() =>
         {
-            let request = request(call);
-            call.backend.forward(Destination::Server, request).await?
+            return forward_to_server(call).await.map(Some);
         }
         ("", server) => {
             let own = call.backend.agent().name;

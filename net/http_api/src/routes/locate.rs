@@ -96,9 +96,14 @@ async fn ask_server<C: Cluster>(
     if call.authorized.caller().forwarded.is_some() {
         return Err(unknown());
     }
+    Ok(CallTarget::Elsewhere(forward_to_server(call).await?))
+}
+
+/// Passes a call that has come to a client on to its server.
+pub(super) async fn forward_to_server<C: Cluster>(call: &mut Call<C>) -> Result<Reply, ApiError> {
     let request = request(call);
     let response = call.backend.forward(Destination::Server, request).await?;
-    Ok(CallTarget::Elsewhere(Reply::new(ReplyBody::Response(Box::new(response)))))
+    Ok(Reply::new(ReplyBody::Response(Box::new(response))))
 }
 
 /// The request as it came, to be passed on.

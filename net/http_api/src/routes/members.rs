@@ -7,12 +7,11 @@ use model::lean::LeanSort as _;
 use serde_json::{Value, json};
 
 use super::body::field;
-use super::locate::request;
-use crate::answer::ReplyBody;
+use super::locate::forward_to_server;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Method, Reach, handler};
-use crate::{ApiError, Call, Departure, Destination, Listed, Position, Reply, Route};
+use crate::{ApiError, Call, Departure, Listed, Position, Reply, Route};
 
 /// The endpoints about who belongs to the cluster.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -34,9 +33,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 async fn members<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     if call.backend.position() == Position::Client {
         // Clients take no part in gossip: a server knows.
-        let request = request(&mut call);
-        let response = call.backend.forward(Destination::Server, request).await?;
-        return Ok(Reply::new(ReplyBody::Response(Box::new(response))));
+        return forward_to_server(&mut call).await;
     }
     let agent = call.backend.agent();
     let known = call.backend.members();
