@@ -131,6 +131,8 @@ fn apt(missing: &[&str]) -> Result<()> {
     stage("apt-get update", Command::new("apt-get").args(["update", "--quiet"]))?;
     let mut install = Command::new("apt-get");
     install.args(["install", "--yes", "--quiet", "--no-install-recommends", "python3-venv"]).args(missing);
+    // A machine that has just started is often busy with its own upgrades.
+    install.args(["--option", "DPkg::Lock::Timeout=300"]);
     install.env("DEBIAN_FRONTEND", "noninteractive");
     stage("apt-get install", &mut install)
 }
