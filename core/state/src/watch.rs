@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{AllocId, DeploymentId, EvalId, JobKey, NodeId, VariableKey};
+use model::{EvalId, VariableKey};
 
 use crate::{Change, Indexes, News, State, Table};
 
@@ -20,22 +20,8 @@ pub const MAX_KEYS: usize = 64;
 pub enum WatchKey {
     /// Any change of a table.
     Table(Table),
-    /// A job, its versions or its status.
-    Job(JobKey),
-    /// The summary of a job.
-    Summary(JobKey),
-    /// The allocations of a job.
-    JobAllocs(JobKey),
-    /// A node.
-    Node(NodeId),
-    /// The allocations on a node.
-    NodeAllocs(NodeId),
     /// An evaluation.
     Eval(EvalId),
-    /// An allocation.
-    Alloc(AllocId),
-    /// A deployment.
-    Deployment(DeploymentId),
     /// A variable.
     Variable(VariableKey),
 }
@@ -71,8 +57,8 @@ pub struct Watches {
     next: u64,
     tickets: BTreeMap<Ticket, Vec<WatchKey>>,
     waiting: BTreeMap<WatchKey, BTreeSet<Ticket>>,
-    /// The tables as of the last call of [`Watches::tell`].
-    told: Indexes,
+    /// The tables as of the last call of [`Watches::catch_up`].
+    indexes: Indexes,
 }
 
 impl Watches {
@@ -80,7 +66,7 @@ impl Watches {
     #[must_use]
     pub fn new(limit: usize) -> Self {
         let (tickets, waiting) = (BTreeMap::new(), BTreeMap::new());
-        Self { limit, next: 0, tickets, waiting, told: Indexes::default() }
+        Self { limit, next: 0, tickets, waiting, indexes: Indexes::default() }
     }
 
     /// Returns the number of waiters.
@@ -129,8 +115,8 @@ impl Watches {
 
     /// Fires the tickets that wait for anything that is new in `state`, all where it is not known what that is, and
     /// forgets them.
-    pub fn tell(&mut self, state: &State, news: &News) -> Vec<Ticket> {
-        let before = std::mem::replace(&mut self.told, state.indexes);
+    pub fn catch_up(&mut self, state: &State, news: &News) -> Vec<Ticket> {
+        let before = std::mem::replace(&mut self.indexes, state.indexes);
         if news.incomplete {
             self.waiting.clear();
             return std::mem::take(&mut self.tickets).into_keys().collect();
@@ -138,7 +124,7 @@ impl Watches {
         let mut fired: Vec<Ticket> =
             news.applied.iter().flat_map(|applied| self.notify(&applied.changes)).collect();
         // A table's index says for certain that it changed.
-        let tables = Table::ALL.into_iter().filter(|&table| self.told.of(table) != before.of(table));
+        let tables = Table::ALL.into_iter().filter(|&table| self.indexes.of(table) != before.of(table));
         let tables: Vec<Change> = tables.map(Change::Table).collect();
         fired.extend(self.notify(&tables));
         fired
@@ -178,51 +164,30 @@ pub fn is_newer(newest: &State, seen: &State, keys: &[WatchKey]) -> bool {
 
 /// Every key that a change concerns.
 fn each_key(change: &Change, mut found: impl FnMut(WatchKey)) {
-    match change {
-        Change::Table(table) => found(WatchKey::Table(*table)),
-        Change::Job(key) | Change::JobRemoved(key) => {
-            found(WatchKey::Table(Table::Jobs));
-            found(WatchKey::Job(key.clone()));
-        }
-        Change::Summary(key) => {
-            found(WatchKey::Table(Table::JobSummaries));
-            found(WatchKey::Summary(key.clone()));
-        }
-        Change::Node(id) | Change::NodeRemoved(id) => {
-            found(WatchKey::Table(Table::Nodes));
-            found(WatchKey::Node(*id));
-        }
+    let table = match change {
+        Change::Table(table) => *table,
+        Change::Job(_) | Change::JobRemoved(_) => Table::Jobs,
+        Change::Summary(_) => Table::JobSummaries,
+        Change::Node(_) | Change::NodeRemoved(_) => Table::Nodes,
         Change::Eval(id) | Change::EvalRemoved(id) => {
-            found(WatchKey::Table(Table::Evals));
             found(WatchKey::Eval(*id));
+            Table::Evals
         }
-        Change::Alloc { alloc, by_client: _ } => {
-            found(WatchKey::Table(Table::Allocs));
-            found(WatchKey::Alloc(alloc.id));
-            found(WatchKey::NodeAllocs(alloc.node));
-            found(WatchKey::JobAllocs(alloc.job_key()));
-        }
-        Change::AllocRemoved { id, node } => {
-            found(WatchKey::Table(Table::Allocs));
-            found(WatchKey::Alloc(*id));
-            found(WatchKey::NodeAllocs(*node));
-        }
-        Change::Deployment(id) | Change::DeploymentRemoved(id) => {
-            found(WatchKey::Table(Table::Deployments));
-            found(WatchKey::Deployment(*id));
-        }
-        Change::Service(_) => found(WatchKey::Table(Table::Services)),
-        Change::Namespace(_) => found(WatchKey::Table(Table::Namespaces)),
-        Change::NodePool(_) => found(WatchKey::Table(Table::NodePools)),
+        Change::Alloc { .. } | Change::AllocRemoved { .. } => Table::Allocs,
+        Change::Deployment(_) | Change::DeploymentRemoved(_) => Table::Deployments,
+        Change::Service(_) => Table::Services,
+        Change::Namespace(_) => Table::Namespaces,
+        Change::NodePool(_) => Table::NodePools,
         Change::Variable(key) => {
-            found(WatchKey::Table(Table::Variables));
             found(WatchKey::Variable(key.clone()));
+            Table::Variables
         }
-        Change::LockRenewed(_) => {}
-        Change::Config => found(WatchKey::Table(Table::Config)),
-        Change::Acl(change) => found(WatchKey::Table(change.table())),
-        Change::Volume(_) => found(WatchKey::Table(Table::Volumes)),
-        Change::Quota(_) => found(WatchKey::Table(Table::Quotas)),
-        Change::CsiVolume(_) => found(WatchKey::Table(Table::CsiVolumes)),
-    }
+        Change::LockRenewed(_) => return,
+        Change::Config => Table::Config,
+        Change::Acl(change) => change.table(),
+        Change::Volume(_) => Table::Volumes,
+        Change::Quota(_) => Table::Quotas,
+        Change::CsiVolume(_) => Table::CsiVolumes,
+    };
+    found(WatchKey::Table(table));
 }

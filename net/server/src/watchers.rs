@@ -85,7 +85,7 @@ impl Watchers {
     /// Wakes who waits for what changed up to `snapshot`.
     pub(crate) fn notify(&self, snapshot: &Snapshot, news: &News) {
         let mut waiting = self.0.lock();
-        let fired = waiting.watches.tell(snapshot, news);
+        let fired = waiting.watches.catch_up(snapshot, news);
         let woken: Vec<Group> = fired.into_iter().filter_map(|ticket| waiting.take_group(ticket)).collect();
         // In this order: those who are woken may want to wait again at once.
         drop(waiting);

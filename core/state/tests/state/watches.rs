@@ -1,18 +1,19 @@
 //! Waiting for changes.
 
+use model::EvalId;
 use state::Table;
 use state::watch::{MAX_KEYS, RegisterError, WatchKey, Watches};
 use testkit::{job, node_id};
 
 use crate::world::World;
 
-/// Whether a ticket with `key` fires when the job `web` is run on node 0.
-fn fires(key: WatchKey) -> bool {
-    let mut watches = Watches::new(1);
-    watches.register(vec![key]).unwrap();
+/// Whether a ticket fires when the job `web` is run on node 0. Its key is made from the id of the job's evaluation.
+fn fires(key: fn(EvalId) -> WatchKey) -> bool {
     let mut world = World::with_nodes(1);
     let web = world.register(job("web"));
     let eval = world.open_eval(&web.key());
+    let mut watches = Watches::new(1);
+    watches.register(vec![key(eval.id)]).unwrap();
     let plan = testkit::plan(&eval, &web, &[node_id(0)]);
     let changes = world.commit(plan, eval).changes;
     let fired = !watches.notify(&changes).is_empty();
@@ -22,15 +23,11 @@ fn fires(key: WatchKey) -> bool {
 
 #[test]
 fn a_ticket_fires_for_what_it_waits_for_only() {
-    assert!(fires(WatchKey::Table(Table::Allocs)));
-    assert!(!fires(WatchKey::Table(Table::Nodes)));
-    assert!(fires(WatchKey::JobAllocs(job("web").key())));
-    assert!(!fires(WatchKey::JobAllocs(job("db").key())));
-    assert!(fires(WatchKey::NodeAllocs(node_id(0))));
-    assert!(!fires(WatchKey::NodeAllocs(node_id(1))));
-    assert!(fires(WatchKey::Summary(job("web").key())));
-    assert!(fires(WatchKey::Job(job("web").key())));
-    assert!(!fires(WatchKey::Job(job("db").key())));
+    assert!(fires(|_| WatchKey::Table(Table::Allocs)));
+    assert!(fires(|_| WatchKey::Table(Table::JobSummaries)));
+    assert!(!fires(|_| WatchKey::Table(Table::Nodes)));
+    assert!(fires(WatchKey::Eval));
+    assert!(!fires(|id| WatchKey::Eval(EvalId(id.0 + 1))));
 }
 
 #[test]

@@ -51,12 +51,12 @@ pub(crate) const PARTS: [Part; 5] = [
     },
     Part {
         name: "one job",
-        key: || WatchKey::Job(job::key(0, 0)),
+        key: || WatchKey::Table(Table::Jobs),
         newest: |state| state.job(&job::key(0, 0)).map_or(0, |job| job.modify_index),
     },
     Part {
         name: "one node",
-        key: || WatchKey::Node(testkit::node_id(0)),
+        key: || WatchKey::Table(Table::Nodes),
         newest: |state| state.node(testkit::node_id(0)).map_or(0, |node| node.modify_index),
     },
 ];

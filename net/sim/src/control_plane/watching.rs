@@ -35,7 +35,7 @@ impl Watching {
     /// Wakes who waits for what is new in `state`.
     pub(super) fn tell(&self, state: &State, news: &News) {
         let mut waiting = self.0.lock();
-        for ticket in waiting.0.tell(state, news) {
+        for ticket in waiting.0.catch_up(state, news) {
             // Whoever went away in the meantime needs no waking.
             let _ = waiting.1.remove(&ticket).map(|waker| waker.send(()));
         }
