@@ -105,8 +105,8 @@ impl TestDaemon {
     /// When it does not end.
     pub fn stop(&mut self) {
         let Some(mut process) = self.process.take() else { return };
-        let held = PidFd::open(i32::try_from(process.id()).expect("pid"));
-        if held.and_then(|held| held.signal(SIGTERM).and_then(|()| held.wait_ended(STARTED))).is_err() {
+        let pidfd = PidFd::open(i32::try_from(process.id()).expect("pid"));
+        if pidfd.and_then(|pidfd| pidfd.signal(SIGTERM).and_then(|()| pidfd.wait_ended(STARTED))).is_err() {
             process.kill().expect("kill");
         }
         process.wait().expect("end");

@@ -75,7 +75,7 @@ impl Images {
                     .ok_or_else(|| StartError::Recoverable(format!("image {} is gone again", config.image)))?
             }
         };
-        self.hold(&id, &task.id);
+        self.retain(&id, &task.id);
         Ok(id)
     }
 
@@ -118,7 +118,7 @@ impl Images {
     }
 
     /// Keeps an image for a task.
-    pub(crate) fn hold(&self, image: &str, task: &TaskId) {
+    pub(crate) fn retain(&self, image: &str, task: &TaskId) {
         let mut used = self.used.lock();
         used.tasks.entry(image.to_owned()).or_default().insert(task.clone());
         if let Some(removal) = used.leaving.remove(image) {

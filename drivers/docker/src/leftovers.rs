@@ -84,8 +84,8 @@ async fn reap(
             continue;
         }
         let (Some(id), Some(task)) = (container["Id"].as_str(), task_of(container)) else { continue };
-        // A container is made before it is held: the record comes first, but only holding counts.
-        if tasks.holds(task) {
+        // A container is made before it is tracked: the record comes first, but only tracking counts.
+        if tasks.is_tracked_by_name(task) {
             continue;
         }
         if dry_run {

@@ -98,19 +98,19 @@ impl Tasks {
         TaskHandle::new(self.name, id.clone(), now_ns(), &record).ok()
     }
 
-    /// Whether a task's container is held.
-    pub(crate) fn holds(&self, task: &str) -> bool {
+    /// Whether the container of the task with this id, as text, is tracked.
+    pub(crate) fn is_tracked_by_name(&self, task: &str) -> bool {
         self.tracked.lock().keys().any(|id| id.to_string() == task)
     }
 
-    /// As [`Tasks::holds`], by id.
-    pub(crate) fn is_held(&self, id: &TaskId) -> bool {
+    /// Whether a task's container is tracked.
+    pub(crate) fn is_tracked(&self, id: &TaskId) -> bool {
         self.tracked.lock().contains_key(id)
     }
 
-    /// Connects to the daemon in order to start a task, which must not be held yet.
+    /// Connects to the daemon in order to start a task, which must not be tracked yet.
     pub(crate) async fn connect_for(&self, id: &TaskId) -> Result<Connection, StartError> {
-        if self.is_held(id) {
+        if self.is_tracked(id) {
             return Err(StartError::Fatal(format!("task {id} is already started")));
         }
         self.daemon.connect().await.map_err(|error| StartError::Recoverable(error.to_string()))
@@ -142,7 +142,7 @@ impl Tasks {
         self.launch(&parts, Launch { blueprint: Blueprint::Docker(&body), logs, collector: None }).await
     }
 
-    /// Takes over the container of a handle. A daemon that does not answer may still run it: then it is held, too.
+    /// Takes over the container of a handle. A daemon that does not answer may still run it: then it is tracked, too.
     pub(crate) async fn recover(&self, handle: &TaskHandle) -> Result<(), RecoverError> {
         let first: Record = handle.state(self.name)?;
         // The file on disk is newer, unless it is about another container.
@@ -169,7 +169,7 @@ impl Tasks {
         if let Err(error) = self.collect_logs(&record) {
             tracing::warn!(task = %record.task, %error, "cannot collect logs");
         }
-        self.images.hold(&record.image, &handle.id);
+        self.images.retain(&record.image, &handle.id);
         self.track(record);
         if has_ended {
             // After the timeout the exit is reported like any later one.
@@ -187,14 +187,14 @@ impl Tasks {
 
     /// Has the daemon ask a task to stop, and kill it after the timeout.
     pub(crate) async fn stop(&self, id: &TaskId, request: StopRequest) -> Result<(), TaskError> {
-        let held = self.get(id)?;
-        if held.has_ended() {
+        let task = self.get(id)?;
+        if task.has_ended() {
             return Ok(());
         }
         let connection = self.connection(id).await?;
-        held.signalled.store(true, Ordering::Relaxed);
+        task.signalled.store(true, Ordering::Relaxed);
         let (tell, told) = oneshot::channel();
-        let record = held.record.clone();
+        let record = task.record.clone();
         {
             let mut stops = self.stops.lock();
             while stops.try_join_next().is_some() {}
@@ -211,22 +211,22 @@ impl Tasks {
 
     /// Sends a signal to a task.
     pub(crate) async fn signal(&self, id: &TaskId, signal: Signal) -> Result<(), TaskError> {
-        let held = self.running(id)?;
+        let task = self.running(id)?;
         let connection = self.connection(id).await?;
-        held.signalled.store(true, Ordering::Relaxed);
-        let sent = kill(&connection, &held.record.container, signal).await;
+        task.signalled.store(true, Ordering::Relaxed);
+        let sent = kill(&connection, &task.record.container, signal).await;
         sent.map_err(|error| self.said(id, &error))
     }
 
     /// Runs a command in a task.
     pub(crate) async fn exec(&self, id: &TaskId, request: ExecRequest) -> Result<ExecSession, TaskError> {
-        let held = self.running(id)?;
+        let task = self.running(id)?;
         if request.command.first().is_none_or(String::is_empty) {
             return Err(failed(id, "no command to run".to_owned()));
         }
         let place = ExecTarget {
             connection: self.connection(id).await?,
-            container: held.record.container.clone(),
+            container: task.record.container.clone(),
             task: id.clone(),
             local: self.daemon.is_local(),
         };
@@ -235,16 +235,16 @@ impl Tasks {
 
     /// Returns the address that the daemon has given to a container; those in the network of another have none.
     pub(crate) async fn address(&self, id: &TaskId) -> Option<IpAddr> {
-        let held = self.running(id).ok()?;
+        let task = self.running(id).ok()?;
         let connection = self.connection(id).await.ok()?;
-        network::address(&connection.inspect(&held.record.container).await.ok()?)
+        network::address(&connection.inspect(&task.record.container).await.ok()?)
     }
 
     /// Returns what a task uses.
     pub(crate) async fn stats(&self, id: &TaskId) -> Result<TaskStats, TaskError> {
-        let held = self.running(id)?;
+        let task = self.running(id)?;
         let connection = self.connection(id).await?;
-        let path = format!("/containers/{}/stats?stream=false&one-shot=true", held.record.container);
+        let path = format!("/containers/{}/stats?stream=false&one-shot=true", task.record.container);
         let first = async { connection.api.open(Call::new("GET", &path)).await?.report().await };
         match first.await {
             Ok(Some(found)) => Ok(stats::task_stats(&found, now_ns())),
@@ -253,10 +253,10 @@ impl Tasks {
         }
     }
 
-    /// Kills and forgets a task; one that is neither held nor recorded is fine.
+    /// Kills and forgets a task; one that is neither tracked nor recorded is fine.
     pub(crate) async fn destroy(&self, id: &TaskId) -> Result<(), TaskError> {
         let forgotten = self.tracked.lock().remove(id);
-        let Some(record) = forgotten.map(|held| held.record.clone()).or_else(|| self.records.get(id)) else {
+        let Some(record) = forgotten.map(|task| task.record.clone()).or_else(|| self.records.get(id)) else {
             return Ok(());
         };
         let connection = self.connection(id).await?;
@@ -303,8 +303,8 @@ impl Tasks {
     }
 
     fn running(&self, id: &TaskId) -> Result<Arc<TrackedContainer>, TaskError> {
-        let held = self.get(id)?;
-        if held.has_ended() { Err(TaskError::NotRunning(id.clone())) } else { Ok(held) }
+        let task = self.get(id)?;
+        if task.has_ended() { Err(TaskError::NotRunning(id.clone())) } else { Ok(task) }
     }
 
     async fn connection(&self, id: &TaskId) -> Result<Connection, TaskError> {

@@ -77,14 +77,14 @@ pub struct NewKey {
 pub(crate) async fn run(calls: Calls, watchers: Arc<Watchers>, lifetimes: Lifetimes) {
     let mut leading = calls.local.leading.clone();
     let mut server = Holdings { lifetimes, ..Holdings::default() };
-    let mut seen = (0, BTreeSet::new());
+    let mut known = KnownKeys::default();
     let mut ask_again_at = Instant::now() + LOOK;
     loop {
         let snapshot = calls.local.store.snapshot();
-        let is_restored = seen.0 != snapshot.restored;
-        forget_removed(&calls.local.keyring, &snapshot, &mut seen);
+        let is_restored = known.restored != snapshot.restored;
+        forget_removed(&calls.local.keyring, &snapshot, &mut known);
         server.leads = *leading.borrow_and_update();
-        server.held = seen.1.iter().copied().filter(|id| calls.local.keyring.holds(*id)).collect();
+        server.held = known.ids.iter().copied().filter(|id| calls.local.keyring.holds(*id)).collect();
         // A saved state brings keys along that nobody had before.
         let Holdings { held, lost, .. } = &mut server;
         lost.retain(|id| !is_restored && !held.contains(id));
@@ -114,19 +114,27 @@ pub(crate) async fn run(calls: Calls, watchers: Arc<Watchers>, lifetimes: Lifeti
     }
 }
 
+/// The root keys that the state had at the last look.
+#[derive(Default)]
+struct KnownKeys {
+    /// `State::restored` at that time.
+    restored: u64,
+    ids: BTreeSet<RootKeyId>,
+}
+
 /// Drops keys that were forgotten since the last look; not those of a state that another one replaced, since that may
 /// come back.
-fn forget_removed(keyring: &Keyring, snapshot: &Snapshot, seen: &mut (u64, BTreeSet<RootKeyId>)) {
-    let known: BTreeSet<RootKeyId> = snapshot.root_keys().map(|key| key.id).collect();
-    if seen.0 == snapshot.restored {
-        let removed: BTreeSet<RootKeyId> = seen.1.difference(&known).copied().collect();
+fn forget_removed(keyring: &Keyring, snapshot: &Snapshot, known: &mut KnownKeys) {
+    let ids: BTreeSet<RootKeyId> = snapshot.root_keys().map(|key| key.id).collect();
+    if known.restored == snapshot.restored {
+        let removed: BTreeSet<RootKeyId> = known.ids.difference(&ids).copied().collect();
         if !removed.is_empty()
             && let Err(error) = keyring.retain(|id| !removed.contains(&id))
         {
             tracing::warn!(%error, "a root key that was forgotten is still on the disk");
         }
     }
-    *seen = (snapshot.restored, known);
+    *known = KnownKeys { restored: snapshot.restored, ids };
 }
 
 /// Does one thing and says whether it went well.

@@ -5,7 +5,7 @@ use frontend::Context;
 use frontend::{CommandError, CommandResult, Exit};
 use serde_json::{Value, json};
 
-use super::{METHOD, TrustArgs, checked, done, fields, kept};
+use super::{METHOD, TrustArgs, checked, done, fields, report_existing};
 use crate::external_service::{ConnectionFlags, ExternalService};
 
 /// Name of the policy of tasks.
@@ -137,7 +137,7 @@ async fn check(consul: &ExternalService, context: &Context<'_>, objects: &[Objec
 async fn create(consul: &ExternalService, context: &Context<'_>, objects: &[Object]) -> Result<(), ApiError> {
     for object in objects {
         if let Some(found) = object.find(consul).await? {
-            kept(context, &object.title, &found, &object.body, &COMPARED);
+            report_existing(context, &object.title, &found, &object.body, &COMPARED);
         } else {
             consul.ask(Method::PUT, &format!("/v1/acl/{}", object.kind), object.body.clone()).await?;
             done(context, &object.title, true, "Created");

@@ -87,7 +87,7 @@ fn done(context: &Context<'_>, what: &str, is_new: bool, verb: &str) {
 }
 
 /// Says that a thing exists, and which of the fields at `pointers` are not as they would have been written.
-fn kept(context: &Context<'_>, what: &str, found: &Value, wanted: &Value, pointers: &[&str]) {
+fn report_existing(context: &Context<'_>, what: &str, found: &Value, wanted: &Value, pointers: &[&str]) {
     let differs = |pointer: &&str| {
         found.pointer(pointer).zip(wanted.pointer(pointer)).is_some_and(|(found, wanted)| found != wanted)
     };

@@ -7,7 +7,7 @@ use frontend::format::OutputArgs;
 use frontend::{CommandError, CommandResult, Exit};
 use serde_json::{Value, json};
 
-use super::{METHOD, TrustArgs, checked, done, fields, kept};
+use super::{METHOD, TrustArgs, checked, done, fields, report_existing};
 use crate::external_service::{ConnectionFlags, ExternalService};
 
 /// The mount path of the auth method in Vault.
@@ -96,7 +96,7 @@ impl VaultArgs {
         }
         for (title, method, path, body) in self.objects(ca, &accessor(vault).await?.unwrap_or_default()) {
             if let Some(found) = vault.find(&path).await? {
-                kept(context, &title, &found["data"], &body, &COMPARED);
+                report_existing(context, &title, &found["data"], &body, &COMPARED);
             } else {
                 vault.ask(method, &path, body).await?;
                 done(context, &title, true, "Created");

@@ -70,9 +70,9 @@ impl Podman {
         })
     }
 
-    /// Returns the tasks of the service that holds `id`. For an unknown task, any service gives the right error.
-    fn holder(&self, id: &TaskId) -> &Tasks {
-        let found = self.services.iter().find(|service| service.tasks.is_held(id));
+    /// Returns the tasks of the service that tracks `id`. For an unknown task, any service gives the right error.
+    fn tasks_of(&self, id: &TaskId) -> &Tasks {
+        let found = self.services.iter().find(|service| service.tasks.is_tracked(id));
         &found.unwrap_or(&self.services[0]).tasks
     }
 
@@ -151,7 +151,7 @@ impl Driver for Podman {
             let forgotten: Vec<TaskId> =
                 records.map(|record| record.task).filter(|id| !keep(&id.alloc)).collect();
             for task in forgotten {
-                if self.holder(&task).is_held(&task) {
+                if self.tasks_of(&task).is_tracked(&task) {
                     continue;
                 }
                 match self.destroy(&task).await {
@@ -179,15 +179,15 @@ impl Driver for Podman {
     }
 
     fn wait<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<ExitResult, TaskError>> {
-        Box::pin(self.holder(id).wait(id))
+        Box::pin(self.tasks_of(id).wait(id))
     }
 
     fn address<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Option<IpAddr>> {
-        Box::pin(self.holder(id).address(id))
+        Box::pin(self.tasks_of(id).address(id))
     }
 
     fn stop<'a>(&'a self, id: &'a TaskId, request: StopRequest) -> BoxFuture<'a, Result<(), TaskError>> {
-        Box::pin(self.holder(id).stop(id, request))
+        Box::pin(self.tasks_of(id).stop(id, request))
     }
 
     fn parse_signal(&self, name: &str) -> Result<Signal, UnknownSignal> {
@@ -195,12 +195,12 @@ impl Driver for Podman {
     }
 
     fn signal<'a>(&'a self, id: &'a TaskId, signal: Signal) -> BoxFuture<'a, Result<(), TaskError>> {
-        Box::pin(self.holder(id).signal(id, signal))
+        Box::pin(self.tasks_of(id).signal(id, signal))
     }
 
     fn stats<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<TaskStats, TaskError>> {
         Box::pin(async move {
-            let mut stats = self.holder(id).stats(id).await?;
+            let mut stats = self.tasks_of(id).stats(id).await?;
             // Podman reports only the total.
             stats.memory.rss = stats.memory.usage;
             Ok(stats)
@@ -212,7 +212,7 @@ impl Driver for Podman {
         id: &'a TaskId,
         request: ExecRequest,
     ) -> BoxFuture<'a, Result<ExecSession, TaskError>> {
-        Box::pin(self.holder(id).exec(id, request))
+        Box::pin(self.tasks_of(id).exec(id, request))
     }
 
     fn destroy<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<(), TaskError>> {

@@ -22,7 +22,7 @@ use tokio::time::{timeout, timeout_at};
 
 use super::record::{Record, Stop};
 use super::start::{RESTART, collect_logs, start};
-use super::wait::{State, keep, recovered};
+use super::wait::{State, monitor, recovered};
 use super::{destroy, exec, network, stats};
 use crate::proto::driver::{self as proto, IdAndValue};
 use crate::schema;
@@ -39,14 +39,14 @@ pub(crate) struct ExternalDriver {
     plugin: Arc<Plugin>,
     /// Used while the plugin is down.
     capabilities: proto::Capabilities,
-    held: Mutex<BTreeMap<TaskId, TrackedTask>>,
+    tracked: Mutex<BTreeMap<TaskId, TrackedTask>>,
 }
 
 /// A task of the plugin that the driver monitors.
 struct TrackedTask {
     state: watch::Sender<State>,
     last_stats: TaskStats,
-    keeper: JoinSet<()>,
+    monitor: JoinSet<()>,
 }
 
 pub(super) fn failed(id: &TaskId, reason: impl ToString) -> TaskError {
@@ -69,7 +69,7 @@ const fn is_unconfined(capabilities: &proto::Capabilities) -> bool {
 
 impl ExternalDriver {
     pub(crate) fn new(plugin: &Arc<Plugin>, name: &str, capabilities: proto::Capabilities) -> Self {
-        Self { name: name.to_owned(), plugin: Arc::clone(plugin), capabilities, held: Mutex::default() }
+        Self { name: name.to_owned(), plugin: Arc::clone(plugin), capabilities, tracked: Mutex::default() }
     }
 
     /// Returns the driver of an earlier agent's tasks, so that they are kept even if the plugin does not come up.
@@ -94,21 +94,21 @@ impl ExternalDriver {
         TaskHandle::new(&self.name, record.task.clone(), record.started_ns, &record.run)
     }
 
-    fn hold(&self, record: Record, session: Option<Arc<Session>>) -> watch::Receiver<State> {
+    fn track(&self, record: Record, session: Option<Arc<Session>>) -> watch::Receiver<State> {
         let (id, running) = (record.task.clone(), record.exit.is_none());
         let (state, receiver) = watch::channel(State { record, session, usage: None });
-        let keeper = running.then(|| keep(Arc::clone(&self.plugin), state.clone())).into_iter().collect();
+        let monitor = running.then(|| monitor(Arc::clone(&self.plugin), state.clone())).into_iter().collect();
         let last_stats = TaskStats { at_ns: now_ns(), ..TaskStats::default() };
-        self.held.lock().insert(id, TrackedTask { state, last_stats, keeper });
+        self.tracked.lock().insert(id, TrackedTask { state, last_stats, monitor });
         receiver
     }
 
-    fn with_held<T>(&self, id: &TaskId, work: impl FnOnce(&mut TrackedTask) -> T) -> Result<T, TaskError> {
-        self.held.lock().get_mut(id).map(work).ok_or_else(|| TaskError::NotFound(id.clone()))
+    fn with_task<T>(&self, id: &TaskId, work: impl FnOnce(&mut TrackedTask) -> T) -> Result<T, TaskError> {
+        self.tracked.lock().get_mut(id).map(work).ok_or_else(|| TaskError::NotFound(id.clone()))
     }
 
     fn watch(&self, id: &TaskId) -> Result<watch::Receiver<State>, TaskError> {
-        self.with_held(id, |held| held.state.subscribe())
+        self.with_task(id, |task| task.state.subscribe())
     }
 
     /// Waits for a part of the state of a running task.
@@ -139,7 +139,7 @@ impl ExternalDriver {
         {
             tracing::warn!(task = %id, %error, "cannot collect logs");
         }
-        let mut state = self.hold(record, None);
+        let mut state = self.track(record, None);
         self.plugin.session()?;
         timeout_at(self.plugin.context.started + RECOVERY, recovered(&mut state)).await.ok()?;
         state.borrow().record.exit.clone()?.err
@@ -185,7 +185,7 @@ impl Driver for ExternalDriver {
             }
             let (record, session) = start(&self.plugin, &task).await?;
             let handle = self.handle(&record).map_err(|error| StartError::Fatal(error.to_string()));
-            self.hold(record, Some(session));
+            self.track(record, Some(session));
             handle
         })
     }
@@ -261,7 +261,7 @@ impl Driver for ExternalDriver {
                 record.update(&self.plugin.dir);
             }
         };
-        Box::pin(async move { self.with_held(id, |held| held.state.send_modify(note)) })
+        Box::pin(async move { self.with_task(id, |task| task.state.send_modify(note)) })
     }
 
     fn parse_signal(&self, name: &str) -> Result<Signal, UnknownSignal> {
@@ -285,9 +285,9 @@ impl Driver for ExternalDriver {
         Box::pin(async move {
             let patience = if self.plugin.session().is_some() { FIRST_STATS } else { Duration::ZERO };
             let usage = self.running(id, patience, |state| state.usage.clone()).await?;
-            self.with_held(id, |held| {
-                held.last_stats = stats::advance(&held.last_stats, usage, now_ns());
-                held.last_stats.clone()
+            self.with_task(id, |task| {
+                task.last_stats = stats::advance(&task.last_stats, usage, now_ns());
+                task.last_stats.clone()
             })
         })
     }
@@ -311,10 +311,10 @@ impl Driver for ExternalDriver {
 
     fn destroy<'a>(&'a self, id: &'a TaskId) -> BoxFuture<'a, Result<(), TaskError>> {
         Box::pin(async move {
-            let held = self.held.lock().remove(id);
-            if let Some(mut held) = held {
-                // Otherwise the keeper could write the record again.
-                held.keeper.shutdown().await;
+            let task = self.tracked.lock().remove(id);
+            if let Some(mut task) = task {
+                // Otherwise the monitor could write the record again.
+                task.monitor.shutdown().await;
             }
             let Some(record) = Record::get(&self.plugin.dir, id) else { return Ok(()) };
             destroy::destroy(&self.plugin, record).await.map_err(|reason| failed(id, reason))

@@ -37,7 +37,8 @@ pub(super) struct State {
     pub(super) usage: Option<Usage>,
 }
 
-pub(super) async fn keep(plugin: Arc<Plugin>, state: watch::Sender<State>) {
+/// Follows a task until it ends, and records its exit.
+pub(super) async fn monitor(plugin: Arc<Plugin>, state: watch::Sender<State>) {
     let record = state.borrow().record.clone();
     let exit = follow(&plugin, &state, &record).await;
     record.unblock(Record::finish_logs).await;

@@ -66,8 +66,11 @@ impl Person {
                 (DesiredJob { count: Some(count), ..desired }, self.scale(&key, count))
             }
             _ => {
-                let wished = job::has_count(&key).then_some(count);
-                let desired = DesiredJob { number: request, count: wished, stopped: false };
+                let desired = DesiredJob {
+                    number: request,
+                    count: job::has_count(&key).then_some(count),
+                    stopped: false,
+                };
                 (desired, self.register(job::job(&key, request, count, version)))
             }
         };
