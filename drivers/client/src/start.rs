@@ -165,6 +165,9 @@ async fn open_and_describe(config: &Config, drivers: &Drivers) -> Result<(Opened
     })
     .await??;
     let node = node::host::node(config, &opened.identity, &found, drivers.fingerprint().await);
+    for warning in node::host::excess_reservations(&node) {
+        tracing::warn!("{warning}");
+    }
     Ok((opened, node))
 }
 

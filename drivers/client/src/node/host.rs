@@ -69,6 +69,26 @@ pub(crate) fn node(
     node
 }
 
+/// Returns a warning for each resource of which so much is reserved that jobs get none.
+pub(crate) fn excess_reservations(node: &Node) -> Vec<String> {
+    let (has, reserved) = (&node.resources, &node.reserved);
+    let amounts = [
+        ("cpu", u64::from(reserved.cpu_mhz), u64::from(has.cpu_mhz), "MHz"),
+        ("memory", reserved.memory_mb, has.memory_mb, "MB"),
+        ("disk", reserved.disk_mb, has.disk_mb, "MB"),
+    ];
+    let excess = amounts.into_iter().filter(|&(_, reserved, has, _)| reserved > 0 && reserved >= has);
+    let mut warnings: Vec<String> = excess
+        .map(|(key, reserved, has, unit)| {
+            format!("client.reserved.{key} is {reserved} {unit}, and this host has {has} {unit}: no job fits")
+        })
+        .collect();
+    if !has.cores.is_empty() && has.cores.iter().all(|core| core.disabled) {
+        warnings.push("client.reserved.cores names every core: no job that asks for cores fits".to_owned());
+    }
+    warnings
+}
+
 /// Returns the attributes that drivers add to a node: that they are there, and what else they say of themselves.
 pub(crate) fn of_drivers(drivers: &BTreeMap<Name, DriverInfo>) -> impl Iterator<Item = (Name, Name)> {
     drivers.iter().filter(|(_, info)| info.detected).flat_map(|(driver, info)| {
@@ -150,4 +170,26 @@ fn networks(interfaces: &[Interface], family: Option<AddressFamily>) -> Vec<Node
     };
     let (others, wanted): (Vec<_>, Vec<_>) = interface.addresses.iter().partition(|one| is_other(one));
     wanted.into_iter().chain(others).map(network).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reservation_that_leaves_nothing_is_warned_of() {
+        let mut node = testkit::node(1);
+        (node.resources.memory_mb, node.reserved.memory_mb) = (2048, 2047);
+        assert_eq!(excess_reservations(&node), Vec::<String>::new());
+        node.reserved.memory_mb = 4096;
+        let core = Core { id: 0, numa: 0, socket: 0, mhz: 1000, disabled: true };
+        node.resources.cores = vec![core];
+        assert_eq!(
+            excess_reservations(&node),
+            [
+                "client.reserved.memory is 4096 MB, and this host has 2048 MB: no job fits",
+                "client.reserved.cores names every core: no job that asks for cores fits"
+            ]
+        );
+    }
 }
