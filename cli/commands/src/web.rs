@@ -43,7 +43,15 @@ impl UiArgs {
             return Ok(Exit::OK);
         }
         let made = client.acl().one_time_secret().await;
-        let secret = made.map_err(|error| CommandError::request("creating a one-time token", &error))?;
+        let secret = made.map_err(|error| {
+            let failed = CommandError::request("creating a one-time token", &error);
+            match error {
+                api::ApiError::Status { status: 403, .. } => failed.hint(
+                    "-authenticate passes your token on to the browser: give it with -token or NOMAD_TOKEN.",
+                ),
+                _ => failed,
+            }
+        })?;
         let start = if place.is_empty() { "/ui/" } else { "" };
         let separator = if place.contains('?') { '&' } else { '?' };
         let address = format!("{address}{start}{separator}ott={secret}");

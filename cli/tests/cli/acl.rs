@@ -1,6 +1,8 @@
 //! `acl …` and `login` print what was recorded.
 
+use crate::agent::Agent;
 use crate::recorded::{check, check_with_file};
+use crate::run;
 
 const TOKEN: &str = r#"{"AccessorID":"da58bab8-2b7e-24fa-0ba5-dd70b4e2db31","SecretID":"daf8ffaf-327d-2fac-45ec-ed6755c11b1b",
     "Name":"cli","Type":"client","Policies":["cli-ro"],"Roles":null,"Global":false,"ExpirationTTL":"","ExpirationTime":null,
@@ -70,4 +72,12 @@ fn ways_to_log_in_are_shown_as_recorded() {
 #[test]
 fn refusals_are_shown_as_recorded() {
     check("acl-anon-status", &[("GET /v1/jobs", 403, DENIED)]);
+}
+
+#[test]
+fn signing_in_to_the_web_interface_without_a_token_says_what_is_missing() {
+    let agent = Agent::start(&[("PUT /v1/acl/token/onetime", 403, "Permission denied")]);
+    let ran = run(&["ui", "-authenticate", "-show-url", "-address", &agent.address]);
+    assert_eq!(ran.code, 1);
+    assert!(ran.err.contains("-token or NOMAD_TOKEN"), "{}", ran.err);
 }

@@ -78,7 +78,7 @@ fn what_would_help_is_said_in_words_the_smallest_first() {
               or free port 8080 on n2: stop proxy.g (55556666, priority 50)
               or ask for 200 instead of 300 MiB of disk: it would then fit on n1
               or remove the constraint "${attr.kernel.name} = windows": it excludes 4 nodes that would fit
-              or give n1 the driver "docker"
+              or give n1 the driver "docker": see `nomadctl help drivers`
               or make n3 eligible again: it is draining or ineligible (one of 3 such nodes)
               or allow datacenter "dc2": 1 node there would fit
               or use node pool "gpu": 2 nodes there would fit"#]],

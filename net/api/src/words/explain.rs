@@ -86,6 +86,9 @@ pub fn change_text(change: &ChangeView, id: Id) -> String {
                 change.constraint.trim_end()
             )
         }
+        "provide" if change.what == "driver" => {
+            format!("give {node} the driver {name:?}: see `nomadctl help drivers`")
+        }
         "provide" => format!("give {node} the {} {name:?}", change.what),
         "admit" => {
             let more = if change.nodes > 1 {

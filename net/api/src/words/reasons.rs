@@ -32,7 +32,11 @@ pub fn main_reason(metric: &Metric) -> Option<String> {
     };
     let reason = &miss.reason;
     if reason == "missing drivers" && !miss.without.is_empty() {
-        let why = if miss.detail.is_empty() { "it is not installed or not enabled" } else { &miss.detail };
+        let why = match miss.detail.as_str() {
+            "" => "it is not installed or not enabled",
+            "disabled" => "it is disabled (`nomadctl help drivers` says how to enable it)",
+            detail => detail,
+        };
         return Some(format!("Driver {} is unavailable on {nodes}: {why}", miss.without));
     }
     let sentence = if miss.exhausted && miss.short > 0 {
@@ -235,6 +239,12 @@ mod tests {
         };
         let driver = r#"{"Reason":"missing drivers","Nodes":3,"Without":"docker","Detail":"no socket"}"#;
         assert_eq!(main(driver).unwrap(), "Driver docker is unavailable on all 3 nodes: no socket");
+        let disabled = r#"{"Reason":"missing drivers","Nodes":3,"Without":"raw_exec","Detail":"disabled"}"#;
+        assert!(
+            main(disabled)
+                .unwrap()
+                .ends_with("it is disabled (`nomadctl help drivers` says how to enable it)")
+        );
         let room = r#"{"Reason":"cpu","Exhausted":true,"Nodes":2,"NodeName":"a","Short":5,"Unit":"MHz"}"#;
         assert_eq!(
             main(&format!("{room},{driver}")).unwrap(),
