@@ -47,6 +47,6 @@ fn the_page_of_the_configuration_has_every_key() {
     let written: BTreeSet<String> =
         page.flat_map(|((heading, _), keys)| keys.into_iter().map(move |key| path(&heading, key))).collect();
     let missing: Vec<_> = known.difference(&written).collect();
-    let unknown: Vec<_> = written.difference(&known).filter(|key| *key != "ports.serf").collect();
+    let unknown: Vec<_> = written.difference(&known).collect();
     assert_eq!((missing, unknown), (Vec::new(), Vec::new()));
 }

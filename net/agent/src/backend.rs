@@ -52,8 +52,8 @@ const MAX_PEERS: usize = 256;
 pub(crate) struct AgentBackend {
     pub(crate) region: Region,
     pub(crate) config: AgentConfig,
-    /// The configuration as `/v1/agent/self` shows it.
-    pub(crate) shown: serde_json::Value,
+    /// Whether the agent runs in development mode.
+    pub(crate) dev: bool,
     pub(crate) certificates: Certificates,
     pub(crate) reload: Reload,
     pub(crate) server: Option<Server>,
@@ -98,8 +98,8 @@ impl AgentBackend {
     ) -> Self {
         Self {
             region,
-            shown: config.to_json(dev),
             config,
+            dev,
             certificates: Certificates::default(),
             reload,
             server,
@@ -451,7 +451,7 @@ impl Cluster for AgentBackend {
         AgentInfo {
             name: self.config.name.clone(),
             datacenter: self.config.datacenter.clone(),
-            config: self.shown.clone(),
+            config: self.reload.shown(&self.config, self.dev),
             stats,
             version: client::COMPATIBLE_WITH,
         }

@@ -5,8 +5,9 @@
 
 use std::sync::{Arc, OnceLock, Weak};
 
-use client::Client;
+use client::{Client, VaultSettings};
 use parking_lot::Mutex;
+use serde_json::Value;
 use tokio::sync::watch;
 use wire::{Endpoint, with_causes};
 
@@ -31,8 +32,26 @@ pub struct Reload {
 struct InForce {
     /// The `tls` block that was read last, once one was read again.
     tls: Option<TlsSection>,
-    /// The configuration with that block, once it was asked for.
+    /// The level of the log that was read last.
+    log_level: Option<String>,
+    /// The way to Vault that was read last.
+    vault: Option<VaultSettings>,
+    /// The configuration with these settings, once it was asked for.
     config: Option<Arc<AgentConfig>>,
+    /// Its JSON, once that was asked for: every page of the web interface reads it.
+    shown: Option<Arc<Value>>,
+}
+
+impl InForce {
+    fn config(&mut self, first: &AgentConfig) -> Arc<AgentConfig> {
+        Arc::clone(self.config.get_or_insert_with(|| {
+            let mut config = first.clone();
+            config.tls = self.tls.clone().unwrap_or(config.tls);
+            config.log_level = self.log_level.clone().unwrap_or(config.log_level);
+            config.vault.settings = self.vault.clone().unwrap_or(config.vault.settings);
+            Arc::new(config)
+        }))
+    }
 }
 
 /// The listeners that use an agent's certificates.
@@ -72,13 +91,16 @@ impl Reload {
         let _ = self.certificates.set(certificates);
     }
 
-    /// The configuration that an agent started with, but with the certificate files that it uses now.
+    /// The configuration that an agent started with, with the settings that were reloaded since.
     pub(crate) fn in_force(&self, first: &AgentConfig) -> Arc<AgentConfig> {
+        self.in_force.lock().config(first)
+    }
+
+    /// The configuration in force as `/v1/agent/self` shows it.
+    pub(crate) fn shown(&self, first: &AgentConfig, dev: bool) -> Arc<Value> {
         let mut in_force = self.in_force.lock();
-        let InForce { tls, config } = &mut *in_force;
-        Arc::clone(config.get_or_insert_with(|| {
-            Arc::new(AgentConfig { tls: tls.as_ref().unwrap_or(&first.tls).clone(), ..first.clone() })
-        }))
+        let config = in_force.config(first);
+        Arc::clone(in_force.shown.get_or_insert_with(|| Arc::new(config.to_json(dev))))
     }
 
     /// Uses what the files of a `tls` block hold now.
@@ -96,14 +118,19 @@ impl Reload {
         let config = source()?;
         self.use_certificates(&config)?;
         telemetry::log::set_level(config.log_settings()?.level);
+        let mut in_force = self.in_force.lock();
+        (in_force.config, in_force.shown) = (None, None);
+        in_force.log_level = Some(config.log_level.clone());
         if config.has_certificates() {
-            *self.in_force.lock() = InForce { tls: Some(config.tls.clone()), config: None };
+            in_force.tls = Some(config.tls.clone());
         }
         if let Some((client, vault)) =
             self.client.get().and_then(Weak::upgrade).zip(config.vault.for_client())
         {
+            in_force.vault = Some(vault.clone());
             client.configure_vault(vault);
         }
+        drop(in_force);
         tracing::info!(
             level = config.log_level,
             "the configuration was read again: log level, certificates and the way to Vault count now, all else after a restart"
@@ -133,5 +160,17 @@ mod tests {
             Arc::ptr_eq(&in_backend.in_force(&first), &reload.in_force(&first)),
             "it is put together once"
         );
+    }
+
+    #[test]
+    fn a_reloaded_log_level_is_shown_and_a_new_datacenter_is_not() {
+        let first = AgentConfig::default();
+        let next =
+            AgentConfig { log_level: "WARN".to_owned(), datacenter: "east".to_owned(), ..first.clone() };
+        let reload = Reload::new(move || Ok(next.clone()));
+        assert_eq!(reload.shown(&first, false)["LogLevel"], "INFO");
+        reload.run().unwrap();
+        let shown = reload.shown(&first, false);
+        assert_eq!((shown["LogLevel"].as_str(), shown["Datacenter"].as_str()), (Some("WARN"), Some("dc1")));
     }
 }

@@ -61,7 +61,7 @@ pub struct AgentInfo {
     /// Its datacenter.
     pub datacenter: String,
     /// Its configuration, as `/v1/agent/self` shows it.
-    pub config: Value,
+    pub config: Arc<Value>,
     /// Its figures, as `/v1/agent/self` shows them.
     pub stats: Value,
     /// Its version.

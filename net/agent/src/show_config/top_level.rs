@@ -58,7 +58,7 @@ fn show(config: &AgentConfig, dev: bool) -> Value {
                 "TokenMinExpirationTTL": config.acl.token_min_expiration_ttl.0,
             }),
         ),
-        ("Addresses", json!({ "HTTP": address("http"), "RPC": address("rpc"), "Serf": address("rpc") })),
+        ("Addresses", json!({ "HTTP": address("http"), "RPC": address("rpc"), "Serf": address("serf") })),
         (
             "AdvertiseAddrs",
             json!({ "HTTP": advertised("http"), "RPC": advertised("rpc"), "Serf": advertised("rpc") }),
@@ -74,7 +74,7 @@ fn show(config: &AgentConfig, dev: bool) -> Value {
                 "RPCMaxConnsPerClient": config.rpc_max_conns_per_client,
             }),
         ),
-        ("Ports", json!({ "HTTP": config.ports.http, "RPC": config.ports.rpc, "Serf": config.ports.rpc })),
+        ("Ports", json!({ "HTTP": config.ports.http, "RPC": config.ports.rpc, "Serf": config.ports.serf })),
         ("Server", server::show(&config.server)),
         ("TLSConfig", tls(config)),
         ("Telemetry", telemetry(config)),

@@ -236,7 +236,7 @@ impl Cluster for Fake {
         AgentInfo {
             name: "golden-1".to_owned(),
             datacenter: "dc1".to_owned(),
-            config: json!({ "Region": "global" }),
+            config: json!({ "Region": "global" }).into(),
             stats: json!({ "nomad": { "server": "true" } }),
             version: "0.0.0",
         }
