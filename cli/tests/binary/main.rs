@@ -119,6 +119,7 @@ const TESTS: &[Test] = &[
     ("hosts_without_a_tls_block_form_a_cluster", open::five_hosts_form_a_cluster),
     ("a_client_without_servers_joins_the_one_that_it_is_told_of", open::a_client_is_told_of_its_server),
     ("servers_without_a_tls_block_are_joined_by_hand", open::servers_join_by_hand),
+    ("servers_without_a_tls_block_found_a_cluster_through_one_of_them", open::one_seed_is_enough),
     ("servers_without_a_tls_block_are_not_called_away", open::nobody_is_called_away),
     ("regions_without_a_tls_block_are_told_of_each_other", open::regions_are_told_of_each_other),
     ("a_region_without_a_tls_block_gets_a_new_authority", open::a_region_gets_a_new_authority),

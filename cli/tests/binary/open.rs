@@ -183,6 +183,24 @@ pub(crate) fn servers_join_by_hand() {
     open.await_voters("s1", 3);
 }
 
+/// New servers find each other through the first, whether their files name it or `server join` does.
+pub(crate) fn one_seed_is_enough() {
+    let mut open = Open::new("seed");
+    for (name, last) in SERVERS {
+        open.host(name, last, &THREE.replace(r#", "10.77.0.12", "10.77.0.13""#, ""));
+    }
+    open.await_voters("s3", 3);
+
+    for (name, last) in [("t1", 31), ("t2", 32), ("t3", 33)] {
+        open.host(name, last, "server {\n  enabled          = true\n  bootstrap_expect = 3\n}");
+        eventually(SETTLE, || open.get(name, "/v1/agent/self").is_object().then_some(()));
+    }
+    for name in ["t2", "t3"] {
+        open.nomadctl(name, &["server", "join", "10.77.0.31"]).expect(0);
+    }
+    open.await_voters("t2", 3);
+}
+
 /// A server that was told whom to join stays out of a cluster that calls it, and a former client founds one of its own.
 pub(crate) fn nobody_is_called_away() {
     let mut open = Open::new("called");

@@ -110,6 +110,7 @@ pub(crate) fn run(
 async fn join(gossip: Gossip, trust: Option<Arc<Trust>>, mut addresses: Vec<String>, interval: Duration) {
     if let Some(trust) = &trust {
         trust.settled().await;
+        addresses.extend(trust.founders());
     }
     let mut pause = FIRST_PAUSE;
     while !addresses.is_empty() {

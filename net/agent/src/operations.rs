@@ -42,6 +42,9 @@ impl AgentBackend {
         let address = &self.config.rpc_address_of(address);
         let gossip = self.gossip.as_ref().ok_or("this agent is no server")?;
         if let Some(trust) = &self.trust {
+            if trust.meet_founder(address).await {
+                return Ok(());
+            }
             trust.meet(address).await?;
         }
         let region = match (gossip.region_of(address).await, &self.trust) {

@@ -215,7 +215,9 @@ pub(crate) async fn at(
     let own = consensus.status().members;
     if !other.founded {
         // One that belongs nowhere asks to be let in as soon as it has heard of this cluster.
-        return if own.is_empty() { Err("it belongs to no cluster yet".to_owned()) } else { Ok(()) };
+        // Two that expect the same number found their cluster once gossip has brought all together.
+        let will_join = !own.is_empty() || (this.expect > 1 && this.expect == other.expect);
+        return if will_join { Ok(()) } else { Err("it belongs to no cluster yet".to_owned()) };
     }
     if let Some(reason) = too_old(this, other.used) {
         return Err(reason);

@@ -42,6 +42,9 @@ impl Trust {
                     .receive_guest(address, &region, authority)
                     .map_or_else(TrustResponse::Refused, TrustResponse::Federated);
             }
+            Question::Found { region, port, expect } => {
+                return self.receive_founder(address, port, &region, expect).await;
+            }
             Question::Call { region, port } => {
                 if region == self.region && self.rules.is_near(address) && !*self.trusted.borrow() {
                     if !follows_call(&self.told_addresses().await, address) {
@@ -61,7 +64,7 @@ impl Trust {
     }
 
     /// Resolves the addresses of the servers that the configuration names.
-    async fn told_addresses(&self) -> Vec<IpAddr> {
+    pub(super) async fn told_addresses(&self) -> Vec<IpAddr> {
         let found = join_all(self.told.iter().map(|name| wire::resolve_all(name))).await;
         // One that has no address now calls by itself later.
         found.into_iter().flatten().flatten().map(|address| address.ip()).collect()

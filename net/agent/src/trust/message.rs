@@ -22,6 +22,16 @@ pub(super) enum Question {
         /// Its port for agents.
         port: u16,
     },
+    /// A server without an authority wants to found a cluster with this one, which has none either. It answers at the address of
+    /// the call, at this port.
+    Found {
+        /// Its region.
+        region: Region,
+        /// Its port for agents.
+        port: u16,
+        /// Its `bootstrap_expect`.
+        expect: usize,
+    },
     /// Has a join token, and wants the certificate that it is good for.
     Redeem {
         /// The id of the token.
@@ -99,6 +109,8 @@ pub(super) enum TrustResponse {
     Refused(String),
     /// The authority of its region, PEM, in return for that of another.
     Federated(String),
+    /// The addresses of the other founders that it has reached.
+    Founders(Vec<String>),
 }
 
 /// A server, as it introduces itself to strangers.

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!  no certificate ── asks the servers that it knows ──▶ one has an authority: signs ──▶ member of the region
-//!       │                                        └─▶ none has: the expected server of the lowest id makes one
+//!       │                                        └─▶ none has: they introduce each other, and the lowest id makes one
 //!  member ── meets servers of another authority ──▶ stays with its own, and says how to leave
 //!       │                                        └─▶ it came in the place of its own: asks again
 //!       └── its servers renew its certificate in time (`distribute`), and move it to a new authority (`rotate`)
@@ -15,6 +15,7 @@
 mod authority;
 pub(crate) mod distribute;
 pub(crate) mod exchange;
+mod founding;
 mod install;
 mod issue;
 mod local_federation;
@@ -73,6 +74,8 @@ pub(crate) struct Trust {
     guests: Mutex<BTreeMap<Region, String>>,
     /// The addresses of servers that may have an authority.
     places: watch::Sender<Vec<String>>,
+    /// The addresses at which it has reached servers that found the cluster with it; its own too, if that is named.
+    founders: Mutex<Vec<String>>,
     /// The reason that there is no certificate yet.
     problem: Mutex<String>,
     trusted: watch::Sender<bool>,
@@ -109,6 +112,7 @@ impl Trust {
             regions: config.tls.regions.clone(),
             guests: Mutex::default(),
             places: watch::Sender::new(places),
+            founders: Mutex::default(),
             problem: Mutex::new("no server was found yet".to_owned()),
             trusted,
             stepping: tokio::sync::Mutex::default(),
@@ -217,6 +221,11 @@ impl Trust {
     pub(crate) async fn settled(&self) {
         // The sender is this very value.
         let _ = self.trusted.subscribe().wait_for(|trusted| *trusted).await;
+    }
+
+    /// Returns the port at which others reach this agent.
+    fn port(&self) -> u16 {
+        self.address.rsplit_once(':').and_then(|(_, port)| port.parse().ok()).unwrap_or(0)
     }
 
     /// Notes an address at which a server may be.

@@ -57,8 +57,9 @@ pub async fn redeem(address: &str, token: &JoinToken, request: &str) -> Result<C
     match endpoint.ask_stranger(server, &question).await.map_err(|error| with_causes(&error))?.0 {
         TrustResponse::Redeemed { certificate, ca, proof } => Ok(Certified { certificate, ca, proof }),
         TrustResponse::Refused(reason) => Err(reason),
-        TrustResponse::This(_) | TrustResponse::Certified(_) | TrustResponse::Federated(_) => {
-            Err("it gave an unexpected answer".to_owned())
-        }
+        TrustResponse::This(_)
+        | TrustResponse::Certified(_)
+        | TrustResponse::Federated(_)
+        | TrustResponse::Founders(_) => Err("it gave an unexpected answer".to_owned()),
     }
 }

@@ -65,14 +65,18 @@ impl Trust {
     /// Asks all servers once; says why there is still no certificate.
     async fn look(&self, places: &[String]) -> Result<(), String> {
         let mut problem = "no server is named that could sign one".to_owned();
-        let own = self.founder().map(|own| own.id);
+        let own = self.founder();
         let mut met: Vec<Met> = Vec::new();
+        let mut founders = Vec::new();
         let ask = |place: String| async move { (self.meet_all(&place).await, place) };
         for (answers, place) in join_all(places.iter().cloned().map(ask)).await {
+            let of_founders = answers.iter().flatten().filter(|one| self.founds_with(&one.this));
+            founders.extend(of_founders.map(|one| one.address));
             for answer in answers {
                 match answer {
                     Ok(one)
-                        if Some(one.this.id) == own || met.iter().any(|met| met.this.id == one.this.id) => {}
+                        if own.is_some_and(|own| own.id == one.this.id)
+                            || met.iter().any(|met| met.this.id == one.this.id) => {}
                     // Regions have authorities of their own.
                     Ok(one) if one.this.region != self.region => {}
                     Ok(one) => met.push(one),
@@ -86,15 +90,24 @@ impl Trust {
                 Err(error) => problem = format!("{}: {error}", one.address),
             }
         }
-        if self.may_make(&met).await {
+        self.greet_founders(&founders).await;
+        // One that was heard of meanwhile may have a lower id.
+        if self.may_make(&met).await && self.places.borrow().len() == places.len() {
             return self.make_authority().map_err(|error| with_causes(&error));
         }
-        let waiting = met.iter().filter(|one| one.this.authority.is_none()).count();
-        if waiting > 0 {
-            problem =
-                format!("{waiting} other servers have none either, and the expected ones have not all met");
-        }
-        Err(problem)
+        let waiting: Vec<&Met> = met.iter().filter(|one| one.this.authority.is_none()).collect();
+        Err(match own {
+            _ if waiting.is_empty() => problem,
+            Some(Founder { expect, .. }) if expect > 0 => {
+                let here = 1 + waiting.iter().filter(|one| one.this.expect == expect).count();
+                format!(
+                    "the other servers have none either: {here} of {expect} with the same bootstrap_expect have met"
+                )
+            }
+            Some(_) | None => {
+                "the servers have none either: they have not founded their cluster yet".to_owned()
+            }
+        })
     }
 
     /// Whether this server makes the authority. Those that it has met are asked again: another one may have come first.
@@ -124,9 +137,10 @@ impl Trust {
         match self.ask(address, &Question::Who).await? {
             TrustResponse::This(this) => Ok(Met { address, this }),
             TrustResponse::Refused(reason) => Err(reason),
-            TrustResponse::Certified(_) | TrustResponse::Redeemed { .. } | TrustResponse::Federated(_) => {
-                Err("it gave an unexpected answer".to_owned())
-            }
+            TrustResponse::Certified(_)
+            | TrustResponse::Redeemed { .. }
+            | TrustResponse::Federated(_)
+            | TrustResponse::Founders(_) => Err("it gave an unexpected answer".to_owned()),
         }
     }
 
@@ -160,7 +174,10 @@ impl Trust {
         let certified = match answer {
             TrustResponse::Certified(certified) => *certified,
             TrustResponse::Refused(reason) => return Err(reason),
-            TrustResponse::This(_) | TrustResponse::Redeemed { .. } | TrustResponse::Federated(_) => {
+            TrustResponse::This(_)
+            | TrustResponse::Redeemed { .. }
+            | TrustResponse::Federated(_)
+            | TrustResponse::Founders(_) => {
                 return Err("it gave an unexpected answer".to_owned());
             }
         };
@@ -254,13 +271,27 @@ impl Trust {
         ))
     }
 
+    /// Notes the server at an address if both wait for the founders of one cluster, and says whether they do. They are joined
+    /// once all have met.
+    pub(crate) async fn meet_founder(&self, address: &str) -> bool {
+        if *self.trusted.borrow() {
+            return false;
+        }
+        let met = self.meet_all(address).await;
+        let Some(founder) = met.iter().flatten().find(|one| self.founds_with(&one.this)) else {
+            return false;
+        };
+        self.note_founder(founder.address);
+        self.look_at(address);
+        true
+    }
+
     /// Has this server and the one at an address belong to one authority, as far as one of them is still free.
     ///
     /// # Errors
     /// Each has one of its own, or the other one was refused.
     pub(crate) async fn meet(&self, address: &str) -> Result<(), String> {
         self.admitted_at(address).await?;
-        let port = self.address.rsplit_once(':').and_then(|(_, port)| port.parse().ok()).unwrap_or(0);
         let deadline = Instant::now() + MEETING;
         loop {
             let Some(met) = self.meet_all(address).await.into_iter().flatten().next() else {
@@ -276,7 +307,7 @@ impl Trust {
             if Instant::now() >= deadline {
                 return Err("it does not ask this server for a certificate: its log says why".to_owned());
             }
-            let call = Question::Call { region: self.region.clone(), port };
+            let call = Question::Call { region: self.region.clone(), port: self.port() };
             if let TrustResponse::Refused(reason) = self.ask(met.address, &call).await? {
                 return Err(reason);
             }
