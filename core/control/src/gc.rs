@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use model::{ClientStatus, Deployment, Eval, JobKey, Nanos, NodeStatus, Timestamp};
+use model::{Alloc, ClientStatus, Deployment, Eval, JobKey, Nanos, NodeStatus, Timestamp};
 use state::apply::{AclCommand, GcBatch};
 use state::{Command, State};
 
@@ -59,6 +59,11 @@ impl GcOptions {
             acl_tokens: none,
         }
     }
+
+    /// The time for which an evaluation and its allocations are kept.
+    const fn retention_of(&self, eval: &Eval) -> Nanos {
+        if eval.kind.is_batch() { self.batch_evals } else { self.evals }
+    }
 }
 
 /// The commands that forget what is older than `options` allow; empty when there is nothing to forget.
@@ -69,8 +74,17 @@ pub fn collect(state: &State, now: Timestamp, options: &GcOptions) -> Vec<Comman
     let mut evals = BTreeSet::new();
     let mut allocs = BTreeSet::new();
     for eval in state.evals().filter(|eval| old_eval(state, eval, now, options, &jobs)) {
-        evals.insert(eval.id);
-        allocs.extend(state.allocs_of_eval(eval.id).map(|alloc| alloc.id));
+        let mut is_needed = false;
+        for alloc in state.allocs_of_eval(eval.id) {
+            if old_alloc(state, alloc, now, options.retention_of(eval)) {
+                allocs.insert(alloc.id);
+            } else {
+                is_needed = true;
+            }
+        }
+        if !is_needed {
+            evals.insert(eval.id);
+        }
     }
     for key in &jobs {
         evals.extend(state.evals_of_job(key).map(|eval| eval.id));
@@ -130,7 +144,7 @@ fn dead_jobs(state: &State, now: Timestamp, options: &GcOptions) -> BTreeSet<Job
         .collect()
 }
 
-/// A terminal, old evaluation whose allocations may all be forgotten with it.
+/// A terminal, old evaluation whose ended allocations may be forgotten.
 fn old_eval(
     state: &State,
     eval: &Eval,
@@ -138,8 +152,7 @@ fn old_eval(
     options: &GcOptions,
     jobs: &BTreeSet<JobKey>,
 ) -> bool {
-    let keep = if eval.kind.is_batch() { options.batch_evals } else { options.evals };
-    if !eval.status.is_terminal() || now.since(eval.modify_time) < keep {
+    if !eval.status.is_terminal() || now.since(eval.modify_time) < options.retention_of(eval) {
         return false;
     }
     // The scheduler needs to see what a batch job has done already, as long as the job is there: also of a dead one, which
@@ -147,16 +160,16 @@ fn old_eval(
     let remembers = eval.kind.is_batch()
         && !jobs.contains(&eval.job)
         && state.job(&eval.job).is_some_and(|job| !job.stopped());
-    if remembers {
-        return false;
-    }
-    state.allocs_of_eval(eval.id).all(|alloc| {
-        let moves = alloc.client == ClientStatus::Failed
-            && alloc.next.is_none()
-            && !alloc.desired.is_terminal()
-            && state.job(&eval.job).is_some_and(|job| !job.stopped());
-        alloc.is_terminal() && !moves && now.since(alloc.modify_time) >= keep
-    })
+    !remembers
+}
+
+/// An allocation that ended long enough ago, and is not waiting to be replaced.
+fn old_alloc(state: &State, alloc: &Alloc, now: Timestamp, retention: Nanos) -> bool {
+    let moves = alloc.client == ClientStatus::Failed
+        && alloc.next.is_none()
+        && !alloc.desired.is_terminal()
+        && state.job(&alloc.job_key()).is_some_and(|job| !job.stopped());
+    alloc.is_terminal() && !moves && now.since(alloc.modify_time) >= retention
 }
 
 /// The state keeps whatever an allocation refers to, so allocations come first and jobs last.
@@ -249,6 +262,18 @@ mod tests {
         };
         assert_eq!(left(now), (1, 1, [true, true]));
         assert_eq!(left(Timestamp(1)), (0, 0, [false, true]));
+    }
+
+    #[test]
+    fn an_ended_allocation_goes_although_another_of_its_evaluation_runs() {
+        let node = testkit::node(1);
+        let job = Arc::new(model::Job { status: "running".to_owned(), ..testkit::job("web") });
+        let eval = Eval { status: EvalStatus::Complete, ..testkit::eval(1, &job) };
+        let of_eval = |index| Alloc { eval: eval.id, ..testkit::alloc(&job, index, &node) };
+        let (ended, running) = (testkit::finished(of_eval(0), false, Timestamp(1)), of_eval(1));
+        let batch = GcBatch { allocs: vec![ended.id], ..GcBatch::default() };
+        let state = state::Builder::new().node(node).job(job).eval(eval).allocs([ended, running]).build();
+        assert_eq!(collect(&state, Timestamp(i64::MAX), &GcOptions::force()), [Command::Gc(batch)]);
     }
 
     #[test]
