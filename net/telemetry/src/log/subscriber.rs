@@ -103,7 +103,7 @@ impl Sinks {
             let _ = file.lock().write(&text);
         }
         if let Some(syslog) = &self.syslog {
-            let _ = syslog.write(line, &text);
+            let _ = syslog.write(line.level, &text);
         }
     }
 }

@@ -2,9 +2,10 @@
 
 use std::io;
 use std::os::unix::net::UnixDatagram;
+use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
-use super::{Level, Line};
+use super::Level;
 
 /// The socket of the system's syslog daemon.
 const SOCKET: &str = "/dev/log";
@@ -33,19 +34,25 @@ impl FromStr for Facility {
 #[derive(Debug)]
 pub(super) struct Syslog {
     socket: UnixDatagram,
+    path: PathBuf,
     facility: Facility,
 }
 
 impl Syslog {
     pub(super) fn connect(facility: Facility) -> io::Result<Self> {
-        let socket = UnixDatagram::unbound()?;
-        socket.connect(SOCKET)?;
-        socket.set_nonblocking(true)?;
-        Ok(Self { socket, facility })
+        Self::connect_to(Path::new(SOCKET), facility)
     }
 
-    pub(super) fn write(&self, line: &Line, text: &str) -> io::Result<()> {
-        let severity = match line.level {
+    fn connect_to(path: &Path, facility: Facility) -> io::Result<Self> {
+        // Only to learn now whether anybody listens.
+        UnixDatagram::unbound()?.connect(path)?;
+        let socket = UnixDatagram::unbound()?;
+        socket.set_nonblocking(true)?;
+        Ok(Self { socket, path: path.to_owned(), facility })
+    }
+
+    pub(super) fn write(&self, level: Level, text: &str) -> io::Result<()> {
+        let severity = match level {
             Level::Off | Level::Error => 3,
             Level::Warn => 4,
             Level::Info => 6,
@@ -53,6 +60,30 @@ impl Syslog {
         };
         let priority = self.facility.0 * 8 + severity;
         let text = format!("<{priority}>nomadctl[{}]: {text}", std::process::id());
-        self.socket.send(text.as_bytes()).map(|_| ())
+        // By its path: a daemon that was restarted has a new socket there.
+        self.socket.send_to(text.as_bytes(), &self.path).map(|_| ())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lines_reach_a_daemon_that_was_restarted() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("log");
+        let first = UnixDatagram::bind(&path).unwrap();
+        let syslog = Syslog::connect_to(&path, Facility(16)).unwrap();
+        drop(first);
+        std::fs::remove_file(&path).unwrap();
+        let second = UnixDatagram::bind(&path).unwrap();
+        syslog.write(Level::Warn, "still here").unwrap();
+        let mut buffer = [0; 64];
+        let length = second.recv(&mut buffer).unwrap();
+        assert_eq!(
+            buffer[..length],
+            *format!("<132>nomadctl[{}]: still here", std::process::id()).as_bytes()
+        );
     }
 }
