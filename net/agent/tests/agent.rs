@@ -70,13 +70,8 @@ fn mistake(text: &str) -> String {
 
 #[test]
 fn an_agent_without_auto_join_hears_which_key_names_the_servers() {
-    let dir = tempfile::tempdir().expect("a folder");
-    let file = dir.path().join("agent.hcl");
     let warned = |text: &str| {
-        std::fs::write(&file, text).expect("a file");
-        let mut config = AgentConfig::default();
-        load(std::slice::from_ref(&file), &mut config).expect("a configuration");
-        let all = config.warnings();
+        let all = accepted(text).warnings();
         all.into_iter().find(|warning| warning.contains("in Consul")).unwrap_or_default()
     };
     for (text, key) in [
@@ -148,4 +143,45 @@ fn files_that_cannot_be_read_are_named() {
     assert_eq!(said("long.hcl"), "configuration long.hcl is longer than 1048576 bytes");
     std::fs::write(dir.path().join("bytes.hcl"), [0xff]).unwrap();
     assert_eq!(said("bytes.hcl"), "cannot read configuration bytes.hcl");
+}
+
+/// Reads a text that is accepted.
+fn accepted(text: &str) -> AgentConfig {
+    let dir = tempfile::tempdir().expect("a folder");
+    let file = dir.path().join("agent.hcl");
+    std::fs::write(&file, text).expect("a file");
+    let mut config = AgentConfig::default();
+    load(&[file], &mut config).expect("a configuration");
+    config
+}
+
+#[test]
+fn settings_that_do_not_do_what_they_seem_to_are_warned_of() {
+    for (text, words) in [
+        (r#"tls { tls_min_version = "tls10" }"#, "nothing older than tls12"),
+        (
+            r#"acl { token_min_expiration_ttl = "2h" token_max_expiration_ttl = "1h" }"#,
+            "tokens that expire are refused",
+        ),
+        (r#"audit { filter "f" { endpoints = ["*"] operations = ["*"] } }"#, "without stages"),
+        (r#"audit { filter "f" { endpoints = ["*"] stages = ["*"] operations = ["get"] } }"#, "in capitals"),
+        (
+            "server { enabled = true } autopilot { enable_redundancy_zones = true }",
+            "every healthy server votes",
+        ),
+    ] {
+        let warnings = accepted(text).warnings();
+        assert_eq!(
+            warnings.iter().filter(|warning| warning.contains(words)).count(),
+            1,
+            "{text}: {warnings:?}"
+        );
+    }
+}
+
+#[test]
+fn only_enable_event_broker_switches_the_event_stream_off() {
+    let is_on = |text: &str| accepted(text).server.limits.event_buffer > 0;
+    assert!(is_on("server { event_buffer_size = 0 }"));
+    assert!(!is_on("server { event_buffer_size = 5 enable_event_broker = false }"));
 }

@@ -7,7 +7,7 @@ use model::Nanos;
 use telemetry::log::FileSettings;
 
 use super::ConfigError;
-use super::section::Section;
+use super::section::{COUNT, Section};
 
 /// The settings of the audit log of requests.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -70,7 +70,6 @@ pub(super) fn read(block: &mut Section<'_>, audit: &mut AuditSection) -> Result<
 }
 
 fn sink(name: &str, block: &mut Section<'_>, sink: &mut AuditSink) -> Result<(), ConfigError> {
-    const COUNT: &str = "a whole number";
     name.clone_into(&mut sink.name);
     only(block, name, "type", "file")?;
     only(block, name, "format", "json")?;

@@ -7,7 +7,7 @@ use control::introduction::{Enforcement, IntroductionRules};
 use ipnet::IpNet;
 use model::{AutopilotConfig, Nanos, Secret};
 
-use super::section::Section;
+use super::section::{COUNT, Section};
 use super::{
     AclSection, AgentConfig, ClientSection, ConfigError, DrainSection, HostNetworkSection, NetworkSection,
     ServerSection, TlsSection, audit_section, consul_section, files, join_section, log_section,
@@ -16,7 +16,6 @@ use super::{
 use crate::client_settings::is_built_in;
 
 const PORT: &str = "a port from 0 to 65535";
-const COUNT: &str = "a whole number";
 
 /// Applies the settings of one file to `config`.
 pub(super) fn apply(mut root: Section<'_>, config: &mut AgentConfig) -> Result<(), ConfigError> {

@@ -8,7 +8,7 @@ use client::{ArtifactSettings, RetryPolicy, TemplateSettings};
 use model::Nanos;
 
 use super::ConfigError;
-use super::section::Section;
+use super::section::{COUNT, Section};
 
 /// The duration that stands for "no limit" in settings where 0 means that.
 const FOREVER: Duration = Duration::from_hours(24 * 365);
@@ -20,7 +20,7 @@ pub(super) fn artifact(block: &mut Section<'_>, artifact: &mut ArtifactSettings)
     duration(block, "s3_timeout", &mut limits.s3_timeout)?;
     size(block, "http_max_size", &mut limits.download_bytes)?;
     size(block, "decompression_size_limit", &mut limits.unpacked_bytes)?;
-    block.number("decompression_file_count_limit", "a whole number", &mut limits.unpacked_files)?;
+    block.number("decompression_file_count_limit", COUNT, &mut limits.unpacked_files)?;
     block.choice("disable_filesystem_isolation", &mut artifact.unconfined)?;
     if let Some(paths) = block.texts("filesystem_isolation_extra_paths")? {
         artifact.extra_paths = paths.iter().map(|path| extra_path(path)).collect::<Result<_, _>>()?;
@@ -77,7 +77,7 @@ pub(super) fn template(block: &mut Section<'_>, template: &mut TemplateSettings)
 }
 
 fn retry(block: &mut Section<'_>, policy: &mut RetryPolicy) -> Result<(), ConfigError> {
-    block.number("attempts", "a whole number", &mut policy.attempts)?;
+    block.number("attempts", COUNT, &mut policy.attempts)?;
     span(block, "backoff", &mut policy.backoff)?;
     span(block, "max_backoff", &mut policy.max_backoff)
 }

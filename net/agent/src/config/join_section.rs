@@ -4,7 +4,7 @@
 
 use model::Nanos;
 
-use super::section::Section;
+use super::section::{COUNT, Section};
 use super::{AgentConfig, ConfigError, PortsSection};
 
 /// Servers to join, and how patiently.
@@ -59,7 +59,7 @@ pub(super) fn read(block: &mut Section<'_>, join: &mut JoinSection) -> Result<()
             }
         }
         block.duration("retry_interval", &mut join.retry_interval)?;
-        block.number("retry_max", "a whole number", &mut join.retry_max)
+        block.number("retry_max", COUNT, &mut join.retry_max)
     };
     read(block)?;
     block.block("server_join", read)

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use model::Nanos;
 use telemetry::log::{Facility, FileSettings, Level, Settings};
 
-use super::section::Section;
+use super::section::{COUNT, Section};
 use super::{AgentConfig, ConfigError};
 
 /// The destinations of the log besides standard error.
@@ -43,7 +43,6 @@ impl Default for LogSection {
 
 /// Reads the keys, which stand at the top level.
 pub(super) fn read(root: &mut Section<'_>, log: &mut LogSection) -> Result<(), ConfigError> {
-    const COUNT: &str = "a whole number";
     root.text("log_file", &mut log.file)?;
     root.flag("log_include_location", &mut log.include_location)?;
     root.duration("log_rotate_duration", &mut log.rotate_duration)?;

@@ -11,6 +11,9 @@ use text::nearest_name;
 use super::ConfigError;
 use super::ignored_keys::{self, Effect};
 
+/// What an error says that a count must be.
+pub(super) const COUNT: &str = "a whole number, 0 or more";
+
 /// A block whose values are taken one after another.
 pub(super) struct Section<'a> {
     file: &'a str,

@@ -8,10 +8,8 @@ use http_api::cluster::SearchLimits;
 use model::{JobKind, JobLimits, Nanos, SchedulerConfig};
 
 use super::files::parse_size;
-use super::section::Section;
+use super::section::{COUNT, Section};
 use super::{ConfigError, ServerSection};
-
-const COUNT: &str = "a whole number";
 
 /// The retention times and limits of a server.
 #[derive(Debug, Clone, PartialEq)]
@@ -96,8 +94,8 @@ pub(super) fn read(block: &mut Section<'_>, server: &mut ServerSection) -> Resul
         let bytes = parse_size(&size).and_then(|bytes| usize::try_from(bytes).ok());
         jobs.max_source_bytes = bytes.ok_or_else(wrong)?;
     }
-    block.number("event_buffer_size", COUNT, &mut limits.event_buffer)?;
     let mut events = limits.event_buffer > 0;
+    block.number("event_buffer_size", COUNT, &mut limits.event_buffer)?;
     block.choice("enable_event_broker", &mut events)?;
     limits.event_buffer = if events { limits.event_buffer.max(1) } else { 0 };
     block.block("search", |block| {

@@ -56,6 +56,7 @@ impl AgentConfig {
             self.warn_of_server(&mut warnings);
         }
         self.warn_of_no_effect(&mut warnings);
+        self.warn_of_access(&mut warnings);
         warnings
     }
 
@@ -67,6 +68,14 @@ impl AgentConfig {
                 "server.job_default_priority is {default_priority}, and priorities are 1 to {max_priority}: jobs that have \
                  none of their own are refused"
             ));
+        }
+        let autopilot = &self.autopilot;
+        for (key, is_on) in [
+            ("enable_redundancy_zones", autopilot.enable_redundancy_zones),
+            ("enable_custom_upgrades", autopilot.enable_custom_upgrades),
+        ] {
+            warnings
+                .extend(is_on.then(|| format!("autopilot.{key} has no effect: every healthy server votes")));
         }
         let issuer = &self.server.oidc_issuer;
         if !issuer.is_empty() && !issuer.starts_with("http://") && !issuer.starts_with("https://") {
@@ -95,6 +104,37 @@ impl AgentConfig {
             warnings.push(format!(
                 "telemetry.prefix_filter: {rule:?} has no effect, since it begins with neither + nor -"
             ));
+        }
+    }
+
+    /// Warns of settings of TLS, ACLs and the audit log that do not do what they seem to.
+    fn warn_of_access(&self, warnings: &mut Vec<String>) {
+        if let version @ ("tls10" | "tls11") = self.tls.min_version.as_str() {
+            warnings
+                .push(format!("tls.tls_min_version is {version}, but nothing older than tls12 is spoken"));
+        }
+        let (least, most) = (self.acl.token_min_expiration_ttl, self.acl.token_max_expiration_ttl);
+        if least > most {
+            warnings.push(format!(
+                "acl.token_min_expiration_ttl ({least}) is above token_max_expiration_ttl ({most}): tokens that expire are refused"
+            ));
+        }
+        for filter in &self.audit.filters {
+            let lists = [
+                ("endpoints", &filter.endpoints),
+                ("stages", &filter.stages),
+                ("operations", &filter.operations),
+            ];
+            for (key, _) in lists.iter().filter(|(_, list)| list.is_empty()) {
+                warnings.push(format!(
+                    "an audit filter without {key} leaves nothing out: write {key} = [\"*\"] for all"
+                ));
+            }
+            for method in filter.operations.iter().filter(|method| method.contains(char::is_lowercase)) {
+                warnings.push(format!(
+                    "audit filter: no request has the operation {method:?}; methods are in capitals"
+                ));
+            }
         }
     }
 

@@ -88,7 +88,7 @@ impl Listener {
         let addr = incoming.remote_address();
         let Some(permit) = self.counter.admit(addr.ip(), self.endpoint.config.limits) else {
             if incoming.remote_address_validated() {
-                tracing::warn!(%addr, "an address has too many connections: a further one is refused");
+                tracing::warn!(%addr, "an address has too many connections (limits.rpc_max_conns_per_client): a further one is refused");
                 incoming.refuse();
             } else {
                 // Whoever forges the address of another must not have that one refused.

@@ -107,5 +107,6 @@ async fn change(
 
 fn failed(error: &api::ApiError) -> CommandError {
     CommandError::failed(format!("error: {error}"))
-        .hint("The log of the asked server names the servers that refused, and why. Without server.encrypt there are no keys.")
+        .hint("The log of the server that was asked says why. Usually the key is malformed, not installed (use) or the primary one \
+               (remove), or server.encrypt is not set.")
 }
