@@ -1,7 +1,7 @@
 //! Every test of the project, with what the tests need installed on request.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
 use anyhow::{Context, Result};
@@ -117,7 +117,13 @@ fn build() -> Result<BTreeMap<String, PathBuf>> {
 
 fn is_installed(program: &str) -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    std::env::split_paths(&path).any(|folder| folder.join(program).is_file())
+    let found = std::env::split_paths(&path).map(|folder| folder.join(program)).find(|file| file.is_file());
+    // The images of the tests hold BusyBox and no libraries.
+    found.is_some_and(|file| program != "busybox" || !is_dynamically_linked(&file))
+}
+
+fn is_dynamically_linked(program: &Path) -> bool {
+    Command::new("ldd").arg(program).output().is_ok_and(|output| output.status.success())
 }
 
 fn has_venv() -> bool {
