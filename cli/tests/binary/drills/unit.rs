@@ -59,6 +59,8 @@ pub(crate) fn service_manager() {
     for pid in before.keys() {
         let score = std::fs::read_to_string(format!("/proc/{pid}/oom_score_adj")).unwrap();
         assert_eq!(score.trim(), "0", "a task may be killed before the agent");
+        let environment = std::fs::read_to_string(format!("/proc/{pid}/environ")).unwrap();
+        assert!(!environment.contains("NOTIFY_SOCKET"), "a task would speak for the agent");
     }
 
     chance.pause(PAUSE);

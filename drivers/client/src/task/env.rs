@@ -42,12 +42,16 @@ pub(crate) const DENIED_ENVIRONMENT: [&str; 19] = [
     "GOOGLE_OAUTH_ACCESS_TOKEN",
 ];
 
+/// Variables that systemd sets for the agent's process alone.
+const OF_SYSTEMD: [&str; 6] =
+    ["NOTIFY_SOCKET", "JOURNAL_STREAM", "INVOCATION_ID", "SYSTEMD_EXEC_PID", "WATCHDOG_PID", "WATCHDOG_USEC"];
+
 /// The agent's own environment, which never changes, without what no task gets to see.
 static HOST: LazyLock<Env> = LazyLock::new(|| {
     // What is not text cannot be handed on as such.
     std::env::vars_os()
         .filter_map(|(key, value)| Some((key.into_string().ok()?, value.into_string().ok()?)))
-        .filter(|(key, _)| !DENIED_ENVIRONMENT.contains(&key.as_str()))
+        .filter(|(key, _)| !DENIED_ENVIRONMENT.contains(&key.as_str()) && !OF_SYSTEMD.contains(&key.as_str()))
         .collect_map()
 });
 
