@@ -157,6 +157,7 @@ fn launch_spec(
         // The job's limits of CPU and memory, where the node has cgroups. `false`: they are not required, so the task also runs without.
         cgroup: process::own_group(task, process::limits(task), false).unwrap_or(CgroupPlan::None),
         logs: process::logs(task),
+        kill_timeout: task.kill_timeout,
         network: process::network(task),
         isolation: None,
     })

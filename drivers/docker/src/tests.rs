@@ -46,6 +46,7 @@ pub(crate) fn task(dir: &Path, config: Value) -> TaskConfig {
         },
         logs: LogConfig { disabled: false, dir: at("alloc/logs"), max_files: 10, max_file_size_mb: 10 },
         kill_signal: None,
+        kill_timeout: std::time::Duration::from_secs(5),
         ports: vec![port("http", 25_000, 80), port("admin", 25_001, 0)],
         labels: BTreeMap::from([
             ("job_name".to_owned(), "j".to_owned()),

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -45,6 +46,8 @@ pub struct TaskConfig {
     pub logs: LogConfig,
     /// Its stop signal; `None` leaves the choice to the driver.
     pub kill_signal: Option<Signal>,
+    /// The time that it has to end when the host shuts down; a request to stop it names its own.
+    pub kill_timeout: Duration,
     /// The ports of its allocation.
     pub ports: Vec<TaskPort>,
     /// Identifying labels, for drivers that label what they run: `job_name`, `task_group_name`, `node_id` …

@@ -8,6 +8,9 @@
 //!      ▼                    ▼
 //!   Draining ── output closed, or two seconds ──▶ Done
 //! ```
+//!
+//! `Terminate` stops the task as `Stop` does, but its end is not recorded: work that a reboot cut off is lost, whatever its exit
+//! code, and the agent starts it again.
 
 use std::time::Duration;
 
@@ -30,6 +33,13 @@ pub(crate) enum Event {
         /// Time until everything is killed.
         grace: Duration,
     },
+    /// The executor got SIGTERM, as when the host shuts down.
+    Terminate {
+        /// The signal for the task, unless it has got one already.
+        signal: Option<i32>,
+        /// Time until everything is killed.
+        grace: Duration,
+    },
     /// Both output pipes are at their end.
     OutputClosed,
     /// Time passed.
@@ -45,6 +55,8 @@ pub(crate) enum Action {
     KillAll,
     /// Record the end and exit.
     Finish,
+    /// Exit without recording the end.
+    Exit,
 }
 
 /// Decides over one task.
@@ -52,6 +64,8 @@ pub(crate) enum Action {
 pub(crate) struct Supervisor {
     phase: Phase,
     output_closed: bool,
+    /// Whether the task was cut off by [`Event::Terminate`].
+    terminated: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,7 +79,7 @@ enum Phase {
 impl Supervisor {
     /// A task that was just started.
     pub(crate) fn new() -> Self {
-        Self { phase: Phase::Running, output_closed: false }
+        Self { phase: Phase::Running, output_closed: false, terminated: false }
     }
 
     /// Returns when [`Event::Tick`] is wanted.
@@ -81,7 +95,13 @@ impl Supervisor {
     #[must_use]
     pub(crate) fn handle(&mut self, now: Duration, event: Event) -> Vec<Action> {
         match event {
-            Event::Stop { signal, grace } => self.stop(now, signal, grace.min(MAX_GRACE)),
+            Event::Stop { signal, grace } => self.stop(now, Some(signal), grace),
+            // A task that is being stopped keeps its grace.
+            Event::Terminate { .. } if self.phase != Phase::Running => Vec::new(),
+            Event::Terminate { signal, grace } => {
+                self.terminated = true;
+                self.stop(now, signal, grace)
+            }
             Event::TaskEnded => self.task_ended(now),
             Event::OutputClosed => {
                 self.output_closed = true;
@@ -98,8 +118,8 @@ impl Supervisor {
         }
     }
 
-    fn stop(&mut self, now: Duration, signal: i32, grace: Duration) -> Vec<Action> {
-        let asked = now + grace;
+    fn stop(&mut self, now: Duration, signal: Option<i32>, grace: Duration) -> Vec<Action> {
+        let asked = now + grace.min(MAX_GRACE);
         let kill_at = match self.phase {
             Phase::Running => asked,
             // A second request may only shorten the grace.
@@ -111,7 +131,7 @@ impl Supervisor {
             return vec![Action::KillAll];
         }
         self.phase = Phase::Stopping { kill_at };
-        vec![Action::Signal(signal)]
+        signal.map(Action::Signal).into_iter().collect()
     }
 
     fn task_ended(&mut self, now: Duration) -> Vec<Action> {
@@ -131,7 +151,7 @@ impl Supervisor {
             return Vec::new();
         }
         self.phase = Phase::Done;
-        vec![Action::Finish]
+        vec![if self.terminated { Action::Exit } else { Action::Finish }]
     }
 }
 
@@ -192,6 +212,23 @@ mod tests {
         ]);
         check(&[(0, stop(5_000), &[Action::Signal(2)]), (1, stop(0), &[Action::KillAll])]);
         check(&[(0, Event::TaskEnded, &[Action::KillAll]), (1, stop(0), &[])]);
+    }
+
+    #[test]
+    fn a_shutdown_gives_the_task_its_grace_and_records_nothing() {
+        let shutdown = Event::Terminate { signal: None, grace: Duration::from_millis(500) };
+        check(&[
+            (0, shutdown, &[]),
+            (499, Event::Tick, &[]),
+            (500, Event::Tick, &[Action::KillAll]),
+            (501, Event::TaskEnded, &[Action::KillAll]),
+            (502, Event::OutputClosed, &[Action::Exit]),
+        ]);
+        check(&[
+            (0, Event::TaskEnded, &[Action::KillAll]),
+            (1, shutdown, &[]),
+            (2, Event::OutputClosed, &[Action::Finish]),
+        ]);
     }
 
     #[test]

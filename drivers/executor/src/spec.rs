@@ -1,5 +1,7 @@
 //! The launch specification: handed to the executor over its standard input, never written to disk.
 
+use std::time::Duration;
+
 use sandbox::cgroup::Limits;
 use sandbox::isolate::Plan;
 use sandbox::network::Entry;
@@ -21,6 +23,8 @@ pub struct LaunchSpec {
     pub identity: Option<Identity>,
     /// Value for the task's `oom_score_adj`; that of the agent is never inherited.
     pub oom_score_adj: i32,
+    /// The time that the task has to end when the host shuts down.
+    pub kill_timeout: Duration,
     /// The cgroups that hold the task.
     pub cgroup: CgroupPlan,
     /// The destination of the output; `None` discards it.

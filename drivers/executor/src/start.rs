@@ -8,7 +8,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use rustix::stdio;
 use sandbox::cgroup::{CgroupError, Group, GroupName, Hierarchies, Limits};
-use sandbox::session::{self, ChildSignals};
+use sandbox::session::{self, Signals};
 use sandbox::spawn::{Inherited, NO_INTERPRETER};
 use sandbox::{open_files, pidfd, proc_stat};
 use serde::{Deserialize, Serialize};
@@ -72,6 +72,8 @@ pub(crate) type Reply = Result<State, StartFailure>;
 /// Runs an executor in `state_dir`; see [`crate::main`].
 pub(crate) fn run(state_dir: &Path, inherited: Inherited) -> i32 {
     session::close_inherited();
+    // `ps` and systemd would show "exe". Not "nomadctl": `pkill nomadctl` is meant for the agent.
+    let _ = rustix::thread::set_name(c"executor");
     let started = prepare(state_dir).and_then(|prepared| prepared.start(inherited));
     let reply: Reply = started.as_ref().map(|task| task.state.clone()).map_err(Clone::clone);
     // An agent that has died meanwhile finds the task by the state file.
@@ -92,7 +94,7 @@ struct Prepared {
     state_dir: PathBuf,
     state: State,
     socket: Socket,
-    signals: ChildSignals,
+    signals: Signals,
     group: Option<Group>,
     lock: File,
 }
@@ -120,7 +122,7 @@ fn prepare(state_dir: &Path) -> Result<Prepared, StartFailure> {
     // Fails only when this process leads its session already, and then it has what it wants.
     let _ = session::leave_session();
     session::adopt_orphans().map_err(other("cannot become a subreaper"))?;
-    let signals = ChildSignals::open().map_err(other("cannot watch for children"))?;
+    let signals = Signals::open().map_err(other("cannot watch for children"))?;
     if let Some(entry) = &spec.network {
         sandbox::network::join(entry).map_err(|error| StartFailure::Isolation(error.to_string()))?;
     }

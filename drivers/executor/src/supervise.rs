@@ -10,7 +10,7 @@ use rustix::process::{Pid, Signal, WaitOptions, kill_process, wait};
 use sandbox::cgroup::Group;
 use sandbox::descendants;
 use sandbox::pidfd::Exit;
-use sandbox::session::ChildSignals;
+use sandbox::session::{Signals, Terminator};
 
 use crate::commands::Commands;
 use crate::logs::Stream;
@@ -36,7 +36,7 @@ pub(crate) struct Task {
     pub(crate) state: State,
     pub(crate) state_dir: PathBuf,
     pub(crate) group: Option<Group>,
-    pub(crate) signals: ChildSignals,
+    pub(crate) signals: Signals,
     pub(crate) socket: Socket,
     pub(crate) streams: Vec<Stream>,
     /// Held until the process ends.
@@ -112,7 +112,11 @@ impl Shell {
 
     /// Collects every ended child; the task's first process is told to the supervisor.
     fn collect(&mut self) {
-        self.task.signals.drain();
+        if let Some(terminator) = self.task.signals.drain() {
+            // Init has sent it to the task too, and many programs take a second one as an order to exit at once.
+            let signal = (terminator == Terminator::Other).then_some(Signal::TERM.as_raw());
+            self.handle(Event::Terminate { signal, grace: self.task.spec.kill_timeout });
+        }
         let mut ended = Vec::new();
         collect_ended(self.task.task, &mut self.exit, |pid, exit| {
             ended.extend(self.commands.ended(pid, exit))
@@ -194,6 +198,7 @@ impl Shell {
                 Action::Signal(number) => drop(send_signal(self.task.task, number)),
                 Action::KillAll => self.kill_all(),
                 Action::Finish => self.finish(),
+                Action::Exit => self.exit(),
             }
         }
     }
@@ -215,18 +220,23 @@ impl Shell {
         });
     }
 
-    /// Writes the end into the state file, which is what the agent reads, and lets the group go.
+    /// Writes the end into the state file, which is what the agent reads, and exits.
     fn finish(&mut self) {
         let lost = self.task.streams.iter().map(Stream::lost).sum();
         if let Phase::Ended { exit, .. } = &mut self.task.state.phase {
             exit.output_lost = lost;
         }
+        self.exit();
+        // Without a record the agent sees an executor that vanished, and cleans up.
+        let _ = state_file::advance(&self.task.state_dir, &self.task.state);
+    }
+
+    /// Lets the group go, and ends the loop.
+    fn exit(&mut self) {
         if let Some(group) = &self.task.group {
             // A sweep removes what is left.
             let _ = group.remove();
         }
-        // Without a record the agent sees an executor that vanished, and cleans up.
-        let _ = state_file::advance(&self.task.state_dir, &self.task.state);
         self.done = true;
     }
 }

@@ -1,7 +1,7 @@
-//! Session setup of the executor: its own session, the parent of all orphans below it, SIGCHLD as a descriptor.
+//! Session setup of the executor: its own session, the parent of all orphans below it, its signals as a descriptor.
 
 use std::io;
-use std::mem::MaybeUninit;
+use std::mem::{MaybeUninit, offset_of};
 use std::os::fd::{AsFd, BorrowedFd, FromRawFd, OwnedFd};
 
 use rustix::process::{set_child_subreaper, setsid};
@@ -32,14 +32,23 @@ pub fn adopt_orphans() -> io::Result<()> {
     Ok(set_child_subreaper(Some(own))?)
 }
 
-/// SIGCHLD as a descriptor that becomes readable when a child has ended.
+/// The sender of a SIGTERM.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Terminator {
+    /// Process 1, which sends it to every process when the host shuts down.
+    Init,
+    /// Any other.
+    Other,
+}
+
+/// SIGCHLD and SIGTERM as a descriptor that becomes readable when one of them has come.
 #[derive(Debug)]
-pub struct ChildSignals {
+pub struct Signals {
     fd: OwnedFd,
 }
 
-impl ChildSignals {
-    /// Blocks SIGCHLD in the calling thread and opens the descriptor. For single-threaded processes.
+impl Signals {
+    /// Blocks both in the calling thread and opens the descriptor. For single-threaded processes.
     ///
     /// # Errors
     /// As `sigprocmask` and `signalfd`.
@@ -49,6 +58,7 @@ impl ChildSignals {
         let set = unsafe {
             libc::sigemptyset(set.as_mut_ptr());
             libc::sigaddset(set.as_mut_ptr(), libc::SIGCHLD);
+            libc::sigaddset(set.as_mut_ptr(), libc::SIGTERM);
             set.assume_init()
         };
         // SAFETY: the set is initialised; a null old set is allowed.
@@ -64,14 +74,23 @@ impl ChildSignals {
         Ok(Self { fd: unsafe { OwnedFd::from_raw_fd(fd) } })
     }
 
-    /// Empties the descriptor; the caller then collects all ended children.
-    pub fn drain(&self) {
-        let mut buffer = [0_u8; size_of::<libc::signalfd_siginfo>() * 4];
-        while rustix::io::read(&self.fd, &mut buffer).is_ok_and(|read| read > 0) {}
+    /// Empties the descriptor, and says who sent SIGTERM, if anybody did. The caller then collects all ended children.
+    #[must_use]
+    pub fn drain(&self) -> Option<Terminator> {
+        let mut info = [0_u8; size_of::<libc::signalfd_siginfo>()];
+        let mut terminator = None;
+        while rustix::io::read(&self.fd, &mut info).is_ok_and(|read| read > 0) {
+            let has = |offset: usize, number: i32| info[offset..].starts_with(&number.to_ne_bytes());
+            if has(offset_of!(libc::signalfd_siginfo, ssi_signo), libc::SIGTERM) {
+                let is_init = has(offset_of!(libc::signalfd_siginfo, ssi_pid), 1);
+                terminator = Some(if is_init { Terminator::Init } else { Terminator::Other });
+            }
+        }
+        terminator
     }
 }
 
-impl AsFd for ChildSignals {
+impl AsFd for Signals {
     fn as_fd(&self) -> BorrowedFd<'_> {
         self.fd.as_fd()
     }

@@ -43,6 +43,7 @@ pub(super) fn of(
         oom_score_adj: config.oom_score_adj,
         cgroup: cgroup(options, config, task)?,
         logs: logs(task),
+        kill_timeout: task.kill_timeout,
         network: network(task),
         isolation: Some(Isolation { plan, candidates }),
     })

@@ -33,6 +33,7 @@ fn task(dir: &Path, name: &str, config: Value) -> TaskConfig {
         },
         logs: LogConfig { disabled: false, dir: dir.to_path_buf(), max_files: 10, max_file_size_mb: 10 },
         kill_signal: None,
+        kill_timeout: Duration::from_secs(5),
         ports: Vec::new(),
         labels: BTreeMap::new(),
         cgroup_parent: None,

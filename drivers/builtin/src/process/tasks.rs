@@ -29,15 +29,15 @@ pub(crate) struct Tasks {
     driver: &'static str,
     executor: Program,
     pub(super) state_root: PathBuf,
-    held: Mutex<BTreeMap<TaskId, Arc<Task>>>,
+    tracked: Mutex<BTreeMap<TaskId, Arc<Task>>>,
     starts: Semaphore,
 }
 
 impl Tasks {
-    /// Holds no task yet. `state_root` may be shared with other drivers: tasks differ by name.
+    /// Tracks no task yet. `state_root` may be shared with other drivers: tasks differ by name.
     pub(crate) fn new(driver: &'static str, executor: Program, state_root: PathBuf) -> Self {
-        let (held, starts) = (Mutex::new(BTreeMap::new()), Semaphore::new(STARTS));
-        Self { driver, executor, state_root, held, starts }
+        let (tracked, starts) = (Mutex::new(BTreeMap::new()), Semaphore::new(STARTS));
+        Self { driver, executor, state_root, tracked, starts }
     }
 
     /// Kills and forgets every task under an executor whose allocation `keep` refuses, whichever driver started it: that one may
@@ -61,7 +61,7 @@ impl Tasks {
         TaskHandle::new(self.driver, id.clone(), executor::now_ns(), &State { state_dir }).ok()
     }
 
-    /// Launches what `spec` makes of a task, and holds it.
+    /// Launches what `spec` makes of a task, and tracks it.
     pub(crate) async fn start(
         &self,
         task: TaskConfig,
@@ -80,9 +80,9 @@ impl Tasks {
         let executor = launched.await.map_err(|error| StartError::Recoverable(error.to_string()))??;
         drop(permit);
         let started_ns = executor.started_ns();
-        let held = Task::new(id.clone(), executor)
+        let started = Task::new(id.clone(), executor)
             .map_err(|error| StartError::Recoverable(format!("cannot watch the executor: {error}")))?;
-        self.hold(id.clone(), held);
+        self.track(id.clone(), started);
         TaskHandle::new(self.driver, id, started_ns, &State { state_dir })
             .map_err(|error| StartError::Fatal(error.to_string()))
     }
@@ -95,11 +95,11 @@ impl Tasks {
         match attached.map_err(|error| lost(error.to_string()))? {
             Ok(Attached::Running(executor)) => {
                 let task = Task::new(handle.id.clone(), executor).map_err(|error| lost(chain(&error)))?;
-                self.hold(handle.id.clone(), task);
+                self.track(handle.id.clone(), task);
                 Ok(())
             }
             Ok(Attached::Ended { executor, exit }) => {
-                self.hold(handle.id.clone(), Task::new_ended(handle.id.clone(), executor, exit));
+                self.track(handle.id.clone(), Task::new_ended(handle.id.clone(), executor, exit));
                 Ok(())
             }
             Ok(Attached::Lost) => Err(lost("its executor is gone and recorded no end".to_owned())),
@@ -158,9 +158,9 @@ impl Tasks {
         Ok(task_stats(usage, &processes))
     }
 
-    /// Kills and forgets a task; one that is not held is fine.
+    /// Kills and forgets a task; one that is not tracked is fine.
     pub(crate) async fn destroy(&self, id: &TaskId) -> Result<(), TaskError> {
-        let forgotten = self.held.lock().remove(id);
+        let forgotten = self.tracked.lock().remove(id);
         if let Some(task) = forgotten {
             return task.ask(|executor| executor.destroy()).await;
         }
@@ -176,12 +176,11 @@ impl Tasks {
     }
 
     fn get(&self, id: &TaskId) -> Result<Arc<Task>, TaskError> {
-        let held = self.held.lock();
-        held.get(id).cloned().ok_or_else(|| TaskError::NotFound(id.clone()))
+        self.tracked.lock().get(id).cloned().ok_or_else(|| TaskError::NotFound(id.clone()))
     }
 
-    fn hold(&self, id: TaskId, task: Task) {
-        self.held.lock().insert(id, Arc::new(task));
+    fn track(&self, id: TaskId, task: Task) {
+        self.tracked.lock().insert(id, Arc::new(task));
     }
 }
 

@@ -48,6 +48,7 @@ pub(super) fn of(
         oom_score_adj: 0,
         cgroup: own_group(task, limits, false).unwrap_or(CgroupPlan::None),
         logs: logs(task),
+        kill_timeout: task.kill_timeout,
         network: network(task),
         isolation: None,
     })

@@ -31,6 +31,7 @@ pub(super) fn of(
         oom_score_adj: config.oom_score_adj,
         cgroup: cgroup(&config, &task)?,
         logs: logs(&task),
+        kill_timeout: task.kill_timeout,
         network: network(&task),
         args: config.args,
         env: allowed(task.env, &patterns),

@@ -117,6 +117,7 @@ pub(crate) fn task(dir: &Path) -> TaskConfig {
         },
         logs: LogConfig { disabled: false, dir: at("alloc/logs"), max_files: 10, max_file_size_mb: 10 },
         kill_signal: None,
+        kill_timeout: std::time::Duration::from_secs(5),
         ports: Vec::new(),
         labels: BTreeMap::new(),
         cgroup_parent: None,

@@ -66,6 +66,7 @@ impl Host {
             },
             logs: LogConfig { disabled: false, dir: at("alloc/logs"), max_files: 10, max_file_size_mb: 1 },
             kill_signal: None,
+            kill_timeout: std::time::Duration::from_secs(5),
             ports: Vec::new(),
             labels: BTreeMap::new(),
             cgroup_parent: self.by_cgroup.then(|| self.cgroup_parent().as_str().to_owned()),

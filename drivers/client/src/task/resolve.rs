@@ -9,7 +9,7 @@ use driver::{
     Device, Driver, FsIsolation, LogConfig, Mount, Propagation, Resources, TaskConfig, TaskDirs, TaskPort,
 };
 use model::lean::LeanCollect as _;
-use model::{AssignedPort, Node, Task, VolumeMount};
+use model::{AssignedPort, Nanos, Node, Task, VolumeMount};
 
 use super::env::{Inputs, environment};
 use super::env_file::env_of_templates;
@@ -179,6 +179,7 @@ pub(crate) fn resolve(
         dirs,
         logs: logs(task, alloc),
         kill_signal: task.kill_signal.parse().ok(),
+        kill_timeout: task.kill_timeout.max(Nanos::ZERO).to_duration().min(config.max_kill_timeout),
         ports: known_ports(&alloc.assigned, group, Some(task)).iter().map(port).collect(),
         labels: labels(node, alloc, name),
         cgroup_parent: config.cgroup_parent.clone(),

@@ -54,6 +54,7 @@ pub fn task(dir: &Path, cgroup_parent: &str, config: serde_json::Value) -> TaskC
         dirs: TaskDirs { alloc: root, shared, task, local, secrets },
         logs: LogConfig { disabled: false, dir: logs, max_files: 10, max_file_size_mb: 1 },
         kill_signal: Some(Signal::INTERRUPT),
+        kill_timeout: Duration::from_secs(5),
         ports: Vec::new(),
         labels: BTreeMap::new(),
         cgroup_parent: Some(cgroup_parent.to_owned()),

@@ -18,6 +18,7 @@ pub(crate) const TESTS: &[Test] = &[
     ("a_later_agent_learns_how_a_task_ended_meanwhile", a_later_agent_learns_how_a_task_ended_meanwhile),
     ("a_killed_executor_is_noticed_and_its_task_is_killed", || killed_executor(true)),
     ("a_killed_executor_without_a_cgroup_leaves_no_task", || killed_executor(false)),
+    ("a_terminated_executor_lets_its_task_finish_and_records_no_end", terminated_executor),
     ("a_second_start_in_the_same_directory_ends_the_first", a_second_start_ends_the_first),
     ("a_destroyed_task_takes_strays_along", a_destroyed_task_takes_strays_along),
     ("a_sweep_ends_what_nobody_keeps", a_sweep_ends_what_nobody_keeps),
@@ -28,6 +29,19 @@ const FAMILY: &str = "echo $$ >>pids; \
     sh -c 'echo $$ >>pids; setsid sh -c \"echo \\$\\$ >>pids; exec sleep 60\" & wait' & \
     (setsid sh -c 'echo $$ >>pids; exec sleep 60' &) ; \
     trap 'exit 3' INT; while :; do sleep 0.01; done";
+
+fn terminated_executor() {
+    let host = Host::new();
+    let script = "trap 'sleep 0.1; echo saved; exit 0' TERM; echo $PPID >pids; while :; do sleep 0.01; done";
+    let spec = host.shell(script);
+    let executor = host.launch(&spec);
+    let own = pids(&host.path("pids"), 1)[0];
+    PidFd::open(own).expect("executor").signal(15).expect("signal");
+    assert!(executor.wait_ended(DEADLINE).expect("wait"));
+    assert_eq!(host.log("t.stdout.0"), "saved\n");
+    assert!(matches!(executor.outcome().expect("outcome"), Outcome::Lost));
+    no_group_is_left(&spec);
+}
 
 fn a_stop_ends_every_descendant() {
     stop_ends_a_family(true);

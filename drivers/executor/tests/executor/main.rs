@@ -76,6 +76,7 @@ impl Host {
             cwd: self.dir.path().to_string_lossy().into_owned(),
             identity: None,
             oom_score_adj: 0,
+            kill_timeout: DEADLINE,
             cgroup: CgroupPlan::Own {
                 name: format!("nomad-test-{}-{unique}", std::process::id()),
                 limits: sandbox::cgroup::Limits::default(),
