@@ -11,6 +11,7 @@
 
 mod file;
 mod follow;
+mod journal;
 mod level;
 mod line;
 mod repeats;

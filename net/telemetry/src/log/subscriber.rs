@@ -14,7 +14,7 @@ use super::follow;
 use super::level::{Level, SharedLevel};
 use super::line::Line;
 use super::repeats::{Repeats, Verdict};
-use super::syslog::Syslog;
+use super::syslog::{Syslog, severity};
 
 /// The agent's own log level.
 pub(super) static OWN: SharedLevel = SharedLevel::new(Level::Off);
@@ -24,6 +24,8 @@ pub(super) static OWN: SharedLevel = SharedLevel::new(Level::Off);
 pub(super) struct Sinks {
     pub(super) json: bool,
     pub(super) place: bool,
+    /// Whether the systemd journal reads standard error.
+    pub(super) journal: bool,
     pub(super) file: Option<Mutex<LogFile>>,
     pub(super) syslog: Option<Syslog>,
     pub(super) repeats: Mutex<Repeats>,
@@ -98,7 +100,8 @@ impl Sinks {
     /// Writes a line. A sink that fails loses it: there is no better place to say so.
     fn write(&self, line: &Line) {
         let text = if self.json { line.json(self.place) } else { line.text(self.place) };
-        let _ = std::io::stderr().write_all(format!("{text}\n").as_bytes());
+        let prefix = if self.journal { format!("<{}>", severity(line.level)) } else { String::new() };
+        let _ = std::io::stderr().write_all(format!("{prefix}{text}\n").as_bytes());
         if let Some(file) = &self.file {
             let _ = file.lock().write(&text);
         }

@@ -30,6 +30,16 @@ impl FromStr for Facility {
     }
 }
 
+/// Returns syslog's number for a level.
+pub(super) const fn severity(level: Level) -> u8 {
+    match level {
+        Level::Off | Level::Error => 3,
+        Level::Warn => 4,
+        Level::Info => 6,
+        Level::Debug | Level::Trace => 7,
+    }
+}
+
 /// A connection to the system's log.
 #[derive(Debug)]
 pub(super) struct Syslog {
@@ -52,13 +62,7 @@ impl Syslog {
     }
 
     pub(super) fn write(&self, level: Level, text: &str) -> io::Result<()> {
-        let severity = match level {
-            Level::Off | Level::Error => 3,
-            Level::Warn => 4,
-            Level::Info => 6,
-            Level::Debug | Level::Trace => 7,
-        };
-        let priority = self.facility.0 * 8 + severity;
+        let priority = self.facility.0 * 8 + severity(level);
         let text = format!("<{priority}>nomadctl[{}]: {text}", std::process::id());
         // By its path: a daemon that was restarted has a new socket there.
         self.socket.send_to(text.as_bytes(), &self.path).map(|_| ())
