@@ -191,14 +191,37 @@ pub(crate) fn one_seed_is_enough() {
     }
     open.await_voters("s3", 3);
 
-    for (name, last) in [("t1", 31), ("t2", 32), ("t3", 33)] {
-        open.host(name, last, "server {\n  enabled          = true\n  bootstrap_expect = 3\n}");
-        eventually(SETTLE, || open.get(name, "/v1/agent/self").is_object().then_some(()));
+    let with_certificates = "tls {\n  insecure = true\n}";
+    for (hosts, more) in [
+        ([("t1", 31), ("t2", 32), ("t3", 33)], ""),
+        ([("u1", 41), ("u2", 42), ("u3", 43)], with_certificates),
+    ] {
+        for (name, last) in hosts {
+            open.host(
+                name,
+                last,
+                &format!("server {{\n  enabled          = true\n  bootstrap_expect = 3\n}}\n{more}"),
+            );
+            eventually(SETTLE, || open.get(name, "/v1/agent/self").is_object().then_some(()));
+        }
+        for (name, _) in &hosts[1..] {
+            open.nomadctl(name, &["server", "join", &format!("10.77.0.{}", hosts[0].1)]).expect(0);
+        }
+        open.await_voters(hosts[1].0, 3);
     }
-    for name in ["t2", "t3"] {
-        open.nomadctl(name, &["server", "join", "10.77.0.31"]).expect(0);
+
+    // One that has founded a cluster of its own stays in it, and both sides say so.
+    open.host(
+        "own",
+        44,
+        &format!("server {{\n  enabled          = true\n  bootstrap_expect = 1\n}}\n{with_certificates}"),
+    );
+    open.await_voters("own", 1);
+    open.stop("own");
+    open.start("own", &format!("{}\n{with_certificates}", THREE.replace("10.77.0.1", "10.77.0.4")));
+    for name in ["own", "u1"] {
+        open.agent(name).await_line("belongs to another cluster", SETTLE);
     }
-    open.await_voters("t2", 3);
 }
 
 /// A server that was told whom to join stays out of a cluster that calls it, and a former client founds one of its own.

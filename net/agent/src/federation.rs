@@ -103,6 +103,9 @@ pub(crate) fn run(
     tasks.spawn(join(gossip.clone(), trust, config.to_join(), wanted.retry_interval.to_duration()).boxed());
     tasks.spawn(member_log::run(gossip.clone(), server.id().0).boxed());
     tasks.spawn(introduce(gossip.clone(), config.region.to_ascii_lowercase(), neighbours).boxed());
+    tasks.spawn(
+        warn_of_other_clusters(gossip.clone(), server.clone(), config.region.to_ascii_lowercase()).boxed(),
+    );
     tasks.spawn(take_out(gossip.clone(), server.clone(), config.region.to_ascii_lowercase()).boxed());
 }
 
@@ -184,6 +187,33 @@ async fn meet_the_group(gossip: Gossip, server: Server, trust: Option<Arc<Trust>
                 };
                 let problem = difference.unwrap_or_else(|| problem.to_string());
                 tracing::warn!(name, address, %problem, "a server of the group is not in the list of servers");
+            }
+        }
+    }
+}
+
+/// Names the servers of this region that belong to another cluster: gossip lists them like any other.
+async fn warn_of_other_clusters(gossip: Gossip, server: Server, region: String) {
+    let mut pause = LOOK;
+    loop {
+        tokio::time::sleep(pause).await;
+        pause = LOOK;
+        let (group, members) = (server.view().status.members, gossip.members());
+        let outsiders = members.iter().filter(|one| {
+            one.status == Status::Alive
+                && *one.profile.region == *region
+                && !group.is_empty()
+                && group.iter().all(|known| known.member.id.0 != one.profile.id)
+        });
+        for Profile { name, address, .. } in outsiders.map(|one| &one.profile) {
+            if server.is_of_another_cluster(address).await {
+                pause = TOLD_AGAIN;
+                tracing::warn!(
+                    %name,
+                    %address,
+                    "a server of this region belongs to another cluster, and the two cannot become one: stop the servers whose \
+                     jobs are not needed, empty their data_dir and start them again"
+                );
             }
         }
     }

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use model::lean::LeanSort as _;
-use raft::{Consensus, Member, MembershipError, NodeInfo, Role, ServerId};
+use raft::{Consensus, Member, MemberStatus, MembershipError, NodeInfo, Role, ServerId};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -201,6 +201,19 @@ async fn announce(calls: &Calls, seeds: &Seeds) {
     }
 }
 
+/// Whether two groups have a server in common.
+fn overlap(own: &[MemberStatus], other: &[Introduction]) -> bool {
+    own.iter().any(|one| other.iter().any(|other| other.id == one.member.id.0))
+}
+
+/// Whether this server and the one at `address` have each founded or joined a cluster, and not the same.
+pub(crate) async fn is_apart(consensus: &Consensus, calls: &Calls, address: &str) -> bool {
+    let hello = calls.peer(address, &PeerRequest::Hello(calls.local.this.clone())).await;
+    let Ok(PeerResponse::Hello { this: other, known }) = hello else { return false };
+    let own = consensus.status().members;
+    other.founded && !own.is_empty() && !overlap(&own, &known)
+}
+
 /// Joins the cluster that the server at `address` belongs to.
 pub(crate) async fn at(
     consensus: &Consensus,
@@ -222,7 +235,7 @@ pub(crate) async fn at(
     if let Some(reason) = too_old(this, other.used) {
         return Err(reason);
     }
-    let is_here = own.iter().any(|one| known.iter().any(|known| known.id == one.member.id.0));
+    let is_here = overlap(&own, &known);
     if !own.is_empty() && !is_here {
         return Err("it belongs to another cluster, and two clusters cannot become one".to_owned());
     }

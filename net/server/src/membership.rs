@@ -181,6 +181,11 @@ impl Server {
         if joined == 0 { Err(MembershipFailure::NotJoined(problems.join("; "))) } else { Ok(joined) }
     }
 
+    /// Whether the server at an address is a member of another cluster.
+    pub async fn is_of_another_cluster(&self, address: &str) -> bool {
+        join::is_apart(&self.inner.consensus, &self.inner.calls, address).await
+    }
+
     fn member(&self, wanted: impl Fn(&MemberStatus) -> bool) -> Option<MemberStatus> {
         self.inner.consensus.status().members.into_iter().find(wanted)
     }
