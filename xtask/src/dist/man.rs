@@ -11,8 +11,9 @@ pub(super) fn name(page: &Page) -> String {
 /// Writes a command's page: its help, line by line.
 pub(super) fn write(page: &Page) -> String {
     let title = ["nomadctl".to_owned()].into_iter().chain(page.words.iter().cloned()).collect::<Vec<_>>();
-    let about =
-        page.text.lines().skip(1).find(|line| !line.trim().is_empty()).unwrap_or("workload orchestrator");
+    // The program's own help begins with the list of commands.
+    let first = page.text.lines().skip(1).find(|line| !line.trim().is_empty());
+    let about = first.filter(|_| !page.words.is_empty()).unwrap_or("workload orchestrator");
     let usage = page.text.lines().next().unwrap_or_default().trim_start_matches("Usage: ");
     let body: String = page.text.lines().skip(1).map(|line| format!("{}\n", escape(line))).collect();
     format!(

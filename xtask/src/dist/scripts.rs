@@ -16,7 +16,7 @@ if [ "$1" = configure ]; then
         echo "nomadctl: edit /etc/nomadctl.d/nomadctl.hcl, then start the agent: systemctl enable --now nomadctl"
     elif [ -n "$running" ]; then
         echo "nomadctl: the agent still runs version $2. Tasks go on while it is restarted: systemctl restart nomadctl"
-        echo "nomadctl: upgrade servers first, then clients, one at a time; the next when 'nomadctl server members' shows it alive"
+        echo "nomadctl: upgrade servers first, then clients, one at a time; the next when 'nomadctl operator autopilot health' says Healthy: true"
     fi
 fi
 "#;
@@ -26,7 +26,7 @@ pub(super) const REMOVING: &str = r#"#!/bin/sh
 set -e
 if [ "$1" = remove ] && [ -d /run/systemd/system ]; then
     if systemctl --quiet is-active nomadctl.service; then
-        echo "nomadctl: the agent is stopped. Its tasks go on; 'nomadctl node drain -self -enable' moves them before that"
+        echo "nomadctl: the agent is stopped, but its tasks go on until the host is restarted, unless the node was drained"
     fi
     systemctl --quiet disable --now nomadctl.service || true
 fi
