@@ -9,8 +9,6 @@
 use std::ffi::{CStr, OsStr, c_char, c_int};
 use std::os::unix::ffi::OsStrExt;
 
-use crate::allocator;
-
 /// Runs an executor to its end if the arguments ask for one; allocates nothing otherwise.
 extern "C" fn enter(argc: c_int, argv: *const *const c_char, _envp: *const *const c_char) {
     let count = usize::try_from(argc).unwrap_or(0);
@@ -19,7 +17,7 @@ extern "C" fn enter(argc: c_int, argv: *const *const c_char, _envp: *const *cons
     if args.clone().nth(1) != Some(OsStr::new(executor::SUBCOMMAND)) {
         return;
     }
-    allocator::choose_for_executor();
+    runtime::choose_for_executor();
     // SAFETY: takes numbers only. An agent that has died must be an error of a write, not the end of its executor.
     unsafe { libc::signal(libc::SIGPIPE, libc::SIG_IGN) };
     let code = executor::main(args.map(OsStr::to_os_string));

@@ -1,26 +1,37 @@
 //! Entry point: the process that fetches artifacts, or the command line.
 //!
-//! Limits: an executor never gets here; [`before_main`] runs it.
+//! Limits: an executor never gets here; [`before_main`] runs it. This crate is checked and compiled last and alone, so it
+//! has only what needs `agent`; the rest is in `command_line`.
 #![deny(unsafe_code)]
 
-mod allocator;
 mod before_main;
+mod run_agent;
+mod run_dev;
 
 use std::process::ExitCode;
 
-use nomadctl::{Invocation, MemoryHooks, Ui};
+use command_line::{AgentArgs, Agents, Invocation};
+use dev_control::DevOptions;
+use frontend::{CommandResult, Context, Ui};
+
+/// Runs agents in this process.
+struct InProcess;
+
+impl Agents for InProcess {
+    fn agent(&self, args: &AgentArgs, context: &Context<'_>) -> CommandResult {
+        run_agent::run(args, context)
+    }
+
+    fn dev(&self, options: DevOptions, jobs: &[String], context: &Context<'_>) -> CommandResult {
+        run_dev::run(options, jobs, context)
+    }
+}
 
 fn main() -> ExitCode {
     if artifact::is_getter(std::env::args_os()) {
         return exit_code(artifact::main());
     }
-    MemoryHooks {
-        collect_heap: allocator::collect_heap,
-        unmap_program: allocator::unmap_program,
-        advise_huge_pages: allocator::advise_huge_pages,
-    }
-    .register();
-    exit_code(nomadctl::run(&Invocation::from_process(), &Ui::standard()))
+    exit_code(command_line::run(&Invocation::from_process(), &Ui::standard(), &InProcess))
 }
 
 /// Returns a code as the system carries it: the low eight bits.

@@ -1,7 +1,7 @@
-//! The commands that ask a cluster: their tree, then a folder per noun and a file per verb.
+//! The commands that ask a cluster, or work on certificates and configuration files: their tree, then a folder per noun and a file per verb.
 //!
 //! Limits: a command reads its arguments, asks, prints through [`Ui`](frontend::Ui), and returns its exit code. Output that
-//! several nouns share is rendered in [`show`]. Nothing here depends on `model`; commands that need it are in `cli/src/local`.
+//! several nouns share is rendered in [`show`]. Nothing here depends on `model`; commands that need it are in `cli/command_line/src/local`.
 #![forbid(unsafe_code)]
 
 mod acl;
@@ -9,6 +9,7 @@ mod agent_info;
 mod alloc;
 mod answer;
 mod check;
+mod config;
 mod deployment;
 mod eval;
 mod example;
@@ -31,6 +32,7 @@ pub mod show;
 mod spec;
 mod status;
 mod system;
+mod tls;
 mod unlicensed;
 mod var;
 mod volume;
@@ -45,9 +47,11 @@ use self::deployment::DeploymentCommand;
 use self::eval::EvalCommand;
 use self::explain::ExplainCommand;
 use self::job::{ActionArgs, InitArgs, InspectArgs, JobCommand, PlanArgs, StartArgs, StopArgs, ValidateArgs};
+pub use self::job::{RunArgs, submission_of};
 use self::namespace::NamespaceCommand;
 use self::node::NodeCommand;
 use self::operator::DebugArgs;
+pub use self::operator::OperatorCommand;
 use self::plugin::PluginCommand;
 use self::quota::QuotaCommand;
 use self::server::ServerCommand;
@@ -58,11 +62,8 @@ use self::unlicensed::{LicenseCommand, RecommendationCommand, SentinelCommand};
 use self::var::VarCommand;
 use self::volume::VolumeCommand;
 
-pub use self::job::{RunArgs, submission_of};
-pub use self::operator::OperatorCommand;
-
 subcommands! {
-    /// The top-level commands that ask a cluster.
+    /// The top-level commands that need no `model`.
     #[derive(Subcommand, Debug)]
     #[expect(private_interfaces, reason = "the crate above only parses and runs it")]
     pub enum Command {
@@ -84,6 +85,9 @@ subcommands! {
         AgentInfo(agent_info::AgentInfoArgs),
         #[command(hide = true)]
         Check(check::CheckArgs),
+        /// Work with configuration files of agents
+        #[command(subcommand)]
+        Config(config::ConfigCommand),
         /// Work with deployments
         #[command(subcommand)]
         Deployment(DeploymentCommand),
@@ -129,6 +133,9 @@ subcommands! {
         /// Run garbage collection and other maintenance
         #[command(subcommand)]
         System(SystemCommand),
+        /// Create and inspect TLS certificates
+        #[command(subcommand)]
+        Tls(tls::TlsCommand),
         /// Work with variables
         #[command(subcommand)]
         Var(VarCommand),

@@ -5,8 +5,8 @@
 
 use std::time::{Duration, Instant};
 
-use agent::simulated::{Fleet, FleetOptions};
 use serde_json::{Value, json};
+use server_link::simulated::{Fleet, FleetOptions};
 
 use crate::chance::Chance;
 use crate::cluster::get;

@@ -50,7 +50,7 @@ pub(crate) fn certificates_are_renewed() {
     let tls = init(&dir, "server", &[]);
     let own = dir.path().join("tls-server/agent.pem");
     let info = run(Command::new(binary()).args(["tls", "cert", "info", own.to_str().unwrap()])).expect(0);
-    let named = agent::host_addresses().into_iter().all(|address| info.contains(&address.to_string()));
+    let named = agent_config::host_addresses().into_iter().all(|address| info.contains(&address.to_string()));
     assert!(named, "HTTPS works at every address of the host: {info}");
     let first = server.start(&dir, "server", "server { enabled = true bootstrap_expect = 1 }", &tls);
     let nomadctl = |args: &[&str]| crate::process::nomadctl(&address, args);

@@ -32,9 +32,10 @@ mod volumes;
 mod waiting;
 mod what_if;
 
-use frontend::Environment;
+use command_line::{AgentArgs, Agents, Invocation};
+use dev_control::DevOptions;
 use frontend::format::Clock;
-use nomadctl::{Invocation, Ui};
+use frontend::{CommandResult, Context, Environment, Ui};
 
 /// The output and exit code of a command.
 pub(crate) struct Ran {
@@ -57,8 +58,21 @@ pub(crate) fn run_with(words: &[&str], env: Environment, input: &str) -> Ran {
     let args = words.iter().map(|&word| word.to_owned()).collect();
     let program = frontend::PROGRAM;
     let invocation = Invocation { program, args, env, clock: Clock::fixed(NOW_NS) };
-    let code = nomadctl::run(&invocation, &ui);
+    let code = command_line::run(&invocation, &ui, &NoAgents);
     Ran { code, out: captured.stdout(), err: captured.stderr() }
+}
+
+/// Only the program runs agents: see `tests/binary`.
+struct NoAgents;
+
+impl Agents for NoAgents {
+    fn agent(&self, _: &AgentArgs, _: &Context<'_>) -> CommandResult {
+        panic!("an agent would start")
+    }
+
+    fn dev(&self, _: DevOptions, _: &[String], _: &Context<'_>) -> CommandResult {
+        panic!("a dev cluster would start")
+    }
 }
 
 /// Reads a file of `tests/golden`.

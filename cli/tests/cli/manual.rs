@@ -39,7 +39,7 @@ fn the_page_of_drivers_has_their_keys() {
 #[test]
 fn the_page_of_the_configuration_has_every_key() {
     let blocks = ["server", "client"];
-    let known: BTreeSet<String> = agent::config::known_keys().unwrap().into_iter().collect();
+    let known: BTreeSet<String> = agent_config::known_keys().unwrap().into_iter().collect();
     let path = |heading: &str, key: String| {
         if blocks.contains(&heading) { format!("{heading}.{key}") } else { key }
     };

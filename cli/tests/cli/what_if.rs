@@ -5,6 +5,7 @@ use std::sync::Arc;
 use commands::show;
 use expect_test::{Expect, expect};
 use frontend::format::Length;
+use server::archive;
 
 use crate::agent::Agent;
 use crate::{Ran, run};

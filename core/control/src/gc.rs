@@ -4,67 +4,12 @@
 
 use std::collections::BTreeSet;
 
-use model::{Alloc, ClientStatus, Deployment, Eval, JobKey, Nanos, NodeStatus, Timestamp};
+use model::{Alloc, ClientStatus, Deployment, Eval, GcOptions, JobKey, Nanos, NodeStatus, Timestamp};
 use state::apply::{AclCommand, GcBatch};
 use state::{Command, State};
 
 /// Things in one command; more follow in further ones.
 pub const BATCH: usize = 2_048;
-
-/// The retention times of terminal objects.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct GcOptions {
-    /// Time between two passes.
-    pub interval: Nanos,
-    /// Evaluations and their allocations.
-    pub evals: Nanos,
-    /// Those of batch jobs.
-    pub batch_evals: Nanos,
-    /// Dead jobs.
-    pub jobs: Nanos,
-    /// Terminal deployments.
-    pub deployments: Nanos,
-    /// Nodes that are down.
-    pub nodes: Nanos,
-    /// ACL tokens that are worth nothing any more.
-    pub acl_tokens: Nanos,
-}
-
-impl Default for GcOptions {
-    fn default() -> Self {
-        Self {
-            interval: Nanos::from_mins(5),
-            evals: Nanos::from_mins(60),
-            batch_evals: Nanos::from_mins(24 * 60),
-            jobs: Nanos::from_mins(4 * 60),
-            deployments: Nanos::from_mins(60),
-            nodes: Nanos::from_mins(24 * 60),
-            acl_tokens: Nanos::from_mins(60),
-        }
-    }
-}
-
-impl GcOptions {
-    /// Keeps nothing that is terminal: what `system gc` asks for.
-    #[must_use]
-    pub const fn force() -> Self {
-        let none = Nanos::ZERO;
-        Self {
-            interval: none,
-            evals: none,
-            batch_evals: none,
-            jobs: none,
-            deployments: none,
-            nodes: none,
-            acl_tokens: none,
-        }
-    }
-
-    /// The time for which an evaluation and its allocations are kept.
-    const fn retention_of(&self, eval: &Eval) -> Nanos {
-        if eval.kind.is_batch() { self.batch_evals } else { self.evals }
-    }
-}
 
 /// The commands that forget what is older than `options` allow; empty when there is nothing to forget.
 #[must_use]
@@ -76,7 +21,7 @@ pub fn collect(state: &State, now: Timestamp, options: &GcOptions) -> Vec<Comman
     for eval in state.evals().filter(|eval| old_eval(state, eval, now, options, &jobs)) {
         let mut is_needed = false;
         for alloc in state.allocs_of_eval(eval.id) {
-            if old_alloc(state, alloc, now, options.retention_of(eval)) {
+            if old_alloc(state, alloc, now, retention_of(eval, options)) {
                 allocs.insert(alloc.id);
             } else {
                 is_needed = true;
@@ -152,7 +97,7 @@ fn old_eval(
     options: &GcOptions,
     jobs: &BTreeSet<JobKey>,
 ) -> bool {
-    if !eval.status.is_terminal() || now.since(eval.modify_time) < options.retention_of(eval) {
+    if !eval.status.is_terminal() || now.since(eval.modify_time) < retention_of(eval, options) {
         return false;
     }
     // The scheduler needs to see what a batch job has done already, as long as the job is there: also of a dead one, which
@@ -192,6 +137,11 @@ fn split(batch: GcBatch) -> Vec<Command> {
         push(GcBatch { jobs: jobs.to_vec(), ..GcBatch::default() });
     }
     commands
+}
+
+/// The time for which an evaluation and its allocations are kept.
+const fn retention_of(eval: &Eval, options: &GcOptions) -> Nanos {
+    if eval.kind.is_batch() { options.batch_evals } else { options.evals }
 }
 
 #[cfg(test)]

@@ -12,28 +12,13 @@
 
 use std::collections::BTreeSet;
 
-use model::{Nanos, RootKey, RootKeyId, RootKeyState, Timestamp, VariableKey};
+use model::{RootKey, RootKeyId, RootKeyLifetimes, RootKeyState, Timestamp, VariableKey};
 use state::State;
 use state::apply::KeyringCommand;
 use state::tables::CsiKey;
 
 /// Variables that are sealed anew at a time.
 pub const RESEAL_BATCH: usize = 8;
-
-/// The lifetimes of root keys.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Lifetimes {
-    /// A key is active for so long.
-    pub rotate_after: Nanos,
-    /// A key that nothing needs is kept for so long after its rotation: tokens may still be checked with it.
-    pub forget_after: Nanos,
-}
-
-impl Default for Lifetimes {
-    fn default() -> Self {
-        Self { rotate_after: Nanos::from_mins(30 * 24 * 60), forget_after: Nanos::from_mins(24 * 60) }
-    }
-}
 
 /// A server's local knowledge of root keys, outside the state.
 #[derive(Debug, Clone, Default)]
@@ -47,7 +32,7 @@ pub struct Holdings {
     /// Whether it leads.
     pub leads: bool,
     /// The lifetimes of root keys.
-    pub lifetimes: Lifetimes,
+    pub lifetimes: RootKeyLifetimes,
 }
 
 /// One thing to do.
@@ -74,7 +59,7 @@ pub fn duties(state: &State, now: Timestamp, server: &Holdings) -> Vec<KeyringTa
     if !server.leads {
         return tasks;
     }
-    let Lifetimes { rotate_after, forget_after } = server.lifetimes;
+    let RootKeyLifetimes { rotate_after, forget_after } = server.lifetimes;
     let usable =
         |key: &RootKey| !server.lost.contains(&key.id) && now.since(active_since(key)) < rotate_after;
     let is_old =

@@ -10,7 +10,6 @@
 #![warn(clippy::wildcard_enum_match_arm)]
 #![warn(missing_docs)]
 
-pub mod admission;
 pub mod alloc_watch;
 pub mod autopilot;
 pub mod blocked_evals;
@@ -41,7 +40,6 @@ pub mod plan_split;
 pub mod plan_verify;
 pub mod queue;
 pub mod request;
-pub mod rollover;
 pub mod server;
 pub mod term;
 pub mod token;
@@ -50,7 +48,6 @@ pub mod what_if;
 pub mod worker;
 
 pub use eval_broker::{BrokerOptions, Delivery, GivenUp, TokenError};
-pub use gc::GcOptions;
 pub use heartbeat::HeartbeatOptions;
 pub use leader_call::LeaderCall;
 pub use plan_queue::{CallId, PlanError};

@@ -13,11 +13,10 @@
 
 use std::sync::Arc;
 
-use model::{Name, Nanos, NodeId, PlanResult, Timestamp};
+use model::{GcOptions, Name, Nanos, NodeId, PlanResult, Timestamp};
 use state::{Applied, Entry, FEATURE_LEVEL, Snapshot};
 
 use crate::eval_broker::{BrokerOptions, Delivery, TokenError};
-use crate::gc::GcOptions;
 use crate::heartbeat::HeartbeatOptions;
 use crate::leader::Leader;
 use crate::leader_call::LeaderCall;

@@ -1,42 +1,9 @@
 //! Decides which directories of ended allocations a client deletes: the oldest, once there are too many or the
 //! disk fills up.
 //!
-//! Limits: [`GcOptions::at_once`] in one pass.
+//! Limits: [`ClientGcOptions::at_once`] in one pass.
 
-use model::{AllocId, Nanos, Timestamp};
-
-/// The limits on keeping ended allocations.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct GcOptions {
-    /// Time between two looks, beside the end of every allocation.
-    pub interval: Nanos,
-    /// Allocations of which directories may exist, running ones included.
-    pub max_allocs: usize,
-    /// Directories of allocations that ended longer ago are deleted whatever else holds.
-    pub max_age: Nanos,
-    /// Percent of the disk in use from which on directories are deleted.
-    pub disk_percent: u8,
-    /// Percent of the inodes in use from which on directories are deleted.
-    pub inode_percent: u8,
-    /// The minimum time that a directory is kept, regardless of other limits, so that a user who sees a task end can read why.
-    pub min_age: Nanos,
-    /// Directories deleted in one pass.
-    pub at_once: usize,
-}
-
-impl Default for GcOptions {
-    fn default() -> Self {
-        Self {
-            interval: Nanos::from_mins(1),
-            max_allocs: 50,
-            max_age: Nanos::from_mins(24 * 60),
-            disk_percent: 80,
-            inode_percent: 70,
-            min_age: Nanos::from_mins(1),
-            at_once: 16,
-        }
-    }
-}
+use model::{AllocId, ClientGcOptions, Nanos, Timestamp};
 
 /// An allocation that ended and whose directory is still there.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -60,7 +27,7 @@ pub struct DiskUse {
 #[must_use]
 pub fn collect(
     now: Timestamp,
-    options: &GcOptions,
+    options: &ClientGcOptions,
     usage: DiskUse,
     live: usize,
     ended: &[Ended],

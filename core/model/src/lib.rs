@@ -1,26 +1,23 @@
-//! The nouns of the system: cold documents and hot records. It also exports all of `primitives`.
+//! The nouns of the system: cold documents and hot records. It also exports `document`, and all of `primitives` and `settings`.
 //!
 //! A *document* (`document!`) is declared once and yields its canonical form, its draft, its JSON and its
 //! table of fields: jobs, namespaces, node pools. A *record* is compact and internal: nodes, allocations,
 //! evaluations. What the API shows of a record is a view made elsewhere, when somebody asks.
 //!
-//! Must never do: I/O, read a clock, draw random numbers, depend on a crate of ours but `primitives` and `lean_serde`.
+//! Must never do: I/O, read a clock, draw random numbers, depend on a crate of ours but those and `lean_serde`.
 
 #![forbid(unsafe_code)]
 #![warn(clippy::wildcard_enum_match_arm)]
 #![warn(missing_docs)]
 
 mod acl;
-mod algorithm;
 mod alloc;
 mod ask;
-mod autopilot;
 mod cluster;
 mod cluster_id;
 mod csi;
 mod deployment;
 pub mod diff;
-pub mod document;
 mod eval;
 mod job;
 mod job_key;
@@ -30,6 +27,7 @@ mod node;
 mod node_set;
 mod placement_columns;
 mod plan;
+mod pool_algorithm;
 mod push;
 mod quota;
 mod root_key;
@@ -40,16 +38,16 @@ mod variable;
 mod volume;
 mod word;
 
-pub use acl::*;
-pub use algorithm::AlgorithmError;
 pub use alloc::*;
+
+pub use ::document;
+use ::document::document;
+pub use acl::*;
 pub use ask::*;
-pub use autopilot::*;
 pub use cluster::*;
 pub use cluster_id::*;
 pub use csi::*;
 pub use deployment::*;
-use document::declare::document;
 pub use eval::*;
 pub use job::*;
 pub use job_key::*;
@@ -60,6 +58,7 @@ pub use primitives::*;
 pub use quota::*;
 pub use root_key::*;
 pub use service::*;
+pub use settings::*;
 pub use sharing::*;
 pub use signed::*;
 pub use variable::*;

@@ -4,7 +4,7 @@ use lean_serde::LeanDeserialize;
 use serde::Serialize;
 
 use crate::word::words;
-use crate::{Blob, RootKeyId, Timestamp};
+use crate::{PublicKey, RootKeyId, Timestamp};
 
 words! {
     /// The state of a root key, which decides its use.
@@ -39,13 +39,4 @@ pub struct RootKey {
     pub create_index: u64,
     /// Index that last changed it.
     pub modify_index: u64,
-}
-
-/// An RSA key with which signatures are checked (RS256). Both numbers are big-endian.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
-pub struct PublicKey {
-    /// The modulus.
-    pub modulus: Blob,
-    /// The exponent.
-    pub exponent: Blob,
 }

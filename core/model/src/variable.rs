@@ -8,7 +8,7 @@ use std::fmt;
 use lean_serde::LeanDeserialize;
 use serde::Serialize;
 
-use crate::{Blob, LockId, Name, Nanos, RootKeyId, Timestamp};
+use crate::{LockId, Name, Nanos, Sealed, Timestamp};
 
 /// Names and values of one variable together, in bytes.
 pub const MAX_VARIABLE_BYTES: usize = 64 << 10;
@@ -42,15 +42,6 @@ impl fmt::Display for VariableKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}@{}", self.path, self.namespace)
     }
-}
-
-/// Bytes that only the holder of a root key can read.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
-pub struct Sealed {
-    /// The key.
-    pub key: RootKeyId,
-    /// The bytes, with all that is needed to open them but the key.
-    pub data: Blob,
 }
 
 /// A variable as the servers keep it.

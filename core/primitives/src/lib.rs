@@ -10,6 +10,7 @@
 #![warn(missing_docs)]
 
 mod blob;
+mod cipher;
 mod csi_error;
 mod duration;
 mod hardware;
@@ -19,6 +20,7 @@ mod secret;
 mod time;
 
 pub use blob::Blob;
+pub use cipher::{PublicKey, Sealed};
 pub use csi_error::{CsiError, CsiErrorKind, csi_backoff};
 pub use duration::DurationError;
 pub use hardware::{AssignedDevice, Core, DeviceInstance, NodeDevice, TypedValue};

@@ -5,6 +5,7 @@ use std::fs::File;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use alloc_dir::{self, FileEntry};
 use driver::signal::Signal;
 use driver::{ExecRequest, ExecSession, TaskError, TaskId};
 use lifecycle::alloc::Event;
@@ -17,7 +18,6 @@ use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 
-use crate::alloc_dir::{self, FileEntry};
 use crate::background::spawn_blocking;
 use crate::lock::Lock;
 use crate::message::{ControlError, Message};

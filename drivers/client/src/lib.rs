@@ -7,36 +7,32 @@
 //!
 //! Modules import only from earlier lines of this list, and from their left:
 //!
-//! 1. `background`, `clock`, `identity`, `lock`, `outage`, `progress`, `redaction`, `setup_error`, `alloc_dir`
-//! 2. `message`, `notes`, `server_link`, `reports`, `foreign`, `node_record`, `tls`, `http`, `remote`
-//! 3. `config`, `driver_table`, `drivers`, `devices`
+//! 1. `background`, `clock`, `identity`, `lock`, `outage`, `progress`, `setup_error`
+//! 2. `message`, `notes`, `server_link`, `reports`, `foreign`, `node_record`
+//! 3. `drivers`, `devices`
 //! 4. `state_db`, `shared`, `csi`, `task`, `watchers`, `credentials`, `templates`, `services`, `network`
 //! 5. `setup`, `postponed`, `stats`, `gc`, `migrate`, `volumes`, `node`, `external`, `sweep`
 //! 6. `session`, `engine`, `client`, `start`
 //!
 //! `cargo xtask tidy` refuses an import circle.
 //!
-//! Must never do: decide what a task does next (the machines do), speak a network protocol (`net/agent` does), touch
+//! Must never do: decide what a task does next (the machines do), speak a network protocol (`net/server_link` does), touch
 //! a file, group or process outside the directories and the cgroup of its configuration.
 
 #![forbid(unsafe_code)]
 #![warn(missing_docs)]
 
-mod alloc_dir;
 mod background;
 mod client;
 mod clock;
-mod config;
 mod credentials;
 mod csi;
 mod devices;
-mod driver_table;
 mod drivers;
 mod engine;
 mod external;
 mod foreign;
 mod gc;
-mod http;
 mod identity;
 mod inspect;
 mod lock;
@@ -49,8 +45,6 @@ mod notes;
 mod outage;
 mod postponed;
 mod progress;
-mod redaction;
-mod remote;
 mod reports;
 mod server_link;
 mod services;
@@ -64,7 +58,6 @@ mod stats;
 mod sweep;
 mod task;
 mod templates;
-mod tls;
 mod volumes;
 mod watchers;
 
@@ -72,27 +65,25 @@ pub use alloc_dir::FileEntry;
 pub use artifact::Limits as ArtifactLimits;
 pub use builtin::{ExecSettings, QemuSettings, RawExecSettings};
 pub use client::{Client, LocalAlloc, ShutdownMode};
-pub use config::{
-    AddressFamily, ArtifactSettings, Config, DeviceSettings, DriverSettings, NameFilter, NetworkSettings,
-    NodeSettings, ResourceSettings, SimNode, TemplateSettings, VolumeSettings, Withheld,
+pub use client_config::driver_table::{DRIVERS, DriverRow, Offered};
+pub use client_config::{
+    AddressFamily, ArtifactSettings, COMPATIBLE_WITH, Config, DeviceSettings, DriverSettings, FINGERPRINTS,
+    NameFilter, NetworkSettings, NodeSettings, ResourceSettings, SimNode, TemplateSettings, VolumeSettings,
+    Withheld,
 };
 pub use docker::DockerSettings;
 pub use docker::podman::PodmanSettings;
 pub use driver::config::ConfigErrors;
 pub use driver::{BoxFuture, ExecExit, ExecRequest, ExecSession, TerminalSize};
-pub use driver_table::{DRIVERS, DriverRow, Offered};
 pub use fingerprint::gpu::{GpuSettings, GpuUsage, Reading};
 pub use identity::IdentityError;
 pub use inspect::kept_state;
+pub use integrations::{ConsulSettings, RemoteError, RetryPolicy, VaultSettings};
 pub use lock::LockError;
 pub use message::ControlError;
-pub use node::fingerprints::FINGERPRINTS;
-pub use node::host::COMPATIBLE_WITH;
-pub use node::host_networks::parse as parse_network;
 pub use node::metadata::Metadata;
 pub use plugin::{DeviceStats, PluginConfig, find_program as find_plugin};
 pub use progress::{AllocWait, TaskCounts};
-pub use remote::{ConsulSettings, RemoteError, RetryPolicy, VaultSettings};
 pub use sandbox::cgroup::GroupName as CgroupName;
 pub use sandbox::mount_table::remove_tree;
 pub use server_link::{DataAnswer, DataRequest, LinkError, Registered, Registration, ServerLink};

@@ -15,12 +15,12 @@ use std::io::{self, BufWriter};
 use std::sync::Arc;
 use std::time::Duration;
 
+use alloc_dir::{AllocPaths, pack, remove_alloc, take_data, unpack};
 use executor::chain;
 use model::{AllocId, Name, RunState};
 use rustix::pipe::{PipeFlags, pipe_with};
 use tokio::sync::oneshot;
 
-use crate::alloc_dir::{AllocPaths, pack, remove_alloc, take_data, unpack};
 use crate::background::spawn_blocking;
 use crate::server_link::{DataAnswer, DataRequest, LinkError};
 use crate::shared::{Shared, SharedAlloc};

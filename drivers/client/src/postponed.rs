@@ -4,7 +4,8 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::alloc_dir::{AllocPaths, remove_alloc};
+use alloc_dir::{AllocPaths, remove_alloc};
+
 use crate::shared::Shared;
 
 /// Time between two attempts.

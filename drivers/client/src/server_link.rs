@@ -1,4 +1,4 @@
-//! The client's link to its servers. `net/agent` implements it over its connection.
+//! The client's link to its servers. `net/server_link` implements it over its connection.
 //!
 //! The link reconnects by itself. When a call or the watch says that the connection is gone, the client registers
 //! again and asks for a new watch: the first push of each watch is complete.

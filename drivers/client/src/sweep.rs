@@ -2,17 +2,16 @@
 //!
 //! Only below the roots that the caller names. Blocks: killing may take seconds.
 
-use std::fs;
-use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
+use std::{fs, io};
 
+use alloc_dir::{AllocPaths, remove_alloc};
+use client_config::driver_table::{DRIVERS, executors_dir, external_dir};
 use sandbox::cgroup::{GroupName, Hierarchies};
 use sandbox::mount_table::remove_tree;
 
 use crate::Config;
-use crate::alloc_dir::{AllocPaths, remove_alloc};
-use crate::driver_table::{DRIVERS, executors_dir, external_dir};
 use crate::network::remove_leftovers;
 
 /// The time to wait for the killed processes in cgroups to exit.

@@ -7,34 +7,34 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use agent_config::addresses::advertise;
+use agent_config::{AgentConfig, ConfigError, ServerSection, addresses};
 use client::{Client, ShutdownMode};
 use control::HeartbeatOptions;
-use control::introduction::{Enforcement, IntroductionRules};
 use futures::FutureExt as _;
+use futures::future::BoxFuture;
 use gossip::Gossip;
-use http::{HeaderName, HeaderValue};
 use http_api::audit::Audit;
 use http_api::listen::{Limits, TcpConfig};
 use http_api::{Api, ApiConfig, Guard, routes};
-use model::Nanos;
+use model::{Enforcement, IntroductionRules, Nanos};
 use server::{Server, ServerConfig, WorkerSettings};
+use server_link::{Link, QuicLink};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
+use trust::Trust;
 use wire::endpoint::{Faults, Listener};
 use wire::{Credentials, Endpoint, EndpointConfig, Region};
 
-use crate::addresses::advertise;
 use crate::backend::AgentBackend;
-use crate::config::{AgentConfig, ConfigError, ServerSection};
+use crate::certificates::{self, start_trust};
 use crate::discovery::{Advertisement, AutoJoin};
 use crate::error::AgentError;
 use crate::new_hosts::NewHosts;
 use crate::reload::{Certificates, Reload};
-use crate::server_link::{Link, QuicLink};
 use crate::tokens::Tokens;
-use crate::trust::Trust;
-use crate::{addresses, expiry, federation, host_names, listeners, replicate, trust};
+use crate::{expiry, federation, host_names, listeners, new_hosts, replicate};
 
 /// The time limit for closing connections.
 const GOODBYE: Duration = Duration::from_millis(300);
@@ -96,72 +96,68 @@ pub(crate) struct Agent {
 
 impl Agent {
     /// Starts everything that an agent consists of.
-    pub(crate) async fn start(mut parts: Parts) -> Result<Self, AgentError> {
-        let region =
-            Region::new(&parts.config.region).map_err(|error| ConfigError::Invalid(error.to_string()))?;
-        let (endpoint, listener) = bind(&parts)?;
-        let rpc_bound = endpoint.local_addr().unwrap_or(parts.rpc);
-        let rpc_address = advertise(&parts.config, "rpc", rpc_bound)?;
-        let http_address = advertise(&parts.config, "http", http_bound(&parts)?)?;
-        let (neighbours, others) = watch::channel(Vec::new());
-        let (trusted, is_trusted) =
-            watch::channel(parts.trust.as_ref().is_none_or(trust::Start::is_complete));
-        let addresses = (rpc_address.as_str(), http_address.as_str());
-        let server = start_server(&parts, addresses, (others, is_trusted), &endpoint).await?;
-        let trust = match &parts.trust {
-            Some(start) => {
-                let named = (&region, rpc_address.as_str());
-                Some(Arc::new(Trust::new(&parts.config, start, named, &endpoint, server.as_ref(), trusted)?))
+    pub(crate) fn start(mut parts: Parts) -> BoxFuture<'static, Result<Self, AgentError>> {
+        Box::pin(async move {
+            let region =
+                Region::new(&parts.config.region).map_err(|error| ConfigError::Invalid(error.to_string()))?;
+            let (endpoint, listener) = bind(&parts)?;
+            let rpc_bound = endpoint.local_addr().unwrap_or(parts.rpc);
+            let rpc_address = advertise(&parts.config, "rpc", rpc_bound)?;
+            let http_address = advertise(&parts.config, "http", http_bound(&parts)?)?;
+            let (neighbours, others) = watch::channel(Vec::new());
+            let (trusted, is_trusted) =
+                watch::channel(parts.trust.as_ref().is_none_or(trust::Start::is_complete));
+            let addresses = (rpc_address.as_str(), http_address.as_str());
+            let server = start_server(&parts, addresses, (others, is_trusted), &endpoint).await?;
+            let named = (&region, rpc_address.as_str());
+            let begin = |start| start_trust(&parts.config, start, named, &endpoint, server.as_ref(), trusted);
+            let trust = parts.trust.as_ref().map(begin).transpose()?.map(Arc::new);
+            let mut tasks = JoinSet::new();
+            if let Some(trust) = &trust {
+                certificates::keep_current(&mut tasks, trust, server.as_ref());
             }
-            None => None,
-        };
-        let mut tasks = JoinSet::new();
-        if let Some(trust) = trust.clone() {
-            if let Some(server) = server.clone() {
-                tasks.spawn(trust::distribute::run(Arc::clone(&trust), server).boxed());
+            tasks.spawn(addresses::watch(rpc_address.clone()).boxed());
+            let known = (server.as_ref(), trust.clone());
+            let gossip = start_gossip(&mut tasks, &parts.config, known, &endpoint, &rpc_address, neighbours)?;
+            let uses_own = parts.servers.is_empty() && server.is_some();
+            let servers = if uses_own { vec![rpc_address.clone()] } else { parts.servers.clone() };
+            let backend = Arc::new(AgentBackend {
+                gossip: gossip.clone(),
+                trust: trust.clone(),
+                ..backend(&parts, (&region, addresses), server.as_ref(), &servers, &endpoint)
+            });
+            watch_over(&mut tasks, &parts.config, &backend)?;
+            let api =
+                Api::new(api_config(&parts.config)?, routes::all::<AgentBackend>(), Arc::clone(&backend));
+            listen(&mut tasks, &mut parts, &endpoint, &api);
+            tasks.spawn(listeners::accept(listener, Arc::clone(&backend), api.clone()));
+            let mut agent = Self {
+                name: parts.config.name.clone(),
+                http_address: http_address.clone(),
+                rpc_address,
+                server,
+                client: None,
+                gossip,
+                endpoint: endpoint.clone(),
+                link: None,
+                api,
+                tasks,
+                advertisement: None,
+            };
+            if let Some(mut config) = parts.client {
+                config.node.http_addr = http_address;
+                let link = Arc::new(QuicLink::new(endpoint, region, servers).spread_by(&parts.config.name));
+                link.serve(Arc::new(agent.api.clone()));
+                link.introduce(&parts.config.client.introduction);
+                link.wait_for(trust);
+                link.remember(&config.state_dir);
+                agent = agent.with_client(config, link, &backend).await?;
             }
-            tasks.spawn(async move { trust.seek().await }.boxed());
-        }
-        tasks.spawn(addresses::watch(rpc_address.clone()).boxed());
-        let known = (server.as_ref(), trust.clone());
-        let gossip = start_gossip(&mut tasks, &parts.config, known, &endpoint, &rpc_address, neighbours)?;
-        let uses_own = parts.servers.is_empty() && server.is_some();
-        let servers = if uses_own { vec![rpc_address.clone()] } else { parts.servers.clone() };
-        let backend = Arc::new(AgentBackend {
-            gossip: gossip.clone(),
-            trust: trust.clone(),
-            ..backend(&parts, (&region, addresses), server.as_ref(), &servers, &endpoint)
-        });
-        watch_over(&mut tasks, &parts.config, &backend)?;
-        let api = Api::new(api_config(&parts.config)?, routes::all::<AgentBackend>(), Arc::clone(&backend));
-        listen(&mut tasks, &mut parts, &endpoint, &api);
-        tasks.spawn(listeners::accept(listener, Arc::clone(&backend), api.clone()).boxed());
-        let mut agent = Self {
-            name: parts.config.name.clone(),
-            http_address: http_address.clone(),
-            rpc_address,
-            server,
-            client: None,
-            gossip,
-            endpoint: endpoint.clone(),
-            link: None,
-            api,
-            tasks,
-            advertisement: None,
-        };
-        if let Some(mut config) = parts.client {
-            config.node.http_addr = http_address;
-            let link = Arc::new(QuicLink::new(endpoint, region, servers).spread_by(&parts.config.name));
-            link.serve(agent.api.clone());
-            link.introduce(&parts.config.client.introduction);
-            link.wait_for(trust);
-            link.remember(&config.state_dir);
-            agent = agent.with_client(config, link, &backend).await?;
-        }
-        agent.discover(&parts.config, &backend);
-        // Last, when the locks say that the data directory is this agent's.
-        agent.tasks.spawn(listeners::unix(parts.socket, agent.api.clone()).boxed());
-        Ok(agent)
+            agent.discover(&parts.config, &backend);
+            // Last, when the locks say that the data directory is this agent's.
+            agent.tasks.spawn(listeners::unix(parts.socket, agent.api.clone()).boxed());
+            Ok(agent)
+        })
     }
 
     /// Registers this agent with Consul and looks for servers there, as far as the configuration wants that.
@@ -251,7 +247,7 @@ fn endpoint_config(parts: &Parts) -> EndpointConfig {
             wire::limit::Limits { per_address, per_second: per_address, handshake, ..endpoint.limits };
     }
     endpoint.admits =
-        (parts.trust.is_some() && parts.server.is_some()) || trust::redeem::is_needed(&parts.config);
+        (parts.trust.is_some() && parts.server.is_some()) || new_hosts::redeems_over_quic(&parts.config);
     endpoint
 }
 
@@ -313,12 +309,12 @@ fn watch_over(
         }
     }
     if backend.server.is_some() {
-        tasks.spawn(crate::csi_publisher::run(Arc::clone(backend)).boxed());
+        tasks.spawn(crate::csi_publisher::run(Arc::clone(backend)));
         tasks.spawn(routes::keep_job_index(Arc::clone(backend)).boxed());
     }
-    if let Some(authority) = federation::authority(config)? {
+    if let Some(authority) = config.authoritative_region()? {
         backend.follow(authority);
-        tasks.spawn(replicate::run(Arc::clone(backend)).boxed());
+        tasks.spawn(replicate::run(Arc::clone(backend)));
     }
     Ok(())
 }
@@ -326,7 +322,7 @@ fn watch_over(
 fn api_config(config: &AgentConfig) -> Result<ApiConfig, AgentError> {
     Ok(ApiConfig {
         guard: Guard { hosts: host_names::of(config) },
-        response_headers: response_headers(config)?,
+        response_headers: config.response_headers()?,
         audit: audit(config)?,
     })
 }
@@ -435,17 +431,6 @@ fn heartbeat(server: &ServerSection) -> HeartbeatOptions {
     let failover = Some(server.failover_heartbeat_ttl).filter(|ttl| *ttl > Nanos::ZERO);
     let failover = failover.unwrap_or(grace.max(default.failover));
     HeartbeatOptions { notice_after, grace, failover, ..default }
-}
-
-/// Headers that the configuration puts on every answer.
-pub(crate) fn response_headers(config: &AgentConfig) -> Result<Vec<(HeaderName, HeaderValue)>, ConfigError> {
-    let header = |(name, value): (&String, &String)| {
-        let wrong =
-            || ConfigError::Invalid(format!("http_api_response_headers: {name:?} cannot be a header"));
-        let name = HeaderName::try_from(name).map_err(|_| wrong())?;
-        Ok((name, HeaderValue::try_from(value).map_err(|_| wrong())?))
-    };
-    config.http_api_response_headers.iter().map(header).collect()
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime};
 
+use agent_config::AgentConfig;
 use axum::extract::Request;
 use axum::response::Response;
 use client::{Client, Registration};
@@ -12,24 +13,24 @@ use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt};
 use gossip::{Gossip, Member};
 use http::StatusCode;
-use http_api::access;
 use http_api::access::{AclSettings, Identity};
 use http_api::authorize::{Caller, Permit, Token};
-use http_api::cluster::{AgentInfo, Cluster, Events, LocalClient, SearchLimits, ServerInfo};
+use http_api::cluster::{AgentInfo, Cluster, Events, LocalClient, ServerInfo};
 use http_api::csi::VolumeLocks;
 use http_api::query::Consistency;
 use http_api::routes::SharedJobIndex;
-use http_api::{ApiError, Backend, Contact, Destination, Position, Watch, forward};
+use http_api::{ApiError, Backend, Contact, Destination, Position, SearchLimits, Watch, access, forward};
 use model::{JobLimits, Nanos, NodeId, Timestamp};
 use serde_json::json;
 use server::{NodePath, Server, WriteError};
+use server_link::QuicLink;
 use state::watch::WatchKey;
 use state::{Applied, Command, Snapshot, State};
 use tokio::time::Instant;
+use trust::Trust;
 use wire::http::ListenerKind;
 use wire::{Endpoint, Http, Pool, Region};
 
-use crate::config::AgentConfig;
 use crate::contact::contact_of;
 use crate::diagnostics::runtime;
 use crate::expiry::Certificates;
@@ -37,9 +38,7 @@ use crate::leaving::Leaving;
 use crate::local_client::ApiClient;
 use crate::new_hosts::NewHosts;
 use crate::reload::Reload;
-use crate::server_link::QuicLink;
 use crate::tokens::{self, CHECKED, Tokens};
-use crate::trust::Trust;
 
 /// The time that a request waits for a leader before it is refused.
 const LEADER_PATIENCE: Duration = Duration::from_secs(5);

@@ -1,11 +1,11 @@
 //! The gauges of a client, by Nomad's names: its node, its host and its tasks.
 
+use agent_config::TelemetrySection;
 use client::{AllocStats, AllocWait, Client, HostStats, LocalAlloc, TaskUsage};
 use model::{AllocId, GroupAsk, Job, Node, NodeStatus, RunState};
 use server::Server;
 use telemetry::metrics::{Gauge, Gauges};
 
-use crate::config::TelemetrySection;
 use crate::gauges::float;
 
 /// Reads the gauges that the configuration wants.

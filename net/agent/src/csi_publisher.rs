@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use control::csi::{Step, steps};
+use futures::future::BoxFuture;
 use http_api::csi::{Attempt, advance};
 use http_api::{Backend, Position, Watch};
 use model::lean::LeanSort as _;
@@ -46,48 +47,52 @@ struct Publisher {
 }
 
 /// Runs as long as the server does.
-pub(crate) async fn run(backend: Arc<AgentBackend>) {
-    let topics = TABLES.map(WatchKey::Table);
-    loop {
-        let state = backend.snapshot();
-        if state.csi().volumes().next().is_none() {
-            // The timeout lets go of the old snapshot.
-            let _ = tokio::time::timeout(TICK * 50, backend.changed(&state, &topics[..1])).await;
-            continue;
+pub(crate) fn run(backend: Arc<AgentBackend>) -> BoxFuture<'static, ()> {
+    Box::pin(async move {
+        let topics = TABLES.map(WatchKey::Table);
+        loop {
+            let state = backend.snapshot();
+            if state.csi().volumes().next().is_none() {
+                // The timeout lets go of the old snapshot.
+                let _ = tokio::time::timeout(TICK * 50, backend.changed(&state, &topics[..1])).await;
+                continue;
+            }
+            drop(state);
+            Publisher::default().lead(&backend, &topics).await;
+            sleep(TICK).await;
         }
-        drop(state);
-        Publisher::default().lead(&backend, &topics).await;
-        sleep(TICK).await;
-    }
+    })
 }
 
 impl Publisher {
     /// Works while this server leads. Steps that are still running are then cancelled.
-    async fn lead(mut self, backend: &Arc<AgentBackend>, topics: &[WatchKey]) {
-        let mut scanned = None;
-        while backend.position() == Position::Leader {
-            let (state, started) = (backend.snapshot(), Instant::now());
-            if scanned.replace(state.index) != Some(state.index) || !self.tried.is_empty() {
-                self.start_steps(backend, &state);
-                sleep(started.elapsed().saturating_mul(REST).min(TICK * 5)).await;
-            }
-            let mut ended = tokio::select! {
-                biased;
-                Some(ended) = self.running.join_next() => Some(ended),
-                () = backend.changed(&state, topics) => None,
-                () = sleep(TICK) => None,
-            };
-            while let Some(outcome) = ended {
-                // A step that panicked has not said which volume is free again: start afresh.
-                let Ok((volume, node, succeeded)) = outcome else { return };
-                self.busy.remove(&volume);
-                if let Some(tried) = self.tried.get_mut(&(volume, node)).filter(|_| !succeeded) {
-                    tried.failures = tried.failures.saturating_add(1);
-                    tried.again_at = Instant::now() + csi_backoff(tried.failures);
+    fn lead<'a>(mut self, backend: &'a Arc<AgentBackend>, topics: &'a [WatchKey]) -> BoxFuture<'a, ()> {
+        Box::pin(async move {
+            let mut scanned = None;
+            while backend.position() == Position::Leader {
+                let (state, started) = (backend.snapshot(), Instant::now());
+                if scanned.replace(state.index) != Some(state.index) || !self.tried.is_empty() {
+                    self.start_steps(backend, &state);
+                    sleep(started.elapsed().saturating_mul(REST).min(TICK * 5)).await;
                 }
-                ended = self.running.try_join_next();
+                let mut ended = tokio::select! {
+                    biased;
+                    Some(ended) = self.running.join_next() => Some(ended),
+                    () = backend.changed(&state, topics) => None,
+                    () = sleep(TICK) => None,
+                };
+                while let Some(outcome) = ended {
+                    // A step that panicked has not said which volume is free again: start afresh.
+                    let Ok((volume, node, succeeded)) = outcome else { return };
+                    self.busy.remove(&volume);
+                    if let Some(tried) = self.tried.get_mut(&(volume, node)).filter(|_| !succeeded) {
+                        tried.failures = tried.failures.saturating_add(1);
+                        tried.again_at = Instant::now() + csi_backoff(tried.failures);
+                    }
+                    ended = self.running.try_join_next();
+                }
             }
-        }
+        })
     }
 
     fn start_steps(&mut self, backend: &Arc<AgentBackend>, state: &State) {

@@ -3,7 +3,8 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use crate::config::ConfigError;
+use agent_config::{ConfigError, CredentialsError};
+use trust::CertificateError;
 
 /// An error that keeps an agent from starting or continuing.
 #[derive(Debug, thiserror::Error)]
@@ -30,8 +31,8 @@ pub enum AgentError {
         source: Box<wire::endpoint::BindError>,
     },
     /// Certificates cannot be used.
-    #[error("cannot use the certificates: {0}")]
-    Certificates(String),
+    #[error(transparent)]
+    Certificates(#[from] CertificateError),
     /// A file of the agent cannot be read or written.
     #[error("cannot use {}", path.display())]
     File {
@@ -49,6 +50,9 @@ pub enum AgentError {
     /// The client part could not start.
     #[error("cannot start the client")]
     Client(#[source] client::StartError),
+    /// Simulated nodes could not start.
+    #[error(transparent)]
+    Fleet(#[from] server_link::simulated::FleetError),
     /// No server answered as often as the configuration allows.
     #[error("no server answers within retry_max tries: {0}")]
     NobodyAnswers(String),
@@ -70,4 +74,13 @@ pub enum AgentError {
     /// The cluster did not get ready in time.
     #[error("the cluster is not ready after {0} s: {1}")]
     NotReady(u64, String),
+}
+
+impl From<CredentialsError> for AgentError {
+    fn from(error: CredentialsError) -> Self {
+        match error {
+            CredentialsError::Config(error) => error.into(),
+            CredentialsError::Certificates(error) => error.into(),
+        }
+    }
 }

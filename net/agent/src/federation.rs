@@ -11,6 +11,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use agent_config::{AgentConfig, ConfigError};
 use futures::FutureExt as _;
 use gossip::{Gossip, GossipConfig, Keyring, Profile, SharedKeys, Status};
 use raft::MemberStatus;
@@ -18,12 +19,11 @@ use server::Server;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
+use trust::Trust;
 use wire::Region;
 
 use crate::assemble::ServerParts;
-use crate::config::{AgentConfig, ConfigError};
 use crate::error::AgentError;
-use crate::trust::Trust;
 use crate::{known_servers, member_log};
 
 /// Pause after the first round of tries; it doubles up to the configured interval.
@@ -73,17 +73,6 @@ pub(crate) fn gossip_config(
 
 fn read_keyring(file: &std::path::Path) -> Result<Option<Keyring>, AgentError> {
     Keyring::load(file).map_err(|source| AgentError::File { path: file.to_owned(), source })
-}
-
-/// The region that decides about what all regions share, if it is not the agent's own.
-pub(crate) fn authority(config: &AgentConfig) -> Result<Option<Region>, ConfigError> {
-    let name = &config.server.authoritative_region;
-    if !config.server.enabled || name.is_empty() || name.eq_ignore_ascii_case(&config.region) {
-        return Ok(None);
-    }
-    let region = Region::new(name)
-        .map_err(|error| ConfigError::Invalid(format!("server.authoritative_region: {error}")))?;
-    Ok(Some(region))
 }
 
 /// Starts looking for others.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use agent_config::{AgentConfig, TelemetrySection};
 use client::Client;
 use model::{EvalStatus, GroupAsk};
 use server::Server;
@@ -9,7 +10,6 @@ use state::State;
 use telemetry::metrics::{Gauge, Gauges};
 use wire::ca::Expiry;
 
-use crate::config::{AgentConfig, TelemetrySection};
 use crate::{alarm_gauges, client_gauges};
 
 /// Jobs without room that have gauges of their own; the sums cover all.

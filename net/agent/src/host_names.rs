@@ -2,10 +2,10 @@
 //!
 //! Limits: what the host, the configuration and the certificate say; a name that somebody else's DNS has is not known here.
 
+use agent_config::AgentConfig;
 use wire::ca::CertInfo;
 use wire::{Region, Role};
 
-use crate::config::AgentConfig;
 use crate::run::host_name;
 
 /// The names, without ports, in lower case.

@@ -9,13 +9,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use agent_config::AgentConfig;
 use gossip::{Gossip, Member, Status};
 use tokio::time::Instant;
-
-use crate::certificates::replace_file;
-use crate::config::AgentConfig;
-use crate::recovery::server_dir;
-use crate::trust::Trust;
+use trust::Trust;
+use trust::certificates::replace_file;
 
 /// Servers that are remembered; one that answers is enough to learn of all others.
 const MAX_SERVERS: usize = 64;
@@ -25,7 +23,7 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(30);
 /// Returns the path of the file; none for an agent whose data does not outlast it.
 pub(crate) fn file(config: &AgentConfig) -> Option<PathBuf> {
     let data_dir = config.data_dir.as_deref().filter(|_| !config.ephemeral)?;
-    Some(server_dir(config, data_dir).join("known-servers"))
+    Some(config.server_dir(data_dir).join("known-servers"))
 }
 
 /// Joins the servers in `file` and keeps it up to date until gossip ends. `region` is this server's, in lower case.

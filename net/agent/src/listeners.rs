@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use futures::FutureExt as _;
+use futures::future::BoxFuture;
 use http_api::Api;
 use http_api::listen::{self, TcpConfig};
 use tokio::net::{TcpListener, UnixListener};
@@ -14,7 +15,7 @@ use wire::Accepted;
 use wire::endpoint::{Listener, Newcomer};
 
 use crate::backend::AgentBackend;
-use crate::trust::redeem;
+use crate::new_hosts;
 
 /// Connections for HTTP over QUIC at a time; a further one is closed.
 const MAX_HTTP: usize = 4_096;
@@ -22,42 +23,48 @@ const MAX_HTTP: usize = 4_096;
 const MAX_NEWCOMERS: usize = 256;
 
 /// Takes connections until the endpoint is closed.
-pub(crate) async fn accept(mut listener: Listener, backend: Arc<AgentBackend>, api: Api<AgentBackend>) {
-    let AgentBackend { server, gossip, .. } = &*backend;
-    let mut http = JoinSet::new();
-    let mut newcomers = JoinSet::new();
-    while let Some(accepted) = listener.next().await {
-        while http.try_join_next().is_some() {}
-        while newcomers.try_join_next().is_some() {}
-        let rest = match server {
-            Some(server) => server.accept(accepted).await,
-            None => Some(accepted),
-        };
-        match rest {
-            Some(Accepted::Http(_)) if http.len() >= MAX_HTTP => {
-                tracing::warn!("too many HTTP connections over QUIC: this one is closed");
-            }
-            Some(Accepted::Http(connection)) => {
-                http.spawn(listen::serve_quic(connection, api.clone()).boxed());
-            }
-            Some(Accepted::Gossip(connection)) if gossip.is_some() => {
-                if let Some(gossip) = gossip {
-                    gossip.accept(connection).await;
+pub(crate) fn accept(
+    mut listener: Listener,
+    backend: Arc<AgentBackend>,
+    api: Api<AgentBackend>,
+) -> BoxFuture<'static, ()> {
+    Box::pin(async move {
+        let AgentBackend { server, gossip, .. } = &*backend;
+        let mut http = JoinSet::new();
+        let mut newcomers = JoinSet::new();
+        while let Some(accepted) = listener.next().await {
+            while http.try_join_next().is_some() {}
+            while newcomers.try_join_next().is_some() {}
+            let rest = match server {
+                Some(server) => server.accept(accepted).await,
+                None => Some(accepted),
+            };
+            match rest {
+                Some(Accepted::Http(_)) if http.len() >= MAX_HTTP => {
+                    tracing::warn!("too many HTTP connections over QUIC: this one is closed");
                 }
+                Some(Accepted::Http(connection)) => {
+                    http.spawn(listen::serve_quic(connection, api.clone()).boxed());
+                }
+                Some(Accepted::Gossip(connection)) if gossip.is_some() => {
+                    if let Some(gossip) = gossip {
+                        gossip.accept(connection).await;
+                    }
+                }
+                Some(Accepted::Newcomer(newcomer)) if newcomers.len() < MAX_NEWCOMERS => {
+                    newcomers.spawn(receive(Arc::clone(&backend), newcomer).boxed());
+                }
+                Some(other) => tracing::debug!(?other, "nobody here speaks this protocol"),
+                None => {}
             }
-            Some(Accepted::Newcomer(newcomer)) if newcomers.len() < MAX_NEWCOMERS => {
-                newcomers.spawn(receive(Arc::clone(&backend), newcomer).boxed());
-            }
-            Some(other) => tracing::debug!(?other, "nobody here speaks this protocol"),
-            None => {}
         }
-    }
+    })
 }
 
 async fn receive(backend: Arc<AgentBackend>, newcomer: Newcomer) {
     match (&backend.trust, &backend.new_hosts) {
         (Some(trust), _) => trust.receive(newcomer).await,
-        (None, Some(hosts)) => redeem::receive(hosts, newcomer).await,
+        (None, Some(hosts)) => new_hosts::receive(hosts, newcomer).await,
         (None, None) => {}
     }
 }

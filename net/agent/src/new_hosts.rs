@@ -12,17 +12,19 @@ use std::collections::HashMap;
 use std::fs;
 use std::time::{Duration, Instant, SystemTime};
 
+use agent_config::AgentConfig;
+use futures::future::BoxFuture;
 use http::StatusCode;
 use http_api::{ApiError, Certified, NewHost};
 use parking_lot::Mutex;
 use server::Server;
+use trust::Authority;
+use trust::authority_folder::link_to;
+use trust::certificates::authority_in;
+use trust::redeem::{self, Redeemed, Redemption};
 use wire::ca::{JoinToken, LeafRequest, Presented};
+use wire::endpoint::Newcomer;
 use wire::{Region, Role, with_causes};
-
-use crate::authority_folder::link_to;
-use crate::certificates::authority_in;
-use crate::config::AgentConfig;
-use crate::trust::{self, Authority, redeem};
 
 /// Tokens that wait to be used.
 const MAX_TOKENS: usize = 1_024;
@@ -68,7 +70,7 @@ impl NewHosts {
             Some(_) | None => return None,
         };
         let address = match config.tls.http {
-            _ if redeem::is_needed(config) => format!("{}{rpc_address}", redeem::QUIC),
+            _ if redeems_over_quic(config) => format!("{}{rpc_address}", redeem::QUIC),
             true => format!("https://{http_address}"),
             false => format!("http://{http_address}"),
         };
@@ -145,7 +147,7 @@ impl NewHosts {
                 Ok(Authority::linked(signs, link))
             }
             Source::Keyring { server, ca } => {
-                let kept = trust::authority_of(server);
+                let kept = Authority::kept_in(&server.keyring());
                 let kept = kept.map_err(|error| ApiError::internal(with_causes(&error)))?;
                 // The region may have moved to another authority, in files, since.
                 let trusted = if ca.is_empty() { None } else { Some(read(ca)?) };
@@ -159,6 +161,27 @@ impl NewHosts {
 /// The error message of an agent that cannot sign.
 pub(crate) const NO_KEY: &str = "this agent cannot sign certificates: it has no tls.ca_key_file; ask the server on which \
                                  'nomadctl tls init' made the authority, or if that is lost see 'nomadctl help production'";
+
+/// Whether an agent's tokens are redeemed at its port for agents, since its HTTPS lets nobody in without a certificate.
+pub(crate) fn redeems_over_quic(config: &AgentConfig) -> bool {
+    config.tls.http && config.tls.verify_https_client && !config.tls.ca_key_file.is_empty()
+}
+
+/// Answers a host that redeems its token there.
+pub(crate) fn receive<'a>(hosts: &'a NewHosts, newcomer: Newcomer) -> BoxFuture<'a, ()> {
+    Box::pin(async move {
+        let certify = |Redemption { token, request, proof, address }| match hosts.certify(&NewHost {
+            token,
+            request,
+            proof,
+            address: Some(address),
+        }) {
+            Ok(Certified { certificate, ca, proof }) => Ok(Redeemed { certificate, ca, proof }),
+            Err(error) => Err(error.text().to_owned()),
+        };
+        redeem::receive(newcomer, &certify).await;
+    })
+}
 
 #[cfg(test)]
 mod tests {

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use control::autopilot::GroupHealth;
-use control::rollover::Step;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use gossip::{KeyOrder, KeyReport, Status};
@@ -15,13 +14,15 @@ use http_api::{
     Renewal, Rollover,
 };
 use keyring::KeySource;
+use pki::rollover::Step;
 use server::{MembershipFailure, RestoreError};
 use wire::ca::Presented;
 use wire::{PeerIdentity, Role};
 
 use crate::backend::AgentBackend;
+use crate::certificates::rotate;
+use crate::leaving;
 use crate::new_hosts::{NO_KEY, NewHosts};
-use crate::{leaving, trust};
 
 /// The error message of an agent whose certificates are not managed by its region's authority.
 const IN_FILES: &str = "its certificates are in the files of its tls block: run 'nomadctl tls ca rotate -dir DIR' on \
@@ -167,8 +168,8 @@ impl Operations for AgentBackend {
             if self.config.has_certificates() {
                 return crate::renewal::spread::progress(self).await;
             }
-            let trust = self.trust.as_ref().ok_or_else(|| internal(IN_FILES))?;
-            trust.rollover().await.map_err(internal)
+            self.trust.as_ref().ok_or_else(|| internal(IN_FILES))?;
+            rotate::rollover(self.server.as_ref()).await.map_err(internal)
         }
         .boxed()
     }
@@ -176,7 +177,7 @@ impl Operations for AgentBackend {
     fn roll_over(&self, step: Step, regardless: bool) -> BoxFuture<'_, Result<Rollover, ApiError>> {
         async move {
             let trust = self.trust.as_ref().ok_or_else(|| internal(IN_FILES))?;
-            trust.step(step, regardless).await.map_err(ApiError::bad_request)
+            rotate::step(trust, self.server.as_ref(), step, regardless).await.map_err(ApiError::bad_request)
         }
         .boxed()
     }

@@ -5,15 +5,16 @@
 
 use std::sync::{Arc, OnceLock, Weak};
 
+use agent_config::{AgentConfig, ConfigError, TlsSection};
 use client::{Client, VaultSettings};
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::sync::watch;
-use wire::{Endpoint, with_causes};
+use trust::certificate_error;
+use wire::Endpoint;
 
-use crate::config::{AgentConfig, ConfigError, TlsSection};
 use crate::error::AgentError;
-use crate::run::{credentials, http_tls};
+use crate::run::http_tls;
 
 /// Reads the files and flags of the agent again.
 pub(crate) type Source = dyn Fn() -> Result<AgentConfig, ConfigError> + Send + Sync;
@@ -65,9 +66,8 @@ pub(crate) struct Certificates {
 impl Certificates {
     /// Reads the files again. Connections and tasks go on; new connections use the new certificates.
     fn renew(&self, config: &AgentConfig) -> Result<(), AgentError> {
-        let (fresh, https) = (credentials(config)?, http_tls(config)?);
-        let unusable = |error: wire::CredentialsError| AgentError::Certificates(with_causes(&error));
-        self.endpoint.replace_credentials(&fresh).map_err(unusable)?;
+        let (fresh, https) = (config.credentials()?, http_tls(config)?);
+        self.endpoint.replace_credentials(&fresh).map_err(certificate_error)?;
         if let (Some(used), Some(https)) = (&self.https, https) {
             used.send_replace(https);
         }

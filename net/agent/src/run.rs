@@ -2,22 +2,22 @@
 
 use std::path::{Path, PathBuf};
 
+use agent_config::addresses;
+use agent_config::client_settings::client_config;
+use agent_config::{AgentConfig, Openness, PortsSection};
 use client::ShutdownMode;
 use futures::future::LocalBoxFuture;
 use http_api::listen::{TlsFiles, tls_config};
 use model::JobKind;
 use server::WorkerSettings;
-use wire::{Credentials, Region, Role};
+use trust::CertificateError;
 
 use crate::assemble::{Agent, Parts, ServerParts};
-use crate::client_settings::client_config;
-use crate::config::{AgentConfig, ConfigError, Openness, PortsSection};
 use crate::directories::{make_dir, make_passable_dir};
 use crate::error::AgentError;
-use crate::recovery::server_dir;
 use crate::reload::Reload;
 use crate::signals::{StopSignal, hangup, stop_requested};
-use crate::{addresses, certificates, notify, ports, shutdown, trust};
+use crate::{notify, ports, shutdown};
 
 /// The absence that a stopping agent announces: enough time for a restart or an upgrade.
 const BACK_IN: std::time::Duration = std::time::Duration::from_secs(60);
@@ -100,7 +100,7 @@ async fn run(
             Err(match reason {
                 raft::FatalError::GivenUp { by } => AgentError::GivenUp {
                     by: by.to_string(),
-                    dir: server_dir(&config, config.data_dir.as_deref().unwrap_or(Path::new(""))),
+                    dir: config.server_dir(config.data_dir.as_deref().unwrap_or(Path::new(""))),
                 },
                 other => AgentError::Fatal(other),
             })
@@ -141,13 +141,13 @@ async fn start(config: &AgentConfig, reload: Reload) -> Result<Agent, AgentError
     } else {
         make_dir(&data_dir)?
     }
-    let (credentials, trust) = begin(config)?;
+    let (credentials, trust) = config.first_credentials()?;
     let mut http = Vec::new();
     for address in addresses::bind(config, "http", config.ports.http)? {
         http.push(ports::listen(&address.to_string()).await?);
     }
     let server = config.server.enabled.then(|| ServerParts {
-        data_dir: server_dir(config, &data_dir).join("raft"),
+        data_dir: config.server_dir(&data_dir).join("raft"),
         workers: workers(config),
     });
     let client = if config.client.enabled { Some(client_config(config, &data_dir)?) } else { None };
@@ -175,25 +175,6 @@ async fn start(config: &AgentConfig, reload: Reload) -> Result<Agent, AgentError
     Agent::start(parts).await
 }
 
-/// The certificates of an agent with this configuration. What comes along says how it gets those that it lacks; nothing does
-/// where the configuration names them.
-fn begin(config: &AgentConfig) -> Result<(Credentials, Option<trust::Start>), AgentError> {
-    let region = Region::new(&config.region).map_err(|error| ConfigError::Invalid(error.to_string()))?;
-    let role = if config.server.enabled { Role::Server } else { Role::Client };
-    let with_regions = |credentials| certificates::with_regions(credentials, &config.tls.regions);
-    if let Some(credentials) = certificates::of_agent(config, role, &region)? {
-        return Ok((with_regions(credentials)?, None));
-    }
-    let data_dir = config.data_dir.as_deref().unwrap_or(Path::new(""));
-    let (start, credentials) = trust::Start::read(data_dir, role, &region)?;
-    Ok((with_regions(credentials)?, Some(start)))
-}
-
-/// The certificates of an agent with this configuration, as they are now.
-pub(crate) fn credentials(config: &AgentConfig) -> Result<Credentials, AgentError> {
-    Ok(begin(config)?.0)
-}
-
 /// TLS of the HTTP API, if it has any.
 pub(crate) fn http_tls(
     config: &AgentConfig,
@@ -210,7 +191,7 @@ pub(crate) fn http_tls(
         only_newest: config.tls.min_version == "tls13",
         client_ca_pem: if config.tls.verify_https_client { Some(read(&config.tls.ca_file)?) } else { None },
     };
-    tls_config(&files).map(Some).map_err(|error| AgentError::Certificates(error.to_string()))
+    tls_config(&files).map(Some).map_err(|error| CertificateError::Unusable(error.to_string()).into())
 }
 
 /// One worker for each core unless told otherwise.

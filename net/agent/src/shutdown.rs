@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use agent_config::{AgentConfig, DrainSection, JoinSection};
 use client::Registration;
 use gossip::Status;
 use model::Nanos;
 
 use crate::assemble::Agent;
-use crate::config::{AgentConfig, DrainSection, JoinSection};
 use crate::signals::stop_requested;
 
 /// Has the allocations of this agent's node moved elsewhere, if the configuration wants that. A second signal ends the

@@ -7,6 +7,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use acl::SecretHash;
+use agent_config::AclSection;
 use axum::body::Body;
 use axum::extract::Request;
 use axum::response::Response;
@@ -18,7 +19,6 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::backend::AgentBackend;
-use crate::config::AclSection;
 use crate::reset_file::ResetFile;
 
 /// Answers that are remembered.

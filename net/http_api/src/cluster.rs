@@ -21,6 +21,7 @@ use serde_json::Value;
 use state::watch::WatchKey;
 use state::{Applied, Command, Snapshot};
 
+use crate::SearchLimits;
 use crate::access::{AclSettings, Identity};
 use crate::csi::VolumeLocks;
 use crate::routes::{MadeVolume, SharedJobIndex};
@@ -70,25 +71,6 @@ pub struct AgentInfo {
 
 /// Every entry that is applied, in order. It ends with [`Missed`] when the reader is too slow.
 pub type Events = BoxStream<'static, Result<LoggedEvent, Missed>>;
-
-/// The limits on searches.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SearchLimits {
-    /// Whether parts of names can be searched for.
-    pub fuzzy_enabled: bool,
-    /// Matches shown per context when ids are searched.
-    pub query: usize,
-    /// Matches shown per context when names are searched.
-    pub results: usize,
-    /// Shortest part of a name that can be searched for.
-    pub shortest: usize,
-}
-
-impl Default for SearchLimits {
-    fn default() -> Self {
-        Self { fuzzy_enabled: true, query: 20, results: 100, shortest: 2 }
-    }
-}
 
 /// Everything the routes of the nouns need.
 pub trait Cluster:

@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use control::autopilot::GroupHealth;
-use control::rollover::{Stage, Step};
 use futures::future::BoxFuture;
 use gossip::{KeyOrder, KeyReport};
 use keyring::KeySource;
 use lean_serde::LeanDeserialize;
 use model::{NodeId, SecretId};
+use pki::rollover::{Stage, Step};
 use serde::Serialize;
 use wire::ca::Presented;
 use wire::{PeerIdentity, Role};

@@ -5,10 +5,9 @@
 use std::sync::Arc;
 
 use control::introduction::Expected;
-use control::keyring::Lifetimes;
 use futures::future::BoxFuture;
 use model::document::GoMap;
-use model::{Nanos, RootKeyId, Sealed, Timestamp, Variable, VariableKey};
+use model::{Nanos, RootKeyId, RootKeyLifetimes, Sealed, Timestamp, Variable, VariableKey};
 use state::Applied;
 
 use crate::ApiError;
@@ -50,6 +49,6 @@ pub trait Secrets: Send + Sync {
 
     /// Returns how long a root key is active.
     fn root_key_lifetime(&self) -> Nanos {
-        Lifetimes::default().rotate_after
+        RootKeyLifetimes::default().rotate_after
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Limits: the keyring does not look into it. Every server has one, so that none takes it along when it is lost.
 
-use model::Blob;
+use primitives::Blob;
 use zeroize::Zeroizing;
 
 use crate::sealing_key::seal_for;

@@ -7,8 +7,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use model::{Blob, PublicKey, RootKeyId, Sealed};
 use parking_lot::RwLock;
+use primitives::{Blob, PublicKey, RootKeyId, Sealed};
 use serde_json::Value;
 
 use crate::files::Files;

@@ -5,7 +5,7 @@ use aws_lc_rs::encoding::AsDer as _;
 use aws_lc_rs::rand::SystemRandom;
 use aws_lc_rs::rsa::{KeyPair, KeySize};
 use aws_lc_rs::signature::{KeyPair as _, RSA_PKCS1_SHA256, RsaPublicKeyComponents};
-use model::{Blob, PublicKey};
+use primitives::{Blob, PublicKey};
 use zeroize::Zeroizing;
 
 use crate::KeyringError;

@@ -7,7 +7,7 @@
 
 use std::sync::Arc;
 
-use model::{Blob, RootKeyId};
+use primitives::{Blob, RootKeyId};
 use zeroize::Zeroizing;
 
 use crate::root::Root;

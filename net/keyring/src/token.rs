@@ -7,7 +7,7 @@
 use aws_lc_rs::signature::{RSA_PKCS1_2048_8192_SHA256, RsaPublicKeyComponents};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use model::{Nanos, PublicKey, RootKey, RootKeyId, Timestamp};
+use primitives::{Nanos, PublicKey, RootKeyId, Timestamp};
 use serde_json::{Value, json};
 
 use crate::KeyringError;
@@ -75,10 +75,10 @@ pub fn verify_token(token: &str, key: &PublicKey, now: Timestamp) -> Result<Valu
 
 /// A root key as others check identities with it (RFC 7517).
 #[must_use]
-pub fn public_jwk(key: &RootKey) -> Value {
+pub fn public_jwk(id: RootKeyId, key: &PublicKey) -> Value {
     json!({
-        "use": "sig", "kty": "RSA", "kid": key.id.to_string(), "alg": "RS256",
-        "n": URL_SAFE_NO_PAD.encode(&key.public.modulus.0),
-        "e": URL_SAFE_NO_PAD.encode(&key.public.exponent.0),
+        "use": "sig", "kty": "RSA", "kid": id.to_string(), "alg": "RS256",
+        "n": URL_SAFE_NO_PAD.encode(&key.modulus.0),
+        "e": URL_SAFE_NO_PAD.encode(&key.exponent.0),
     })
 }

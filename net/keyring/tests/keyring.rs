@@ -1,7 +1,7 @@
 //! Promises of a keyring: secrets stay secret, and come back.
 
 use keyring::{Keyring, KeyringError, SavedRoots, SnapshotKey, TokenError, key_of_token, verify_token};
-use model::{Nanos, RootKeyId, Timestamp};
+use primitives::{Nanos, RootKeyId, Timestamp};
 use serde_json::json;
 
 const KEY: RootKeyId = RootKeyId(7);

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use model::AuthMethodConfig;
 use serde_json::{Value, json};
+use settings::AuthMethodConfig;
 
 use crate::LoginError;
 

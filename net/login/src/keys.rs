@@ -7,9 +7,10 @@ use std::collections::BTreeMap;
 
 use jsonwebtoken::jwk::JwkSet;
 use jsonwebtoken::{AlgorithmFamily, DecodingKey};
-use model::{AuthMethodConfig, Nanos, Timestamp};
 use parking_lot::Mutex;
+use primitives::{Nanos, Timestamp};
 use serde_json::Value;
+use settings::AuthMethodConfig;
 
 use crate::LoginError;
 use crate::fetch::{Ask, json};

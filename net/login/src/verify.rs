@@ -2,8 +2,9 @@
 
 use jsonwebtoken::errors::ErrorKind;
 use jsonwebtoken::{Validation, decode, decode_header};
-use model::{AuthMethodConfig, Nanos, Timestamp};
+use primitives::{Nanos, Timestamp};
 use serde_json::Value;
+use settings::AuthMethodConfig;
 
 use crate::LoginError;
 use crate::keys::{Key, keys};

@@ -2,11 +2,9 @@
 
 use std::path::PathBuf;
 
-use control::introduction::IntroductionRules;
-use control::keyring::Lifetimes;
-use control::{GcOptions, HeartbeatOptions};
+use control::HeartbeatOptions;
 use gossip::SharedKeys;
-use model::{AutopilotConfig, SchedulerConfig};
+use model::{AutopilotConfig, GcOptions, IntroductionRules, RootKeyLifetimes, SchedulerConfig};
 use tokio::sync::watch;
 
 use crate::WorkerSettings;
@@ -43,7 +41,7 @@ pub struct ServerConfig {
     /// The retention periods of terminal objects.
     pub gc: GcOptions,
     /// The lifetimes of root keys.
-    pub root_keys: Lifetimes,
+    pub root_keys: RootKeyLifetimes,
     /// File of the key that root keys in saved states are sealed with.
     pub snapshot_key_file: Option<PathBuf>,
     /// Changes kept for event streams that come later; 0 for none.

@@ -1,8 +1,8 @@
 //! Introducing clients: signing tokens for those that an operator expects, and asking new ones for them.
 
-use control::introduction::{Enforcement, Expected, IntroductionRules, TtlError, introduces};
+use control::introduction::{Expected, TtlError, introduces};
 use keyring::KeyringError;
-use model::{Node, Secret};
+use model::{Enforcement, IntroductionRules, Node, Secret};
 
 use crate::identities::SignError;
 use crate::peers::Local;
@@ -31,7 +31,13 @@ impl Server {
     pub async fn introduce(&self, expected: Expected) -> Result<String, IntroduceError> {
         let local = self.local();
         let signing = tokio::task::spawn_blocking(move || {
-            let claims = local.introductions.claims(&local.signs_as.region, &expected, now(), random())?;
+            let claims = control::introduction::claims(
+                &local.introductions,
+                &local.signs_as.region,
+                &expected,
+                now(),
+                random(),
+            )?;
             let key = local.active_key(&local.store.snapshot())?;
             Ok(local.keyring.sign(key, &claims)?)
         });

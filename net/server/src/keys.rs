@@ -7,10 +7,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use control::keyring::{Holdings, KeyringTask, Lifetimes, duties, next_deadline};
+use control::keyring::{Holdings, KeyringTask, duties, next_deadline};
 use keyring::{Keyring, KeyringError};
 use model::document::GoMap;
-use model::{RootKeyId, Sealed, Timestamp, VariableKey};
+use model::{RootKeyId, RootKeyLifetimes, Sealed, Timestamp, VariableKey};
 use state::apply::{KeyringCommand, Resealed, VariableCommand};
 use state::watch::WatchKey;
 use state::{Applied, ApplyError, Command, Snapshot, Table};
@@ -74,7 +74,7 @@ pub struct NewKey {
 }
 
 /// Looks after the keys; ends with the server.
-pub(crate) async fn run(calls: Calls, watchers: Arc<Watchers>, lifetimes: Lifetimes) {
+pub(crate) async fn run(calls: Calls, watchers: Arc<Watchers>, lifetimes: RootKeyLifetimes) {
     let mut leading = calls.local.leading.clone();
     let mut server = Holdings { lifetimes, ..Holdings::default() };
     let mut known = KnownKeys::default();

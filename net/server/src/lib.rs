@@ -14,6 +14,7 @@
 #![forbid(unsafe_code)]
 
 mod address_book;
+pub mod archive;
 mod authority;
 mod autopilot;
 mod clients;

@@ -3,13 +3,12 @@
 use std::sync::Arc;
 use std::time::{Instant, SystemTime};
 
-use control::introduction::IntroductionRules;
 use control::levels::LevelError;
 use control::request::{self, DrainNode, RequestError};
 use control::{CallError, EvalIds, LeaderCall, PlanError};
 use gossip::SharedKeys;
 use keyring::Keyring;
-use model::{AutopilotConfig, DrainNote, Name, Nanos, SchedulerConfig};
+use model::{AutopilotConfig, DrainNote, IntroductionRules, Name, Nanos, SchedulerConfig};
 use raft::{
     Consensus, Encoded, Member, MemberStatus, MembershipError, NodeInfo, ProposeError, ServerId, Status,
 };

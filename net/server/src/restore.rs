@@ -3,12 +3,13 @@
 //! Limits: an archive is held in memory while it is made or read; one restore at a time. A restore is refused before
 //! anything is changed when its archive is damaged in any byte, or its root keys cannot be opened.
 
-use archive::{Origin, Saved, SealedKeys};
 use control::levels::LevelError;
 use keyring::{KeySource, KeyringError, SnapshotKeyError};
 use model::RootKeyId;
 use state::{ApplyError, Command};
 
+use crate::archive;
+use crate::archive::{Origin, Saved, SealedKeys};
 use crate::peers::ProposeFailure;
 use crate::saved_keys::{Needed, needed};
 use crate::seed::{now, random};

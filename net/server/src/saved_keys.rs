@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use archive::SealedKeys;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use keyring::{KeySource, SavedRoots, SnapshotKey, SnapshotKeyError};
@@ -13,6 +12,7 @@ use model::{Blob, RootKeyId};
 use state::State;
 use tokio::time::Instant;
 
+use crate::archive::SealedKeys;
 use crate::keys::{Fetched, fetch, hand_over};
 use crate::restore::{RestoreError, SaveError};
 use crate::server_handle::Server;

@@ -74,7 +74,7 @@ impl Plan {
             "--bin",
             "nomadctl",
             "--package",
-            "agent",
+            "server_link",
             "--example",
             "fleet",
         ]);

@@ -68,7 +68,16 @@ pub(crate) fn control(args: &[&str]) -> Result<()> {
 
 fn build(profile: &str) -> Result<Programs> {
     let mut build = cargo(&["build", "--quiet", "--profile", profile]);
-    build.args(["--package", "nomadctl", "--bin", "nomadctl", "--package", "agent", "--example", "fleet"]);
+    build.args([
+        "--package",
+        "nomadctl",
+        "--bin",
+        "nomadctl",
+        "--package",
+        "server_link",
+        "--example",
+        "fleet",
+    ]);
     build.args(["--package", "api", "--example", "load", "--package", "raft", "--example", "commits"]);
     stage("build of server, nodes and generator", &mut build)?;
     let dir = target_dir().join(profile);

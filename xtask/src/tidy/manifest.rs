@@ -23,25 +23,33 @@ const NOT_FOR_CORE: [&str; 14] = [
 ];
 
 /// Ours from `drivers`: not for `net`, except where both meet.
-const DRIVERS: [&str; 11] = [
+const DRIVERS: [&str; 15] = [
+    "alloc_dir",
     "artifact",
     "builtin",
     "client",
+    "client_config",
+    "csi_client",
     "docker",
     "driver",
     "executor",
     "fingerprint",
     "grpc",
+    "integrations",
     "plugin",
     "render",
     "sandbox",
 ];
 
+/// The crates of `net` that make an agent of both.
+const WHERE_BOTH_MEET: [&str; 3] = ["agent", "agent_config", "server_link"];
+
 /// Ours from `net`: not for `drivers`.
-const NET: [&str; 14] = [
+const NET: [&str; 17] = [
     "agent",
+    "agent_config",
     "api",
-    "archive",
+    "dev_control",
     "gossip",
     "http_api",
     "http_server",
@@ -49,28 +57,29 @@ const NET: [&str; 14] = [
     "login",
     "raft",
     "server",
+    "server_link",
     "sim",
     "telemetry",
+    "trust",
     "web",
     "wire",
 ];
 
 /// `model` and all that is checked again when it changes, by the names of their folders.
-const MODEL_AND_ABOVE: [&str; 18] = [
+const MODEL_AND_ABOVE: [&str; 17] = [
     "agent",
-    "archive",
     "cli",
     "client",
+    "command_line",
     "control",
     "fuzz",
     "http_api",
     "jobspec",
-    "keyring",
     "lifecycle",
-    "login",
     "model",
     "scheduler",
     "server",
+    "server_link",
     "sim",
     "state",
     "testkit",
@@ -79,14 +88,14 @@ const MODEL_AND_ABOVE: [&str; 18] = [
 
 /// Checks the dependencies of one manifest.
 pub(super) fn check(path: &Path, text: &str, findings: &mut Vec<Finding>) {
+    let folder = path.parent().and_then(Path::file_name).and_then(|name| name.to_str()).unwrap_or("");
     let banned: &[&str] = match area(path) {
         "core" => &NOT_FOR_CORE,
-        "net" if !path.starts_with("net/agent") => &DRIVERS,
+        "net" if !WHERE_BOTH_MEET.contains(&folder) => &DRIVERS,
         "drivers" => &NET,
         "net" | "cli" => &[],
         _ => return,
     };
-    let folder = path.parent().and_then(Path::file_name).and_then(|name| name.to_str()).unwrap_or("");
     let is_below_model = !MODEL_AND_ABOVE.contains(&folder);
     let mut table = "";
     for (number, line) in (1..).zip(text.lines()) {

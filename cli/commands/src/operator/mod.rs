@@ -10,13 +10,12 @@ mod root;
 mod scheduler;
 
 pub(super) use debug::DebugArgs;
-
 use frontend::subcommands;
 
 use super::unlicensed::RefusedArgs;
 
 subcommands! {
-    /// The subcommands of `operator`, but for those in `cli/src/local/operator`.
+    /// The subcommands of `operator`, but for those in `cli/command_line/src/local/operator`.
     #[derive(clap::Subcommand, Debug)]
     #[expect(private_interfaces, reason = "the crate above only parses and runs it")]
     pub enum OperatorCommand {

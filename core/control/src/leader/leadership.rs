@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use model::{DeploymentId, Eval, EvalStatus, JobKind, Name, NodeId, NodeStatus, Timestamp};
+use model::{DeploymentId, Eval, EvalStatus, GcOptions, JobKind, Name, NodeId, NodeStatus, Timestamp};
 use state::{Command, Snapshot, Table};
 
 use super::proposals::{Proposals, Purpose};
@@ -13,7 +13,6 @@ use crate::blocked_evals::{Blocked, BlockedEvals};
 use crate::deployment::DeploymentWatcher;
 use crate::drainer::Drainer;
 use crate::eval_broker::EvalBroker;
-use crate::gc::GcOptions;
 use crate::heartbeat::Heartbeats;
 use crate::launcher::Launcher;
 use crate::leader_call::LeaderCall;

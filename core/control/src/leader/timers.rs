@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use model::{Nanos, NodeStatus, Timestamp};
+use model::{GcOptions, Nanos, NodeStatus, Timestamp};
 
 use super::Leader;
 use super::proposals::Purpose;
-use crate::gc::{GcOptions, collect};
+use crate::gc::collect;
 use crate::heartbeat::Pulse;
 use crate::request::may_come_back;
 use crate::server::Action;

@@ -1,7 +1,7 @@
 //! Introduction of new clients by token.
 
-use control::introduction::{Expected, IntroductionRules, introduces};
-use model::{Nanos, Timestamp};
+use control::introduction::{Expected, introduces};
+use model::{IntroductionRules, Nanos, Timestamp};
 
 #[test]
 fn an_introduction_is_for_one_name_and_pool_and_a_short_time() {
@@ -9,7 +9,7 @@ fn an_introduction_is_for_one_name_and_pool_and_a_short_time() {
     let claims = |name: &str, pool: &str, minutes| {
         let expected =
             Expected { name: name.to_owned(), pool: pool.to_owned(), ttl: Nanos::from_mins(minutes) };
-        rules.claims("global", &expected, Timestamp(0), 7)
+        control::introduction::claims(&rules, "global", &expected, Timestamp(0), 7)
     };
     let mut node = testkit::node(1);
     node.name = "n1".into();

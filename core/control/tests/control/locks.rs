@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use control::keyring::{Holdings, KeyringTask, Lifetimes, duties};
+use control::keyring::{Holdings, KeyringTask, duties};
 use control::locks::Locks;
-use model::{Blob, LockId, Nanos, PublicKey, RootKeyId, Sealed, Timestamp, VariableKey, VariableLock};
+use model::{
+    Blob, LockId, Nanos, PublicKey, RootKeyId, RootKeyLifetimes, Sealed, Timestamp, VariableKey, VariableLock,
+};
 use state::apply::{KeyringCommand, VariableCommand};
 use state::{Command, Entry, State};
 
@@ -41,7 +43,7 @@ fn a_lock_ends_when_its_holder_is_silent_for_its_ttl_by_the_clock_of_the_leader(
 #[test]
 fn a_server_fetches_what_it_lacks_and_a_leader_replaces_what_is_lost_or_old() {
     let mut state = State::new();
-    let lifetimes = Lifetimes { rotate_after: Nanos::from_mins(5), ..Lifetimes::default() };
+    let lifetimes = RootKeyLifetimes { rotate_after: Nanos::from_mins(5), ..RootKeyLifetimes::default() };
     let server = |held: &[u128], lost: &[u128], leads| {
         let keys = |ids: &[u128]| ids.iter().map(|id| RootKeyId(*id)).collect::<BTreeSet<_>>();
         Holdings { held: keys(held), lost: keys(lost), asks_again: false, leads, lifetimes }

@@ -4,7 +4,6 @@ mod absences;
 mod autopilot;
 mod blocked;
 mod broker;
-mod certificates;
 mod cluster;
 mod config;
 mod crowds;

@@ -7,7 +7,7 @@ mod binding_rule;
 mod policy;
 mod token;
 
-pub use auth_method::{AclAuthMethod, AclAuthMethodDraft, AuthMethodConfig, AuthMethodConfigDraft};
+pub use auth_method::{AclAuthMethod, AclAuthMethodDraft};
 pub use binding_rule::{AclBindingRule, AclBindingRuleDraft};
 pub use policy::{
     AclPolicy, AclPolicyDraft, AclRole, AclRoleDraft, JobAcl, JobAclDraft, PolicyLink, PolicyLinkDraft,

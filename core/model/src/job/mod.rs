@@ -23,7 +23,7 @@ mod validate;
 
 pub use connect::*;
 pub use constraint::*;
-pub use describe::{JobKind, JobStatus, ParseJobKindError};
+pub use describe::JobStatus;
 pub use disk::*;
 pub use gateway::*;
 pub use group::*;
@@ -38,4 +38,4 @@ pub use service::*;
 pub use support::Unsupported;
 pub use task::*;
 pub use template::*;
-pub use validate::{JobLimits, MAX_JOB_BYTES, Report as JobReport, errors_occurred};
+pub use validate::{MAX_JOB_BYTES, Report as JobReport, errors_occurred};

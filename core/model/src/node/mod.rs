@@ -6,7 +6,6 @@ mod resources;
 
 pub use class::{computed_class, offer_class, offers_alike};
 pub use node_record::{
-    DrainNote, DrainStatus, DrainStrategy, DriverInfo, HostVolume, LastDrain, Node, NodeEvent, NodeStatus,
-    VolumeTerms,
+    DrainNote, DrainStatus, DrainStrategy, DriverInfo, LastDrain, Node, NodeEvent, NodeStatus,
 };
-pub use resources::{HostNetwork, NodeNetwork, NodeResources, PortRange, Reserved};
+pub use resources::{NodeNetwork, NodeResources};

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use lean_serde::LeanDeserialize;
 use serde::Serialize;
 
-use super::{NodeResources, Reserved};
+use super::NodeResources;
 use crate::word::words;
-use crate::{CsiNodePlugin, Name, Nanos, NodeId, SecretId, Timestamp};
+use crate::{CsiNodePlugin, HostVolume, Name, Nanos, NodeId, Reserved, SecretId, Timestamp};
 
 words! {
     /// The status of a node, as the servers see it.
@@ -206,30 +206,6 @@ impl DriverInfo {
     pub fn is_unconfined(driver: &str, reported: Option<&DriverInfo>) -> bool {
         driver == "raw_exec" || reported.is_some_and(|info| info.unconfined)
     }
-}
-
-/// A directory of the host that groups may mount.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
-#[serde(default)]
-pub struct HostVolume {
-    /// Path on the host.
-    pub path: Name,
-    /// Whether it may only be read.
-    pub read_only: bool,
-    /// Id of the dynamic volume that it is; empty for one of the agent's configuration.
-    pub id: Name,
-    /// The terms of use of a dynamic volume; filled in by the servers, none while they do not know the volume.
-    pub terms: Option<Box<VolumeTerms>>,
-}
-
-/// The namespace that may use a dynamic volume, and the allowed modes.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
-#[serde(default)]
-pub struct VolumeTerms {
-    /// Jobs of this namespace.
-    pub namespace: Name,
-    /// In one of these ways, as (access mode, attachment mode); any when there is none.
-    pub modes: Vec<(Name, Name)>,
 }
 
 words! {

@@ -4,11 +4,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use alloc_dir::{Outside, inside};
 use driver::FsIsolation;
 use model::{Identity, IdentityName, Name, Secret, Task};
 
 use crate::LinkError;
-use crate::alloc_dir::{Outside, inside};
 use crate::clock;
 use crate::notes::Notes;
 use crate::setup_error::SetupError;

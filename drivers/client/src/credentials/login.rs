@@ -6,12 +6,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use integrations::{Backoff, ConsulSettings, Lease, Pacer, RemoteError, RetryPolicy, chance};
 use model::{CONSUL_IDENTITY, Secret, VAULT_IDENTITY};
 
 use super::identities::{CredentialError, sign};
 use crate::clock;
 use crate::notes::Notes;
-use crate::remote::{Backoff, ConsulSettings, Lease, Pacer, RemoteError, RetryPolicy, chance};
 use crate::shared::Shared;
 use crate::shared::access::VaultToken;
 use crate::task::AllocContext;

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use integrations::{Backoff, RemoteError};
 use model::lean::LeanCollect as _;
 use model::lookup::{Finding, LookUp, Question};
 use model::{Name, SecretBlock, Task, TaskEventKind};
@@ -11,7 +12,6 @@ use serde_json::Value;
 
 use super::plugins::{self, PluginError};
 use crate::notes::Notes;
-use crate::remote::{Backoff, RemoteError};
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::{AllocContext, NO_SECRETS, Scene, Scope, ask};

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use executor::chain;
+use integrations::{Backoff, Lease, RemoteError, VaultServer, chance};
 use model::{CONSUL_IDENTITY, Task};
 use serde_json::Value;
 use tokio::time::{Instant, sleep, sleep_until};
@@ -16,7 +17,6 @@ use super::login::Login;
 use crate::background::Background;
 use crate::clock;
 use crate::notes::Notes;
-use crate::remote::{Backoff, Lease, RemoteError, VaultServer, chance};
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::shared::access::{Access, VaultToken};

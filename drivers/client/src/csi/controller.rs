@@ -1,13 +1,14 @@
 //! Calls to the controller service of a plugin.
 
+use csi_client::Endpoint;
+use csi_client::proto;
 use model::document::GoMap;
 use model::{
     ControllerCall, CsiAccess, CsiError, CsiErrorKind, CsiPublication, CsiResponse, CsiSnapshot, CsiTopology,
     CsiVolume, ExternalVolume,
 };
 
-use super::endpoint::Endpoint;
-use super::proto;
+use super::capability::capability;
 use crate::shared::csi_plugins::Plugin;
 
 /// Makes one call.
@@ -132,7 +133,7 @@ async fn publish(
     let request = proto::ControllerPublishRequest {
         volume_id: volume.remote_id().to_owned(),
         node_id: to.external_node,
-        capability: Some((&to.access).into()),
+        capability: Some(capability(&to.access)),
         readonly: to.access.read_only,
         secrets,
         context: volume.context.clone(),
@@ -158,7 +159,7 @@ fn capabilities(volume: &CsiVolume) -> Vec<proto::VolumeCapability> {
         mount_options: volume.mount_options.clone().unwrap_or_default(),
         read_only: false,
     });
-    access.map(|access| (&access).into()).collect()
+    access.map(|access| capability(&access)).collect()
 }
 
 fn external_volume(entry: proto::VolumeEntry) -> Option<ExternalVolume> {

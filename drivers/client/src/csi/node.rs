@@ -2,12 +2,13 @@
 
 use std::path::Path;
 
+use csi_client::Endpoint;
+use csi_client::proto;
 use model::document::GoMap;
 use model::{CsiError, CsiPlugin, CsiVolume, NodeCapability};
 
+use super::capability::capability;
 use super::controller::capacity_range;
-use super::endpoint::Endpoint;
-use super::proto;
 use crate::shared::Shared;
 use crate::shared::csi_plugins::Plugin;
 use crate::state_db::{MountArguments, MountRecord};
@@ -33,7 +34,7 @@ impl<'a> NodeService<'a> {
             volume_id: self.record.remote_id.clone(),
             publish_context: grant.publish_context.clone(),
             staging_path: self.path(staging),
-            capability: Some(access.into()),
+            capability: Some(capability(access)),
             secrets: grant.secrets.0.clone(),
             context: grant.volume.context.clone(),
         };
@@ -51,7 +52,7 @@ impl<'a> NodeService<'a> {
             publish_context: grant.publish_context.clone(),
             staging_path: self.staging_path(),
             target_path: self.path(&self.record.target),
-            capability: Some(access.into()),
+            capability: Some(capability(access)),
             readonly: access.read_only,
             secrets: grant.secrets.0.clone(),
             context: grant.volume.context.clone(),
@@ -70,7 +71,7 @@ impl<'a> NodeService<'a> {
             volume_path: self.path(&self.record.target),
             capacity_range: capacity_range(volume),
             staging_path: self.staging_path(),
-            capability: access.map(Into::into),
+            capability: access.map(capability),
             secrets: secrets.clone(),
         };
         let endpoint = self.plugin.endpoint(secrets, access.map(|access| &access.mount_options));

@@ -1,10 +1,10 @@
 //! The sockets of plugin tasks, and their announcement to the servers.
 
+use csi_client::{CALL_TIMEOUT, Endpoint};
 use model::document::GoMap;
 use model::lean::{LeanCollect as _, LeanSort as _};
 use model::{CsiPlugin, MountOptions, Name};
 
-use super::endpoint::{CALL_TIMEOUT, Endpoint};
 use crate::shared::Shared;
 use crate::shared::csi_plugins::Plugin;
 

@@ -8,6 +8,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use csi_client::Endpoint;
+use csi_client::proto;
 use driver::FsIsolation;
 use lifecycle::task::Event;
 use model::lean::LeanCollect as _;
@@ -16,9 +18,8 @@ use model::{
 };
 use tokio::time::Instant;
 
-use super::endpoint::Endpoint;
+use super::layout;
 use super::plugins;
-use super::{layout, proto};
 use crate::clock;
 use crate::notes::Notes;
 use crate::shared::Shared;

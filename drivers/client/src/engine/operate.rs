@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use alloc_dir::{CreateError, create_alloc, remove_secrets, take_data};
 use driver::signal::Signal;
 use driver::{Driver, ExitResult, StopRequest, TaskId};
 use executor::chain;
@@ -11,7 +12,6 @@ use lifecycle::task::{self, Exit, Step};
 use model::{AllocId, Name, Nanos, TaskEventKind};
 use tokio::sync::oneshot;
 
-use crate::alloc_dir::{CreateError, create_alloc, remove_secrets, take_data};
 use crate::notes::Notes;
 use crate::postponed::remove_or_postpone;
 use crate::setup;

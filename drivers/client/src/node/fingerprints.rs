@@ -1,32 +1,11 @@
-//! Fingerprints by the names with which operators switch them off.
+//! Removal of what switched-off fingerprints have found.
 //!
 //! Limits: CPU, memory, disk and addresses are measured in any case, since a node without them could run nothing; only
 //! their attributes go.
 
 use model::Node;
 
-use crate::NameFilter;
-
-/// The name of each fingerprint, and how the names of its attributes begin.
-pub const FINGERPRINTS: [(&str, &[&str]); 17] = [
-    ("arch", &["cpu.arch"]),
-    ("bridge", &["nomad.bridge."]),
-    ("cgroup", &["os.cgroups."]),
-    ("cni", &[]),
-    ("consul", &["consul.", "unique.consul."]),
-    ("cpu", &["cpu.", "numa."]),
-    ("host", &["kernel.", "os.", "unique.hostname"]),
-    ("host_volume_plugins", &["plugins.host_volume."]),
-    ("landlock", &["kernel.landlock"]),
-    ("memory", &["memory."]),
-    ("network", &["unique.network."]),
-    ("nomad", &["nomad.", "unique.advertise."]),
-    ("plugins_cni", &["plugins.cni."]),
-    ("secrets_plugins", &["plugins.secrets."]),
-    ("signal", &["os.signals"]),
-    ("storage", &["unique.storage."]),
-    ("vault", &["vault."]),
-];
+use crate::{FINGERPRINTS, NameFilter};
 
 /// Removes the attributes and the network modes of the fingerprints that are switched off.
 pub(crate) fn remove_denied(filter: &NameFilter, node: &mut Node) {

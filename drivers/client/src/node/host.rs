@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
+use client_config::COMPATIBLE_WITH;
 use fingerprint::{Fingerprint, Interface, Options};
 use model::lean::LeanCollect as _;
 use model::{Core, DriverInfo, Name, Node, NodeNetwork, NodeResources};
@@ -10,9 +11,6 @@ use model::{Core, DriverInfo, Name, Node, NodeNetwork, NodeResources};
 use super::host_networks;
 use crate::identity::Identity;
 use crate::{AddressFamily, Config, ResourceSettings};
-
-/// Version of Nomad whose job language and API this is: what clients that ask for a least version are told.
-pub const COMPATIBLE_WITH: &str = "2.0.5";
 
 /// Returns what is to be fingerprinted.
 pub(crate) fn options(config: &Config) -> Options {

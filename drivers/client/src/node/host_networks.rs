@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use client_config::parse_network;
 use fingerprint::Interface;
 use model::{HostNetwork, Name, NodeNetwork, NodeResources};
 
@@ -35,7 +36,7 @@ pub(super) fn add(named: &[HostNetwork], interfaces: &[Interface], resources: &m
 
 /// Whether an address is in a network such as `10.0.0.0/8`; an address without a prefix stands for itself.
 fn within(network: &str, ip: IpAddr) -> bool {
-    let Some((first, bits)) = parse(network) else { return false };
+    let Some((first, bits)) = parse_network(network) else { return false };
     let (first, ip, length) = match (first, ip) {
         (IpAddr::V4(first), IpAddr::V4(ip)) => (u128::from(u32::from(first)), u128::from(u32::from(ip)), 32),
         (IpAddr::V6(first), IpAddr::V6(ip)) => (u128::from(first), u128::from(ip), 128),
@@ -43,17 +44,6 @@ fn within(network: &str, ip: IpAddr) -> bool {
     };
     // Nothing is left to compare when every bit may differ.
     (first ^ ip).checked_shr(length - bits).unwrap_or(0) == 0
-}
-
-/// Reads a network such as `10.0.0.0/8`; `None` for text that is none.
-#[must_use]
-pub fn parse(network: &str) -> Option<(IpAddr, u32)> {
-    let (address, bits) =
-        network.split_once('/').map_or((network, None), |(address, bits)| (address, Some(bits)));
-    let address: IpAddr = address.parse().ok()?;
-    let length = if address.is_ipv4() { 32 } else { 128 };
-    let bits = bits.map_or(Some(length), |bits| bits.parse().ok())?;
-    (bits <= length).then_some((address, bits))
 }
 
 #[cfg(test)]

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::remote::vault_attributes;
+use integrations::vault_attributes;
+
 use crate::shared::Shared;
 
 /// Time between two requests for Vault's version.

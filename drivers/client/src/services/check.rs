@@ -6,15 +6,15 @@ use std::time::Duration;
 
 use executor::chain;
 use hyper::StatusCode;
+use integrations::http::{self, AskError};
+use integrations::tls::Tls;
 use model::{AllocId, Name};
 use tokio::net::TcpStream;
 
 use super::grpc;
 use super::redirect::Step;
 use super::script::{self, Script};
-use crate::http::{self, AskError};
 use crate::shared::Shared;
-use crate::tls::Tls;
 
 /// Bytes of an answer that are kept.
 pub(super) const MAX_OUTPUT: usize = 3 << 10;

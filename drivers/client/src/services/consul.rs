@@ -14,6 +14,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
+use integrations::{ConsulSettings, RemoteError, consul_attributes};
 use model::lean::LeanCollect as _;
 use model::{AllocId, AllocUpdate, Name, RunState, SERVICE_ID_PREFIX, ServiceInstance};
 use serde_json::{Value, json};
@@ -23,7 +24,6 @@ use tokio::sync::mpsc;
 use super::CheckSpec;
 use crate::message::Message;
 use crate::notes::Notes;
-use crate::remote::{ConsulSettings, RemoteError, consul_attributes};
 use crate::shared::Shared;
 use crate::shared::checks::CheckStatus;
 use crate::shared::consul::{Consul, ConsulService, OfConsul, Refusal, RegisteredState, WantedCheck};

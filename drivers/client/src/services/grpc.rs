@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use ::grpc::{Channel, Code, Status, health};
-
-use crate::tls::{self, Tls};
+use integrations::tls::{self, Tls};
 
 /// The check's own timeout ends the call sooner.
 const LONGEST: Duration = Duration::from_secs(3600);

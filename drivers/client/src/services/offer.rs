@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
 use driver::DriverNetwork;
+use integrations::tls::{Tls, Trust};
 use lifecycle::offer::{CheckRestartRules, CheckRules, Offer};
 use model::document::GoMap;
 use model::lean::LeanCollect as _;
@@ -17,7 +18,6 @@ use super::check::{CheckKind, CheckSpec};
 use super::script::Script;
 use crate::shared::consul::OfConsul;
 use crate::task::{AllocContext, NO_SECRETS, Scope, known_ports, service_environment};
-use crate::tls::{Tls, Trust};
 
 /// The inputs from which the services of an allocation are derived.
 pub(crate) struct ServiceContext<'a> {

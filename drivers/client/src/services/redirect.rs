@@ -3,10 +3,9 @@
 use http_body_util::Full;
 use hyper::body::Bytes;
 use hyper::{Request, StatusCode};
+use integrations::http::{AskError, HttpAnswer};
+use integrations::tls::Tls;
 use url::Url;
-
-use crate::http::{AskError, HttpAnswer};
-use crate::tls::Tls;
 
 /// One request.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use integrations::{Lease, Vault, VaultServer};
 use lean_serde::LeanDeserialize;
 use model::{AllocId, Secret, Task};
 use parking_lot::Mutex;
@@ -14,7 +15,6 @@ use tokio::sync::Notify;
 
 use super::watchers::Watchers;
 use crate::background::Background;
-use crate::remote::{Lease, Vault, VaultServer};
 use crate::state_db::StateDb;
 
 /// The access of one task.

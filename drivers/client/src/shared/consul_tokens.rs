@@ -5,13 +5,13 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use integrations::{ConsulSettings, RemoteError};
 use lean_serde::LeanDeserialize;
 use model::{AllocId, IdentityName, Name, Secret};
 use parking_lot::Mutex;
 use serde::Serialize;
 
 use crate::ServerLink;
-use crate::remote::{ConsulSettings, RemoteError};
 use crate::state_db::StateDb;
 
 const KEY: &str = "consul";

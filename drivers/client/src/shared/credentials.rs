@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 
+use integrations::redaction::replace_secrets;
 use model::lean::LeanCollect as _;
 use model::{AllocId, Identity, Name, Task};
 use parking_lot::Mutex;
@@ -11,7 +12,6 @@ use tokio::task::JoinHandle;
 
 use super::access::Access;
 use crate::background::Background;
-use crate::redaction::replace_secrets;
 use crate::state_db::{IssuedIdentity, StateDb};
 
 /// Name of the identity that every task has.

@@ -17,11 +17,12 @@ pub(crate) mod watchers;
 
 use std::sync::Arc;
 
-use model::AllocId;
-use tokio::sync::watch;
-
+use alloc_dir::AllocPaths;
 pub(crate) use allocs::SharedAlloc;
 pub(crate) use contact::ShutdownDrain;
+use integrations::VaultServer;
+use model::AllocId;
+use tokio::sync::watch;
 
 use self::allocs::AllocViews;
 use self::checks::Results;
@@ -31,11 +32,9 @@ use self::csi_mounts::Mounts;
 use self::csi_plugins::Plugins;
 use self::networks::Networks;
 use self::throttles::Throttles;
-use crate::alloc_dir::AllocPaths;
 use crate::devices::Devices;
 use crate::drivers::Drivers;
 use crate::node_record::NodeRecord;
-use crate::remote::VaultServer;
 use crate::reports::Reports;
 use crate::state_db::StateDb;
 use crate::{Config, ServerLink};

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use integrations::Pacer;
 use tokio::sync::Semaphore;
 
 use super::chores::Chores;
-use crate::remote::Pacer;
 
 /// Directories and lookups that block a thread at the same time.
 const BLOCKING: usize = 8;

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use integrations::RemoteError;
 use render::{Need, NeedValue, VaultOperation};
 use tokio::sync::watch;
 
 use crate::background::Background;
-use crate::remote::RemoteError;
 
 /// The watchers of one task.
 #[derive(Default)]

@@ -2,10 +2,10 @@
 
 use std::path::PathBuf;
 
+use alloc_dir::Outside;
 use render::RenderError;
 
 use super::ResolveError;
-use crate::alloc_dir::Outside;
 
 /// An error from rendering a template.
 #[derive(Debug, thiserror::Error)]

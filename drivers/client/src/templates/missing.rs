@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use integrations::redaction::redacted;
+use integrations::{RemoteError, strings};
 use model::lean::LeanCollect as _;
 use render::{ConsulEndpoint, Need, NeedValue, Rendered, VaultOperation};
 
 use super::answers::TemplateData;
 use crate::notes::{Notes, template_event};
-use crate::redaction::redacted;
-use crate::remote::{RemoteError, strings};
 use crate::task::{AllocContext, TemplateError};
 
 /// Needs that one event names.

@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use alloc_dir::{AllocPaths, Outside, inside};
 use model::lean::LeanCollect as _;
 use model::{Nanos, Template};
 use render::{Need, Rendered, render};
 use sandbox::beneath::{Links, Root};
 
 use super::answers::TemplateData;
-use crate::alloc_dir::{AllocPaths, Outside, inside};
 use crate::shared::Shared;
 use crate::task::file::read;
 use crate::task::{AllocContext, Scene, Scope, TemplateError};

@@ -1,10 +1,10 @@
 //! Certificates of `pkiCert`, from a response of Vault or from the file that they were rendered to.
 
+use integrations::{Lease, chance};
 use model::{Nanos, Timestamp};
 use serde_json::{Value, json};
 use x509_parser::pem::parse_x509_pem;
 
-use crate::remote::{Lease, chance};
 use crate::shared::access::Issued;
 
 /// Sorts the PEM blocks of a new certificate. Its life counts from now: Vault backdates it, which would make a

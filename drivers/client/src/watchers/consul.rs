@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use integrations::{Backoff, ConsulSettings, RemoteError, chance, encode_path};
 use render::{ConsulEndpoint, ConsulQuery};
 use serde_json::Value;
 use text::percent_encode;
 
 use super::Watcher;
 use crate::TemplateSettings;
-use crate::remote::{Backoff, ConsulSettings, RemoteError, chance, encode_path};
 
 /// Shortest time between two queries.
 const PAUSE: Duration = Duration::from_millis(100);

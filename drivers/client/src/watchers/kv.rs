@@ -1,8 +1,7 @@
 //! Paths of Vault's versioned key-value engine, which templates may write without `data/` or `metadata/`.
 
+use integrations::{RemoteError, Vault};
 use serde_json::Value;
-
-use crate::remote::{RemoteError, Vault};
 
 /// Returns the API path if `path` is in a versioned engine; `section` is inserted unless it names one.
 pub(super) async fn versioned_path(

@@ -11,13 +11,12 @@ mod vault;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use integrations::{Backoff, RemoteError};
 use render::{Need, NeedValue};
 use serde_json::Value;
-
 pub(crate) use vault::read as read_secret;
 
 use crate::background::Background;
-use crate::remote::{Backoff, RemoteError};
 use crate::shared::Shared;
 use crate::shared::access::Access;
 use crate::shared::watchers::{Entry, Problem, Table, certificate_file};

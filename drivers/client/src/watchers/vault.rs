@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use hyper::StatusCode;
+use integrations::{Backoff, Lease, RemoteError, Vault, chance};
 use model::Secret;
 use model::lean::LeanCollect as _;
 use render::{Need, VaultOperation, VaultQuery};
@@ -12,7 +13,6 @@ use serde_json::{Value, json};
 use super::kv::versioned_path;
 use super::{Watcher, certificate};
 use crate::clock;
-use crate::remote::{Backoff, Lease, RemoteError, Vault, chance};
 use crate::shared::Shared;
 use crate::shared::access::{Access, Issued};
 

@@ -6,26 +6,28 @@ use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use agent_config::client_settings::client_config;
+use agent_config::{AgentConfig, ConfigError};
 use client::{DockerSettings, NetworkSettings, PodmanSettings, RawExecSettings, ShutdownMode};
+use dev_control::Share;
 use futures::FutureExt as _;
+use futures::future::LocalBoxFuture;
 use model::{JobKind, Nanos};
 use server::WorkerSettings;
 use tokio::net::TcpListener;
 use tokio::task::{JoinHandle, JoinSet};
+use trust::certificates;
 use wire::ca::ClusterCa;
 use wire::endpoint::Faults;
 use wire::{Region, Role};
 
-use super::share::Share;
 use super::start::total_memory_mb;
 use crate::assemble::{Agent, Parts, ServerParts};
-use crate::client_settings::client_config;
-use crate::config::{AgentConfig, ConfigError};
 use crate::directories::{make_dir, make_passable_dir};
 use crate::error::AgentError;
+use crate::ports;
 use crate::reload::Reload;
 use crate::run::cores;
-use crate::{certificates, ports};
 
 /// The time limit for the port of a killed agent to become free.
 const PORT_FREE: Duration = Duration::from_secs(10);
@@ -116,38 +118,41 @@ pub(super) struct Stage {
 
 impl Stage {
     /// Starts the servers of a region one after another, then its clients at the same time.
-    pub(super) async fn start_region(
-        &self,
-        region: &Region,
+    pub(super) fn start_region<'a>(
+        &'a self,
+        region: &'a Region,
         at: usize,
         mut http: Option<TcpListener>,
-    ) -> Result<Vec<Actor>, AgentError> {
-        let mut actors: Vec<Actor> = Vec::new();
-        for number in 0..self.servers {
-            let mut actor = Actor::new(Role::Server, at * self.servers + number, region);
-            let others: Vec<String> = actors.iter().map(|one| one.rpc.to_string()).collect();
-            let parts = self.server_parts(&actor, listen(http.take(), &actor).await?, others, number == 0)?;
-            actor.take(Agent::start(parts).await?);
-            actors.push(actor);
-        }
-        let servers: Vec<String> = actors.iter().map(|one| one.rpc.to_string()).collect();
-        let mut starting = JoinSet::new();
-        let of_region = self.clients / self.regions;
-        let mut clients: Vec<Actor> = Vec::new();
-        for number in 0..of_region {
-            let actor = Actor::new(Role::Client, at * of_region + number, region);
-            let parts = self.client_parts(&actor, listen(None, &actor).await?, servers.clone())?;
-            starting.spawn(Agent::start(parts));
-            clients.push(actor);
-        }
-        while let Some(started) = starting.join_next().await {
-            let agent = started.map_err(|error| AgentError::NotReady(0, error.to_string()))??;
-            if let Some(actor) = clients.iter_mut().find(|actor| actor.name == agent.name) {
-                actor.take(agent);
+    ) -> LocalBoxFuture<'a, Result<Vec<Actor>, AgentError>> {
+        Box::pin(async move {
+            let mut actors: Vec<Actor> = Vec::new();
+            for number in 0..self.servers {
+                let mut actor = Actor::new(Role::Server, at * self.servers + number, region);
+                let others: Vec<String> = actors.iter().map(|one| one.rpc.to_string()).collect();
+                let parts =
+                    self.server_parts(&actor, listen(http.take(), &actor).await?, others, number == 0)?;
+                actor.take(Agent::start(parts).await?);
+                actors.push(actor);
             }
-        }
-        actors.extend(clients);
-        Ok(actors)
+            let servers: Vec<String> = actors.iter().map(|one| one.rpc.to_string()).collect();
+            let mut starting = JoinSet::new();
+            let of_region = self.clients / self.regions;
+            let mut clients: Vec<Actor> = Vec::new();
+            for number in 0..of_region {
+                let actor = Actor::new(Role::Client, at * of_region + number, region);
+                let parts = self.client_parts(&actor, listen(None, &actor).await?, servers.clone())?;
+                starting.spawn(Agent::start(parts));
+                clients.push(actor);
+            }
+            while let Some(started) = starting.join_next().await {
+                let agent = started.map_err(|error| AgentError::NotReady(0, error.to_string()))??;
+                if let Some(actor) = clients.iter_mut().find(|actor| actor.name == agent.name) {
+                    actor.take(agent);
+                }
+            }
+            actors.extend(clients);
+            Ok(actors)
+        })
     }
 
     /// Starts what was killed and returns the names.

@@ -4,18 +4,10 @@
 //! `partition`, `kill`, `slow` and `heal` reach it from another terminal over a socket.
 //!
 //! Everything is kept below one directory, made for the cluster and removed with it unless it is to persist. A
-//! start first sweeps what killed predecessors left. Limits: at most [`MAX_AGENTS`] agents and
-//! [`MAX_SIM_NODES`] simulated nodes in [`MAX_REGIONS`] regions.
+//! start first sweeps what killed predecessors left. Limits: those of [`dev_control::DevOptions::check`].
 
 mod actor;
-mod control;
-mod options;
-mod order;
-mod owner;
-mod share;
+mod faults;
 mod start;
 
-pub use control::{ControlError, send_order};
-pub use options::{DevOptions, MAX_AGENTS, MAX_REGIONS, MAX_SIM_NODES};
-pub use order::Order;
 pub use start::{DevCluster, DevRegion, DevReport};

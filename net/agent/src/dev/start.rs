@@ -5,25 +5,26 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use client::{Roots, ShutdownMode, sweep_leftovers};
+use dev_control::owner::{self, Record};
+use dev_control::socket::PendingOrder;
+use dev_control::{DevOptions, MAX_REGIONS};
 use futures::FutureExt as _;
 use futures::future::LocalBoxFuture;
 use gossip::Gossip;
 use model::NodeStatus;
+use server_link::simulated::{Fleet, FleetOptions};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
+use trust::certificates;
 use wire::{Region, Role};
 
 use super::actor::{self, Actor, Stage, bridge, cgroup};
-use super::control::{self, PendingOrder};
-use super::owner::{self, Record};
-use super::{DevOptions, MAX_REGIONS};
 use crate::directories::make_passable_dir;
 use crate::error::AgentError;
+use crate::ports;
 use crate::signals::{StopSignal, stop_requested, terminal_closed};
-use crate::simulated::{Fleet, FleetOptions};
-use crate::{certificates, ports};
 
 /// The time limit for a cluster to become ready.
 const READY: Duration = Duration::from_secs(30);
@@ -132,9 +133,9 @@ impl DevCluster {
         let (given, orders) = mpsc::channel(ORDERS);
         let mut tasks = JoinSet::new();
         let socket = record.socket();
-        let opened = control::open(&socket);
+        let opened = dev_control::socket::open(&socket);
         let listener = opened.map_err(|source| AgentError::File { path: socket, source })?;
-        tasks.spawn(control::listen(listener, given).boxed());
+        tasks.spawn(dev_control::socket::listen(listener, given).boxed());
         Ok(Self { stage: None, actors: Vec::new(), simulated: None, record, report, orders, tasks })
     }
 
@@ -270,30 +271,32 @@ impl DevCluster {
     }
 
     /// Stops every task and agent, and removes everything unless it is to persist.
-    pub async fn shutdown(mut self) {
-        // Tasks are stopped by way of the servers, which a bad network would keep from hearing of it.
-        self.actors.iter().filter(|one| one.agent.is_some()).for_each(|one| one.faults.heal());
-        let (servers, clients): (Vec<Actor>, Vec<Actor>) =
-            std::mem::take(&mut self.actors).into_iter().partition(|actor| actor.role == Role::Server);
-        let mut simulated = self.simulated.take();
-        for group in [clients, servers] {
-            let mut stopping = JoinSet::new();
-            for mut actor in group {
-                let stop = async move {
-                    actor.ended().await;
-                    if let Some(agent) = actor.agent.take() {
-                        agent.stop(ShutdownMode::Leave).await;
-                    }
-                };
-                stopping.spawn(stop.boxed());
+    pub fn shutdown(mut self) -> LocalBoxFuture<'static, ()> {
+        Box::pin(async move {
+            // Tasks are stopped by way of the servers, which a bad network would keep from hearing of it.
+            self.actors.iter().filter(|one| one.agent.is_some()).for_each(|one| one.faults.heal());
+            let (servers, clients): (Vec<Actor>, Vec<Actor>) =
+                std::mem::take(&mut self.actors).into_iter().partition(|actor| actor.role == Role::Server);
+            let mut simulated = self.simulated.take();
+            for group in [clients, servers] {
+                let mut stopping = JoinSet::new();
+                for mut actor in group {
+                    let stop = async move {
+                        actor.ended().await;
+                        if let Some(agent) = actor.agent.take() {
+                            agent.stop(ShutdownMode::Leave).await;
+                        }
+                    };
+                    stopping.spawn(stop.boxed());
+                }
+                if let Some(fleet) = simulated.take() {
+                    stopping.spawn(fleet.shutdown());
+                }
+                stopping.join_all().await;
             }
-            if let Some(fleet) = simulated.take() {
-                stopping.spawn(fleet.shutdown().boxed());
-            }
-            stopping.join_all().await;
-        }
-        self.tasks.shutdown().await;
-        clean(&self.record).await;
+            self.tasks.shutdown().await;
+            clean(&self.record).await;
+        })
     }
 }
 
@@ -323,7 +326,7 @@ async fn start_simulated(
 ) -> Result<Fleet, AgentError> {
     let credentials = certificates::issue(&stage.ca, Role::Client, &region)?;
     let count = u32::try_from(options.sim_nodes).unwrap_or(u32::MAX);
-    Fleet::start(FleetOptions { first: 0, count, region, servers }, &credentials).await
+    Ok(Fleet::start(FleetOptions { first: 0, count, region, servers }, &credentials).await?)
 }
 
 /// Removes what killed predecessors left; returns how many there were.

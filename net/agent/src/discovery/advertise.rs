@@ -5,6 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use agent_config::AgentConfig;
 use client::{ConsulSettings, Registration, RemoteError};
 use http_api::Backend;
 use serde_json::{Value, json};
@@ -14,7 +15,6 @@ use tokio::sync::watch;
 use super::REGION;
 use crate::assemble::Agent;
 use crate::backend::AgentBackend;
-use crate::config::AgentConfig;
 
 const REPORT_EVERY: Duration = Duration::from_secs(5);
 /// The time that a stopping agent waits for Consul.

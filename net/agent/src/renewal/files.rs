@@ -7,13 +7,12 @@
 use std::path::Path;
 use std::time::SystemTime;
 
+use agent_config::TlsSection;
+use trust::authority_folder::{is_link_to, with_chain};
+use trust::certificates::{overwrite, read_text};
+use trust::each;
 use wire::ca::CertInfo;
 use wire::{Credentials, with_causes};
-
-use crate::authority_folder::{is_link_to, with_chain};
-use crate::certificates::{overwrite, read_text};
-use crate::config::TlsSection;
-use crate::trust::each;
 
 /// The contents of the files.
 pub(super) struct Files {
@@ -84,8 +83,7 @@ impl Files {
     /// Whether the agent has moved away from an authority before.
     fn has_left(&self, authority: &str) -> bool {
         let link = each(&self.cert).nth(1).and_then(|link| CertInfo::from_pem(&link).ok());
-        self.has_moved()
-            && link.is_some_and(|link| link.issuer_common_name == crate::trust::name_of(authority))
+        self.has_moved() && link.is_some_and(|link| link.issuer_common_name == trust::name_of(authority))
     }
 
     /// Writes the authorities that are trusted from now on.
@@ -111,11 +109,11 @@ pub(super) const HAS_KEY: &str = "it has an authority's key itself: copy ca-link
 
 #[cfg(test)]
 mod tests {
+    use trust::certificates::new_ca;
     use wire::ca::{ClusterCa, LeafRequest, Presented};
     use wire::{Region, Role};
 
     use super::*;
-    use crate::certificates::new_ca;
 
     #[test]
     fn only_the_key_of_a_trusted_authority_brings_in_a_new_one() {

@@ -12,6 +12,8 @@ use std::fs;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use agent_config::AgentConfig;
+use files::Files;
 use http::StatusCode;
 use http_api::cluster::Cluster as _;
 use http_api::{ApiError, Renewal};
@@ -19,10 +21,7 @@ use wire::ca::{CertInfo, Presented};
 use wire::{Expect, PeerIdentity, Role, Target, with_causes};
 
 use crate::backend::AgentBackend;
-use crate::config::AgentConfig;
-use crate::trust;
-use crate::trust::exchange::{self, Failure};
-use files::Files;
+use crate::certificates::exchange::{self, Failure};
 
 /// Time between two looks at the certificate, and the longest between two attempts.
 const LOOK: Duration = Duration::from_hours(1);
@@ -64,7 +63,7 @@ pub(crate) async fn run(backend: Arc<AgentBackend>) {
 
 fn is_due(file: &str) -> bool {
     let info = fs::read_to_string(file).ok().and_then(|text| CertInfo::from_pem(&text).ok());
-    info.is_some_and(|info| trust::distribute::holding(&info, "").is_due(SystemTime::now().into()))
+    info.is_some_and(|info| trust::holding(&info, "").is_due(SystemTime::now().into()))
 }
 
 /// Asks one server after the other for a certificate, of the first of the `wanted` authorities if there are any; tells whether

@@ -12,22 +12,23 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use control::rollover::Stage;
 use futures::StreamExt as _;
 use http::StatusCode;
 use http_api::cluster::Cluster as _;
 use http_api::{ApiError, Membership, Rollover, forward};
 use model::NodeId;
+use pki::rollover::Stage;
 use server::{ConnectedClient, RotationProgress, Server};
+use trust::authority_folder::link_to;
+use trust::each;
 use wire::ca::CertInfo;
 use wire::{Role, with_causes};
 
 use super::files::{Files, HAS_KEY};
-use crate::authority_folder::link_to;
 use crate::backend::AgentBackend;
-use crate::trust::distribute::AT_ONCE;
-use crate::trust::exchange::{self, Failure, MEMBERSHIP};
-use crate::trust::{each, rotate};
+use crate::certificates::distribute::AT_ONCE;
+use crate::certificates::exchange::{self, Failure, MEMBERSHIP};
+use crate::certificates::rotate;
 
 /// Time between two looks at the files and at the members.
 const LOOK: Duration = Duration::from_secs(2);

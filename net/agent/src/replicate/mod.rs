@@ -14,6 +14,7 @@ use std::time::Duration;
 use axum::body::{Body, to_bytes};
 use axum::extract::Request;
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use futures::{FutureExt as _, StreamExt, TryStreamExt};
 use http::StatusCode;
 use http::response::Parts;
@@ -40,13 +41,15 @@ const WHOLE: usize = 256;
 const AT_ONCE: usize = 16;
 
 /// Follows all kinds until the agent stops.
-pub(crate) async fn run(backend: Arc<AgentBackend>) {
-    let mut following = JoinSet::new();
-    let acls = kind::ACLS.into_iter().filter(|_| backend.config.acl.enabled);
-    for kind in [kind::QUOTAS, kind::NAMESPACES, kind::NODE_POOLS].into_iter().chain(acls) {
-        following.spawn(follow(Arc::clone(&backend), kind).boxed());
-    }
-    while following.join_next().await.is_some() {}
+pub(crate) fn run(backend: Arc<AgentBackend>) -> BoxFuture<'static, ()> {
+    Box::pin(async move {
+        let mut following = JoinSet::new();
+        let acls = kind::ACLS.into_iter().filter(|_| backend.config.acl.enabled);
+        for kind in [kind::QUOTAS, kind::NAMESPACES, kind::NODE_POOLS].into_iter().chain(acls) {
+            following.spawn(follow(Arc::clone(&backend), kind).boxed());
+        }
+        while following.join_next().await.is_some() {}
+    })
 }
 
 async fn follow(backend: Arc<AgentBackend>, kind: Kind) {
@@ -69,34 +72,38 @@ async fn follow(backend: Arc<AgentBackend>, kind: Kind) {
 }
 
 /// Reads a list once it is newer than `index` and takes over what differs; returns its index.
-async fn round(backend: &AgentBackend, kind: &Kind, index: u64) -> Result<u64, String> {
-    let (head, body) = ask(backend, &format!("{}index={index}&wait={WAIT}", kind.path)).await?;
-    if !head.status.is_success() {
-        return Err(String::from_utf8_lossy(&body).into_owned());
-    }
-    let there: Vec<Value> = serde_json::from_slice(&body).map_err(|error| error.to_string())?;
-    let seen = head.headers.get("x-nomad-index").and_then(|value| value.to_str().ok()?.parse().ok());
-    // With ACLs a list holds what its reader may see, and what is missing in it would be removed here.
-    let (head, body) = ask(backend, "/v1/acl/permit").await?;
-    if !sees_everything(head.status, &body) {
-        return Err("acl.replication_token must be a management token of the authoritative region".to_owned());
-    }
-    let Differences { removed, stored } = differences(kind, &backend.snapshot(), &there);
-    // What is gone first: something else may have its name.
-    for id in removed {
-        propose(backend, kind, (kind.remove)(&id)).await?;
-    }
-    for some in stored.chunks(WHOLE) {
-        let documents = match kind.one {
-            None => some.to_vec(),
-            Some(path) => whole(backend, kind, path, some).await?,
-        };
-        for command in (kind.store)(&documents) {
-            propose(backend, kind, command).await?;
+fn round<'a>(backend: &'a AgentBackend, kind: &'a Kind, index: u64) -> BoxFuture<'a, Result<u64, String>> {
+    Box::pin(async move {
+        let (head, body) = ask(backend, &format!("{}index={index}&wait={WAIT}", kind.path)).await?;
+        if !head.status.is_success() {
+            return Err(String::from_utf8_lossy(&body).into_owned());
         }
-    }
-    // Without an index the next query would not wait.
-    seen.ok_or_else(|| "the list has no index".to_owned())
+        let there: Vec<Value> = serde_json::from_slice(&body).map_err(|error| error.to_string())?;
+        let seen = head.headers.get("x-nomad-index").and_then(|value| value.to_str().ok()?.parse().ok());
+        // With ACLs a list holds what its reader may see, and what is missing in it would be removed here.
+        let (head, body) = ask(backend, "/v1/acl/permit").await?;
+        if !sees_everything(head.status, &body) {
+            return Err(
+                "acl.replication_token must be a management token of the authoritative region".to_owned()
+            );
+        }
+        let Differences { removed, stored } = differences(kind, &backend.snapshot(), &there);
+        // What is gone first: something else may have its name.
+        for id in removed {
+            propose(backend, kind, (kind.remove)(&id)).await?;
+        }
+        for some in stored.chunks(WHOLE) {
+            let documents = match kind.one {
+                None => some.to_vec(),
+                Some(path) => whole(backend, kind, path, some).await?,
+            };
+            for command in (kind.store)(&documents) {
+                propose(backend, kind, command).await?;
+            }
+        }
+        // Without an index the next query would not wait.
+        seen.ok_or_else(|| "the list has no index".to_owned())
+    })
 }
 
 async fn propose(backend: &AgentBackend, kind: &Kind, mut command: Command) -> Result<(), String> {

@@ -3,9 +3,7 @@
 //! Whoever may read its files may ask, and so may the node of the allocation that replaces it: it proves by its secret
 //! which node it is. The proof is made for one allocation, so that it is of no use to those who pass it on.
 
-use http::HeaderName;
-use model::{AllocId, SecretId};
-use sha2::{Digest, Sha256};
+use model::AllocId;
 
 use super::files::{on_disk, pieces};
 use super::locate::{CallTarget, alloc_id, place, place_for_heir};
@@ -13,18 +11,7 @@ use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
-use crate::{ApiError, Call, Position, Reply, Route};
-
-/// Says which allocation replaces the one that is asked for, and proves that its node asks.
-pub const HEIR: HeaderName = HeaderName::from_static("x-nomad-heir");
-
-/// Returns the value of [`HEIR`] by which the node with this secret asks for the data of `previous`.
-#[must_use]
-pub fn heir_proof(heir: AllocId, previous: AllocId, secret: SecretId) -> String {
-    let digest = Sha256::new().chain_update(secret.0.to_be_bytes()).chain_update(previous.0.to_be_bytes());
-    let proof: String = digest.finalize().iter().map(|byte| format!("{byte:02x}")).collect();
-    format!("{heir} {proof}")
-}
+use crate::{ApiError, Call, HEIR, Position, Reply, Route, heir_proof};
 
 /// The endpoint.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {

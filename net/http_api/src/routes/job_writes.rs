@@ -268,7 +268,7 @@ pub(super) fn with_defaults<C: Cluster>(
         draft.node_pool = pools.map(|pools| pools.default.clone());
     }
     let mut job = draft.into_job(call.backend.region());
-    limits.integrations.apply(&mut job);
+    job.integrate(&limits.integrations);
     let bytes = codec::size_of(&job);
     if bytes > MAX_JOB_BYTES {
         return Err(too_large(Some(bytes)));

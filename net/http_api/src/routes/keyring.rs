@@ -97,7 +97,8 @@ async fn public_keys<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
             let left = lifetime.0 - now.since(active.create_time.max(active.publish_time)).0;
             age = SHORTEST_AGE.max(Nanos(left / 2));
         }
-        let keys: Vec<Value> = state.root_keys().map(|key| keyring::public_jwk(key)).collect();
+        let keys: Vec<Value> =
+            state.root_keys().map(|key| keyring::public_jwk(key.id, &key.public)).collect();
         Ok(Read { index: state.indexes.of(Table::RootKeys).max(1), value: json!({ "keys": keys }) })
     })
     .await?;

@@ -68,14 +68,12 @@ mod unlicensed;
 mod variables;
 mod volumes;
 
-pub use alloc_data::{HEIR, heir_proof};
-pub use node_volumes::MadeVolume;
-pub(crate) use node_volumes::ask_node;
-pub use pages::{SharedJobIndex, keep_job_index};
-
 pub(crate) use body::field;
 pub(crate) use errors::refused;
 pub(crate) use job_writes::job_draft;
+pub use node_volumes::MadeVolume;
+pub(crate) use node_volumes::ask_node;
+pub use pages::{SharedJobIndex, keep_job_index};
 
 use crate::RouteTable;
 use crate::cluster::Cluster;

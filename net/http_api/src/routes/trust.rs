@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use control::admission::{Inviter, may_invite};
-use control::rollover::Step;
 use http::StatusCode;
+use pki::admission::{Inviter, may_invite};
+use pki::rollover::Step;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 use wire::Role;

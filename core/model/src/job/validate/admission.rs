@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::{JobLimits, Problems};
-use crate::{Job, Task, TaskGroup, VAULT_IDENTITY};
+use super::Problems;
+use crate::{Job, JobLimits, Task, TaskGroup, VAULT_IDENTITY};
 
 /// Checks the job as a whole.
 pub(super) fn check(job: &Job, limits: &JobLimits, problems: &mut Problems) {

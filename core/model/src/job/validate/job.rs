@@ -3,48 +3,10 @@
 use std::collections::BTreeMap;
 
 use super::{Problems, Report, admission, bounds, constraint, group, periodic, warnings};
-use crate::{Job, JobKind};
+use crate::{Job, JobKind, JobLimits};
 
 /// Longest description for web interfaces, in characters.
 const MAX_DESCRIPTION: usize = 1_000;
-
-/// The limits that operators set on jobs.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct JobLimits {
-    /// Priority of jobs that name none.
-    pub default_priority: i64,
-    /// Highest priority.
-    pub max_priority: i64,
-    /// Most allocations of a job, all groups together.
-    pub max_count: i64,
-    /// Longest text that is kept with a version, in bytes.
-    pub max_source_bytes: usize,
-    /// Whether tasks may use more memory than they reserve.
-    pub memory_oversubscription: bool,
-    /// Whether vault blocks need an enabled Vault. Where no server is asked, nobody knows whether it has Vault.
-    pub refuse_vault: bool,
-    /// The server's settings for Vault and Consul.
-    pub integrations: crate::Integrations,
-}
-
-impl JobLimits {
-    /// The highest priority that operators can allow.
-    pub const HIGHEST_PRIORITY: i64 = 32_766;
-}
-
-impl Default for JobLimits {
-    fn default() -> Self {
-        Self {
-            default_priority: 50,
-            max_priority: 100,
-            max_count: 50_000,
-            max_source_bytes: 1_000_000,
-            memory_oversubscription: false,
-            refuse_vault: true,
-            integrations: crate::Integrations::default(),
-        }
-    }
-}
 
 impl Job {
     /// Returns its errors and warnings under the default limits.

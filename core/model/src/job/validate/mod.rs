@@ -21,7 +21,5 @@ mod volume;
 mod warnings;
 
 pub use bounds::MAX_JOB_BYTES;
-pub use job::JobLimits;
-pub use report::{Report, errors_occurred};
-
 pub(super) use report::Problems;
+pub use report::{Report, errors_occurred};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::{JobLimits, Problems, identity, periodic, sources};
-use crate::{Job, Nanos, Sharing, Task, TaskGroup};
+use super::{Problems, identity, periodic, sources};
+use crate::{Job, JobLimits, Nanos, Sharing, Task, TaskGroup};
 
 /// Everything doubtful about a job, one sentence each.
 pub(super) fn of(job: &Job, limits: &JobLimits) -> Vec<String> {

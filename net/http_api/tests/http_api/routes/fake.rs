@@ -8,13 +8,11 @@ use axum::response::Response;
 use bytes::Bytes;
 use control::autopilot::{AutopilotMachine, GroupHealth, ServerReport};
 use control::event_ring::{EventRing, Missed};
-use control::introduction::{Expected, IntroductionRules};
-use control::rollover::Step;
+use control::introduction::Expected;
 use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream};
 use futures::{FutureExt as _, StreamExt as _};
 use gossip::{KeyOrder, KeyReport, Member, Profile, Status};
-use http_api::access;
 use http_api::access::{AclSettings, Identity};
 use http_api::authorize::{Caller, Permit};
 use http_api::cluster::{AgentInfo, Cluster, Events, LocalClient, ServerInfo};
@@ -22,12 +20,13 @@ use http_api::query::Consistency;
 use http_api::{
     ApiError, Backend, Certified, Contact, Departure, Destination, Diagnostics, Joined, JournalQuery, Listed,
     Membership, NewHost, Operations, Position, RegionAuthority, Rollover, Rotation, Schedulers, Secrets,
-    Watch,
+    Watch, access,
 };
 use keyring::{KeySource, Keyring};
 use model::document::GoMap;
-use model::{JobKind, NodeId, RootKeyId, Sealed, Timestamp, VariableKey};
+use model::{IntroductionRules, JobKind, NodeId, RootKeyId, Sealed, Timestamp, VariableKey};
 use parking_lot::Mutex;
+use pki::rollover::Step;
 use serde_json::{Value, json};
 use state::apply::KeyringCommand;
 use state::watch::WatchKey;
@@ -313,7 +312,13 @@ impl Secrets for Fake {
             if self.snapshot().active_root_key().is_none() {
                 self.rotate_root_key(Rotation::default()).await?;
             }
-            let claims = IntroductionRules::default().claims("global", &expected, self.now(), 7);
+            let claims = control::introduction::claims(
+                &IntroductionRules::default(),
+                "global",
+                &expected,
+                self.now(),
+                7,
+            );
             let claims = claims.map_err(|error| ApiError::bad_request(error.to_string()))?;
             Ok(self.keyring.sign(self.snapshot().active_root_key().unwrap().id, &claims).unwrap())
         })

@@ -1,0 +1,110 @@
+//! `dev`: a whole cluster in this process, which [`Agents`] runs, or an order to one that is running.
+
+use std::path::PathBuf;
+
+use dev_control::socket::send_order;
+use dev_control::{DevOptions, Order};
+use frontend::job_file::JobFile;
+use frontend::subcommands::one_thread;
+use frontend::{CommandError, CommandResult, Context, Exit, span};
+use telemetry::log;
+
+use super::Agents;
+
+/// Port of the first server's HTTP API unless told otherwise.
+const DEFAULT_PORT: u16 = 4646;
+
+/// Run a cluster on this machine
+///
+/// Servers and clients run in this process, with the same code as in production. Job files given as arguments are run
+/// as soon as the cluster is ready. Ctrl-C stops every task and removes everything, unless -persist names a directory.
+/// Tasks of the raw_exec driver run as your user: only run job files that you trust.
+///
+/// To inject faults into a running cluster, use another terminal: 'dev partition east west' cuts two regions or agents
+/// off from each other, 'dev kill server-2' kills an agent, 'dev slow client-1 200ms' delays its traffic, and 'dev
+/// heal' ends all faults.
+#[derive(clap::Args, Debug)]
+pub(crate) struct DevArgs {
+    /// Number of servers in each region
+    #[arg(long, value_name = "count", default_value_t = 3)]
+    servers: usize,
+
+    /// Number of clients in each region; they share this machine evenly
+    #[arg(long, value_name = "count", default_value_t = 3)]
+    clients: usize,
+
+    /// Number of regions, federated: east, west, north and south; a single one is called global
+    #[arg(long, value_name = "count", default_value_t = 1)]
+    regions: usize,
+
+    /// Number of simulated nodes, which run tasks of mock_driver
+    #[arg(long, value_name = "count", default_value_t = 0)]
+    sim_nodes: usize,
+
+    /// Port of the first server's HTTP API on 127.0.0.1. Default: 4646
+    #[arg(long, value_name = "port")]
+    http_port: Option<u16>,
+
+    /// Directory to keep the cluster's state in, so that the next start resumes from it
+    #[arg(long, value_name = "dir")]
+    persist: Option<PathBuf>,
+
+    /// Level of the log on standard error: trace, debug, info, warn, error or off
+    #[arg(long, value_name = "level", default_value = "warn")]
+    log_level: String,
+
+    /// Job files to run; or partition, kill, slow or heal with its arguments
+    #[arg(value_name = "job file")]
+    jobs: Vec<String>,
+}
+
+impl DevArgs {
+    pub(crate) fn run(&self, context: &Context<'_>, agents: &dyn Agents) -> CommandResult {
+        let failed = |error: &(dyn std::error::Error + 'static)| {
+            CommandError::failed(format!("Error: {}", wire::with_causes(error)))
+        };
+        if let Some(order) = order(&self.jobs)? {
+            let said = one_thread()?.block_on(send_order(&order, self.http_port));
+            context.ui.print(&said.map_err(|error| failed(&error))?);
+            return Ok(Exit::OK);
+        }
+        for job in &self.jobs {
+            JobFile::require(job, context)?;
+        }
+        let level: log::Level = self.log_level.parse().map_err(CommandError::failed)?;
+        log::start(&log::Settings::new(level)).map_err(|error| failed(&error))?;
+        let options = DevOptions {
+            regions: self.regions,
+            servers: self.servers,
+            clients: self.clients,
+            sim_nodes: self.sim_nodes,
+            http_port: self.http_port.unwrap_or(DEFAULT_PORT),
+            persist: self.persist.clone(),
+        };
+        agents.dev(options, &self.jobs, context)
+    }
+}
+
+/// The order that the words after `dev` give to a running cluster; none when they are job files.
+fn order(words: &[String]) -> Result<Option<Order>, CommandError> {
+    let words: Vec<&str> = words.iter().map(String::as_str).collect();
+    let usage =
+        |text: &str| Err(CommandError::failed(format!("This command takes these arguments: dev {text}")));
+    match words.as_slice() {
+        ["partition", one, other] => {
+            Ok(Some(Order::Partition { one: (*one).to_owned(), other: (*other).to_owned() }))
+        }
+        ["partition", ..] => usage("partition <region or agent> <region or agent>"),
+        ["kill", name] => Ok(Some(Order::Kill { name: (*name).to_owned() })),
+        ["kill", ..] => usage("kill <agent>"),
+        ["slow", name, delay] => {
+            let Some(delay) = span(delay) else { return usage("slow <agent> <delay, such as 200ms>") };
+            let millis = u64::try_from(delay.as_millis()).unwrap_or(u64::MAX);
+            Ok(Some(Order::Slow { name: (*name).to_owned(), millis }))
+        }
+        ["slow", ..] => usage("slow <agent> <delay, such as 200ms>"),
+        ["heal"] => Ok(Some(Order::Heal)),
+        ["heal", ..] => usage("heal"),
+        _ => Ok(None),
+    }
+}

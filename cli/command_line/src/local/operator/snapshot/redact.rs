@@ -1,0 +1,26 @@
+//! `operator snapshot redact`.
+
+use std::path::PathBuf;
+
+use frontend::{CommandError, CommandResult, Context, Exit};
+use server::archive;
+
+/// Remove the root keys from a snapshot
+///
+/// The file is verified, and rewritten if it contains root keys.
+#[derive(clap::Args, Debug)]
+pub(crate) struct RedactArgs {
+    /// Path of the snapshot file
+    #[arg(value_name = "file")]
+    file: PathBuf,
+}
+
+impl RedactArgs {
+    pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
+        archive::redact(&self.file).map_err(|error| {
+            CommandError::failed(format!("Error reading {}: {error}", self.file.display()))
+        })?;
+        context.ui.print("Snapshot redacted: it holds no root keys");
+        Ok(Exit::OK)
+    }
+}

@@ -1,0 +1,61 @@
+//! `operator snapshot restore`.
+
+use std::path::PathBuf;
+
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use server::archive;
+
+use super::keys::KeyArgs;
+
+/// Restore the state of all servers from a snapshot
+///
+/// The current state of the servers is lost. Nodes that are not in the snapshot register again; nodes that exist only
+/// in the snapshot count as lost if they stay silent. A damaged file is rejected and changes nothing.
+///
+/// Clients need not be stopped: the allocations of the saved cluster keep running, even while the new servers do not
+/// know them yet. After the restore, the ACL tokens in the snapshot are valid again.
+#[derive(clap::Args, Debug)]
+pub(crate) struct RestoreArgs {
+    #[command(flatten)]
+    global: GlobalArgs,
+
+    #[command(flatten)]
+    key: KeyArgs,
+
+    /// Restore even if the root keys in the file cannot be decrypted; the variables that they encrypt become unreadable
+    #[arg(long)]
+    without_keys: bool,
+
+    /// Path of the snapshot file
+    #[arg(value_name = "file")]
+    file: PathBuf,
+}
+
+impl RestoreArgs {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        let name = self.file.display();
+        let keys = self.key.read(self.without_keys)?;
+        // A file that no server would take need not be sent.
+        let inspected = archive::inspect(&self.file)
+            .map_err(|error| CommandError::failed(format!("Error restoring {name}: {error}")))?;
+        let bytes = std::fs::read(&self.file)
+            .map_err(|error| CommandError::failed(format!("Error reading {name}: {error}")))?;
+        let client = context.patient_client(&self.global)?;
+        let asked = client.operator().restore_snapshot(bytes, &keys).await;
+        let unreadable = asked.map_err(|error| CommandError::request("restoring snapshot", &error))?;
+        context.ui.print("Snapshot Restored");
+        match unreadable {
+            Some(0) => {}
+            Some(unreadable) => context.ui.warn(&format!(
+                "Warning: variables that cannot be read: {unreadable}. No server has their root keys. Write them anew with \
+                 `nomadctl var put`, or restore a snapshot that was saved with -key-file"
+            )),
+            None if inspected.variables() > 0 => context.ui.warn(
+                "Warning: the servers are too old to take root keys from a snapshot: see with `nomadctl var get` whether \
+                 variables can be read",
+            ),
+            None => {}
+        }
+        Ok(Exit::OK)
+    }
+}

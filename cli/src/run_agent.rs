@@ -1,0 +1,63 @@
+//! `agent`: a server or client agent, or both, until a signal ends it.
+
+use std::cell::Cell;
+
+use agent::{AgentReport, Reload, StopSignal, log, run_agent};
+use command_line::AgentArgs;
+use frontend::{CommandError, CommandResult, Context, Exit};
+use runtime::HugePages;
+
+/// Runs the agent until a signal ends it.
+pub(crate) fn run(args: &AgentArgs, context: &Context<'_>) -> CommandResult {
+    let args = args.with_environment(context.env);
+    let dev_dir = args.dev_dir();
+    let config = args.configuration().map_err(|error| failed(&error))?;
+    let settings = config.log_settings().map_err(|error| failed(&error))?;
+    log::start(&settings).map_err(|error| failed(&error))?;
+    for note in config.notes.iter().cloned().chain(args.notes()) {
+        context.ui.warn(&note);
+    }
+    let reload = Reload::new(move || args.configuration());
+    let leave = (config.leave_on_interrupt, config.leave_on_terminate);
+    let runtime = runtime::many_threads()?;
+    let while_loading = Cell::new(HugePages::for_snapshot(config.snapshot_bytes()));
+    let started = |report: &AgentReport| {
+        drop(while_loading.take());
+        context.ui.print(&describe(report));
+    };
+    let signal = runtime.block_on(run_agent(config, reload, &started)).map_err(|error| failed(&error))?;
+    if let Some(dir) = dev_dir {
+        // Whatever is left belongs to nobody.
+        let _ = agent::remove_tree(&dir);
+    }
+    let left = match signal {
+        StopSignal::Interrupt => leave.0,
+        StopSignal::Terminate => leave.1,
+    };
+    Ok(if left { Exit::OK } else { Exit::FAILED })
+}
+
+fn describe(report: &AgentReport) -> String {
+    let mut lines = vec!["==> nomadctl agent started\n".to_owned()];
+    lines.push(format!("    Name      {}", report.name));
+    lines.push(format!("    HTTP API  {}", report.http_address));
+    lines.push(format!("    Agents    {} (UDP)", report.rpc_address));
+    if let Some(node) = &report.node_id {
+        lines.push(format!("    Node      {node}"));
+    }
+    if let Some(open) = &report.open {
+        lines.push(format!("\n    WARNING: {open}."));
+    }
+    if report.insecure {
+        lines.push(
+            "\n    WARNING: tls.insecure is set: whoever reaches the port for agents can join and run anything."
+                .to_owned(),
+        );
+    }
+    lines.join("\n")
+}
+
+/// An error with its causes.
+pub(crate) fn failed(error: &(dyn std::error::Error + 'static)) -> CommandError {
+    CommandError::failed(format!("Error: {}", wire::with_causes(error)))
+}

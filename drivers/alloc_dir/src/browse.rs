@@ -1,0 +1,195 @@
+//! Looking into the directory of an allocation, for people. Never outside it, and never into secrets.
+//!
+//! Links are followed as long as they stay below the allocation. Bounds: [`MAX_ENTRIES`] of a directory.
+
+use std::fs::File;
+use std::io;
+use std::path::{Component, Path, PathBuf};
+
+use primitives::Timestamp;
+use rustix::fs::{AtFlags, FileType, Stat, fstat, statat};
+use sandbox::beneath::{Links, Root};
+
+use super::AllocPaths;
+
+/// Entries listed of one directory.
+const MAX_ENTRIES: usize = 10_000;
+
+/// A file in an allocation's directory.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FileEntry {
+    /// Name without its directory.
+    pub name: String,
+    /// Whether it is a directory.
+    pub is_dir: bool,
+    /// Size in bytes.
+    pub size: u64,
+    /// Mode as `ls` writes it, such as `-rw-r--r--`.
+    pub mode: String,
+    /// The time of its last modification.
+    pub modified: Timestamp,
+}
+
+/// Lists a directory, sorted by name.
+pub fn list(paths: &AllocPaths, path: &str) -> io::Result<Vec<FileEntry>> {
+    let path = public(path)?;
+    let dir = Root::open(&paths.root)
+        .and_then(|root| root.open_dir(&path, Links::Inside))
+        .map_err(|error| explained("open", paths, &path, error))?;
+    let mut names = dir.names(MAX_ENTRIES)?;
+    names.sort();
+    // What has gone meanwhile is left out.
+    let entry = |name: String| {
+        let stat = statat(&dir, name.as_str(), AtFlags::SYMLINK_NOFOLLOW).ok()?;
+        Some(file_entry(name, &stat))
+    };
+    Ok(names.into_iter().filter_map(entry).collect())
+}
+
+/// Describes a file or a directory.
+pub fn stat(paths: &AllocPaths, path: &str) -> io::Result<FileEntry> {
+    let path = public(path)?;
+    look(paths, &path).map_err(|error| explained("stat", paths, &path, error))
+}
+
+fn look(paths: &AllocPaths, path: &Path) -> io::Result<FileEntry> {
+    let root = Root::open(&paths.root)?;
+    let Some(name) = path.file_name() else { return Ok(file_entry(".".to_owned(), &fstat(&root)?)) };
+    let parent = root.open_dir(path.parent().map_or(Path::new("."), non_empty), Links::Inside)?;
+    let name = name.to_string_lossy().into_owned();
+    let found = statat(&parent, name.as_str(), AtFlags::SYMLINK_NOFOLLOW)?;
+    Ok(file_entry(name, &found))
+}
+
+/// Opens a file for reading.
+pub fn open(paths: &AllocPaths, path: &str) -> io::Result<File> {
+    let inner = inner(path)?;
+    let explained = |error| explained("stat", paths, &inner, error);
+    if look(paths, &inner).map_err(explained)?.is_dir {
+        let message = format!("file {path:?} is a directory");
+        return Err(io::Error::new(io::ErrorKind::IsADirectory, message));
+    }
+    public(path)?;
+    Root::open(&paths.root).and_then(|root| root.open_file(&inner, Links::Inside)).map_err(explained)
+}
+
+/// Words a failure as people know it, with the whole path.
+fn explained(doing: &str, paths: &AllocPaths, path: &Path, error: io::Error) -> io::Error {
+    let reason = match error.kind() {
+        io::ErrorKind::NotFound => "no such file or directory",
+        io::ErrorKind::NotADirectory => "not a directory",
+        io::ErrorKind::PermissionDenied => "permission denied",
+        _ => return error,
+    };
+    io::Error::new(error.kind(), format!("{doing} {}: {reason}", paths.root.join(path).display()))
+}
+
+/// Returns a path relative to the allocation; refuses `..` and the secrets of tasks.
+fn public(path: &str) -> io::Result<PathBuf> {
+    let path = inner(path)?;
+    let mut parts = path.iter();
+    if parts.next().is_some_and(|first| first != "alloc")
+        && parts.next().is_some_and(|name| name == "secrets")
+    {
+        return Err(io::Error::new(io::ErrorKind::PermissionDenied, "secrets of a task cannot be read"));
+    }
+    Ok(path)
+}
+
+/// Returns a path relative to the allocation, without leading slashes; refuses `..`.
+fn inner(path: &str) -> io::Result<PathBuf> {
+    let mut parts = Vec::new();
+    for part in Path::new(path).components() {
+        match part {
+            Component::Normal(name) => parts.push(name),
+            Component::CurDir | Component::RootDir => {}
+            Component::ParentDir | Component::Prefix(_) => {
+                let message = "path must not leave the allocation's directory";
+                return Err(io::Error::new(io::ErrorKind::InvalidInput, message));
+            }
+        }
+    }
+    if parts.is_empty() { Ok(PathBuf::from(".")) } else { Ok(parts.into_iter().collect()) }
+}
+
+fn non_empty(path: &Path) -> &Path {
+    if path.as_os_str().is_empty() { Path::new(".") } else { path }
+}
+
+fn file_entry(name: String, stat: &Stat) -> FileEntry {
+    let kind = FileType::from_raw_mode(stat.st_mode);
+    FileEntry {
+        name,
+        is_dir: kind == FileType::Directory,
+        size: u64::try_from(stat.st_size).unwrap_or(0),
+        mode: mode_text(kind, stat.st_mode),
+        modified: modified(stat),
+    }
+}
+
+fn modified(stat: &Stat) -> Timestamp {
+    let nanos = i64::try_from(stat.st_mtime_nsec).unwrap_or(0);
+    Timestamp(stat.st_mtime.saturating_mul(1_000_000_000).saturating_add(nanos))
+}
+
+fn mode_text(kind: FileType, mode: u32) -> String {
+    let mut text = match kind {
+        FileType::Directory => "d",
+        FileType::Symlink => "L",
+        FileType::Fifo => "p",
+        FileType::Socket => "S",
+        FileType::CharacterDevice => "Dc",
+        FileType::BlockDevice => "D",
+        FileType::RegularFile | FileType::Unknown => "",
+    }
+    .to_owned();
+    // Set user, set group, sticky.
+    text.extend(
+        [(0o4000, 'u'), (0o2000, 'g'), (0o1000, 't')]
+            .iter()
+            .filter(|(bit, _)| mode & bit != 0)
+            .map(|(_, letter)| letter),
+    );
+    if text.is_empty() {
+        text.push('-');
+    }
+    let bits = (0..9).map(|bit| if mode & (0o400 >> bit) == 0 { '-' } else { ['r', 'w', 'x'][bit % 3] });
+    text.extend(bits);
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::os::unix::fs::{PermissionsExt, symlink};
+
+    use super::*;
+
+    #[test]
+    fn files_are_shown_as_they_are_and_nothing_outside_or_secret_is() {
+        let dir = tempfile::tempdir().expect("directory");
+        let paths = AllocPaths::new(dir.path(), primitives::AllocId(1));
+        fs::create_dir_all(paths.root.join("web/secrets")).expect("directory");
+        fs::create_dir_all(paths.root.join("alloc/logs")).expect("directory");
+        fs::write(dir.path().join("outside"), "x").expect("file");
+        fs::write(paths.root.join("web/secrets/token"), "x").expect("file");
+        let log = paths.root.join("alloc/logs/web.stdout.0");
+        fs::write(&log, "hello").expect("file");
+        fs::set_permissions(&log, fs::Permissions::from_mode(0o640)).expect("mode");
+        symlink("../../../outside", paths.root.join("alloc/logs/up")).expect("link");
+
+        let names = |path| list(&paths, path).map(|all| all.into_iter().map(|f| f.name).collect::<Vec<_>>());
+        assert_eq!(names("/").expect("root"), ["alloc", "web"]);
+        assert_eq!(names("alloc/logs").expect("logs"), ["up", "web.stdout.0"]);
+        let entry = stat(&paths, "/alloc/logs/web.stdout.0").expect("stat");
+        assert_eq!((entry.size, entry.mode.as_str(), entry.is_dir), (5, "-rw-r-----", false));
+        assert!(stat(&paths, "").expect("root").is_dir);
+        assert!(open(&paths, "alloc/logs/web.stdout.0").is_ok());
+        for bad in
+            ["../outside", "alloc/logs/up", "web/secrets/token", "alloc/logs", "/web/./secrets/token", "nope"]
+        {
+            assert!(open(&paths, bad).is_err(), "{bad}");
+        }
+        assert!(list(&paths, "web/secrets").is_err() && list(&paths, "alloc/../..").is_err());
+    }
+}

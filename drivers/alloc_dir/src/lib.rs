@@ -1,0 +1,29 @@
+//! The directory of an allocation: how it is laid out, made, browsed and removed.
+//!
+//! ```text
+//!  <alloc_dir>/<id>/alloc/{data,logs,tmp}      shared by the tasks
+//!  <alloc_dir>/<id>/<task>/{local,secrets,tmp} secrets is a tmpfs of mode 0700
+//! ```
+//!
+//! Must never do: know a job; follow a link that a task made out of its allocation.
+
+#![forbid(unsafe_code)]
+
+mod browse;
+mod create;
+mod inside;
+mod layout;
+mod pack;
+mod remove;
+mod sticky;
+mod unpack;
+
+pub use browse::FileEntry;
+pub use browse::{list, open, stat};
+pub use create::{CreateError, create_alloc, create_task, open_inside, write_payload};
+pub use inside::{Outside, inside};
+pub use layout::AllocPaths;
+pub use pack::pack;
+pub use remove::{remove_alloc, remove_secrets};
+pub use sticky::take_data;
+pub use unpack::unpack;

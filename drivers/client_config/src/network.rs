@@ -1,0 +1,62 @@
+//! Settings of allocation networks.
+
+use std::net::{Ipv4Addr, Ipv6Addr};
+use std::path::PathBuf;
+
+/// Settings of networks.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NetworkSettings {
+    /// Name of the bridge, and of the table of its rules; at most 15 bytes.
+    pub bridge: String,
+    /// First address of the bridge's network.
+    pub subnet: Ipv4Addr,
+    /// Its bits that are the same for all, 8 to 30.
+    pub prefix: u8,
+    /// First address and length of the bridge's network of IPv6, if it has one.
+    pub subnet_v6: Option<(Ipv6Addr, u8)>,
+    /// Whether the bridge sends packets back to where they came from.
+    pub hairpin: bool,
+    /// Whether ports of the default host network are open on every address of the host.
+    pub wildcard: bool,
+    /// The search path for CNI plugins.
+    pub cni_path: Vec<PathBuf>,
+    /// The directory of CNI network configurations.
+    pub cni_config_dir: PathBuf,
+}
+
+impl Default for NetworkSettings {
+    fn default() -> Self {
+        Self {
+            bridge: "nomad".to_owned(),
+            subnet: Ipv4Addr::new(172, 26, 64, 0),
+            prefix: 20,
+            subnet_v6: None,
+            hairpin: false,
+            wildcard: true,
+            cni_path: ["/opt/cni/bin", "/usr/libexec/cni"].map(PathBuf::from).to_vec(),
+            cni_config_dir: PathBuf::from("/opt/cni/config"),
+        }
+    }
+}
+
+impl NetworkSettings {
+    /// The address of the bridge: the first one that a host can have.
+    pub fn gateway(&self) -> Ipv4Addr {
+        Ipv4Addr::from(u32::from(self.subnet) + 1)
+    }
+
+    /// The address of IPv6 that goes with one of the bridge's network: as far from the first, so that it is free when
+    /// the other is.
+    pub fn v6_of(&self, address: Ipv4Addr) -> Option<Ipv6Addr> {
+        let (first, _) = self.subnet_v6?;
+        let place = u32::from(address).checked_sub(u32::from(self.subnet))?;
+        Some(Ipv6Addr::from(u128::from(first) + u128::from(place)))
+    }
+
+    /// Addresses for allocations, both ends included.
+    pub fn addresses(&self) -> (u32, u32) {
+        let first = u32::from(self.subnet);
+        let size = 1_u32 << (32 - u32::from(self.prefix.clamp(8, 30)));
+        (first + 2, first + size - 2)
+    }
+}

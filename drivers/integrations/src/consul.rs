@@ -1,0 +1,181 @@
+//! Requests to the Consul agent: over TCP or a unix socket, with TLS, certificates and passwords as its operator wants
+//! them.
+//!
+//! Limits: one agent.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use hyper::{Request, StatusCode};
+use primitives::{Name, Secret};
+use serde_json::{Value, json};
+
+use super::exchange::{Peer, RemoteError, decode};
+use crate::http::HttpAnswer;
+use crate::tls::{Tls, Trust};
+
+const NAME: &str = "Consul";
+const TIMEOUT: Duration = Duration::from_secs(5);
+const AUTH_METHOD: &str = "nomad-workloads";
+
+/// The settings for connecting to the Consul agent.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ConsulSettings {
+    /// `host:port`, or the path of a unix socket.
+    pub address: String,
+    /// Token for it; may be empty.
+    pub token: Secret,
+    /// `user:password` for a proxy before it; may be empty.
+    pub auth: Secret,
+    /// Whether it speaks TLS.
+    pub tls: bool,
+    /// Whether its certificate is checked.
+    pub verify: bool,
+    /// Authorities that sign it, instead of those that the host trusts.
+    pub ca_file: Option<PathBuf>,
+    /// Certificate that is shown to it, and the key of that.
+    pub identity: Option<(PathBuf, PathBuf)>,
+    /// The timeout of a request; 5 s by default.
+    pub timeout: Option<Duration>,
+    /// The auth method that services log in with; `nomad-workloads` when empty.
+    pub service_auth_method: String,
+    /// The same for tasks.
+    pub task_auth_method: String,
+}
+
+impl ConsulSettings {
+    /// The same agent, asked with another token.
+    pub fn with_token(&self, token: Secret) -> Self {
+        Self { token, ..self.clone() }
+    }
+
+    /// Reads a path.
+    ///
+    /// # Errors
+    /// The agent is unreachable, or refuses.
+    pub async fn get(&self, path: &str) -> Result<Value, RemoteError> {
+        decode(NAME, &self.send("GET", path, &Value::Null, Duration::ZERO).await?, &Value::Null)
+    }
+
+    /// Writes to a path.
+    ///
+    /// # Errors
+    /// The agent is unreachable, or refuses.
+    pub async fn put(&self, path: &str, body: &Value) -> Result<(), RemoteError> {
+        let answer = self.send("PUT", path, body, Duration::ZERO).await?;
+        if answer.status.is_success() { Ok(()) } else { decode(NAME, &answer, &Value::Null).map(drop) }
+    }
+
+    /// Makes a query that may block for `wait`.
+    pub async fn query(&self, path: &str, wait: Duration) -> Result<Indexed, RemoteError> {
+        // Consul adds up to a sixteenth.
+        let answer = self.send("GET", path, &Value::Null, wait + wait / 16).await?;
+        let number = |header: &str| answer.headers.get(header)?.to_str().ok()?.parse::<u64>().ok();
+        let index = number("x-consul-index");
+        // A 404 without an index is a proxy's, and says nothing about the key.
+        let is_absent = answer.status == StatusCode::NOT_FOUND && index.is_some();
+        Ok(Indexed {
+            body: if is_absent { Value::Null } else { decode(NAME, &answer, &Value::Null)? },
+            index,
+            staleness: Duration::from_millis(number("x-consul-lastcontact").unwrap_or(0)),
+        })
+    }
+
+    /// Exchanges an identity for a token, which is empty if Consul has no ACLs.
+    pub async fn login(&self, method: &str, identity: &Secret, holder: &str) -> Result<Secret, RemoteError> {
+        let method = if method.is_empty() { AUTH_METHOD } else { method };
+        let body = json!({ "AuthMethod": method, "BearerToken": identity.reveal(), "Meta": { "requested_by": holder } });
+        let answer =
+            self.with_token(Secret::default()).send("POST", "/v1/acl/login", &body, Duration::ZERO).await?;
+        if answer.status == StatusCode::UNAUTHORIZED && answer.body.starts_with(b"ACL support disabled") {
+            return Ok(Secret::default());
+        }
+        let response = decode(NAME, &answer, &body["BearerToken"])?;
+        let token =
+            response["SecretID"].as_str().ok_or_else(|| RemoteError::not_found("Consul issued no token"))?;
+        Ok(Secret::new(token.to_owned()))
+    }
+
+    /// Destroys a token that came from a login. One that Consul does not know is gone already.
+    pub async fn logout(&self, token: &Secret) -> Result<(), RemoteError> {
+        if token.reveal().is_empty() {
+            return Ok(());
+        }
+        let answer = self
+            .with_token(token.clone())
+            .send("POST", "/v1/acl/logout", &Value::Null, Duration::ZERO)
+            .await?;
+        match decode(NAME, &answer, &Value::Null) {
+            Ok(_) | Err(RemoteError::Refused { .. }) => Ok(()),
+            Err(outage @ RemoteError::Unavailable(_)) => Err(outage),
+        }
+    }
+
+    /// Returns why Consul cannot take logins now.
+    pub async fn outage(&self) -> Option<String> {
+        match self.get("/v1/status/leader").await {
+            Ok(leader) => (leader == "").then(|| "Consul has no leader".to_owned()),
+            Err(RemoteError::Unavailable(reason)) => Some(reason),
+            Err(RemoteError::Refused { .. }) => None,
+        }
+    }
+
+    async fn send(
+        &self,
+        method: &str,
+        path: &str,
+        body: &Value,
+        wait: Duration,
+    ) -> Result<HttpAnswer, RemoteError> {
+        let host = if self.address.starts_with('/') { "localhost" } else { &self.address };
+        let tls = self.tls.then(|| Tls {
+            name: host.rsplit_once(':').map_or(host, |(host, _)| host).trim_matches(['[', ']']).to_owned(),
+            trust: Trust::new(self.verify, self.ca_file.clone()),
+            identity: self.identity.clone(),
+        });
+        let auth = match self.auth.reveal() {
+            "" => String::new(),
+            auth => format!("Basic {}", STANDARD.encode(auth)),
+        };
+        let peer =
+            Peer { name: NAME, address: &self.address, tls, timeout: self.timeout.unwrap_or(TIMEOUT) + wait };
+        let headers = [("x-consul-token", self.token.reveal()), ("authorization", &auth)];
+        peer.send(Request::builder().method(method).uri(path), &headers, body).await
+    }
+}
+
+/// The node attributes that follow from the response of `/v1/agent/self`.
+pub fn attributes(own: &Value) -> Vec<(Name, Name)> {
+    let config = &own["Config"];
+    let version = config["Version"].as_str();
+    let is_enterprise = version.map(|version| version.contains("+ent"));
+    let word = |yes: bool| if yes { "true" } else { "false" };
+    let debug = &own["DebugConfig"];
+    // A port that is switched off is -1.
+    let ports = ["GRPCPort", "GRPCTLSPort"].map(|name| debug[name].as_i64());
+    let grpc = ports.into_iter().flatten().find(|port| *port > 0).or(ports[0]).map(|port| port.to_string());
+    let all = [
+        ("consul.version", version),
+        ("consul.sku", is_enterprise.map(|yes| if yes { "ent" } else { "oss" })),
+        ("consul.revision", config["Revision"].as_str()),
+        ("consul.server", config["Server"].as_bool().map(word)),
+        ("consul.ft.namespaces", is_enterprise.map(word)),
+        ("consul.connect", debug["ConnectEnabled"].as_bool().map(word)),
+        ("consul.grpc", grpc.as_deref()),
+        ("consul.datacenter", config["Datacenter"].as_str()),
+        ("unique.consul.name", config["NodeName"].as_str()),
+    ];
+    all.into_iter().filter_map(|(key, value)| Some((Name::from(key), Name::from(value?)))).collect()
+}
+
+/// The response to a blocking query.
+pub struct Indexed {
+    /// Null for keys that do not exist.
+    pub body: Value,
+    /// None if the endpoint cannot block.
+    pub index: Option<u64>,
+    /// The time since the answering server last heard from its leader.
+    pub staleness: Duration,
+}

@@ -1,0 +1,31 @@
+//! Clients of Vault (or OpenBao) and Consul, and the timing of requests to them.
+//!
+//! A failure is either an outage, which is waited out however long it takes, or a refusal, which is retried a limited
+//! number of times. The checks of services use the same small client of [`http`] and [`tls`].
+//!
+//! Must never do: know a job or a task; leave a token in an error.
+
+#![forbid(unsafe_code)]
+
+mod consul;
+mod exchange;
+pub mod http;
+mod lease;
+mod pacer;
+pub mod redaction;
+mod retry;
+#[cfg(test)]
+mod tests;
+pub mod tls;
+mod vault;
+
+pub use consul::ConsulSettings;
+pub use consul::attributes as consul_attributes;
+pub use exchange::RemoteError;
+pub use exchange::{encode_path, strings};
+pub use lease::Lease;
+pub use pacer::Pacer;
+pub use retry::RetryPolicy;
+pub use retry::{Backoff, chance};
+pub use vault::VaultSettings;
+pub use vault::{Vault, VaultServer, attributes as vault_attributes};

@@ -1,0 +1,78 @@
+//! The certificates that an agent begins with: those that its configuration names, or those that it has kept.
+
+use std::fs;
+use std::path::Path;
+
+use trust::certificates::{self, everybodys_ca, issue};
+use trust::{CertificateError, certificate_error};
+use wire::{Credentials, Region, Role};
+
+use crate::{AgentConfig, ConfigError};
+
+/// The reason that an agent has no certificates to begin with.
+#[derive(Debug, thiserror::Error)]
+pub enum CredentialsError {
+    /// The configuration is wrong.
+    #[error(transparent)]
+    Config(#[from] ConfigError),
+    /// The certificates or their files are.
+    #[error(transparent)]
+    Certificates(#[from] CertificateError),
+}
+
+impl AgentConfig {
+    /// The certificates of an agent with this configuration. What comes along says how it gets those that it lacks; nothing does
+    /// where the configuration names them.
+    pub fn first_credentials(&self) -> Result<(Credentials, Option<trust::Start>), CredentialsError> {
+        let region = Region::new(&self.region).map_err(|error| ConfigError::Invalid(error.to_string()))?;
+        let role = if self.server.enabled { Role::Server } else { Role::Client };
+        let with_regions = |credentials| certificates::with_regions(credentials, &self.tls.regions);
+        if let Some(credentials) = of_agent(self, role, &region)? {
+            return Ok((with_regions(credentials)?, None));
+        }
+        let data_dir = self.data_dir.as_deref().unwrap_or(Path::new(""));
+        let (start, credentials) = trust::Start::read(data_dir, role, &region)?;
+        Ok((with_regions(credentials)?, Some(start)))
+    }
+
+    /// The certificates of an agent with this configuration, as they are now.
+    pub fn credentials(&self) -> Result<Credentials, CredentialsError> {
+        Ok(self.first_credentials()?.0)
+    }
+}
+
+/// The certificates that a configuration names, or those of an authority that everybody knows; none of an agent without a
+/// `tls` block, which finds its own: see `trust`.
+fn of_agent(
+    config: &AgentConfig,
+    role: Role,
+    region: &Region,
+) -> Result<Option<Credentials>, CertificateError> {
+    if config.has_certificates() {
+        let read = |path: &str| {
+            fs::read_to_string(path).map_err(|source| CertificateError::File { path: path.into(), source })
+        };
+        let tls = &config.tls;
+        let (ca, cert, key) = (read(&tls.ca_file)?, read(&tls.cert_file)?, read(&tls.key_file)?);
+        let credentials = Credentials::from_pem(&ca, &cert, &key).map_err(certificate_error)?;
+        let identity = credentials.identity();
+        if identity.role != role || identity.region != *region {
+            let advice = if identity.region == *region {
+                String::new()
+            } else {
+                format!(
+                    "; if the certificate is right, add region = \"{}\" to the configuration",
+                    identity.region
+                )
+            };
+            return Err(CertificateError::Unusable(format!(
+                "{} belongs to {}, this agent is {}{advice}",
+                tls.cert_file,
+                identity.dns_name(),
+                role.dns_name(region)
+            )));
+        }
+        return Ok(Some(credentials));
+    }
+    if config.tls.insecure { issue(&everybodys_ca()?, role, region).map(Some) } else { Ok(None) }
+}

@@ -1,0 +1,99 @@
+//! The `vault` block, and the default identities that it has in common with `consul`.
+//!
+//! Limits: one cluster.
+
+use integrations::VaultSettings;
+use settings::{DefaultIdentity, Integrations};
+
+use super::decode::path;
+use super::section::Section;
+use super::{AgentConfig, ConfigError};
+
+/// The settings for Vault.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct VaultSection {
+    /// Whether servers accept `vault` blocks, and clients log in for them.
+    pub enabled: bool,
+    /// The settings with which a client reaches it.
+    pub settings: VaultSettings,
+    /// The identity that a server gives to tasks that have none for Vault.
+    pub default_identity: Option<DefaultIdentity>,
+}
+
+impl VaultSection {
+    /// The settings of a client, with what the environment adds.
+    pub fn for_client(&self) -> Option<VaultSettings> {
+        let mut settings = self.enabled.then(|| self.settings.clone())?;
+        if settings.namespace.is_empty() {
+            settings.namespace = std::env::var("VAULT_NAMESPACE").unwrap_or_default();
+        }
+        Some(settings)
+    }
+
+    pub fn check(&self) -> Result<(), ConfigError> {
+        let problem = if !self.settings.has_valid_address() {
+            "vault.address must be a URL such as \"https://vault.example.com:8200\""
+        } else if self.settings.cert_file.is_some() != self.settings.key_file.is_some() {
+            "vault.cert_file and vault.key_file belong together"
+        } else {
+            return Ok(());
+        };
+        if self.enabled { Err(ConfigError::Invalid(problem.to_owned())) } else { Ok(()) }
+    }
+}
+
+impl AgentConfig {
+    /// Returns the settings of the `vault` and `consul` blocks that affect the jobs that a server admits.
+    pub fn integrations(&self) -> Integrations {
+        let consul = self.consul.as_ref();
+        Integrations {
+            vault: self.vault.enabled,
+            consul: consul.is_some(),
+            vault_identity: self.vault.default_identity.clone(),
+            task_identity: consul.and_then(|consul| consul.task_identity.clone()),
+            service_identity: consul.and_then(|consul| consul.service_identity.clone()),
+        }
+    }
+}
+
+/// Reads the block.
+pub(crate) fn read(block: &mut Section<'_>, vault: &mut VaultSection) -> Result<(), ConfigError> {
+    let mut name = "default".to_owned();
+    block.text("name", &mut name)?;
+    if name != "default" {
+        block.skip("tasks log in to the cluster \"default\" only");
+        return Ok(());
+    }
+    let settings = &mut vault.settings;
+    block.choice("enabled", &mut vault.enabled)?;
+    block.text("address", &mut settings.address)?;
+    block.text("jwt_auth_backend_path", &mut settings.auth_path)?;
+    block.text("create_from_role", &mut settings.role)?;
+    block.text("namespace", &mut settings.namespace)?;
+    path(block, "ca_file", &mut settings.ca_file)?;
+    path(block, "ca_path", &mut settings.ca_path)?;
+    path(block, "cert_file", &mut settings.cert_file)?;
+    path(block, "key_file", &mut settings.key_file)?;
+    block.text("tls_server_name", &mut settings.tls_server_name)?;
+    block.choice("tls_skip_verify", &mut settings.tls_skip_verify)?;
+    block.block("default_identity", |block| {
+        task_identity(block, vault.default_identity.get_or_insert_default())
+    })
+}
+
+/// Reads what is signed of a default identity.
+pub(crate) fn identity(block: &mut Section<'_>, identity: &mut DefaultIdentity) -> Result<(), ConfigError> {
+    if let Some(audience) = block.texts("aud")? {
+        identity.audience = audience;
+    }
+    block.duration("ttl", &mut identity.ttl)?;
+    block.map("extra_claims", &mut identity.extra_claims)
+}
+
+/// Reads a default identity of tasks, which can also be shown to them.
+pub(crate) fn task_identity(block: &mut Section<'_>, into: &mut DefaultIdentity) -> Result<(), ConfigError> {
+    block.choice("env", &mut into.env)?;
+    block.choice("file", &mut into.file)?;
+    block.text("filepath", &mut into.filepath)?;
+    identity(block, into)
+}

@@ -1,0 +1,16 @@
+//! The header by which an allocation asks for the data of the one that it replaces.
+
+use http::HeaderName;
+use primitives::{AllocId, SecretId};
+use sha2::{Digest as _, Sha256};
+
+/// Says which allocation replaces the one that is asked for, and proves that its node asks.
+pub const HEIR: HeaderName = HeaderName::from_static("x-nomad-heir");
+
+/// Returns the value of [`HEIR`] by which the node with this secret asks for the data of `previous`.
+#[must_use]
+pub fn heir_proof(heir: AllocId, previous: AllocId, secret: SecretId) -> String {
+    let digest = Sha256::new().chain_update(secret.0.to_be_bytes()).chain_update(previous.0.to_be_bytes());
+    let proof: String = digest.finalize().iter().map(|byte| format!("{byte:02x}")).collect();
+    format!("{heir} {proof}")
+}

@@ -1,0 +1,135 @@
+//! The [`ServerLink`] of a client, as calls on its connection.
+//!
+//! Limits: [`PUSHES`] pushes wait for the client.
+
+use std::os::fd::OwnedFd;
+use std::sync::Arc;
+use std::time::Duration;
+
+use client::{BoxFuture, DataAnswer, DataRequest, LinkError, Registered, ServerLink};
+use futures::FutureExt as _;
+use model::link::{AllocPush, ClientMessage, LINK_VERSION, OLDEST_LINK_VERSION, ServerMessage};
+use model::lookup::{Findings, LookUp};
+use model::{AllocId, AllocUpdate, CsiClaim, IdentityName, Name, Nanos, Node, NodeEvent, SignedIdentity};
+use tokio::net::UnixListener;
+use tokio::sync::mpsc;
+
+use super::QuicLink;
+use crate::call_failure::CallFailure;
+
+/// Pushes that may wait to be looked at.
+const PUSHES: usize = 64;
+
+/// The link as a client holds it.
+pub struct Link(pub Arc<QuicLink>);
+
+impl Link {
+    fn tell(&self, message: ClientMessage) -> BoxFuture<'_, Result<(), LinkError>> {
+        Box::pin(async move { Ok(self.0.call(message).await.map(|_| ())?) })
+    }
+}
+
+impl ServerLink for Link {
+    fn register(&self, node: Node) -> BoxFuture<'_, Result<Registered, LinkError>> {
+        Box::pin(async move {
+            let introduction = self.0.introduction.get().cloned();
+            let message = ClientMessage::Register {
+                version: OLDEST_LINK_VERSION,
+                newest: LINK_VERSION,
+                node: Box::new(node),
+                introduction,
+            };
+            let answer = self.0.call(message).await;
+            if let Err(CallFailure::Unavailable(_)) = &answer {
+                // The next try asks another server: this one may be cut off from the leader.
+                self.0.hang_up("this server cannot register the client");
+            }
+            match answer? {
+                ServerMessage::Registered { ping_every, grace, .. } => {
+                    Ok(Registered { ping_every: ping_every.to_duration(), grace: grace.to_duration() })
+                }
+                other => Err(LinkError::Unavailable(format!("unexpected answer {other:?}"))),
+            }
+        })
+    }
+
+    fn ping(&self) -> BoxFuture<'_, Result<Duration, LinkError>> {
+        // The connection itself pings; what is left to find out is whether it is there.
+        let state = self.0.state();
+        let connected = state.connection.as_ref().is_some_and(|connection| !connection.is_closed());
+        let lost = || LinkError::Unavailable("the connection has ended".to_owned());
+        Box::pin(std::future::ready(if connected { Ok(state.ping_every) } else { Err(lost()) }))
+    }
+
+    fn update(&self, updates: Vec<AllocUpdate>) -> BoxFuture<'_, Result<(), LinkError>> {
+        self.tell(ClientMessage::Update(updates))
+    }
+
+    fn data(&self, request: DataRequest, to: OwnedFd) -> BoxFuture<'_, Result<DataAnswer, LinkError>> {
+        Box::pin(self.0.data(request, to))
+    }
+
+    fn events(&self, events: Vec<NodeEvent>) -> BoxFuture<'_, Result<(), LinkError>> {
+        self.tell(ClientMessage::Events(events))
+    }
+
+    fn leaving(&self, back_in: Nanos) -> BoxFuture<'_, Result<(), LinkError>> {
+        self.tell(ClientMessage::Leaving { back_in })
+    }
+
+    fn drain(&self, deadline: Nanos, ignore_system_jobs: bool) -> BoxFuture<'_, Result<(), LinkError>> {
+        self.tell(ClientMessage::Drain { deadline, ignore_system_jobs })
+    }
+
+    fn look_up(&self, look_up: LookUp) -> BoxFuture<'_, Result<Findings, LinkError>> {
+        Box::pin(async move {
+            match self.0.call(ClientMessage::LookUp(look_up)).await? {
+                ServerMessage::Found(findings) => Ok(findings),
+                other => Err(LinkError::Unavailable(format!("unexpected answer {other:?}"))),
+            }
+        })
+    }
+
+    fn identities(
+        &self,
+        alloc: AllocId,
+        wanted: Vec<IdentityName>,
+    ) -> BoxFuture<'_, Result<Vec<SignedIdentity>, LinkError>> {
+        Box::pin(async move {
+            match self.0.call(ClientMessage::Identities { alloc, wanted }).await? {
+                ServerMessage::Identities(signed) => Ok(signed),
+                other => Err(LinkError::Unavailable(format!("unexpected answer {other:?}"))),
+            }
+        })
+    }
+
+    fn claim_volume(&self, alloc: AllocId, volume: Name) -> BoxFuture<'_, Result<CsiClaim, LinkError>> {
+        Box::pin(async move {
+            match self.0.call(ClientMessage::ClaimVolume { alloc, volume }).await? {
+                ServerMessage::Claim(claim) => Ok(claim),
+                other => Err(LinkError::Unavailable(format!("unexpected answer {other:?}"))),
+            }
+        })
+    }
+
+    fn serve_api(&self, listener: UnixListener) -> BoxFuture<'static, ()> {
+        let api = self.0.api.get().cloned();
+        Box::pin(async move {
+            if let Some(api) = api {
+                api.serve_task(listener).await;
+            }
+        })
+    }
+
+    fn watch(&self) -> mpsc::Receiver<AllocPush> {
+        let (pushes, receiver) = mpsc::channel(PUSHES);
+        let link = Arc::clone(&self.0);
+        let watch = async move {
+            if let Err(error) = link.watch(pushes).await {
+                tracing::debug!(%error, "cannot watch allocations");
+            }
+        };
+        tokio::spawn(watch.boxed());
+        receiver
+    }
+}

@@ -1,0 +1,26 @@
+//! The error of certificates and their files.
+
+use std::path::PathBuf;
+
+use wire::with_causes;
+
+/// A failure to make, read or keep certificates.
+#[derive(Debug, thiserror::Error)]
+pub enum CertificateError {
+    /// Certificates cannot be used.
+    #[error("cannot use the certificates: {0}")]
+    Unusable(String),
+    /// A file cannot be read or written.
+    #[error("cannot use {}", path.display())]
+    File {
+        /// The file.
+        path: PathBuf,
+        /// The cause.
+        source: std::io::Error,
+    },
+}
+
+/// Reports an error, with its causes, as the reason that certificates cannot be used.
+pub fn certificate_error(error: impl std::error::Error + 'static) -> CertificateError {
+    CertificateError::Unusable(with_causes(&error))
+}
