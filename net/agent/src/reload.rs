@@ -116,6 +116,7 @@ impl Reload {
     pub(crate) fn run(&self) -> Result<(), AgentError> {
         let Some(source) = &self.source else { return Ok(()) };
         let config = source()?;
+        config.vault.check()?;
         self.use_certificates(&config)?;
         telemetry::log::set_level(config.log_settings()?.level);
         let mut in_force = self.in_force.lock();
@@ -160,6 +161,18 @@ mod tests {
             Arc::ptr_eq(&in_backend.in_force(&first), &reload.in_force(&first)),
             "it is put together once"
         );
+    }
+
+    #[test]
+    fn vault_settings_that_would_keep_the_agent_from_starting_change_nothing() {
+        let first = AgentConfig::default();
+        let mut next = AgentConfig { log_level: "WARN".to_owned(), ..first.clone() };
+        next.vault.enabled = true;
+        next.vault.settings.cert_file = Some("client.pem".into());
+        let reload = Reload::new(move || Ok(next.clone()));
+        let refused = reload.run().unwrap_err().to_string();
+        assert_eq!(refused, "vault.cert_file and vault.key_file belong together");
+        assert_eq!(reload.in_force(&first).log_level, first.log_level);
     }
 
     #[test]

@@ -30,6 +30,10 @@ impl VaultSection {
         Some(settings)
     }
 
+    /// Checks the settings of an enabled Vault.
+    ///
+    /// # Errors
+    /// The address is no URL, or a certificate lacks its key.
     pub fn check(&self) -> Result<(), ConfigError> {
         let problem = if !self.settings.has_valid_address() {
             "vault.address must be a URL such as \"https://vault.example.com:8200\""
