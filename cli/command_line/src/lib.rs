@@ -1,7 +1,7 @@
 //! The command line of nomadctl.
 //!
 //! Purpose: find the command that the arguments name, run it, and end with the exit code that scripts expect ([`run`]); help and
-//! the manual; the commands that hold a part of the agent (`local`). The others are in the crate `commands`, and all stand on
+//! the manual; the commands that need `model` or a server's code (`local`). The others are in the crate `commands`, and all stand on
 //! `frontend`.
 //!
 //! Limits: decides nothing about the cluster; runs no agent ([`Agents`] does).

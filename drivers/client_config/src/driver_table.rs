@@ -170,7 +170,7 @@ mod tests {
 
     /// The row to copy for a new driver, which a `plugin` block switches on. For one that is on by default, take `Offered::Always`, and
     /// `unless_off` in place of `if_set`. That suits only a driver that confines its tasks: `example` does not, so a copy of it that is
-    /// on by default lets jobs run on the bare host, and fails the test `by_default_only_raw_exec_is_unconfined…` in `drivers.rs`.
+    /// on by default lets jobs run on the bare host, and fails the test `by_default_only_raw_exec_is_unconfined…` in `drivers/client/src/drivers.rs`.
     static EXAMPLE: DriverRow = DriverRow {
         keys: builtin::example::KEYS,
         offered: Offered::OnRequest,

@@ -170,14 +170,10 @@ pub(crate) fn redeems_over_quic(config: &AgentConfig) -> bool {
 /// Answers a host that redeems its token there.
 pub(crate) fn receive<'a>(hosts: &'a NewHosts, newcomer: Newcomer) -> BoxFuture<'a, ()> {
     Box::pin(async move {
-        let certify = |Redemption { token, request, proof, address }| match hosts.certify(&NewHost {
-            token,
-            request,
-            proof,
-            address: Some(address),
-        }) {
-            Ok(Certified { certificate, ca, proof }) => Ok(Redeemed { certificate, ca, proof }),
-            Err(error) => Err(error.text().to_owned()),
+        let certify = |Redemption { token, request, proof, address }| {
+            let host = NewHost { token, request, proof, address: Some(address) };
+            let certified = hosts.certify(&host).map_err(|error| error.text().to_owned());
+            certified.map(|Certified { certificate, ca, proof }| Redeemed { certificate, ca, proof })
         };
         redeem::receive(newcomer, &certify).await;
     })

@@ -47,7 +47,7 @@ impl HostAddress {
 }
 
 /// Returns a text with every `{{ … }}` replaced by what it means on this host.
-pub fn expand(text: &str) -> Result<String, ConfigError> {
+pub(crate) fn expand(text: &str) -> Result<String, ConfigError> {
     if text.contains("{{") { expand_on(&addresses(), text) } else { Ok(text.to_owned()) }
 }
 

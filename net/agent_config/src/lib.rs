@@ -34,7 +34,7 @@ mod ui_section;
 mod vault_section;
 mod warnings;
 
-pub use address_template::{expand as expand_address, host_addresses};
+pub use address_template::host_addresses;
 pub use agent_config::{
     AclSection, AgentConfig, ClientSection, DrainSection, HostNetworkSection, HostVolumeSection,
     NetworkSection, PortsSection, ReservedSection, ServerSection, TlsSection,

@@ -21,11 +21,11 @@ pub(crate) const FILE: &str = "region.json";
 #[derive(Clone, Serialize, LeanDeserialize)]
 pub(crate) struct Membership {
     /// Certificates of the authorities that it trusts, PEM. The one that signs comes first.
-    pub authority: String,
+    pub(crate) authority: String,
     /// The agent's own certificate, PEM; those behind it tell who has yet to hear of a new authority why to trust it.
-    pub certificate: String,
+    pub(crate) certificate: String,
     /// Its key, PEM.
-    pub key: String,
+    pub(crate) key: String,
 }
 
 /// The certificates of a PEM text one by one.

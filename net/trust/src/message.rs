@@ -58,13 +58,13 @@ pub(crate) const NEEDS_TOKEN: &str = "it talks only to agents that have a certif
 #[derive(Serialize, LeanDeserialize)]
 pub(crate) struct Application {
     /// Its name, for the log.
-    pub name: String,
+    pub(crate) name: String,
     /// Its region.
-    pub region: Region,
+    pub(crate) region: Region,
     /// Its role.
-    pub role: Role,
+    pub(crate) role: Role,
     /// Its signing request, PEM.
-    pub request: String,
+    pub(crate) request: String,
     /// The key to seal the authority for, if the applicant is a server.
     #[serde(default)]
     pub(crate) door: Option<Blob>,
@@ -117,28 +117,28 @@ pub(crate) enum TrustResponse {
 #[derive(Clone, Serialize, LeanDeserialize)]
 pub(crate) struct This {
     /// Its region.
-    pub region: Region,
+    pub(crate) region: Region,
     /// Fingerprint of its authority; none if it has none yet.
-    pub authority: Option<String>,
+    pub(crate) authority: Option<String>,
     /// Names of the authorities in whose place that one came.
     #[serde(default)]
-    pub before: Vec<String>,
+    pub(crate) before: Vec<String>,
     /// Its id in consensus.
-    pub id: u64,
+    pub(crate) id: u64,
     /// Servers that it expects to found the cluster.
-    pub expect: usize,
+    pub(crate) expect: usize,
 }
 
 /// A certificate and what belongs to it.
 #[derive(Serialize, LeanDeserialize)]
 pub(crate) struct Certified {
     /// The certificate, PEM.
-    pub certificate: String,
+    pub(crate) certificate: String,
     /// That of the authority, PEM.
-    pub authority: String,
+    pub(crate) authority: String,
     /// The authority with its key, sealed for the server that asked.
     #[serde(default)]
-    pub sealed: Option<Blob>,
+    pub(crate) sealed: Option<Blob>,
     /// Proofs of gossip keys over all that.
     #[serde(default)]
     pub(crate) proofs: Vec<Blob>,
