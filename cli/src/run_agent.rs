@@ -11,9 +11,9 @@ use runtime::HugePages;
 pub(crate) fn run(args: &AgentArgs, context: &Context<'_>) -> CommandResult {
     let args = args.with_environment(context.env);
     let dev_dir = args.dev_dir();
-    let config = args.configuration().map_err(|error| failed(&error))?;
-    let settings = config.log_settings().map_err(|error| failed(&error))?;
-    log::start(&settings).map_err(|error| failed(&error))?;
+    let config = args.configuration().map_err(CommandError::caused_by)?;
+    let settings = config.log_settings().map_err(CommandError::caused_by)?;
+    log::start(&settings).map_err(CommandError::caused_by)?;
     for note in config.notes.iter().cloned().chain(args.notes()) {
         context.ui.warn(&note);
     }
@@ -25,7 +25,7 @@ pub(crate) fn run(args: &AgentArgs, context: &Context<'_>) -> CommandResult {
         drop(while_loading.take());
         context.ui.print(&describe(report));
     };
-    let signal = runtime.block_on(run_agent(config, reload, &started)).map_err(|error| failed(&error))?;
+    let signal = runtime.block_on(run_agent(config, reload, &started)).map_err(CommandError::caused_by)?;
     if let Some(dir) = dev_dir {
         // Whatever is left belongs to nobody.
         let _ = agent::remove_tree(&dir);
@@ -55,9 +55,4 @@ fn describe(report: &AgentReport) -> String {
         );
     }
     lines.join("\n")
-}
-
-/// An error with its causes.
-pub(crate) fn failed(error: &(dyn std::error::Error + 'static)) -> CommandError {
-    CommandError::failed(format!("Error: {}", wire::with_causes(error)))
 }

@@ -2,9 +2,7 @@
 
 use agent::dev::{DevCluster, DevReport};
 use dev_control::DevOptions;
-use frontend::{CommandResult, Context, Exit};
-
-use crate::run_agent::failed;
+use frontend::{CommandError, CommandResult, Context, Exit};
 
 /// Runs the cluster, and the job files in it, until the user ends it.
 pub(crate) fn run(options: DevOptions, jobs: &[String], context: &Context<'_>) -> CommandResult {
@@ -12,7 +10,7 @@ pub(crate) fn run(options: DevOptions, jobs: &[String], context: &Context<'_>) -
 }
 
 async fn serve(options: DevOptions, jobs: &[String], context: &Context<'_>) -> CommandResult {
-    let mut cluster = DevCluster::start(options).await.map_err(|error| failed(&error))?;
+    let mut cluster = DevCluster::start(options).await.map_err(CommandError::caused_by)?;
     let report = cluster.report().clone();
     let mut exit = Exit::OK;
     let run_jobs = async {

@@ -47,7 +47,7 @@ use self::deployment::DeploymentCommand;
 use self::eval::EvalCommand;
 use self::explain::ExplainCommand;
 use self::job::{ActionArgs, InitArgs, InspectArgs, JobCommand, PlanArgs, StartArgs, StopArgs, ValidateArgs};
-pub use self::job::{RunArgs, submission_of};
+pub use self::job::{GroupCount, RunArgs, submission_of};
 use self::namespace::NamespaceCommand;
 use self::node::NodeCommand;
 use self::operator::DebugArgs;

@@ -73,6 +73,18 @@ impl CommandError {
         CommandError::new(ErrorKind::Failed, message)
     }
 
+    /// A failure that needs no context: `Error: ` and the reason.
+    #[must_use]
+    pub fn because(reason: impl std::fmt::Display) -> CommandError {
+        CommandError::failed(format!("Error: {reason}"))
+    }
+
+    /// The same for an error, followed by its causes.
+    #[must_use]
+    pub fn caused_by(error: impl std::error::Error) -> CommandError {
+        CommandError::because(text::with_causes(&error))
+    }
+
     /// A failed request, such as `Error querying jobs: …`, with hints for the common reasons.
     #[must_use]
     pub fn request(doing: &str, error: &api::ApiError) -> CommandError {

@@ -15,7 +15,7 @@ use std::time::{Duration, Instant, SystemTime};
 use agent_config::AgentConfig;
 use futures::future::BoxFuture;
 use http::StatusCode;
-use http_api::{ApiError, Certified, NewHost};
+use http_api::ApiError;
 use parking_lot::Mutex;
 use server::Server;
 use trust::Authority;
@@ -94,7 +94,7 @@ impl NewHosts {
     }
 
     /// Signs the certificate of a host that has a token, which is spent then.
-    pub(crate) fn certify(&self, host: &NewHost) -> Result<Certified, ApiError> {
+    pub(crate) fn certify(&self, host: &Redemption) -> Result<Redeemed, ApiError> {
         let invited = self.redeem(host)?;
         let authority = self.authority()?;
         let mut request = LeafRequest::new(invited.role, self.region.clone());
@@ -106,7 +106,7 @@ impl NewHosts {
         let address =
             host.address.map_or_else(|| "an unknown address".to_owned(), |address| address.to_string());
         tracing::info!("the new {} at {address} has got its certificate", invited.role);
-        Ok(Certified { certificate, ca, proof })
+        Ok(Redeemed { certificate, ca, proof })
     }
 
     /// Signs a certificate of this authority anew.
@@ -118,7 +118,7 @@ impl NewHosts {
         })
     }
 
-    fn redeem(&self, host: &NewHost) -> Result<Waiting, ApiError> {
+    fn redeem(&self, host: &Redemption) -> Result<Waiting, ApiError> {
         let refused = || ApiError::new(StatusCode::FORBIDDEN, "the join token is unknown, used or expired");
         let mut waiting = self.waiting.lock();
         let one = waiting.get_mut(&host.token).ok_or_else(refused)?;
@@ -170,11 +170,7 @@ pub(crate) fn redeems_over_quic(config: &AgentConfig) -> bool {
 /// Answers a host that redeems its token there.
 pub(crate) fn receive<'a>(hosts: &'a NewHosts, newcomer: Newcomer) -> BoxFuture<'a, ()> {
     Box::pin(async move {
-        let certify = |Redemption { token, request, proof, address }| {
-            let host = NewHost { token, request, proof, address: Some(address) };
-            let certified = hosts.certify(&host).map_err(|error| error.text().to_owned());
-            certified.map(|Certified { certificate, ca, proof }| Redeemed { certificate, ca, proof })
-        };
+        let certify = |host| hosts.certify(&host).map_err(|error| error.text().to_owned());
         redeem::receive(newcomer, &certify).await;
     })
 }
@@ -199,8 +195,8 @@ mod tests {
         NewHosts::of(&config, &Region::new("eu").unwrap(), ("10.0.0.1:4647", "10.0.0.1:4646"), None).unwrap()
     }
 
-    fn asking(token: &JoinToken, request: &str) -> NewHost {
-        NewHost {
+    fn asking(token: &JoinToken, request: &str) -> Redemption {
+        Redemption {
             token: token.id.clone(),
             request: request.to_owned(),
             proof: token.prove(&["request", request]),
@@ -238,7 +234,7 @@ mod tests {
         let token: JoinToken = hosts.invite(Role::Client, Duration::from_secs(60)).unwrap().parse().unwrap();
         assert_eq!(token.address, "http://10.0.0.1:4646");
         let (key, request) = key_and_request().unwrap();
-        let forged = NewHost { proof: "00".repeat(32), ..asking(&token, &request) };
+        let forged = Redemption { proof: "00".repeat(32), ..asking(&token, &request) };
         assert_eq!(hosts.certify(&forged).unwrap_err().status(), 403);
         let certified = hosts.certify(&asking(&token, &request)).unwrap();
         assert!(token.is_proof(&["certificate", &certified.certificate, &certified.ca], &certified.proof));

@@ -10,12 +10,12 @@ use futures::future::BoxFuture;
 use gossip::{KeyOrder, KeyReport, Status};
 use http_api::cluster::Cluster as _;
 use http_api::{
-    ApiError, Certified, Departure, Joined, Listed, Membership, NewHost, Operations, RegionAuthority,
-    Renewal, Rollover,
+    ApiError, Departure, Joined, Listed, Membership, Operations, RegionAuthority, Renewal, Rollover,
 };
 use keyring::KeySource;
 use pki::rollover::Step;
 use server::{MembershipFailure, RestoreError};
+use trust::redeem::{Redeemed, Redemption};
 use wire::ca::Presented;
 use wire::{PeerIdentity, Role};
 
@@ -143,7 +143,7 @@ impl Operations for AgentBackend {
         self.new_hosts()?.invite(role, valid)
     }
 
-    fn certify_host(&self, host: &NewHost) -> Result<Certified, ApiError> {
+    fn certify_host(&self, host: &Redemption) -> Result<Redeemed, ApiError> {
         self.new_hosts()?.certify(host)
     }
 

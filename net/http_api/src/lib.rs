@@ -20,7 +20,5 @@ pub mod what_if;
 
 pub use diagnostics::{Diagnostics, JournalQuery, Schedulers};
 pub use http_server::*;
-pub use operations::{
-    Certified, Departure, Joined, Listed, Membership, NewHost, Operations, RegionAuthority, Renewal, Rollover,
-};
+pub use operations::{Departure, Joined, Listed, Membership, Operations, RegionAuthority, Renewal, Rollover};
 pub use secrets::{Rotation, Secrets};

@@ -2,7 +2,6 @@
 //!
 //! Limits: no route logic here; what only the leader can do is asked of the leader only.
 
-use std::net::IpAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -14,6 +13,7 @@ use lean_serde::LeanDeserialize;
 use model::{NodeId, SecretId};
 use pki::rollover::{Stage, Step};
 use serde::Serialize;
+use trust::redeem::{Redeemed, Redemption};
 use wire::ca::Presented;
 use wire::{PeerIdentity, Role};
 
@@ -26,30 +26,6 @@ pub struct Joined {
     pub count: usize,
     /// Addresses that did not, and why.
     pub problems: Vec<(String, String)>,
-}
-
-/// The request of a host that has no certificate.
-#[derive(Clone, Debug)]
-pub struct NewHost {
-    /// The id of its token.
-    pub token: String,
-    /// Its signing request, PEM.
-    pub request: String,
-    /// Proof that it knows the token's secret.
-    pub proof: String,
-    /// Its source address, if it came over TCP.
-    pub address: Option<IpAddr>,
-}
-
-/// The answer to a new host.
-#[derive(Clone, Debug)]
-pub struct Certified {
-    /// Its certificate, PEM.
-    pub certificate: String,
-    /// The certificate of the authority, PEM.
-    pub ca: String,
-    /// Proof that the server knows the token's secret.
-    pub proof: String,
 }
 
 /// The authority of a region.
@@ -141,7 +117,7 @@ pub trait Operations: Send + Sync {
     fn join_token(&self, role: Role, valid: Duration) -> Result<String, ApiError>;
 
     /// Signs the certificate of a new host that has a token.
-    fn certify_host(&self, host: &NewHost) -> Result<Certified, ApiError>;
+    fn certify_host(&self, host: &Redemption) -> Result<Redeemed, ApiError>;
 
     /// Signs the certificate anew that a member has shown on its connection; only where the key of the authority is.
     fn renew_certificate<'a>(

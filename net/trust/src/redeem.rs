@@ -23,8 +23,8 @@ pub struct Redemption {
     pub request: String,
     /// Proof that the host knows the token's secret.
     pub proof: String,
-    /// The address that it asks from.
-    pub address: IpAddr,
+    /// The address that it asks from, unless it came through a unix socket or another agent.
+    pub address: Option<IpAddr>,
 }
 
 /// The answer to a new host.
@@ -45,7 +45,7 @@ pub async fn receive(newcomer: Newcomer, certify: &(dyn Fn(Redemption) -> Result
         let Question::Redeem { token, request, proof } = question else {
             return TrustResponse::Refused(NEEDS_TOKEN.to_owned());
         };
-        match certify(Redemption { token, request, proof, address }) {
+        match certify(Redemption { token, request, proof, address: Some(address) }) {
             Ok(Redeemed { certificate, ca, proof }) => TrustResponse::Redeemed { certificate, ca, proof },
             Err(reason) => TrustResponse::Refused(reason),
         }

@@ -60,19 +60,16 @@ pub(crate) struct DevArgs {
 
 impl DevArgs {
     pub(crate) fn run(&self, context: &Context<'_>, agents: &dyn Agents) -> CommandResult {
-        let failed = |error: &(dyn std::error::Error + 'static)| {
-            CommandError::failed(format!("Error: {}", wire::with_causes(error)))
-        };
         if let Some(order) = order(&self.jobs)? {
             let said = one_thread()?.block_on(send_order(&order, self.http_port));
-            context.ui.print(&said.map_err(|error| failed(&error))?);
+            context.ui.print(&said.map_err(CommandError::caused_by)?);
             return Ok(Exit::OK);
         }
         for job in &self.jobs {
             JobFile::require(job, context)?;
         }
         let level: log::Level = self.log_level.parse().map_err(CommandError::failed)?;
-        log::start(&log::Settings::new(level)).map_err(|error| failed(&error))?;
+        log::start(&log::Settings::new(level)).map_err(CommandError::caused_by)?;
         let options = DevOptions {
             regions: self.regions,
             servers: self.servers,

@@ -30,7 +30,7 @@ impl ValidateArgs {
             }
             checked => checked,
         });
-        checked.map_err(|error| CommandError::failed(format!("Error: {}", wire::with_causes(&error))))?;
+        checked.map_err(CommandError::caused_by)?;
         for obstacle in config.obstacles() {
             warn_of(&obstacle);
         }

@@ -35,6 +35,7 @@ pub(super) use inspect::InspectArgs;
 pub(super) use plan::PlanArgs;
 pub(super) use queue::queue_position;
 pub use run::RunArgs;
+pub use scale::GroupCount;
 pub(super) use start::StartArgs;
 pub use start::submission_of;
 pub(super) use status::StatusArgs;

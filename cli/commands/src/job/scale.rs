@@ -35,6 +35,13 @@ pub(crate) struct ScaleArgs {
     #[arg(value_name = "job")]
     job: String,
 
+    #[command(flatten)]
+    target: GroupCount,
+}
+
+/// The arguments after the job: a task group, which may be left out, and its new count.
+#[derive(clap::Args, Debug)]
+pub struct GroupCount {
     /// Task group, or the count if the job has only one group
     #[arg(value_name = "group")]
     group_or_count: String,
@@ -44,15 +51,24 @@ pub(crate) struct ScaleArgs {
     count: Option<String>,
 }
 
-impl ScaleArgs {
-    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+impl GroupCount {
+    /// Returns the group, if one is named, and the count.
+    ///
+    /// # Errors
+    /// The count is no number.
+    pub fn parse(&self) -> Result<(Option<&str>, u64), CommandError> {
         let (group, count) = match &self.count {
             Some(count) => (Some(self.group_or_count.as_str()), count),
             None => (None, &self.group_or_count),
         };
-        let count: u64 = count
-            .parse()
-            .map_err(|_| CommandError::failed(format!("Invalid count {count:?}: expected a number")))?;
+        let wrong = |_| CommandError::failed(format!("Invalid count {count:?}: expected a number"));
+        Ok((group, count.parse().map_err(wrong)?))
+    }
+}
+
+impl ScaleArgs {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        let (group, count) = self.target.parse()?;
         let client = context.client(&self.global)?;
         let job = find_job(&client, context, &self.job).await?;
         let client = in_namespace(&client, &job);

@@ -2,7 +2,7 @@
 
 use std::time::SystemTime;
 
-use frontend::{CommandResult, Context, Exit};
+use frontend::{CommandError, CommandResult, Context, Exit};
 use wire::ca::{CaRequest, ClusterCa, Subject};
 
 use super::file;
@@ -82,7 +82,7 @@ impl CaCreateArgs {
                 postal_code: self.postal_code,
             },
         };
-        let ca = ClusterCa::create(&request, SystemTime::now()).map_err(|error| file::failed(&error))?;
+        let ca = ClusterCa::create(&request, SystemTime::now()).map_err(CommandError::caused_by)?;
         let pair = ca.to_pem();
         file::write_pair((&cert_path, &pair.cert_pem), (&key_path, &pair.key_pem))?;
         context.ui.print(&format!("==> CA certificate saved to: {cert_path}"));

@@ -1,7 +1,7 @@
 //! `tls ca info`.
 
 use frontend::format::KeyValue;
-use frontend::{CommandResult, Context, Exit};
+use frontend::{CommandError, CommandResult, Context, Exit};
 use wire::ca::CertInfo;
 
 use super::file;
@@ -16,7 +16,7 @@ pub(crate) struct CaInfoArgs {
 
 impl CaInfoArgs {
     pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
-        let info = CertInfo::from_pem(&file::read(&self.file)?).map_err(|error| file::failed(&error))?;
+        let info = CertInfo::from_pem(&file::read(&self.file)?).map_err(CommandError::caused_by)?;
         let text = KeyValue::new()
             .add("Serial Number", &info.serial_number)
             .add("Issuer CN", &info.issuer_common_name)

@@ -25,26 +25,26 @@ pub(super) struct Move<'a> {
     pub(super) force: bool,
 }
 
-fn failed(reason: impl std::fmt::Display) -> CommandError {
-    CommandError::failed(format!("Error: {reason}"))
-}
-
 impl Move<'_> {
     /// Makes the new authority, unless that was done before, and waits until all agents have certificates of it.
     pub(super) async fn begin(&self, seen: &Value) -> CommandResult {
         let (ui, dir) = (self.context.ui, self.dir.display());
         let mut folder = AuthorityFolder::open(self.dir).map_err(file::no_authority)?;
         if !folder.fingerprints().iter().any(|one| one == text(seen, "Authority")) {
-            return Err(failed(format!("the cluster has another authority than the one in {dir}")));
+            return Err(CommandError::because(format!(
+                "the cluster has another authority than the one in {dir}"
+            )));
         }
         if !folder.is_moving() {
             let regions =
                 self.client.json::<Vec<String>>(Request::get("/v1/regions", api::Query::default())).await;
             if regions.map_err(|error| CommandError::request("listing regions", &error))?.value.len() > 1 {
-                return Err(failed("other regions trust this authority, and would not follow")
-                    .hint("Move all of them by hand: see 'nomadctl help production'."));
+                return Err(CommandError::because(
+                    "other regions trust this authority, and would not follow",
+                )
+                .hint("Move all of them by hand: see 'nomadctl help production'."));
             }
-            folder = folder.begin().map_err(failed)?;
+            folder = folder.begin().map_err(CommandError::because)?;
         }
         ui.print("==> There is a new authority. All agents come to trust it, and get new certificates.");
         ui.print("    Keep a copy of the new ca.pem, ca-key.pem and ca-link.pem elsewhere.");
@@ -65,12 +65,15 @@ impl Move<'_> {
         if let Some(own) = shown_certificate(self.client.config())
             && folder.is_outdated(&file::read(&own.to_string_lossy())?)
         {
-            return Err(failed(format!("{} is a certificate of the old authority", own.display()))
-                .hint(format!("Run 'nomadctl tls cert renew -dir {dir}' first.")));
+            return Err(CommandError::because(format!(
+                "{} is a certificate of the old authority",
+                own.display()
+            ))
+            .hint(format!("Run 'nomadctl tls cert renew -dir {dir}' first.")));
         }
         if folder.is_moving() {
             self.await_members(&folder).await?;
-            folder = folder.finish().map_err(failed)?;
+            folder = folder.finish().map_err(CommandError::because)?;
         }
         self.await_members(&folder).await?;
         let authority = folder.fingerprints().join(" and ");
@@ -97,11 +100,14 @@ impl Move<'_> {
                 return Ok(());
             }
             if is_late && has_leader_followed {
-                return Err(failed(format!("not all members have followed: {}", behind(&seen).join(", ")))
-                    .hint("Run the command again to go on from here; -force goes on without them."));
+                return Err(CommandError::because(format!(
+                    "not all members have followed: {}",
+                    behind(&seen).join(", ")
+                ))
+                .hint("Run the command again to go on from here; -force goes on without them."));
             }
             if is_late {
-                return Err(failed("the leader has not followed")
+                return Err(CommandError::because("the leader has not followed")
                     .hint("Does a running server name this folder's key as tls.ca_key_file? Its log and the leader's say more."));
             }
             if has_leader_followed && told != progress(&seen) {

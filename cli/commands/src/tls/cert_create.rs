@@ -67,7 +67,7 @@ impl CertCreateArgs {
             _ => return Err(CommandError::failed("Please provide exactly one of -server, -client and -cli")),
         };
         let region = self.region.as_deref().or_else(|| context.env.get("NOMAD_REGION")).unwrap_or("global");
-        let region = Region::new(region).map_err(|error| CommandError::failed(format!("Error: {error}")))?;
+        let region = Region::new(region).map_err(CommandError::because)?;
         let ca_path = self.ca.unwrap_or_else(|| format!("{}-agent-ca.pem", self.domain));
         let key_path = self.key.unwrap_or_else(|| format!("{}-agent-ca-key.pem", self.domain));
         if !Path::new(&ca_path).exists() {
@@ -75,7 +75,7 @@ impl CertCreateArgs {
             return Err(CommandError::failed(text));
         }
         let ca = ClusterCa::load(&file::read(&ca_path)?, &file::read(&key_path)?)
-            .map_err(|error| file::failed(&error))?;
+            .map_err(CommandError::caused_by)?;
         let stem = format!("{region}-{}-{}", role.label(), self.domain);
         let request = LeafRequest {
             days: self.days,
@@ -84,7 +84,7 @@ impl CertCreateArgs {
             additional_addresses: self.additional_ipaddress,
             ..LeafRequest::new(role, region)
         };
-        let pair = ca.issue(&request, SystemTime::now()).map_err(|error| file::failed(&error))?;
+        let pair = ca.issue(&request, SystemTime::now()).map_err(CommandError::caused_by)?;
         let (cert_file, key_file) = (format!("{stem}.pem"), format!("{stem}-key.pem"));
         file::write_pair((&cert_file, &pair.cert_pem), (&key_file, &pair.key_pem))?;
         context.ui.print(&format!("==> {title} Certificate saved to {cert_file}"));

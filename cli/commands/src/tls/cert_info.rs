@@ -1,7 +1,7 @@
 //! `tls cert info`.
 
 use frontend::format::KeyValue;
-use frontend::{CommandResult, Context, Exit};
+use frontend::{CommandError, CommandResult, Context, Exit};
 use wire::ca::CertInfo;
 
 use super::file;
@@ -16,7 +16,7 @@ pub(crate) struct CertInfoArgs {
 
 impl CertInfoArgs {
     pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
-        let info = CertInfo::from_pem(&file::read(&self.file)?).map_err(|error| file::failed(&error))?;
+        let info = CertInfo::from_pem(&file::read(&self.file)?).map_err(CommandError::caused_by)?;
         let addresses: Vec<String> = info.addresses.iter().map(ToString::to_string).collect();
         let text = KeyValue::new()
             .add("Serial Number", &info.serial_number)

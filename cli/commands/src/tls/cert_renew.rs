@@ -28,12 +28,12 @@ impl CertRenewArgs {
             Some(self.dir.join("cli.pem")).filter(|file| file.exists()).into_iter().chain(own).collect();
         files.dedup();
         if files.is_empty() {
-            return Err(CommandError::failed(format!("Error: {} has no cli.pem", self.dir.display())).hint(
+            return Err(CommandError::because(format!("{} has no cli.pem", self.dir.display())).hint(
                 "Name a certificate with -client-cert, or make one with 'nomadctl tls cert create -cli'.",
             ));
         }
         for file in files {
-            folder.renew(&file).map_err(|reason| CommandError::failed(format!("Error: {reason}")))?;
+            folder.renew(&file).map_err(CommandError::because)?;
             context.ui.print(&format!("==> Renewed {}", file.display()));
         }
         context

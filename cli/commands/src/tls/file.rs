@@ -8,7 +8,7 @@ use std::path::Path;
 
 use frontend::CommandError;
 use frontend::format::Clock;
-use wire::ca::{CaError, CertInfo};
+use wire::ca::CertInfo;
 
 /// Writes new files, the first of which is a certificate and the second its key.
 pub(super) fn write_pair(cert: (&str, &str), key: (&str, &str)) -> Result<(), CommandError> {
@@ -40,12 +40,6 @@ pub(super) fn read(path: &str) -> Result<String, CommandError> {
     std::fs::read_to_string(path).map_err(failed)
 }
 
-/// Words a failure with its cause.
-pub(super) fn failed(error: &CaError) -> CommandError {
-    let cause = std::error::Error::source(error).map(|cause| format!(": {cause}")).unwrap_or_default();
-    CommandError::failed(format!("Error: {error}{cause}"))
-}
-
 /// Returns when a certificate expires.
 pub(super) fn expiry(info: &CertInfo, clock: &Clock) -> String {
     clock.absolute(info.not_after_s.saturating_mul(1_000_000_000))
@@ -53,6 +47,6 @@ pub(super) fn expiry(info: &CertInfo, clock: &Clock) -> String {
 
 /// Words why a folder has no authority that can sign.
 pub(super) fn no_authority(reason: impl std::fmt::Display) -> CommandError {
-    CommandError::failed(format!("Error: {reason}"))
+    CommandError::because(reason)
         .hint("Run this as root on the first server, with the folder of 'nomadctl tls init' as -dir.")
 }

@@ -45,8 +45,7 @@ impl InitArgs {
         let dir = std::path::absolute(&self.dir).map_err(failed)?;
         let has_ca_key = match &self.token {
             Some(token) => {
-                let token: JoinToken =
-                    token.parse().map_err(|error| CommandError::failed(format!("Error: {error}")))?;
+                let token: JoinToken = token.parse().map_err(CommandError::because)?;
                 one_thread()?.block_on(join(&token, &dir))?;
                 false
             }
@@ -63,18 +62,18 @@ impl InitArgs {
 
 /// Makes the first certificates, and an authority unless the folder has one.
 fn found(region: &str, dir: &Path) -> Result<(), CommandError> {
-    let region = Region::new(region).map_err(|error| CommandError::failed(format!("Error: {error}")))?;
+    let region = Region::new(region).map_err(CommandError::because)?;
     let now = SystemTime::now();
-    let unmade = |error| file::failed(&error);
     let [own, own_key, trusted, key] =
         ["agent.pem", "agent-key.pem", "ca.pem", "ca-key.pem"].map(|name| path(dir, name));
     file::expect_absent(&[own.as_str(), own_key.as_str()])?;
     let is_kept = Path::new(&trusted).exists() && Path::new(&key).exists();
     let ca = if is_kept {
-        trust::certificates::authority_in(&file::read(&trusted)?, &file::read(&key)?, &region)
-            .map_err(|reason| unusable(format!("cannot sign with {key} for {trusted}: {reason}")))?
+        trust::certificates::authority_in(&file::read(&trusted)?, &file::read(&key)?, &region).map_err(
+            |reason| CommandError::because(format!("cannot sign with {key} for {trusted}: {reason}")),
+        )?
     } else {
-        let ca = ClusterCa::create(&CaRequest::default(), now).map_err(unmade)?;
+        let ca = ClusterCa::create(&CaRequest::default(), now).map_err(CommandError::caused_by)?;
         let pair = ca.to_pem();
         write(dir, "ca", &pair.cert_pem, &pair.key_pem)?;
         ca
@@ -88,7 +87,7 @@ fn found(region: &str, dir: &Path) -> Result<(), CommandError> {
             // So that HTTPS works at the address of this host, too.
             request.additional_addresses = agent_config::host_addresses();
         }
-        let pair = ca.issue(&request, now).map_err(unmade)?;
+        let pair = ca.issue(&request, now).map_err(CommandError::caused_by)?;
         write(dir, name, &pair.cert_pem, &pair.key_pem)?;
     }
     Ok(())
@@ -100,7 +99,7 @@ async fn join(token: &JoinToken, dir: &Path) -> Result<(), CommandError> {
     let files = ["ca.pem", "agent.pem", "agent-key.pem"].map(|name| path(dir, name));
     file::expect_absent(&files.each_ref().map(String::as_str))
         .map_err(|error| error.hint("The token was not used. Give another folder with -dir."))?;
-    let (key, request) = key_and_request().map_err(|error| file::failed(&error))?;
+    let (key, request) = key_and_request().map_err(CommandError::caused_by)?;
     let Redeemed { certificate, ca, proof } = match token.address.strip_prefix(QUIC) {
         Some(address) => {
             let asked = redeem(address, token, &request).await;
@@ -110,7 +109,7 @@ async fn join(token: &JoinToken, dir: &Path) -> Result<(), CommandError> {
     };
     let (certificate, ca) = (certificate.as_str(), ca.as_str());
     if !token.is_proof(&["certificate", certificate, ca], &proof) {
-        return Err(unusable(format!(
+        return Err(CommandError::because(format!(
             "{} does not know the token: it is another server than made it",
             token.address
         )));
@@ -120,20 +119,16 @@ async fn join(token: &JoinToken, dir: &Path) -> Result<(), CommandError> {
 }
 
 async fn redeem_over_http(token: &JoinToken, request: &str) -> Result<Redeemed, CommandError> {
-    let address = Address::parse(&token.address).map_err(unusable)?;
+    let address = Address::parse(&token.address).map_err(CommandError::because)?;
     let mut config = ClientConfig::new(address);
     // The server proves by the token who it is; there is no certificate yet to check it with.
     config.tls.skip_verify = true;
-    let client = Client::new(config).map_err(unusable)?;
+    let client = Client::new(config).map_err(CommandError::because)?;
     let body = json!({ "Token": token.id, "Request": request, "Proof": token.prove(&["request", request]) });
     let asked = client.json::<Value>(Request::put("/v1/tls/certificate", api::Query::default(), body)).await;
     let reply = asked.map_err(|error| CommandError::request("asking for a certificate", &error))?.value;
     let text = |name: &str| reply[name].as_str().unwrap_or_default().to_owned();
     Ok(Redeemed { certificate: text("Certificate"), ca: text("CA"), proof: text("Proof") })
-}
-
-fn unusable(reason: impl std::fmt::Display) -> CommandError {
-    CommandError::failed(format!("Error: {reason}"))
 }
 
 fn path(dir: &Path, name: &str) -> String {

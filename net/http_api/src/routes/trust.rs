@@ -8,6 +8,7 @@ use pki::admission::{Inviter, may_invite};
 use pki::rollover::Step;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
+use trust::redeem::Redemption;
 use wire::Role;
 use wire::ca::Presented;
 use wire::http::ListenerKind;
@@ -17,7 +18,7 @@ use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Method, Reach, handler};
-use crate::{ApiError, Call, Membership, NewHost, Renewal, Reply, Route};
+use crate::{ApiError, Call, Membership, Renewal, Reply, Route};
 
 /// Longest time that a token may be valid.
 const MAX_TTL: Duration = Duration::from_secs(24 * 3600);
@@ -175,7 +176,7 @@ async fn certificate<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     };
     let body = call.take_json().await?;
     let text = |name: &str| field(&body, name).and_then(Value::as_str).unwrap_or_default().to_owned();
-    let host = NewHost { token: text("Token"), request: text("Request"), proof: text("Proof"), address };
+    let host = Redemption { token: text("Token"), request: text("Request"), proof: text("Proof"), address };
     let certified = call.backend.certify_host(&host)?;
     Reply::json(&json!({
         "Certificate": certified.certificate, "CA": certified.ca, "Proof": certified.proof,

@@ -20,8 +20,7 @@ impl ClientStateArgs {
     pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
         let below = self.dir.join("client");
         let dir = if below.is_dir() { &below } else { &self.dir };
-        let state = client::kept_state(dir)
-            .map_err(|error| CommandError::failed(format!("Error: {}", wire::with_causes(&error))))?;
+        let state = client::kept_state(dir).map_err(CommandError::caused_by)?;
         context.ui.print(&ordered_json(&state));
         Ok(Exit::OK)
     }

@@ -1,7 +1,7 @@
 //! `whatif scale`.
 
-use frontend::Context;
-use frontend::{CommandError, CommandResult};
+use commands::GroupCount;
+use frontend::{CommandResult, Context};
 use serde_json::json;
 
 use super::ask::AskArgs;
@@ -18,25 +18,15 @@ pub(crate) struct ScaleArgs {
     #[arg(value_name = "job")]
     job: String,
 
-    /// Task group, or the count if the job has only one group
-    #[arg(value_name = "group")]
-    group_or_count: String,
-
-    /// New number of allocations
-    #[arg(value_name = "count")]
-    count: Option<String>,
+    #[command(flatten)]
+    target: GroupCount,
 }
 
 impl ScaleArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
-        let (group, count) = match &self.count {
-            Some(count) => (self.group_or_count.as_str(), count),
-            None => ("", &self.group_or_count),
-        };
-        let count: u64 = count
-            .parse()
-            .map_err(|_| CommandError::failed(format!("Invalid count {count:?}: expected a number")))?;
-        let question = json!({ "Scale": { "JobID": self.job, "Group": group, "Count": count } });
+        let (group, count) = self.target.parse()?;
+        let question =
+            json!({ "Scale": { "JobID": self.job, "Group": group.unwrap_or_default(), "Count": count } });
         self.ask.ask(&question, None, context).await
     }
 }

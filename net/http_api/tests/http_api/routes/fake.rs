@@ -18,9 +18,9 @@ use http_api::authorize::{Caller, Permit};
 use http_api::cluster::{AgentInfo, Cluster, Events, LocalClient, ServerInfo};
 use http_api::query::Consistency;
 use http_api::{
-    ApiError, Backend, Certified, Contact, Departure, Destination, Diagnostics, Joined, JournalQuery, Listed,
-    Membership, NewHost, Operations, Position, RegionAuthority, Rollover, Rotation, Schedulers, Secrets,
-    Watch, access,
+    ApiError, Backend, Contact, Departure, Destination, Diagnostics, Joined, JournalQuery, Listed,
+    Membership, Operations, Position, RegionAuthority, Rollover, Rotation, Schedulers, Secrets, Watch,
+    access,
 };
 use keyring::{KeySource, Keyring};
 use model::document::GoMap;
@@ -33,6 +33,7 @@ use state::watch::WatchKey;
 use state::{Applied, Command, Entry, News, Snapshot, State};
 use telemetry::metrics::{Gauges, Registry, Report, Series};
 use tokio::sync::watch;
+use trust::redeem::{Redeemed, Redemption};
 use wire::Role;
 
 /// The start of the fake's clock, in ns since the epoch.
@@ -481,7 +482,7 @@ impl Operations for Fake {
         Ok(RegionAuthority { region: "global".to_owned(), certificate: "a certificate".to_owned() })
     }
 
-    fn certify_host(&self, _: &NewHost) -> Result<Certified, ApiError> {
+    fn certify_host(&self, _: &Redemption) -> Result<Redeemed, ApiError> {
         Err(ApiError::permission_denied())
     }
 

@@ -44,7 +44,7 @@ impl KeyArgs {
             Err(error) => return Err(failed(error)),
         };
         let key = SnapshotKey::read(&self.file);
-        let key = key.map_err(|error| CommandError::failed(format!("Error: {error}")))?.name();
+        let key = key.map_err(CommandError::because)?.name();
         context.ui.print(&if is_new {
             format!("Key {key} written to {name}. Keep a copy apart from the snapshots: they cannot be read whole without it")
         } else {

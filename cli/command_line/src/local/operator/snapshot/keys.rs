@@ -29,7 +29,7 @@ impl KeyArgs {
             None => Ok(SnapshotKeys::Configured),
             Some(path) => {
                 let key = SnapshotKey::read(path);
-                let key = key.map_err(|error| CommandError::failed(format!("Error: {error}")))?;
+                let key = key.map_err(CommandError::because)?;
                 Ok(SnapshotKeys::SealedWith(STANDARD.encode(key.secret())))
             }
         }
