@@ -117,8 +117,10 @@ impl Reload {
         let Some(source) = &self.source else { return Ok(()) };
         let config = source()?;
         config.vault.check()?;
+        let level = config.log_settings()?.level;
+        // The last step that can fail, and the first that changes something.
         self.use_certificates(&config)?;
-        telemetry::log::set_level(config.log_settings()?.level);
+        telemetry::log::set_level(level);
         let mut in_force = self.in_force.lock();
         (in_force.config, in_force.shown) = (None, None);
         in_force.log_level = Some(config.log_level.clone());
