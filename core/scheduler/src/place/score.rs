@@ -236,7 +236,7 @@ impl GroupPass {
         terms
     }
 
-    /// Tells every term in the documented order, and whether it counts or is only shown.
+    /// Tells every term in the order in which they are added, and whether it counts or is only shown.
     fn each_term(&self, alike: Alike, penalty: bool, mut tell: impl FnMut(ScorePart, f64, bool)) {
         let fit = self.algorithm.score(alike.has, alike.used, &self.ask, alike.devices.fill);
         tell(self.algorithm.part(), fit, true);

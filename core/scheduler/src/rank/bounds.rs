@@ -1,4 +1,4 @@
-//! Scores of all places in single precision, good enough to leave out most of them.
+//! Approximate scores in single precision, good enough to leave out most cohorts. A place is the number of a cohort.
 //!
 //! Each is within [`Bounds::MARGIN`] of the exact score. Places that may not be used are at minus infinity.
 
