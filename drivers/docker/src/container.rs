@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use driver::{StartError, TaskConfig, TaskId};
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 use text::matches_wildcard;
 
 use crate::config::Config;

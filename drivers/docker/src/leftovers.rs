@@ -5,8 +5,9 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use lean_serde::json;
 use parking_lot::Mutex;
-use serde_json::{Value, json};
+use serde_json::Value;
 use text::percent_encode;
 
 use crate::container::{AGENT_LABEL, TASK_LABEL};

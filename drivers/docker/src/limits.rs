@@ -1,8 +1,9 @@
 //! Limits and rights of a container, from what the task asks for and the agent allows.
 
 use driver::{Resources, StartError, TaskConfig};
+use lean_serde::json;
 use sandbox::isolate::CapabilitySet;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::config::Config;
 use crate::daemon::Connection;

@@ -9,8 +9,9 @@ use std::path::{Component, Path, PathBuf};
 
 use driver::config::Decoded;
 use driver::{Mount as Volume, Propagation, StartError, TaskConfig};
+use lean_serde::json;
 use sandbox::beneath::{Links, Root};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::config::Config;
 use crate::settings::DockerSettings;

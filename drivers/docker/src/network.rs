@@ -3,7 +3,8 @@
 use std::net::IpAddr;
 
 use driver::{StartError, TaskConfig, TaskPort};
-use serde_json::{Map, Value, json};
+use lean_serde::json;
+use serde_json::{Map, Value};
 
 use crate::config::Config;
 use crate::container::IPV6_LABEL;

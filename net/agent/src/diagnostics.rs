@@ -10,8 +10,9 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use http_api::{ApiError, Diagnostics, JournalQuery, Schedulers};
+use lean_serde::json;
 use model::JobKind;
-use serde_json::{Value, json};
+use serde_json::Value;
 use server::WorkerSettings;
 use telemetry::metrics::{self, Report};
 

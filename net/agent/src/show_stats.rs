@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use client::{
     AllocStats, CheckResult, DeviceStats, DiskStats, GpuUsage, HostStats, Reading, TaskUsage, UsageOfTask,
 };
-use serde_json::{Map, Value, json};
+use lean_serde::json;
+use serde_json::{Map, Value};
 
 /// A host's figures.
 pub(crate) fn host(stats: &HostStats) -> Value {

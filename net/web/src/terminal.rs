@@ -6,7 +6,8 @@
 use std::collections::VecDeque;
 
 use avt::{Color, Observation, Observer, Pen, Row, Terminal};
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 /// Most columns and rows.
 const MAX_SIZE: (u16, u16) = (500, 200);

@@ -7,8 +7,8 @@ use frontend::GlobalArgs;
 use frontend::follow::Monitor;
 use frontend::format::{Length, canonical_json};
 use frontend::{CommandError, CommandResult, Exit};
+use lean_serde::json;
 use primitives::lean::LeanSort as _;
-use serde_json::json;
 
 use super::find::{find_job, in_namespace};
 

@@ -5,7 +5,8 @@ use std::path::Path;
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 use crate::spec::{self, Spec};
 

@@ -3,7 +3,8 @@
 use api::{ApiError, Method, segment};
 use frontend::Context;
 use frontend::{CommandError, CommandResult, Exit};
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 use super::{METHOD, TrustArgs, checked, done, fields, report_existing};
 use crate::external_service::{ConnectionFlags, ExternalService};

@@ -5,7 +5,8 @@ use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::OutputArgs;
 use frontend::{CommandError, CommandResult, Exit};
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 use super::{METHOD, TrustArgs, checked, done, fields, report_existing};
 use crate::external_service::{ConnectionFlags, ExternalService};

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use api::{Client, Request};
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 use tokio::time::Instant;
 
 use super::ca_rotate_files::Move;

@@ -4,8 +4,9 @@ use std::path::Path;
 
 use api::{Address, Client, ClientConfig, Request};
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use lean_serde::json;
 use primitives::Nanos;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// Create a one-time token for a new host
 ///

@@ -14,8 +14,9 @@ use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::span;
 use frontend::{CommandError, CommandResult, Exit};
+use lean_serde::json;
 use rustix::process::{Pid, Signal, kill_process};
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::process::{Child, Command};
 use tokio::time::{Instant, sleep};
 

@@ -7,7 +7,8 @@ use clap::ValueEnum;
 use frontend::CommandError;
 use frontend::Context;
 use frontend::format::{KeyValue, render_template};
-use serde_json::{Map, Value, json};
+use lean_serde::json;
+use serde_json::{Map, Value};
 
 /// The output format of a variable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -1,7 +1,8 @@
 //! A volume of a CSI plugin as people write it.
 
 use frontend::CommandError;
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 use super::file::{add_sizes, capabilities};
 use crate::spec::Spec;

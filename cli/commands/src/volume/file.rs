@@ -1,7 +1,8 @@
 //! A volume as people write it.
 
 use frontend::CommandError;
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 use super::csi_file;
 use crate::spec::Spec;

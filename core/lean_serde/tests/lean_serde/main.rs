@@ -1,5 +1,7 @@
 //! Differential tests: the derive reads what serde's derive reads, and refuses the rest in the same words.
 
+mod json;
+
 use std::fmt::Debug;
 
 use proptest::prelude::*;

@@ -9,9 +9,10 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
+use lean_serde::json;
 use model::{Dns, Name, NetworkStatus};
 use sandbox::network::INNER;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use tokio::io::AsyncWriteExt;
 
 use super::make::MakeError;

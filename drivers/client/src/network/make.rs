@@ -7,10 +7,10 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::sync::Arc;
 
+use lean_serde::json;
 use model::lean::LeanCollect as _;
 use model::{AllocId, Name, NetworkStatus, Node, NodeNetwork};
 use sandbox::network::{self as host, Attachment, Attachment6, INNER};
-use serde_json::json;
 
 use super::request::{Mode, NetworkRequest};
 use super::{cni, files, forward, ipam, rules};

@@ -15,9 +15,10 @@ use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
 use integrations::{ConsulSettings, RemoteError, consul_attributes};
+use lean_serde::json;
 use model::lean::LeanCollect as _;
 use model::{AllocId, AllocUpdate, Name, RunState, SERVICE_ID_PREFIX, ServiceInstance};
-use serde_json::{Value, json};
+use serde_json::Value;
 use text::percent_encode;
 use tokio::sync::mpsc;
 

@@ -2,8 +2,9 @@
 
 use std::path::Path;
 
+use lean_serde::json;
 use redb::Database;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::open::{FILE, StateError, open_error};
 use super::read::{csi_mounts, entries, recorded, volumes};

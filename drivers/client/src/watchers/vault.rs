@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use hyper::StatusCode;
 use integrations::{Backoff, Lease, RemoteError, Vault, chance};
+use lean_serde::json;
 use model::Secret;
 use model::lean::LeanCollect as _;
 use render::{Need, VaultOperation, VaultQuery};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::kv::versioned_path;
 use super::{Watcher, certificate};

@@ -1,7 +1,8 @@
 //! The network settings of a container.
 
 use driver::{StartError, TaskConfig, TaskId};
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 use super::config::addresses;
 use super::{Libpod, PodmanSettings};

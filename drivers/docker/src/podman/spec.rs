@@ -2,7 +2,8 @@
 
 use driver::StartError;
 use driver::signal::Signal;
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 use super::config::size;
 use super::network::{self, namespace};

@@ -8,7 +8,8 @@ use std::time::Duration;
 use agent_config::AgentConfig;
 use client::{ConsulSettings, Registration, RemoteError};
 use http_api::Backend;
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 use text::percent_encode;
 use tokio::sync::watch;
 

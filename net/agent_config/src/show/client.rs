@@ -1,7 +1,8 @@
 //! The `client` block.
 
+use lean_serde::json;
 use primitives::Nanos;
-use serde_json::{Value, json};
+use serde_json::Value;
 use settings::PortRange;
 
 use super::join;

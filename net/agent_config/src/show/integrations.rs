@@ -1,6 +1,7 @@
 //! The `vault` and `consul` blocks as the API shows them, without tokens and passwords.
 
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 use settings::DefaultIdentity;
 
 use crate::{AgentConfig, ConsulSection};

@@ -7,7 +7,8 @@ mod integrations;
 mod server;
 mod top_level;
 
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 use crate::JoinSection;
 

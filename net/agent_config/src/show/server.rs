@@ -1,6 +1,7 @@
 //! The `server` block.
 
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 use super::join;
 use crate::ServerSection;

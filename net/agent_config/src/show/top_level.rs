@@ -1,7 +1,8 @@
 //! The top level.
 
 use http_server::audit::AuditFilter;
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 use super::{client, server};
 use crate::{AgentConfig, AuditSection};

@@ -2,8 +2,9 @@
 
 use acl::{Rules, Workload};
 use control::identity::is_of;
+use lean_serde::json;
 use model::Timestamp;
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::State;
 
 use super::{ANONYMOUS, policy_names};

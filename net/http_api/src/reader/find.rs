@@ -4,8 +4,9 @@
 
 use axum::body::Body;
 use futures::TryStreamExt as _;
+use lean_serde::json;
 use regex::bytes::RegexBuilder;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::ApiError;
 

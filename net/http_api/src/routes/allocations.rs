@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use control::request::{self, StopAlloc};
+use lean_serde::json;
 use model::lean::LeanSort as _;
 use model::{Alloc, AllocId};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::Table;
 
 use super::errors::{not_applied, refused};

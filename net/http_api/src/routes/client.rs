@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use http::StatusCode;
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 use super::body::field;
 use super::locate::{CallTarget, alloc_id, place_of_node};

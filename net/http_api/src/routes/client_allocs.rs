@@ -1,6 +1,7 @@
 //! `/v1/client/allocation/…`: figures, checks, restarts, signals. Answered by the allocation's own agent.
 
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 use super::body::field;
 use super::locate::{CallTarget, alloc_id, namespace_of, place, unknown_alloc};

@@ -6,11 +6,12 @@
 use std::collections::BTreeSet;
 
 use control::csi::{changed_volume, needs_expansion};
+use lean_serde::json;
 use model::{
     ControllerCall, ControllerCapability, CsiErrorKind, CsiOperation, CsiVolume, CsiVolumeDraft,
     PublicationPhase,
 };
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::apply::{CsiCommand, CsiUpsert};
 use state::{ApplyError, State};
 

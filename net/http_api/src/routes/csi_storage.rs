@@ -1,11 +1,12 @@
 //! `/v1/volumes/external` and `/v1/volumes/snapshot`: what only the controller of a plugin knows. Nothing is stored here.
 
+use lean_serde::json;
 use model::document::GoMap;
 use model::{
     ControllerCall, ControllerCapability, CsiResponse, CsiSnapshot, CsiVolume, ExternalVolume, csi_backoff,
 };
 use serde::de::DeserializeOwned;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::time::Instant;
 
 use super::body::field;

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use control::request;
+use lean_serde::json;
 use model::lean::LeanSort as _;
 use model::{AllocId, Deployment, DeploymentId, Name};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::{Command, Table};
 
 use super::body::field;

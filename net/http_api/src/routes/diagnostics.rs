@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use http::StatusCode;
+use lean_serde::json;
 use model::JobKind;
-use serde_json::{Value, json};
+use serde_json::Value;
 use telemetry::metrics::Report;
 use telemetry::profile;
 

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use lean_serde::json;
 use model::lean::LeanSort as _;
 use model::{Alloc, Eval, EvalId};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::watch::WatchKey;
 use state::{ApplyError, Command, Snapshot, Table};
 

@@ -12,8 +12,9 @@ use bytes::Bytes;
 use control::event_ring::{LoggedEvent, Missed};
 use futures::StreamExt as _;
 use http::{HeaderValue, header};
+use lean_serde::json;
 use model::{JobKey, Node, VariableKey};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::apply::ServiceChange;
 use state::{Cause, Change, Snapshot};
 

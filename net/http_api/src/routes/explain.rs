@@ -7,9 +7,10 @@ use std::sync::Arc;
 
 use control::explain::{ExplainError, Explained, GroupAnswer, Subject, explain};
 use http::StatusCode;
+use lean_serde::json;
 use model::JobKey;
 use scheduler::NodeVerdict;
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::Snapshot;
 use tokio::sync::Semaphore;
 

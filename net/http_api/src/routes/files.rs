@@ -8,8 +8,9 @@ use axum::body::Body;
 use bytes::Bytes;
 use futures::StreamExt as _;
 use http::header::{CONTENT_SECURITY_POLICY, HeaderValue, X_CONTENT_TYPE_OPTIONS, X_XSS_PROTECTION};
+use lean_serde::json;
 use model::AllocId;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::locate::{CallTarget, alloc_id, namespace_of, place};
 use super::logs::switch;

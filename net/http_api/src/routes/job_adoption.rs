@@ -8,9 +8,10 @@ use axum::body::Body;
 use axum::extract::Request;
 use control::request::ForeignJob;
 use futures::{StreamExt, stream};
+use lean_serde::json;
 use model::link::AllocPush;
 use model::{JobKey, Node, NodeId};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::codec;
 
 use super::forward_agent::answered_elsewhere;

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use control::request::{self, Dispatch, DispatchJob, MAX_PAYLOAD};
+use lean_serde::json;
 use model::{EvalId, JobKey};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::{ApplyError, Command};
 
 use super::body::field;

@@ -3,7 +3,8 @@
 //! Limits: positions count the jobs of all namespaces, but only those that the caller may read are named.
 
 use control::queue::{Awaited, Waiting, queues};
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 use state::Table;
 
 use super::reading::{in_namespace, object};

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use lean_serde::json;
 use model::lean::LeanSort as _;
 use model::{Alloc, Job};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::{Snapshot, Table};
 
 use super::reading::{found, job_key, newest, object};

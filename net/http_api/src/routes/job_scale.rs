@@ -3,9 +3,10 @@
 use std::collections::HashMap;
 
 use control::request::{self, RequestError, ScaleJob};
+use lean_serde::json;
 use model::document::Any;
 use model::{Alloc, ClientStatus, DesiredStatus, Job, TaskGroup};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use state::tables::ScalingEvent;
 use state::{Snapshot, Table};
 

@@ -4,9 +4,10 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use lean_serde::json;
 use model::lean::LeanSort as _;
 use model::{Job, JobKey};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::{Snapshot, Table};
 
 use super::body::field;

@@ -1,8 +1,9 @@
 //! Versions of one job as things to act on: go back to one, name one, mark one as good.
 
 use control::request::{self, RevertJob};
+use lean_serde::json;
 use model::{JobKey, Name, VersionTag};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::Command;
 
 use super::body::field;

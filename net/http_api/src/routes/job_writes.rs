@@ -2,8 +2,9 @@
 
 use control::request::{self, DeregisterJob, EvaluateJob, RegisterJob};
 use http::StatusCode;
+use lean_serde::json;
 use model::{EvalId, Job, JobDraft, JobKey, JobLimits, JobSubmission, JobSubmissionDraft, MAX_JOB_BYTES};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::{Command, Entry, State, codec};
 
 use super::body::field;

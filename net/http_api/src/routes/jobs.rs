@@ -2,8 +2,9 @@
 
 use control::request::{self, RequestError};
 use jobspec::{Format, Inputs, Limits, Source};
+use lean_serde::json;
 use model::{JobDraft, errors_occurred};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::Table;
 use tokio::sync::Semaphore;
 

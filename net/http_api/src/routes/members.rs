@@ -2,9 +2,10 @@
 
 use gossip::{KeyOrder, KeyReport, Member};
 use http::StatusCode;
+use lean_serde::json;
 use model::errors_occurred;
 use model::lean::LeanSort as _;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::body::field;
 use super::locate::forward_to_server;

@@ -10,8 +10,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use futures::TryStreamExt as _;
+use lean_serde::json;
 use model::Nanos;
-use serde_json::json;
 use telemetry::log::{Follower, Level, follow};
 
 use super::forward_agent::answered_elsewhere;

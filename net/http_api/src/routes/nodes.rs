@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use control::EvalIds;
 use control::request::{self, DrainNode};
+use lean_serde::json;
 use model::{DrainNote, Name, Nanos, Node, NodeId};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::{Command, Snapshot, Table};
 
 use super::body::field;

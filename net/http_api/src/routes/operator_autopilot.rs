@@ -1,8 +1,9 @@
 //! `/v1/operator/autopilot/…`
 
 use http::StatusCode;
+use lean_serde::json;
 use model::{AutopilotConfig, Nanos};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use state::{Command, Reply as Applied};
 
 use super::errors::not_applied;

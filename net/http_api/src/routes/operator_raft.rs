@@ -1,6 +1,7 @@
 //! `/v1/operator/raft/…`
 
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 use crate::authorize::Capability;
 use crate::cluster::{Cluster, ServerInfo};

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use http::StatusCode;
+use lean_serde::json;
 use model::{DeviceAsk, Name, Quota, QuotaLimit, QuotaResources, QuotaSpec, QuotaSpecDraft, QuotaStorage};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use state::apply::QuotaCommand;
 use state::{Command, State, Table};
 

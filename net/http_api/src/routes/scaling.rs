@@ -3,11 +3,12 @@
 
 use std::sync::Arc;
 
+use lean_serde::json;
 use model::document::GoMap;
 use model::lean::LeanSort as _;
 use model::{Job, Scaling};
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::{Snapshot, Table};
 
 use super::reading::{Entry, Listing, in_namespace, object};

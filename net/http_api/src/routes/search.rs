@@ -1,6 +1,7 @@
 //! `/v1/search`
 
-use serde_json::{Map, Value, json};
+use lean_serde::json;
+use serde_json::{Map, Value};
 use state::{Snapshot, Table};
 
 use super::body::field;

@@ -5,9 +5,10 @@
 
 use std::collections::BTreeMap;
 
+use lean_serde::json;
 use model::lean::LeanSort as _;
 use model::{Job, Task};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use state::Snapshot;
 
 use super::body::field;

@@ -4,9 +4,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lean_serde::json;
 use model::lean::LeanSort as _;
 use model::{Alloc, AllocId, JobKey, Name, ServiceRegistration};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::apply::ServiceChange;
 use state::{Command, Snapshot, Table};
 

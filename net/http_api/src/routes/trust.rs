@@ -4,10 +4,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use http::StatusCode;
+use lean_serde::json;
 use pki::admission::{Inviter, may_invite};
 use pki::rollover::Step;
 use serde::Deserialize as _;
-use serde_json::{Value, json};
+use serde_json::Value;
 use trust::redeem::Redemption;
 use wire::Role;
 use wire::ca::Presented;

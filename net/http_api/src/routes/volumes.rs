@@ -6,9 +6,10 @@
 use std::sync::Arc;
 
 use control::request::place_volume;
+use lean_serde::json;
 use model::lean::LeanSort as _;
 use model::{DynamicVolume, DynamicVolumeDraft, Name, VolumeClaim};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::apply::VolumeCommand;
 use state::{ApplyError, Command, Snapshot, Table};
 

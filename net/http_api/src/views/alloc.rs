@@ -1,7 +1,8 @@
 //! Allocations: whole, and as lists show them.
 
+use lean_serde::json;
 use model::{Alloc, AllocTransition, ClientStatus, Name, NetworkStatus, RescheduleTracker, StopReason};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 use super::alloc_resources::{allocated, legacy};
 use super::metric::metric_on;

@@ -1,7 +1,8 @@
 //! Resources of an allocation, in the three forms that the API shows.
 
+use lean_serde::json;
 use model::{Alloc, AssignedPort, AssignedTask, NetworkAsk, Task};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 use super::{list, put_unless_empty};
 

@@ -1,7 +1,8 @@
 //! CSI volumes.
 
+use lean_serde::json;
 use model::{CsiVolume, Name};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use state::State;
 use state::tables::CsiUse;
 

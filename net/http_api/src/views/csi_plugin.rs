@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lean_serde::json;
 use model::{ControllerCapability, CsiNodePlugin, Name, Node, NodeCapability, NodeStatus, Timestamp};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::State;
 
 use super::{alloc_stub, strings, time};

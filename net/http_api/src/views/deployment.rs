@@ -1,7 +1,8 @@
 //! Deployments.
 
+use lean_serde::json;
 use model::{Deployment, DeploymentGroup, DeploymentStatus, Timestamp};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 use super::{list, time};
 

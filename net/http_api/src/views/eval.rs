@@ -1,7 +1,8 @@
 //! Evaluations.
 
+use lean_serde::json;
 use model::{DesiredUpdates, Eval, EvalStatus, PlanAnnotations};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 use super::{metric, put_unless_empty, time};
 

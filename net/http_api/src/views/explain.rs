@@ -2,10 +2,11 @@
 //!
 //! Limits: a page of nodes, [`Shown::nodes`] of each group.
 
+use lean_serde::json;
 use model::lean::LeanSort as _;
 use model::{AllocMetric, Lack, NodeId};
 use scheduler::{Change, Fill, GroupExplained, NodeExplained, NodeVerdict, Reason, Resource};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use state::Snapshot;
 
 use super::list;

@@ -1,7 +1,8 @@
 //! Stubs and summaries of jobs. Jobs themselves are documents.
 
+use lean_serde::json;
 use model::{Job, JobKey, JobKind, JobStatus};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use state::State;
 use state::tables::JobSummary;
 

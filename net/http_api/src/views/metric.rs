@@ -1,7 +1,8 @@
 //! Placement metrics as JSON.
 
+use lean_serde::json;
 use model::{AllocMetric, Lack, NearMiss, NodeId, NodeScore};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 use super::{counts, list};
 

@@ -1,7 +1,8 @@
 //! Nodes: whole, and as lists show them.
 
+use lean_serde::json;
 use model::{DrainStrategy, Node, NodeEvent, Timestamp};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 use super::csi_plugin::{csi_controllers_of_node, csi_of_node};
 use super::node_resources::{reserved, resources};

@@ -1,8 +1,9 @@
 //! Resources of a node as JSON.
 
+use lean_serde::json;
 use model::lean::LeanSort as _;
 use model::{Node, NodeDevice, NodeNetwork, TypedValue};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 use super::list;
 

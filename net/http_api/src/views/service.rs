@@ -1,6 +1,7 @@
 //! Services.
 
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 use state::State;
 use state::apply::ServiceChange;
 

@@ -1,7 +1,8 @@
 //! Task events in words.
 
+use lean_serde::json;
 use model::{Nanos, TaskEvent, TaskEventKind};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 /// The texts and fields of a kind of event in the API.
 struct Words {

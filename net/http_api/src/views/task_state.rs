@@ -1,7 +1,8 @@
 //! States of tasks.
 
+use lean_serde::json;
 use model::{TaskState, TaskStates};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 use super::task_event::task_event;
 use super::time;

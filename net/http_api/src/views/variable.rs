@@ -1,8 +1,9 @@
 //! Variables and root keys, as the API shows them.
 
+use lean_serde::json;
 use model::document::GoMap;
 use model::{RootKey, Timestamp, Variable, VariableKey, VariableLock};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 /// Renders a variable's location and times of change, without its items.
 #[must_use]

@@ -3,8 +3,9 @@
 //! Limits: [`MAX_MOVES`] moves are listed, the others are counted.
 
 use control::what_if::{Move, Unplaced, Utilisation, WhatIf};
+use lean_serde::json;
 use model::NodeId;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::explain::{MaySee, Shown, group_explained};
 use super::list;

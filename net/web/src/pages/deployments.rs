@@ -4,10 +4,10 @@
 
 use std::sync::Arc;
 
+use lean_serde::json;
 use maud::{Markup, html};
 use model::lean::LeanSort as _;
 use model::{Alloc, ClientStatus, Deployment, DeploymentGroup, DeploymentStatus, Job};
-use serde_json::json;
 use state::State;
 
 use super::{allocation, job_actions, summary, versions};

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use lean_serde::json;
 use maud::{Markup, html};
 use model::lean::LeanSort as _;
 use model::{Job, JobKey, JobSubmission, Timestamp};
-use serde_json::json;
 use state::State;
 
 use super::job_actions::revert;

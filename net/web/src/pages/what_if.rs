@@ -2,9 +2,10 @@
 
 use api::view::{AmountView, MoveView, NamedNode, UnplacedView, WhatIfView};
 use api::words;
+use lean_serde::json;
 use maud::{Markup, Render, html};
 use model::{JobKey, NodeId};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::State;
 
 use super::client::drain;

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use api::Request;
 use clap::ValueEnum;
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 /// The kinds of objects that can be imported, each after those that it depends on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]

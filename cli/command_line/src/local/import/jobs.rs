@@ -8,8 +8,9 @@
 use api::{ApiError, Query, Request, segment};
 use commands::submission_of;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use lean_serde::json;
 use model::Job;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::item::{Item, Kind, Step};
 use super::reader::{Reader, text};

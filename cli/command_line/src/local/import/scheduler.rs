@@ -3,7 +3,8 @@
 //! Limits: what operators switch off for a while, registrations and evaluations, is no setting to take along.
 
 use api::{ApiError, Query, Request};
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 use super::item::{Item, Kind};
 use super::survey::Survey;

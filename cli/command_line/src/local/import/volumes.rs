@@ -6,9 +6,10 @@
 use std::collections::BTreeMap;
 
 use api::{ApiError, Query, Request, segment};
+use lean_serde::json;
 use model::document::DecodeError;
 use model::{CsiVolume, DynamicVolume};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::documents::content;
 use super::item::{Item, Kind, Step};

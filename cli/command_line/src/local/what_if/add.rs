@@ -2,7 +2,7 @@
 
 use frontend::Context;
 use frontend::{CommandError, CommandResult};
-use serde_json::json;
+use lean_serde::json;
 
 use super::ask::AskArgs;
 

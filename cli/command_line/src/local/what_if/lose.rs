@@ -2,7 +2,7 @@
 
 use frontend::CommandResult;
 use frontend::Context;
-use serde_json::json;
+use lean_serde::json;
 
 use super::ask::AskArgs;
 use super::select::SelectArgs;

@@ -2,7 +2,7 @@
 
 use commands::GroupCount;
 use frontend::{CommandResult, Context};
-use serde_json::json;
+use lean_serde::json;
 
 use super::ask::AskArgs;
 

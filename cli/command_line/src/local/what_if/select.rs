@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use frontend::CommandError;
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 /// Flags that select nodes by name or by their properties.
 #[derive(clap::Args, Clone, Debug)]

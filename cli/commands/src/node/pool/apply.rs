@@ -3,8 +3,8 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
+use lean_serde::json;
 use primitives::Nanos;
-use serde_json::json;
 
 use crate::spec::{self, Spec};
 

@@ -1,6 +1,7 @@
 //! One rule, and what came of it.
 
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 use super::facts::Facts;
 

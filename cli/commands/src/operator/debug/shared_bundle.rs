@@ -5,7 +5,8 @@ use std::io;
 
 use api::{ApiError, Client, Request};
 use frontend::Ui;
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 
 use super::bundle::Bundle;
 

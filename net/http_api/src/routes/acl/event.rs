@@ -1,6 +1,7 @@
 //! Changes of ACLs as the event stream tells them: without secrets.
 
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 use state::State;
 use state::apply::AclChange;
 

@@ -1,8 +1,9 @@
 //! `/v1/acl/identity/client-introduction-token`.
 
 use control::introduction::Expected;
+use lean_serde::json;
 use model::Nanos;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::authorize::Capability;
 use crate::cluster::Cluster;

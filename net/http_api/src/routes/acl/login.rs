@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use control::request::acl::{NewToken, admit_token};
 use http::StatusCode;
+use lean_serde::json;
 use login::{Callback, Claims, LoginError, claims_of, verify_jwt};
 use model::{AclAuthMethod, AclToken, AuthMethodConfig, RoleLink, Secret};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::State;
 use state::apply::AclCommand;
 

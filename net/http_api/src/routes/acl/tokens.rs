@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use control::request::acl::{NewToken, admit_token};
 use http::StatusCode;
+use lean_serde::json;
 use model::lean::LeanSort as _;
 use model::{AclToken, AclTokenDraft, Name, Secret};
-use serde_json::{Value, json};
+use serde_json::Value;
 use state::apply::AclCommand;
 use state::{State, Table};
 

@@ -4,7 +4,8 @@
 
 use std::time::{Duration, Instant};
 
-use serde_json::{Value, json};
+use lean_serde::json;
+use serde_json::Value;
 use state::{Snapshot, State};
 use tokio::sync::Semaphore;
 use web::{Missing, Page, Question, Reader, Record, Right};

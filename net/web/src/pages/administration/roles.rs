@@ -1,9 +1,9 @@
 //! ACL roles: named sets of policies.
 
+use lean_serde::json;
 use maud::{Markup, Render, html};
 use model::AclRole;
 use model::lean::LeanSort as _;
-use serde_json::json;
 use state::State;
 
 use super::{Editor, Kind, link, names_field, policies};

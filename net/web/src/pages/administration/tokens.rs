@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use lean_serde::json;
 use maud::{Markup, Render, html};
 use model::AclToken;
 use model::lean::LeanSort as _;
-use serde_json::json;
 use state::State;
 
 use super::{Editor, Kind, link, names_field, policies};

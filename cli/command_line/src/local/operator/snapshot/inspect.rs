@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use frontend::format::ordered_json;
 use frontend::{CommandError, CommandResult, Context, Exit};
-use serde_json::json;
+use lean_serde::json;
 use server::archive;
 
 use super::contents::snapshot_contents;
