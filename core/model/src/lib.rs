@@ -1,7 +1,7 @@
 //! The nouns of the system: cold documents and hot records. It also exports `document`, and all of `primitives` and `settings`.
 //!
 //! A *document* (`document!`) is declared once and yields its canonical form, its draft, its JSON and its
-//! table of fields: jobs, namespaces, node pools. A *record* is compact and internal: nodes, allocations,
+//! table of fields: jobs, volumes, quotas. A *record* is compact and internal: nodes, allocations,
 //! evaluations. What the API shows of a record is a view made elsewhere, when somebody asks.
 //!
 //! Must never do: I/O, read a clock, draw random numbers, depend on a crate of ours but those and `lean_serde`.
@@ -10,10 +10,8 @@
 #![warn(clippy::wildcard_enum_match_arm)]
 #![warn(missing_docs)]
 
-mod acl;
 mod alloc;
 mod ask;
-mod cluster;
 mod cluster_id;
 mod csi;
 mod deployment;
@@ -21,13 +19,13 @@ pub mod diff;
 mod eval;
 mod job;
 mod job_key;
+mod job_records;
 pub mod link;
 pub mod lookup;
 mod node;
 mod node_set;
 mod placement_columns;
 mod plan;
-mod pool_algorithm;
 mod push;
 mod quota;
 mod root_key;
@@ -42,15 +40,14 @@ pub use alloc::*;
 
 pub use ::document;
 use ::document::document;
-pub use acl::*;
 pub use ask::*;
-pub use cluster::*;
 pub use cluster_id::*;
 pub use csi::*;
 pub use deployment::*;
 pub use eval::*;
 pub use job::*;
 pub use job_key::*;
+pub use job_records::*;
 pub use node::*;
 pub use node_set::*;
 pub use plan::*;

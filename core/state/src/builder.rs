@@ -5,7 +5,8 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, Deployment, Eval, Job, Namespace, Node, NodePool, Quota, SchedulerConfig, Timestamp};
+use governance::{Namespace, NodePool};
+use model::{Alloc, Deployment, Eval, Job, Node, Quota, SchedulerConfig, Timestamp};
 
 use crate::tables::JobSummary;
 use crate::{State, Table};

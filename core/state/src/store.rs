@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use governance::{Namespace, NodePool};
 use imbl::{OrdMap, OrdSet};
 use model::{
     Alloc, AllocId, AutopilotConfig, Deployment, DeploymentId, DynamicVolume, Eval, EvalId, Job, JobKey,
-    JobSubmission, Name, Namespace, Node, NodeId, NodePool, Quota, QuotaUse, RootKey, RootKeyId,
-    SchedulerConfig, ServiceRegistration, Timestamp, Variable, VariableKey, VolumeClaim,
+    JobSubmission, Name, Node, NodeId, Quota, QuotaUse, RootKey, RootKeyId, SchedulerConfig,
+    ServiceRegistration, Timestamp, Variable, VariableKey, VolumeClaim,
 };
 
 use crate::Table;

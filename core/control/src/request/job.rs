@@ -1,8 +1,7 @@
 //! Requests about jobs: register, deregister, evaluate.
 
-use model::{
-    Eval, EvalId, EvalTrigger, Job, JobKey, JobKind, JobSubmission, Namespace, Timestamp, errors_occurred,
-};
+use governance::Namespace;
+use model::{Eval, EvalId, EvalTrigger, Job, JobKey, JobKind, JobSubmission, Timestamp, errors_occurred};
 use state::apply::JobRegistration;
 use state::{Command, State};
 

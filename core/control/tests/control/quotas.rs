@@ -1,7 +1,8 @@
 //! Quotas: what exceeds one waits, and goes on when something was given back or more is allowed.
 
 use expect_test::expect;
-use model::{Namespace, Quota, QuotaLimit, QuotaResources, QuotaSpec};
+use governance::Namespace;
+use model::{Quota, QuotaLimit, QuotaResources, QuotaSpec};
 use state::Command;
 use state::apply::QuotaCommand;
 

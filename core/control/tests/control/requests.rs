@@ -4,10 +4,8 @@ use std::sync::Arc;
 
 use control::EvalIds;
 use control::request::{self, EvaluateJob, RegisterJob, RequestError};
-use model::{
-    ClientStatus, EvalTrigger, Job, JobKey, Namespace, NamespaceCapabilities, NamespaceNodePool, Nanos,
-    NodeStatus, Timestamp,
-};
+use governance::{Namespace, NamespaceCapabilities, NamespaceNodePool};
+use model::{ClientStatus, EvalTrigger, Job, JobKey, Nanos, NodeStatus, Timestamp};
 use state::{Builder, Command, State};
 use testkit::{alloc, eval_id, node, node_id};
 

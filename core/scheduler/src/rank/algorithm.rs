@@ -1,6 +1,7 @@
 //! The fit score that a cluster, or a pool, uses.
 
-use model::{GroupAsk, NodePool, SchedulerConfig, ScorePart};
+use governance::NodePool;
+use model::{GroupAsk, SchedulerConfig, ScorePart};
 
 use super::{binpack, pack};
 use crate::usage::Amounts;

@@ -1,6 +1,7 @@
 //! Tests of plans that are verified as a whole.
 
-use model::{AssignedPort, Namespace, NodeStatus, Quota, QuotaSpecDraft, splitmix};
+use governance::Namespace;
+use model::{AssignedPort, NodeStatus, Quota, QuotaSpecDraft, splitmix};
 use serde_json::json;
 use state::Builder;
 

@@ -3,10 +3,9 @@
 use std::sync::Arc;
 
 use acl::SecretHash;
+use governance::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, OneTimeToken};
 use lean_serde::LeanDeserialize;
-use model::{
-    AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, Name, OneTimeToken, Secret, Timestamp,
-};
+use model::{Name, Secret, Timestamp};
 use serde::Serialize;
 
 use super::{ApplyError, Change, Table};

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use model::{AutopilotConfig, Name, Namespace, NodePool, SchedulerConfig};
+use governance::{Namespace, NodePool};
+use model::{AutopilotConfig, Name, SchedulerConfig};
 
 use super::{ApplyError, Change, Reply, Table};
 use crate::txn::Txn;

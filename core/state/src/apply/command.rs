@@ -1,10 +1,11 @@
 //! Every write there is.
 
+use governance::{Namespace, NodePool};
 use lean_serde::LeanDeserialize;
 use model::{
     AllocId, AllocTransition, AllocUpdate, AutopilotConfig, DeploymentId, DeploymentUpdate, DrainNote,
-    DrainStrategy, Eval, EvalId, Job, JobKey, JobSubmission, Name, Namespace, Node, NodeEvent, NodeId,
-    NodePool, NodeStatus, Plan, SchedulerConfig, Timestamp, VersionTag,
+    DrainStrategy, Eval, EvalId, Job, JobKey, JobSubmission, Name, Node, NodeEvent, NodeId, NodeStatus, Plan,
+    SchedulerConfig, Timestamp, VersionTag,
 };
 use serde::Serialize;
 

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use governance::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, OneTimeToken};
 use lean_serde::LeanDeserialize;
-use model::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, OneTimeToken};
 use serde::Serialize;
 
 use crate::State;

@@ -1,8 +1,7 @@
 //! The names of what logs and snapshots hold.
 
-use model::{
-    Deployment, DynamicVolume, Eval, Namespace, Node, NodePool, PassMetrics, RootKey, Variable, VolumeClaim,
-};
+use governance::{Namespace, NodePool};
+use model::{Deployment, DynamicVolume, Eval, Node, PassMetrics, RootKey, Variable, VolumeClaim};
 use testkit::Names;
 
 use super::acl_row::AclRow;

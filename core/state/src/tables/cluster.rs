@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use model::{Name, Namespace, NodePool};
+use governance::{Namespace, NodePool};
+use model::Name;
 
 use crate::{State, Table};
 

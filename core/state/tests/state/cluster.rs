@@ -1,6 +1,7 @@
 //! The cluster's id, namespaces, node pools, configuration; index and time.
 
-use model::{Name, Namespace, NodePool, SchedulerConfig, Timestamp};
+use governance::{Namespace, NodePool};
+use model::{Name, SchedulerConfig, Timestamp};
 use state::{Command, Entry, Reply, State, Table};
 use testkit::job;
 

@@ -1,10 +1,11 @@
 //! Kinds of documents that all regions share: where each is listed, and what stores and removes it here.
 
-use http_api::views;
-use model::{
-    AclAuthMethodDraft, AclBindingRuleDraft, AclPolicyDraft, AclRoleDraft, AclTokenDraft, Name,
-    NamespaceDraft, NodePool, NodePoolDraft, Quota, QuotaSpecDraft,
+use governance::{
+    AclAuthMethodDraft, AclBindingRuleDraft, AclPolicyDraft, AclRoleDraft, AclTokenDraft, NamespaceDraft,
+    NodePool, NodePoolDraft,
 };
+use http_api::views;
+use model::{Name, Quota, QuotaSpecDraft};
 use serde_json::Value;
 use state::apply::{AclCommand, QuotaCommand};
 use state::{Command, State};

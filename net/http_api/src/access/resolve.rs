@@ -11,7 +11,8 @@ use std::time::Duration;
 
 use acl::{Rules, Workload};
 use control::identity::permit_of;
-use model::{AclToken, Nanos, Timestamp};
+use governance::AclToken;
+use model::{Nanos, Timestamp};
 use state::watch::WatchKey;
 use state::{State, Table};
 

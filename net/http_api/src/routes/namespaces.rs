@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use model::{Name, Namespace, NamespaceDraft, errors_occurred};
+use governance::{Namespace, NamespaceDraft};
+use model::{Name, errors_occurred};
 use state::{Command, State, Table};
 
 use super::errors::not_applied;

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use model::{Name, NodePool, NodePoolDraft, errors_occurred};
+use governance::{NodePool, NodePoolDraft};
+use model::{Name, errors_occurred};
 use serde_json::Value;
 use state::{Command, Table};
 

@@ -3,8 +3,9 @@
 //! Limits: tokens have rules of their own, see `tokens`.
 
 use api::{ApiError, Query, Request, segment};
+use governance::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, Namespace, NodePool};
 use model::document::{DecodeError, Field, JsonPath};
-use model::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, Namespace, Nanos, NodePool, QuotaSpec};
+use model::{Nanos, QuotaSpec};
 use serde_json::Value;
 
 use super::item::{Item, Kind};

@@ -1,8 +1,8 @@
 //! Tokens keep their public ids and their secrets, so that whoever has one goes on.
 
 use api::{ApiError, Query, Request, segment};
+use governance::AclTokenDraft;
 use lean_serde::json;
-use model::AclTokenDraft;
 use serde_json::Value;
 
 use super::item::{Item, Kind};

@@ -1,6 +1,7 @@
 //! Ways to log in, and what somebody who logs in is given.
 
-use model::{AclAuthMethod, AclBindingRule, AuthMethodConfig};
+use governance::{AclAuthMethod, AclBindingRule};
+use model::AuthMethodConfig;
 use state::State;
 
 use super::{AclError, Lifetimes, MAX_TEXT, Problems, is_name};

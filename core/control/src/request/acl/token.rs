@@ -1,6 +1,7 @@
 //! Tokens.
 
-use model::{AclToken, EvalId, Nanos, RoleLink, Secret, Timestamp};
+use governance::{AclToken, RoleLink};
+use model::{EvalId, Nanos, Secret, Timestamp};
 use state::State;
 
 use super::{AclError, Lifetimes, MAX_TEXT, Problems};

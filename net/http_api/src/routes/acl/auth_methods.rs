@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use control::request::acl::admit_auth_method;
-use model::{AclAuthMethod, AclAuthMethodDraft, Name, Secret};
+use governance::{AclAuthMethod, AclAuthMethodDraft};
+use model::{Name, Secret};
 use serde_json::Value;
 use state::Table;
 use state::apply::AclCommand;

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use control::request::acl::admit_binding_rule;
-use model::{AclBindingRule, AclBindingRuleDraft, Name};
+use governance::{AclBindingRule, AclBindingRuleDraft};
+use model::Name;
 use serde_json::Value;
 use state::Table;
 use state::apply::AclCommand;

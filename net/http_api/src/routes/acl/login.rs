@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use control::request::acl::{NewToken, admit_token};
+use governance::{AclAuthMethod, AclToken, RoleLink};
 use http::StatusCode;
 use lean_serde::json;
 use login::{Callback, Claims, LoginError, claims_of, verify_jwt};
-use model::{AclAuthMethod, AclToken, AuthMethodConfig, RoleLink, Secret};
+use model::{AuthMethodConfig, Secret};
 use serde_json::Value;
 use state::State;
 use state::apply::AclCommand;

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use control::identity::is_of;
 use control::request::acl::admit_policy;
-use model::{AclPolicyDraft, Name};
+use governance::AclPolicyDraft;
+use model::Name;
 use serde_json::Value;
 use state::apply::AclCommand;
 use state::tables::StoredPolicy;

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use control::request::acl::admit_role;
-use model::{AclRole, AclRoleDraft, Name};
+use governance::{AclRole, AclRoleDraft};
+use model::Name;
 use serde_json::Value;
 use state::apply::AclCommand;
 use state::{State, Table};

@@ -1,7 +1,8 @@
 //! Routes about the caller's own token: `/v1/acl/token/self`, `/v1/acl/permit`, one-time tokens.
 
+use governance::OneTimeToken;
 use lean_serde::json;
-use model::{Nanos, OneTimeToken, Secret};
+use model::{Nanos, Secret};
 use serde_json::Value;
 use state::Table;
 use state::apply::AclCommand;

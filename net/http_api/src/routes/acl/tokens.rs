@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use control::request::acl::{NewToken, admit_token};
+use governance::{AclToken, AclTokenDraft};
 use http::StatusCode;
 use lean_serde::json;
 use model::lean::LeanSort as _;
-use model::{AclToken, AclTokenDraft, Name, Secret};
+use model::{Name, Secret};
 use serde_json::Value;
 use state::apply::AclCommand;
 use state::{State, Table};

@@ -1,8 +1,8 @@
 //! ACL roles: named sets of policies.
 
+use governance::AclRole;
 use lean_serde::json;
 use maud::{Markup, Render, html};
-use model::AclRole;
 use model::lean::LeanSort as _;
 use state::State;
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use governance::AclToken;
 use lean_serde::json;
 use maud::{Markup, Render, html};
-use model::AclToken;
 use model::lean::LeanSort as _;
 use state::State;
 

@@ -1,6 +1,7 @@
 //! Binding rules: the policies and roles that a login gets.
 
-use crate::{Timestamp, document};
+use document::document;
+use primitives::Timestamp;
 
 document! {
     /// Gives a policy, a role or everything to whom its selector fits.

@@ -3,8 +3,9 @@
 use lean_serde::LeanDeserialize;
 use serde::Serialize;
 
-use crate::Secret;
-use crate::{Nanos, Timestamp, document};
+use document::document;
+use primitives::Secret;
+use primitives::{Nanos, Timestamp};
 
 document! {
     /// A token whose secret grants the rights of its policies.

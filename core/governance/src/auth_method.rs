@@ -1,6 +1,8 @@
 //! Auth methods: logins with a token of another issuer.
 
-use crate::{AuthMethodConfig, Nanos, Timestamp, document};
+use document::document;
+use primitives::{Nanos, Timestamp};
+use settings::AuthMethodConfig;
 
 document! {
     /// A way to log in.

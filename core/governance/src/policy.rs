@@ -1,6 +1,6 @@
 //! Policies, and the roles that bundle them.
 
-use crate::document;
+use document::document;
 
 document! {
     /// Rules under a name.

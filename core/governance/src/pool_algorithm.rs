@@ -2,7 +2,8 @@
 
 use settings::algorithm::{Words, is_nomads, shown, stored};
 
-use crate::{AlgorithmError, NodePool, NodePoolScheduler, SchedulerConfig};
+use crate::{NodePool, NodePoolScheduler};
+use settings::{AlgorithmError, SchedulerConfig};
 
 impl NodePool {
     /// The pool as clients see it.
