@@ -10,7 +10,8 @@ mod run_dev;
 
 use std::process::ExitCode;
 
-use command_line::{AgentArgs, Agents, Invocation};
+use command_line::Invocation;
+use commands::{AgentArgs, Agents};
 use dev_control::DevOptions;
 use frontend::{CommandResult, Context, Ui};
 

@@ -3,7 +3,7 @@
 use std::cell::Cell;
 
 use agent::{AgentReport, Reload, StopSignal, log, run_agent};
-use command_line::AgentArgs;
+use commands::AgentArgs;
 use frontend::{CommandError, CommandResult, Context, Exit};
 use runtime::HugePages;
 

@@ -4,7 +4,7 @@
 //! the manual; the commands that need `model` or a server's code (`local`). The others are in the crate `commands`, and all stand on
 //! `frontend`.
 //!
-//! Limits: decides nothing about the cluster; runs no agent ([`Agents`] does).
+//! Limits: decides nothing about the cluster; runs no agent ([`commands::Agents`] does).
 #![forbid(unsafe_code)]
 
 mod command_tree;
@@ -15,7 +15,6 @@ mod local;
 mod manual;
 mod run;
 
-pub use local::{AgentArgs, Agents};
 pub use run::{Invocation, NOMAD, run};
 
 /// Version of the program, without a `v`.

@@ -15,8 +15,9 @@ use text::nearest_name;
 
 use crate::go_flags::{self, Parsed};
 use crate::job_language::Jobspec;
-use crate::local::{Agents, Cli, dispatch};
+use crate::local::{Cli, dispatch};
 use crate::{VERSION, command_tree, help, manual};
+use commands::Agents;
 
 /// The name that scripts know, by which the program can be called as well.
 pub const NOMAD: &str = "nomad";

@@ -1,10 +1,11 @@
-//! The commands that ask a cluster, or work on certificates and configuration files: their tree, then a folder per noun and a file per verb.
+//! The commands that ask a cluster, or work on certificates and configuration, and the flags of agents: their tree, then a folder per noun and a file per verb.
 //!
 //! Limits: a command reads its arguments, asks, prints through [`Ui`](frontend::Ui), and returns its exit code. Output that
 //! several nouns share is rendered in [`show`]. Nothing here depends on `model`; commands that need it are in `cli/command_line/src/local`.
 #![forbid(unsafe_code)]
 
 mod acl;
+mod agent;
 mod agent_info;
 mod alloc;
 mod answer;
@@ -42,6 +43,7 @@ use clap::Subcommand;
 use frontend::subcommands;
 
 use self::acl::AclCommand;
+pub use self::agent::{AgentArgs, Agents, DevArgs};
 use self::alloc::{AllocCommand, ExecArgs, FsArgs, LogsArgs};
 use self::deployment::DeploymentCommand;
 use self::eval::EvalCommand;

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use agent_config::addresses::advertise;
 use agent_config::{AgentConfig, ConfigError, ServerSection, addresses};
+use agent_host::HostError;
 use client::{Client, ShutdownMode};
 use control::HeartbeatOptions;
 use futures::FutureExt as _;
@@ -34,7 +35,8 @@ use crate::error::AgentError;
 use crate::new_hosts::NewHosts;
 use crate::reload::{Certificates, Reload};
 use crate::tokens::Tokens;
-use crate::{expiry, federation, host_names, listeners, new_hosts, replicate};
+use crate::{expiry, federation, listeners, new_hosts, replicate};
+use agent_host::names;
 
 /// The time limit for closing connections.
 const GOODBYE: Duration = Duration::from_millis(300);
@@ -267,7 +269,11 @@ fn bind(parts: &Parts) -> Result<(Endpoint, Listener), AgentError> {
 /// The first address of the API.
 fn http_bound(parts: &Parts) -> Result<SocketAddr, AgentError> {
     let address = parts.http[0].local_addr();
-    address.map_err(|source| AgentError::Port { address: "the HTTP API".to_owned(), owner: None, source })
+    Ok(address.map_err(|source| HostError::Port {
+        address: "the HTTP API".to_owned(),
+        owner: None,
+        source,
+    })?)
 }
 
 fn backend(
@@ -321,7 +327,7 @@ fn watch_over(
 
 fn api_config(config: &AgentConfig) -> Result<ApiConfig, AgentError> {
     Ok(ApiConfig {
-        guard: Guard { hosts: host_names::of(config) },
+        guard: Guard { hosts: names::of(config) },
         response_headers: config.response_headers()?,
         audit: audit(config)?,
     })
@@ -415,7 +421,7 @@ fn audit(config: &AgentConfig) -> Result<Option<Arc<Audit>>, AgentError> {
     let Some(settings) = config.audit.settings(data_dir)? else { return Ok(None) };
     let path = settings.file.present_file();
     let opened = Audit::open(settings, uuid::Uuid::new_v4().as_u128());
-    opened.map(|audit| Some(Arc::new(audit))).map_err(|source| AgentError::File { path, source })
+    Ok(opened.map(|audit| Some(Arc::new(audit))).map_err(|source| HostError::File { path, source })?)
 }
 
 /// Returns the limits on the silence of nodes. As in Nomad, a configured TTL is a time without a heartbeat, and the grace is

@@ -34,11 +34,11 @@ use wire::{Endpoint, Http, Pool, Region};
 use crate::contact::contact_of;
 use crate::diagnostics::runtime;
 use crate::expiry::Certificates;
-use crate::leaving::Leaving;
 use crate::local_client::ApiClient;
 use crate::new_hosts::NewHosts;
 use crate::reload::Reload;
 use crate::tokens::{self, CHECKED, Tokens};
+use gossip::leaving::Leaving;
 
 /// The time that a request waits for a leader before it is refused.
 const LEADER_PATIENCE: Duration = Duration::from_secs(5);

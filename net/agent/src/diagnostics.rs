@@ -9,15 +9,17 @@ use bytes::Bytes;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
-use http_api::{ApiError, Diagnostics, JournalQuery, Schedulers};
+use http_api::{ApiError, Diagnostics, Schedulers};
 use lean_serde::json;
 use model::JobKind;
 use serde_json::Value;
 use server::WorkerSettings;
+use telemetry::journal::JournalQuery;
 use telemetry::metrics::{self, Report};
 
 use crate::backend::AgentBackend;
-use crate::{gauges, host_facts};
+use crate::gauges;
+use agent_host::facts;
 
 /// Most bytes of log files that are read at once.
 const MAX_LOG: u64 = 64 << 20;
@@ -45,7 +47,7 @@ impl Diagnostics for AgentBackend {
     }
 
     fn host(&self) -> Value {
-        host_facts::read()
+        facts::read()
     }
 
     fn log_files(&self) -> BoxFuture<'_, std::io::Result<Option<String>>> {
@@ -62,7 +64,7 @@ impl Diagnostics for AgentBackend {
         &self,
         query: JournalQuery,
     ) -> BoxFuture<'_, std::io::Result<BoxStream<'static, std::io::Result<Bytes>>>> {
-        crate::journal::read(query)
+        telemetry::journal::read(query)
     }
 
     fn reload(&self) -> BoxFuture<'_, Result<(), ApiError>> {

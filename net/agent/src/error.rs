@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use agent_config::{ConfigError, CredentialsError};
+use agent_host::HostError;
 use trust::CertificateError;
 
 /// An error that keeps an agent from starting or continuing.
@@ -12,16 +13,9 @@ pub enum AgentError {
     /// The configuration is wrong.
     #[error(transparent)]
     Config(#[from] ConfigError),
-    /// A port is taken.
-    #[error("cannot listen on {address}{}", owner.as_ref().map_or_else(String::new, |owner| format!(": in use by {owner}")))]
-    Port {
-        /// The address.
-        address: String,
-        /// The process that has it, if that can be found out.
-        owner: Option<String>,
-        /// The system's complaint.
-        source: std::io::Error,
-    },
+    /// A port is taken, or a file cannot be used.
+    #[error(transparent)]
+    Host(#[from] HostError),
     /// The endpoint for other agents could not be opened.
     #[error("cannot open the port for other agents on {address}")]
     Endpoint {
@@ -33,14 +27,6 @@ pub enum AgentError {
     /// Certificates cannot be used.
     #[error(transparent)]
     Certificates(#[from] CertificateError),
-    /// A file of the agent cannot be read or written.
-    #[error("cannot use {}", path.display())]
-    File {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: std::io::Error,
-    },
     /// The server part could not start.
     #[error("cannot start the server")]
     Server(#[source] server::StartError),

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use agent_config::{AgentConfig, ConfigError};
+use agent_host::HostError;
 use futures::FutureExt as _;
 use gossip::{Gossip, GossipConfig, Keyring, Profile, SharedKeys, Status};
 use raft::MemberStatus;
@@ -24,7 +25,8 @@ use wire::Region;
 
 use crate::assemble::ServerParts;
 use crate::error::AgentError;
-use crate::{known_servers, member_log};
+use agent_host::known_servers;
+use gossip::member_log;
 
 /// Pause after the first round of tries; it doubles up to the configured interval.
 const FIRST_PAUSE: Duration = Duration::from_millis(200);
@@ -72,7 +74,7 @@ pub(crate) fn gossip_config(
 }
 
 fn read_keyring(file: &std::path::Path) -> Result<Option<Keyring>, AgentError> {
-    Keyring::load(file).map_err(|source| AgentError::File { path: file.to_owned(), source })
+    Ok(Keyring::load(file).map_err(|source| HostError::File { path: file.to_owned(), source })?)
 }
 
 /// Starts looking for others.

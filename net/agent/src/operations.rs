@@ -7,11 +7,10 @@ use bytes::Bytes;
 use control::autopilot::GroupHealth;
 use futures::FutureExt;
 use futures::future::BoxFuture;
+use gossip::leaving::Listed;
 use gossip::{KeyOrder, KeyReport, Status};
 use http_api::cluster::Cluster as _;
-use http_api::{
-    ApiError, Departure, Joined, Listed, Membership, Operations, RegionAuthority, Renewal, Rollover,
-};
+use http_api::{ApiError, Departure, Joined, Membership, Operations, RegionAuthority, Renewal, Rollover};
 use keyring::KeySource;
 use pki::rollover::Step;
 use server::{MembershipFailure, RestoreError};
@@ -21,8 +20,8 @@ use wire::{PeerIdentity, Role};
 
 use crate::backend::AgentBackend;
 use crate::certificates::rotate;
-use crate::leaving;
 use crate::new_hosts::{NO_KEY, NewHosts};
+use gossip::leaving;
 
 /// The error message of an agent whose certificates are not managed by its region's authority.
 const IN_FILES: &str = "its certificates are in the files of its tls block: run 'nomadctl tls ca rotate -dir DIR' on \

@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 use agent_config::addresses;
 use agent_config::client_settings::client_config;
 use agent_config::{AgentConfig, Openness, PortsSection};
+use agent_host::HostError;
+use agent_host::names::host_name;
 use client::ShutdownMode;
 use futures::future::LocalBoxFuture;
 use http_api::listen::{TlsFiles, tls_config};
@@ -13,11 +15,12 @@ use server::WorkerSettings;
 use trust::CertificateError;
 
 use crate::assemble::{Agent, Parts, ServerParts};
-use crate::directories::{make_dir, make_passable_dir};
 use crate::error::AgentError;
 use crate::reload::Reload;
-use crate::signals::{StopSignal, hangup, stop_requested};
-use crate::{notify, ports, shutdown};
+use crate::shutdown;
+use agent_host::directories::{make_dir, make_passable_dir};
+use agent_host::signals::{StopSignal, hangup, stop_requested};
+use agent_host::{notify, ports};
 
 /// The absence that a stopping agent announces: enough time for a restart or an upgrade.
 const BACK_IN: std::time::Duration = std::time::Duration::from_secs(60);
@@ -183,7 +186,7 @@ pub(crate) fn http_tls(
         return Ok(None);
     }
     let read = |path: &str| {
-        std::fs::read_to_string(path).map_err(|source| AgentError::File { path: PathBuf::from(path), source })
+        std::fs::read_to_string(path).map_err(|source| HostError::File { path: PathBuf::from(path), source })
     };
     let files = TlsFiles {
         cert_pem: read(&config.tls.cert_file)?,
@@ -204,9 +207,4 @@ fn workers(config: &AgentConfig) -> WorkerSettings {
 /// Cores of this host.
 pub(crate) fn cores() -> usize {
     std::thread::available_parallelism().map_or(1, std::num::NonZero::get)
-}
-
-/// The name of this host.
-pub(crate) fn host_name() -> String {
-    rustix::system::uname().nodename().to_string_lossy().into_owned()
 }

@@ -17,8 +17,10 @@
 
 mod identity;
 mod keyring;
+pub mod leaving;
 mod links;
 mod machine;
+pub mod member_log;
 #[cfg(test)]
 mod names;
 mod profile;

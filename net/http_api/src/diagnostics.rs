@@ -9,6 +9,7 @@ use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use model::{JobKind, Timestamp};
 use serde_json::Value;
+use telemetry::journal::JournalQuery;
 use telemetry::metrics::Report;
 
 use crate::ApiError;
@@ -26,17 +27,6 @@ pub struct Schedulers {
     pub kinds: Vec<JobKind>,
     /// The time at which they were started.
     pub started: Timestamp,
-}
-
-/// A query of the system's journal.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct JournalQuery {
-    /// The unit of the service manager that writes it.
-    pub unit: String,
-    /// The start of the period, in seconds since the epoch.
-    pub since_s: i64,
-    /// Goes on with what is written later.
-    pub follow: bool,
 }
 
 /// Everything the routes that look into an agent need.

@@ -18,7 +18,7 @@ mod secrets;
 pub mod views;
 pub mod what_if;
 
-pub use diagnostics::{Diagnostics, JournalQuery, Schedulers};
+pub use diagnostics::{Diagnostics, Schedulers};
 pub use http_server::*;
-pub use operations::{Departure, Joined, Listed, Membership, Operations, RegionAuthority, Renewal, Rollover};
+pub use operations::{Departure, Joined, Membership, Operations, RegionAuthority, Renewal, Rollover};
 pub use secrets::{Rotation, Secrets};

@@ -7,6 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use control::autopilot::GroupHealth;
 use futures::future::BoxFuture;
+use gossip::leaving::Listed;
 use gossip::{KeyOrder, KeyReport};
 use keyring::KeySource;
 use lean_serde::LeanDeserialize;
@@ -156,13 +157,4 @@ pub enum Departure {
     Gone,
     /// It answers, and is listed again as soon as it has heard of it; the text says what helps.
     Stays(String),
-}
-
-/// Whether a server that was made to leave stays in the list of servers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Listed {
-    /// It does for a day, as one that has left.
-    AsLeft,
-    /// It is forgotten at once.
-    NoMore,
 }

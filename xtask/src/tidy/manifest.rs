@@ -45,9 +45,10 @@ const DRIVERS: [&str; 15] = [
 const WHERE_BOTH_MEET: [&str; 3] = ["agent", "agent_config", "server_link"];
 
 /// Ours from `net`: not for `drivers`.
-const NET: [&str; 17] = [
+const NET: [&str; 18] = [
     "agent",
     "agent_config",
+    "agent_host",
     "api",
     "dev_control",
     "gossip",

@@ -23,11 +23,11 @@ use wire::{Region, Role};
 
 use super::start::total_memory_mb;
 use crate::assemble::{Agent, Parts, ServerParts};
-use crate::directories::{make_dir, make_passable_dir};
 use crate::error::AgentError;
-use crate::ports;
 use crate::reload::Reload;
 use crate::run::cores;
+use agent_host::directories::{make_dir, make_passable_dir};
+use agent_host::ports;
 
 /// The time limit for the port of a killed agent to become free.
 const PORT_FREE: Duration = Duration::from_secs(10);
@@ -288,7 +288,7 @@ fn network(pid: u32, number: usize) -> NetworkSettings {
 async fn listen(given: Option<TcpListener>, actor: &Actor) -> Result<TcpListener, AgentError> {
     match given {
         Some(listener) => Ok(listener),
-        None => ports::listen(&actor.http.to_string()).await,
+        None => Ok(ports::listen(&actor.http.to_string()).await?),
     }
 }
 

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use agent_host::HostError;
 use client::{Roots, ShutdownMode, sweep_leftovers};
 use dev_control::owner::{self, Record};
 use dev_control::socket::PendingOrder;
@@ -21,10 +22,10 @@ use trust::certificates;
 use wire::{Region, Role};
 
 use super::actor::{self, Actor, Stage, bridge, cgroup};
-use crate::directories::make_passable_dir;
 use crate::error::AgentError;
-use crate::ports;
-use crate::signals::{StopSignal, stop_requested, terminal_closed};
+use agent_host::directories::make_passable_dir;
+use agent_host::ports;
+use agent_host::signals::{StopSignal, stop_requested, terminal_closed};
 
 /// The time limit for a cluster to become ready.
 const READY: Duration = Duration::from_secs(30);
@@ -120,7 +121,7 @@ impl DevCluster {
                 .map(|number| (client_dir(number).join("client"), client_dir(number).join("alloc")))
                 .collect(),
         };
-        record.save().map_err(|source| AgentError::File { path: record.path(), source })?;
+        record.save().map_err(|source| HostError::File { path: record.path(), source })?;
         let report = DevReport {
             http_address: format!("http://127.0.0.1:{}", options.http_port),
             regions: Vec::new(),
@@ -134,7 +135,7 @@ impl DevCluster {
         let mut tasks = JoinSet::new();
         let socket = record.socket();
         let opened = dev_control::socket::open(&socket);
-        let listener = opened.map_err(|source| AgentError::File { path: socket, source })?;
+        let listener = opened.map_err(|source| HostError::File { path: socket, source })?;
         tasks.spawn(dev_control::socket::listen(listener, given).boxed());
         Ok(Self { stage: None, actors: Vec::new(), simulated: None, record, report, orders, tasks })
     }
@@ -175,7 +176,7 @@ impl DevCluster {
             // Port 0 has become a real one.
             self.record.http_port =
                 address.rsplit_once(':').and_then(|(_, port)| port.parse().ok()).unwrap_or(0);
-            self.record.save().map_err(|source| AgentError::File { path: self.record.path(), source })?;
+            self.record.save().map_err(|source| HostError::File { path: self.record.path(), source })?;
         }
         Ok(())
     }

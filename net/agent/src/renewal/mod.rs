@@ -2,10 +2,9 @@
 //!
 //! After two thirds of the certificate's life the agent asks the servers of its region, writes the answer to the file and uses
 //! it. Key, names and lifetime stay. It also asks when a server says that the region has a new authority (`spread`), and trusts
-//! that one if its present authority has vouched for it (`files`).
+//! that one if its present authority has vouched for it ([`Files`]).
 //! Limits: certificates of other authorities, and files that cannot be written, are left to the warnings of `expiry`.
 
-mod files;
 pub(crate) mod spread;
 
 use std::fs;
@@ -13,7 +12,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use agent_config::AgentConfig;
-use files::Files;
+use agent_host::tls_files::Files;
 use http::StatusCode;
 use http_api::cluster::Cluster as _;
 use http_api::{ApiError, Renewal};

@@ -12,7 +12,8 @@ use super::locate::forward_to_server;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Method, Reach, handler};
-use crate::{ApiError, Call, Departure, Listed, Position, Reply, Route};
+use crate::{ApiError, Call, Departure, Position, Reply, Route};
+use gossip::leaving::Listed;
 
 /// The endpoints about who belongs to the cluster.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {

@@ -19,7 +19,8 @@ use crate::answer::ReplyBody;
 use crate::authorize::Capability;
 use crate::cluster::Cluster;
 use crate::route::{Method, Reach, handler};
-use crate::{ApiError, Call, JournalQuery, Reply, Route};
+use crate::{ApiError, Call, Reply, Route};
+use telemetry::journal::JournalQuery;
 
 /// The default for how far back the journal is read.
 const LOGS_SINCE: Nanos = Nanos::from_mins(72 * 60);

@@ -12,15 +12,15 @@ use control::introduction::Expected;
 use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream};
 use futures::{FutureExt as _, StreamExt as _};
+use gossip::leaving::Listed;
 use gossip::{KeyOrder, KeyReport, Member, Profile, Status};
 use http_api::access::{AclSettings, Identity};
 use http_api::authorize::{Caller, Permit};
 use http_api::cluster::{AgentInfo, Cluster, Events, LocalClient, ServerInfo};
 use http_api::query::Consistency;
 use http_api::{
-    ApiError, Backend, Contact, Departure, Destination, Diagnostics, Joined, JournalQuery, Listed,
-    Membership, Operations, Position, RegionAuthority, Rollover, Rotation, Schedulers, Secrets, Watch,
-    access,
+    ApiError, Backend, Contact, Departure, Destination, Diagnostics, Joined, Membership, Operations,
+    Position, RegionAuthority, Rollover, Rotation, Schedulers, Secrets, Watch, access,
 };
 use keyring::{KeySource, Keyring};
 use model::document::GoMap;
@@ -31,6 +31,7 @@ use serde_json::{Value, json};
 use state::apply::KeyringCommand;
 use state::watch::WatchKey;
 use state::{Applied, Command, Entry, News, Snapshot, State};
+use telemetry::journal::JournalQuery;
 use telemetry::metrics::{Gauges, Registry, Report, Series};
 use tokio::sync::watch;
 use trust::redeem::{Redeemed, Redemption};

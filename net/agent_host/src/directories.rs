@@ -4,19 +4,19 @@ use std::fs::{DirBuilder, Permissions, metadata, set_permissions};
 use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
 use std::path::Path;
 
-use crate::error::AgentError;
+use crate::HostError;
 
 /// The right to pass through a directory, for everybody.
 const PASS: u32 = 0o011;
 
 /// Makes a directory that only its owner gets into.
-pub(crate) fn make_dir(dir: &Path) -> Result<(), AgentError> {
+pub fn make_dir(dir: &Path) -> Result<(), HostError> {
     make(dir, 0o700)
 }
 
 /// Makes a directory above those of tasks: tasks with users of their own pass through it, and see no names in it. What
 /// is not for them has modes of its own.
-pub(crate) fn make_passable_dir(dir: &Path) -> Result<(), AgentError> {
+pub fn make_passable_dir(dir: &Path) -> Result<(), HostError> {
     make(dir, 0o700 | PASS)?;
     let opened = metadata(dir).and_then(|found| {
         let mode = found.permissions().mode() & 0o7777;
@@ -29,9 +29,9 @@ pub(crate) fn make_passable_dir(dir: &Path) -> Result<(), AgentError> {
     Ok(())
 }
 
-fn make(dir: &Path, mode: u32) -> Result<(), AgentError> {
+fn make(dir: &Path, mode: u32) -> Result<(), HostError> {
     let made = DirBuilder::new().recursive(true).mode(mode).create(dir);
-    made.map_err(|source| AgentError::File { path: dir.to_owned(), source })
+    made.map_err(|source| HostError::File { path: dir.to_owned(), source })
 }
 
 #[cfg(test)]

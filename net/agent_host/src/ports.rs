@@ -5,16 +5,16 @@ use std::net::SocketAddr;
 
 use tokio::net::TcpListener;
 
-use crate::error::AgentError;
+use crate::HostError;
 
 /// Listens on an address.
 ///
 /// # Errors
 /// The address is taken; the error names the process that has it where that can be found out.
-pub(crate) async fn listen(address: &str) -> Result<TcpListener, AgentError> {
+pub async fn listen(address: &str) -> Result<TcpListener, HostError> {
     TcpListener::bind(address).await.map_err(|source| {
         let owner = address.parse().ok().and_then(owner_of);
-        AgentError::Port { address: address.to_owned(), owner, source }
+        HostError::Port { address: address.to_owned(), owner, source }
     })
 }
 

@@ -7,22 +7,30 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::{Gossip, Member, Status};
 use futures::FutureExt as _;
-use gossip::{Gossip, Member, Status};
-use http_api::Listed;
 use parking_lot::Mutex;
 use tokio::task::JoinSet;
 
 /// The period during which a server counts as leaving.
 const WINDOW: Duration = Duration::from_secs(60);
 
+/// Whether a server that was made to leave stays in the list of servers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Listed {
+    /// It does for a day, as one that has left.
+    AsLeft,
+    /// It is forgotten at once.
+    NoMore,
+}
+
 /// The tasks that wait for leaving servers to stop, by server id.
 #[derive(Default)]
-pub(crate) struct Leaving(Mutex<HashMap<u64, JoinSet<()>>>);
+pub struct Leaving(Mutex<HashMap<u64, JoinSet<()>>>);
 
 impl Leaving {
     /// Starts the window of a server, or starts it again.
-    pub(crate) fn expect(&self, gossip: Gossip, id: u64, listed: Listed) {
+    pub fn expect(&self, gossip: Gossip, id: u64, listed: Listed) {
         let mut task = JoinSet::new();
         let wait = async move {
             let has_failed = |members: &Arc<[Member]>| {
@@ -39,7 +47,7 @@ impl Leaving {
         self.0.lock().insert(id, task);
     }
 
-    pub(crate) fn contains(&self, id: u64) -> bool {
+    pub fn contains(&self, id: u64) -> bool {
         let mut tasks = self.0.lock();
         tasks.retain(|_, task| task.try_join_next().is_none());
         tasks.contains_key(&id)
@@ -47,7 +55,7 @@ impl Leaving {
 }
 
 /// Tells all servers that one has left.
-pub(crate) async fn announce(gossip: &Gossip, id: u64, listed: Listed) {
+pub async fn announce(gossip: &Gossip, id: u64, listed: Listed) {
     match listed {
         Listed::AsLeft => gossip.force_leave(id).await,
         Listed::NoMore => gossip.forget(id).await,

@@ -12,7 +12,7 @@ pub enum StopSignal {
 }
 
 /// Waits for the first interrupt or request to terminate.
-pub(crate) async fn stop_requested() -> StopSignal {
+pub async fn stop_requested() -> StopSignal {
     let (Ok(mut interrupt), Ok(mut terminate)) =
         (signal(SignalKind::interrupt()), signal(SignalKind::terminate()))
     else {
@@ -26,7 +26,7 @@ pub(crate) async fn stop_requested() -> StopSignal {
 }
 
 /// Waits until the terminal is closed. Under `nohup` that is never.
-pub(crate) async fn terminal_closed() {
+pub async fn terminal_closed() {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     if ignores_hangups(&status) { std::future::pending().await } else { hangup().await }
 }
@@ -38,7 +38,7 @@ fn ignores_hangups(status: &str) -> bool {
 }
 
 /// Waits for the signal that asks to read the configuration again.
-pub(crate) async fn hangup() {
+pub async fn hangup() {
     match signal(SignalKind::hangup()) {
         Ok(mut hangup) => {
             hangup.recv().await;

@@ -24,7 +24,7 @@ const DEFAULT_PORT: u16 = 4646;
 /// off from each other, 'dev kill server-2' kills an agent, 'dev slow client-1 200ms' delays its traffic, and 'dev
 /// heal' ends all faults.
 #[derive(clap::Args, Debug)]
-pub(crate) struct DevArgs {
+pub struct DevArgs {
     /// Number of servers in each region
     #[arg(long, value_name = "count", default_value_t = 3)]
     servers: usize,
@@ -59,7 +59,11 @@ pub(crate) struct DevArgs {
 }
 
 impl DevArgs {
-    pub(crate) fn run(&self, context: &Context<'_>, agents: &dyn Agents) -> CommandResult {
+    /// Sends the order that the arguments give, or has `agents` run a cluster.
+    ///
+    /// # Errors
+    /// An argument is wrong, or the cluster does not start or answer.
+    pub fn run(&self, context: &Context<'_>, agents: &dyn Agents) -> CommandResult {
         if let Some(order) = order(&self.jobs)? {
             let said = one_thread()?.block_on(send_order(&order, self.http_port));
             context.ui.print(&said.map_err(CommandError::caused_by)?);

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use agent_config::{ConsulSection, DiscoverySection};
-use model::Secret;
+use primitives::Secret;
 
 /// Flags for connecting to the Consul agent that services are registered with.
 #[derive(clap::Args, Clone, Debug, Default)]

@@ -9,7 +9,6 @@ use bytes::{Bytes, BytesMut};
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt as _, StreamExt as _, stream};
-use http_api::JournalQuery;
 use tokio::io::AsyncReadExt as _;
 use tokio::process::Command;
 
@@ -18,8 +17,19 @@ const PIECE: usize = 64 << 10;
 /// The time that the program has to report that it cannot read the journal.
 const REFUSAL: Duration = Duration::from_millis(300);
 
+/// A query of the system's journal.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct JournalQuery {
+    /// The unit of the service manager that writes it.
+    pub unit: String,
+    /// The start of the period, in seconds since the epoch.
+    pub since_s: i64,
+    /// Goes on with what is written later.
+    pub follow: bool,
+}
+
 /// Reads what the journal has of a unit.
-pub(crate) fn read(
+pub fn read(
     query: JournalQuery,
 ) -> BoxFuture<'static, std::io::Result<BoxStream<'static, std::io::Result<Bytes>>>> {
     async move {

@@ -1,13 +1,13 @@
-//! `agent`: its flags, and the configuration that they lead to. [`Agents`](crate::Agents) runs it.
+//! `agent`: its flags, and the configuration that they lead to. [`Agents`](super::Agents) runs it.
 
 use std::path::PathBuf;
 
 use agent_config::{AgentConfig, ConfigError, load};
 use frontend::Environment;
 
-use super::agent_consul::ConsulFlags;
-use super::agent_vault::VaultFlags;
+use super::consul::ConsulFlags;
 use super::ignored_flags::IgnoredFlags;
+use super::vault::VaultFlags;
 
 /// Run an agent: a server, a client, or both
 ///
@@ -220,14 +220,14 @@ impl AgentArgs {
         client.network_speed = self.network_speed.unwrap_or(client.network_speed);
         config.acl.enabled |= self.acl_enabled;
         if let Some(token) = &self.acl_replication_token {
-            config.acl.replication_token = model::Secret::new(token.clone());
+            config.acl.replication_token = primitives::Secret::new(token.clone());
         }
         if let Some(text) = &self.retry_interval {
             let wrong = |_| ConfigError::Invalid(format!("-retry-interval: {text:?} is no duration"));
             config.server.join.retry_interval = text.parse().map_err(wrong)?;
         }
         if let Some(token) = &self.client_intro_token {
-            config.client.introduction = model::Secret::new(token.clone());
+            config.client.introduction = primitives::Secret::new(token.clone());
         }
         self.vault.apply(&mut config.vault);
         self.consul.apply(&mut config.consul);

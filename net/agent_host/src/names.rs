@@ -6,10 +6,14 @@ use agent_config::AgentConfig;
 use wire::ca::CertInfo;
 use wire::{Region, Role};
 
-use crate::run::host_name;
+/// The name of this host.
+#[must_use]
+pub fn host_name() -> String {
+    rustix::system::uname().nodename().to_string_lossy().into_owned()
+}
 
 /// The names, without ports, in lower case.
-pub(crate) fn of(config: &AgentConfig) -> Vec<String> {
+pub fn of(config: &AgentConfig) -> Vec<String> {
     let mut names = vec![host_name(), config.name.clone()];
     names.extend(config.advertise.get("http").map(|address| {
         let (host, port) = address.rsplit_once(':').unwrap_or((address, ""));

@@ -5,10 +5,10 @@
 
 use std::collections::HashMap;
 
-use gossip::{Gossip, Member, Status};
+use crate::{Gossip, Member, Status};
 
 /// Writes a line for each change until gossip ends. `own` is this server's id.
-pub(crate) async fn run(gossip: Gossip, own: u64) {
+pub async fn run(gossip: Gossip, own: u64) {
     let mut members = gossip.watch();
     let mut known = HashMap::new();
     loop {
@@ -57,7 +57,7 @@ fn lines(known: &mut HashMap<u64, Status>, members: &[Member], own: u64) -> Vec<
 
 #[cfg(test)]
 mod tests {
-    use gossip::Profile;
+    use crate::Profile;
 
     use super::*;
 
