@@ -23,5 +23,5 @@ pub use hcl2::limits::Limits;
 pub use hcl2::source::{Format, Position, Source, SourceMap};
 pub use hcl2::span::{FileId, Span};
 pub use hcl2::variables::{Inputs, SuppliedVariables};
-pub use parse::{Parsed, parse};
+pub use parse::{Parsed, parse, parse_text};
 pub use write::{WriteError, shorten, write_job};

@@ -53,6 +53,19 @@ pub fn parse(
     parse.run(source)
 }
 
+/// Reads the HCL of a job and of its variables as a server does: without files and environment, and with `random` as the seed.
+///
+/// # Errors
+/// All findings that refuse the job, with their places.
+pub fn parse_text(text: String, variables: String, random: u128) -> Result<JobDraft, Diagnostics> {
+    let file = |text| Source { file_name: "input.hcl".to_owned(), text, format: Format::Hcl };
+    let mut seed = [0; 32];
+    seed[..16].copy_from_slice(&random.to_le_bytes());
+    let var_files = if variables.is_empty() { Vec::new() } else { vec![file(variables)] };
+    let inputs = Inputs { var_files, seed, ..Inputs::default() };
+    parse(file(text), &inputs, None, Limits::own()).map(|parsed| parsed.job)
+}
+
 struct Parse<'a> {
     inputs: &'a Inputs,
     files: Option<&'a dyn FileAccess>,

@@ -10,7 +10,9 @@ use futures::future::BoxFuture;
 use gossip::leaving::Listed;
 use gossip::{KeyOrder, KeyReport, Status};
 use http_api::cluster::Cluster as _;
-use http_api::{ApiError, Departure, Joined, Membership, Operations, RegionAuthority, Renewal, Rollover};
+use http_api::{
+    ApiError, Departure, JobParser, Joined, Membership, Operations, RegionAuthority, Renewal, Rollover,
+};
 use keyring::KeySource;
 use pki::rollover::Step;
 use server::{MembershipFailure, RestoreError};
@@ -63,6 +65,10 @@ impl AgentBackend {
 }
 
 impl Operations for AgentBackend {
+    fn job_parser(&self) -> JobParser {
+        jobspec::parse_text
+    }
+
     fn save_state(&self, key: KeySource) -> BoxFuture<'_, Result<Bytes, ApiError>> {
         async move { self.server()?.save_state(key).await.map(Bytes::from).map_err(internal) }.boxed()
     }

@@ -20,5 +20,7 @@ pub mod what_if;
 
 pub use diagnostics::{Diagnostics, Schedulers};
 pub use http_server::*;
-pub use operations::{Departure, Joined, Membership, Operations, RegionAuthority, Renewal, Rollover};
+pub use operations::{
+    Departure, JobParser, Joined, Membership, Operations, RegionAuthority, Renewal, Rollover,
+};
 pub use secrets::{Rotation, Secrets};

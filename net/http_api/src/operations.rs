@@ -81,8 +81,14 @@ pub struct Rollover {
     pub behind: Vec<String>,
 }
 
+/// `jobspec::parse_text`. The agent hands it in, so that this crate is compiled beside `jobspec` and not after it.
+pub type JobParser = fn(String, String, u128) -> Result<model::JobDraft, hcl2::diagnostic::Diagnostics>;
+
 /// Everything the routes of operators need.
 pub trait Operations: Send + Sync {
+    /// Returns the parser of job files.
+    fn job_parser(&self) -> JobParser;
+
     /// Returns an archive of the newest state that this server has, with its root keys if there is a key for them.
     fn save_state(&self, key: KeySource) -> BoxFuture<'_, Result<Bytes, ApiError>>;
 

@@ -1,9 +1,9 @@
 //! `/v1/jobs` and what concerns jobs that are not registered: parse, validate.
 
 use control::request::{self, RequestError};
-use jobspec::{Format, Inputs, Limits, Source};
+use hcl2::limits::Limits;
 use lean_serde::json;
-use model::{JobDraft, errors_occurred};
+use model::errors_occurred;
 use serde_json::Value;
 use state::Table;
 use tokio::sync::Semaphore;
@@ -117,24 +117,16 @@ async fn parse<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let (variables, random) = (text("Variables"), call.backend.random_id());
     let is_large = source.len() + variables.len() > Limits::default().source_bytes;
     let _turn = if is_large { LARGE.acquire().await.ok() } else { None };
-    let parsed = aside(move || parse_text(source, variables, random)).await;
-    let mut draft = parsed.map_err(|error| ApiError::internal(error.to_string()))??;
+    let parser = call.backend.job_parser();
+    let parsed = aside(move || parser(source, variables, random)).await;
+    let parsed = parsed.map_err(|error| ApiError::internal(error.to_string()))?;
+    let mut draft = parsed.map_err(|problems| {
+        ApiError::bad_request(format!("Failed to parse job: {}", problems.to_one_line()))
+    })?;
     if canonicalize {
         draft.canonicalise();
     }
     Reply::json(&draft.to_json())
-}
-
-fn parse_text(text: String, variables: String, random: u128) -> Result<JobDraft, ApiError> {
-    let file = |file_name: &str, text| Source { file_name: file_name.to_owned(), text, format: Format::Hcl };
-    let mut seed = [0; 32];
-    seed[..16].copy_from_slice(&random.to_le_bytes());
-    let var_files = if variables.is_empty() { Vec::new() } else { vec![file("input.hcl", variables)] };
-    let inputs = Inputs { var_files, seed, ..Inputs::default() };
-    let parsed = jobspec::parse(file("input.hcl", text), &inputs, None, Limits::own());
-    parsed
-        .map(|parsed| parsed.job)
-        .map_err(|problems| ApiError::bad_request(format!("Failed to parse job: {}", problems.to_one_line())))
 }
 
 /// `PUT /v1/validate/job`

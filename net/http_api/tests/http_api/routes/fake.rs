@@ -19,8 +19,8 @@ use http_api::authorize::{Caller, Permit};
 use http_api::cluster::{AgentInfo, Cluster, Events, LocalClient, ServerInfo};
 use http_api::query::Consistency;
 use http_api::{
-    ApiError, Backend, Contact, Departure, Destination, Diagnostics, Joined, Membership, Operations,
-    Position, RegionAuthority, Rollover, Rotation, Schedulers, Secrets, Watch, access,
+    ApiError, Backend, Contact, Departure, Destination, Diagnostics, JobParser, Joined, Membership,
+    Operations, Position, RegionAuthority, Rollover, Rotation, Schedulers, Secrets, Watch, access,
 };
 use keyring::{KeySource, Keyring};
 use model::document::GoMap;
@@ -387,6 +387,10 @@ impl Diagnostics for Fake {
 }
 
 impl Operations for Fake {
+    fn job_parser(&self) -> JobParser {
+        jobspec::parse_text
+    }
+
     fn save_state(&self, _: KeySource) -> BoxFuture<'_, Result<Bytes, ApiError>> {
         Box::pin(async { Ok(Bytes::from_static(b"an archive")) })
     }
