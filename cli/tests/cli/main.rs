@@ -32,8 +32,8 @@ mod volumes;
 mod waiting;
 mod what_if;
 
+use ::commands::{AgentArgs, Agents};
 use command_line::Invocation;
-use commands::{AgentArgs, Agents};
 use dev_control::DevOptions;
 use frontend::format::Clock;
 use frontend::{CommandResult, Context, Environment, Ui};

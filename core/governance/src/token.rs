@@ -4,8 +4,7 @@ use lean_serde::LeanDeserialize;
 use serde::Serialize;
 
 use document::document;
-use primitives::Secret;
-use primitives::{Nanos, Timestamp};
+use primitives::{Nanos, Secret, Timestamp};
 
 document! {
     /// A token whose secret grants the rights of its policies.

@@ -1,4 +1,4 @@
-//! The nouns of the system: cold documents and hot records. It also exports `document`, and all of `primitives` and `settings`.
+//! The nouns of the system: cold documents and hot records. It also exports `document`, and all of `primitives`, `settings` and `records`.
 //!
 //! A *document* (`document!`) is declared once and yields its canonical form, its draft, its JSON and its
 //! table of fields: jobs, volumes, quotas. A *record* is compact and internal: nodes, allocations,
@@ -12,52 +12,28 @@
 
 mod alloc;
 mod ask;
-mod cluster_id;
 mod csi;
-mod deployment;
 pub mod diff;
-mod eval;
 mod job;
-mod job_key;
-mod job_records;
 pub mod link;
-pub mod lookup;
-mod node;
-mod node_set;
 mod placement_columns;
 mod plan;
 mod push;
 mod quota;
-mod root_key;
-mod service;
 mod sharing;
-mod signed;
-mod variable;
 mod volume;
-mod word;
 
 pub use alloc::*;
 
 pub use ::document;
 use ::document::document;
 pub use ask::*;
-pub use cluster_id::*;
 pub use csi::*;
-pub use deployment::*;
-pub use eval::*;
 pub use job::*;
-pub use job_key::*;
-pub use job_records::*;
-pub use node::*;
-pub use node_set::*;
 pub use plan::*;
 pub use primitives::*;
 pub use quota::*;
-pub use root_key::*;
-pub use service::*;
+pub use records::*;
 pub use settings::*;
 pub use sharing::*;
-pub use signed::*;
-pub use variable::*;
 pub use volume::*;
-pub use word::ParseWordError;

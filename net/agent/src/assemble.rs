@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use agent_config::addresses::advertise;
 use agent_config::{AgentConfig, ConfigError, ServerSection, addresses};
-use agent_host::HostError;
+use agent_host::{HostError, names};
 use client::{Client, ShutdownMode};
 use control::HeartbeatOptions;
 use futures::FutureExt as _;
@@ -36,7 +36,6 @@ use crate::new_hosts::NewHosts;
 use crate::reload::{Certificates, Reload};
 use crate::tokens::Tokens;
 use crate::{expiry, federation, listeners, new_hosts, replicate};
-use agent_host::names;
 
 /// The time limit for closing connections.
 const GOODBYE: Duration = Duration::from_millis(300);

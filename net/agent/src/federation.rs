@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use agent_config::{AgentConfig, ConfigError};
-use agent_host::HostError;
+use agent_host::{HostError, known_servers};
 use futures::FutureExt as _;
 use gossip::{Gossip, GossipConfig, Keyring, Profile, SharedKeys, Status};
 use raft::MemberStatus;
@@ -25,7 +25,6 @@ use wire::Region;
 
 use crate::assemble::ServerParts;
 use crate::error::AgentError;
-use agent_host::known_servers;
 use gossip::member_log;
 
 /// Pause after the first round of tries; it doubles up to the configured interval.

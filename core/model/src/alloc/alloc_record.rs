@@ -5,11 +5,11 @@ use std::sync::Arc;
 use lean_serde::LeanDeserialize;
 use serde::Serialize;
 
-use super::{
-    AllocMetric, AllocTransition, Assigned, ClientStatus, DesiredStatus, RescheduleTracker, StopReason,
-    TaskStates,
+use super::Assigned;
+use crate::{
+    AllocId, AllocMetric, AllocTransition, ClientStatus, DeploymentId, DesiredStatus, EvalId, Job, JobKey,
+    Name, NodeId, RescheduleTracker, StopReason, TaskGroup, TaskStates, Timestamp,
 };
-use crate::{AllocId, DeploymentId, EvalId, Job, JobKey, Name, NodeId, TaskGroup, Timestamp};
 
 /// One instance of a task group on one node.
 #[derive(Debug, Clone, PartialEq)]
@@ -180,6 +180,6 @@ impl Alloc {
     /// Whether all its tasks ended without failing.
     #[must_use]
     pub fn ran_successfully(&self) -> bool {
-        !self.tasks.is_empty() && self.tasks.values().all(super::TaskState::successful)
+        !self.tasks.is_empty() && self.tasks.values().all(crate::TaskState::successful)
     }
 }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use lean_serde::LeanDeserialize;
 use serde::Serialize;
 
-use super::{ClientStatus, NetworkStatus, TaskStates};
-use crate::{AllocId, Name, ServiceInstance, Timestamp};
+use super::NetworkStatus;
+use crate::{AllocId, ClientStatus, Name, ServiceInstance, TaskStates, Timestamp};
 
 /// A client's report on one allocation. It replaces the last report.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]

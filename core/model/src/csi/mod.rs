@@ -5,7 +5,6 @@ mod publication;
 mod request;
 mod volume;
 
-pub use plugin::*;
 pub use publication::*;
 pub use request::*;
 pub use volume::*;

@@ -12,8 +12,7 @@ use model::{
 use serde_json::Value;
 use state::{Builder, State};
 
-use crate::jobs;
-use crate::nodes;
+use crate::{jobs, nodes};
 
 /// One recorded case.
 pub(crate) struct Case {

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use agent_host::HostError;
+use agent_host::{HostError, ports};
 use client::{Roots, ShutdownMode, sweep_leftovers};
 use dev_control::owner::{self, Record};
 use dev_control::socket::PendingOrder;
@@ -24,7 +24,6 @@ use wire::{Region, Role};
 use super::actor::{self, Actor, Stage, bridge, cgroup};
 use crate::error::AgentError;
 use agent_host::directories::make_passable_dir;
-use agent_host::ports;
 use agent_host::signals::{StopSignal, stop_requested, terminal_closed};
 
 /// The time limit for a cluster to become ready.

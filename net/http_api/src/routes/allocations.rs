@@ -11,11 +11,10 @@ use state::Table;
 
 use super::errors::{not_applied, refused};
 use super::reading::{self, Entry, Listing, found, in_namespace, object, uuid_prefix};
-use crate::Order;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
-use crate::{ApiError, Call, Meta, PageKey, Read, Reply, Route, views};
+use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
 
 /// The endpoints of allocations.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {

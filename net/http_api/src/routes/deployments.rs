@@ -12,11 +12,10 @@ use state::{Command, Table};
 use super::body::field;
 use super::errors::{not_applied, refused};
 use super::reading::{self, Entry, Listing, found, in_namespace, newest, object, uuid_prefix};
-use crate::Order;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Meta, PageKey, Read, Reply, Route, views};
+use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
 
 const READ: &[Capability] = &[Capability::Namespace("read-job")];
 

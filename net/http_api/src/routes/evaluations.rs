@@ -12,11 +12,10 @@ use state::{ApplyError, Command, Snapshot, Table};
 use super::body::field;
 use super::errors::not_applied;
 use super::reading::{self, Entry, Listing, answer_once, found, in_namespace, newest, object, uuid_prefix};
-use crate::Order;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Meta, PageKey, Read, Reply, Route, views};
+use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
 
 /// Evaluations that one request, and one entry of the log, may name.
 const MAX_DELETED: usize = 7_281;

@@ -11,12 +11,11 @@ use tokio::sync::Semaphore;
 use super::body::field;
 use super::job_writes::{self, any_job_draft, job_draft, join_warnings};
 use super::reading::{Entry, Listing, in_namespace};
-use crate::Order;
 use crate::aside::aside;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
-use crate::{ApiError, Call, PageKey, Reply, Route, views};
+use crate::{ApiError, Call, Order, PageKey, Reply, Route, views};
 
 /// The endpoints of all jobs.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {

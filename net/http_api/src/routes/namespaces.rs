@@ -8,11 +8,10 @@ use state::{Command, State, Table};
 
 use super::errors::not_applied;
 use super::reading::{Entry, Listing, found, object};
-use crate::Order;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Meta, PageKey, Read, Reply, Route, views};
+use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
 
 /// The endpoints of namespaces.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {

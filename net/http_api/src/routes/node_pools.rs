@@ -10,11 +10,10 @@ use state::{Command, Table};
 use super::errors::not_applied;
 use super::nodes;
 use super::reading::{Entry, Listing, found, in_namespace, object, read_durations};
-use crate::Order;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Meta, PageKey, Read, Reply, Route, views};
+use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
 
 /// The capability that every route below a pool needs in addition to its own.
 const READ: Capability = Capability::NodePool("read");

@@ -13,11 +13,10 @@ use state::{Command, Snapshot, Table};
 use super::body::field;
 use super::errors::{not_applied, refused};
 use super::reading::{self, Entry, Listing, found, newest, object, uuid_prefix};
-use crate::Order;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::{Cluster, ServerInfo, leader_address};
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Meta, PageKey, Read, Reply, Route, views};
+use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
 
 /// Things that may be said of one drain.
 const MAX_META: usize = 64;

@@ -11,12 +11,11 @@ use state::{Command, State, Table};
 
 use super::errors::not_applied;
 use super::reading::{Entry, Listing, found, object};
-use crate::Order;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
 use crate::views::hash;
-use crate::{ApiError, Call, Meta, PageKey, Read, Reply, Route};
+use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route};
 
 /// Tables that decide who may see a quota.
 const SPECS: [Table; 2] = [Table::Quotas, Table::Namespaces];

@@ -12,11 +12,10 @@ use serde_json::Value;
 use state::{Snapshot, Table};
 
 use super::reading::{Entry, Listing, in_namespace, object};
-use crate::Order;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, PageKey, Read, Reply, Route};
+use crate::{ApiError, Call, Order, PageKey, Read, Reply, Route};
 
 /// A scaling policy, as the routes answer with it.
 #[derive(Debug, Default, Serialize)]

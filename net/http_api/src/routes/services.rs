@@ -13,11 +13,10 @@ use state::{Command, Snapshot, Table};
 
 use super::errors::not_applied;
 use super::reading::{self, Entry, Listing, found, in_namespace, job_key, object};
-use crate::Order;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Meta, PageKey, Read, Reply, Route, views};
+use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
 
 const READ: &[Capability] = &[Capability::Services];
 const DELETE: &[Capability] =

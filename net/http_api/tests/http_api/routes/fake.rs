@@ -54,7 +54,6 @@ pub(super) struct Fake {
     keyring: Keyring,
     /// The directory of the keyring.
     _dir: tempfile::TempDir,
-    /// Keys of gossip.
     gossip_keys: Mutex<gossip::Keyring>,
 }
 

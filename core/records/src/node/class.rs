@@ -1,7 +1,6 @@
 //! The computed class: nodes that are alike for every constraint on non-unique attributes.
 
-use crate::splitmix;
-use crate::{Name, Node, PortRange, TypedValue};
+use crate::{Name, Node, PortRange, TypedValue, splitmix};
 
 /// The class of a node: a hash over datacenter, node class, pool, attributes and metadata whose keys do not
 /// begin with `unique.`, and its device groups. Never 0, so that 0 can mean "not computed".

@@ -1,6 +1,6 @@
 //! Services that allocations offer under a name, as clients report them and servers keep them.
 //!
-//! Limits: what a job says of a service is in [`crate::Service`]; this is what became of it on a node.
+//! Limits: what a job says of a service is in `model::Service`; this is what became of it on a node.
 
 use lean_serde::LeanDeserialize;
 use serde::Serialize;

@@ -1,7 +1,6 @@
 //! Records beside a job: the text that it was submitted as, and the counts of its summary.
 
-use crate::document;
-use crate::document::GoMap;
+use document::{GoMap, document};
 
 document! {
     /// The text a job version was submitted as.

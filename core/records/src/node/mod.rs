@@ -1,10 +1,12 @@
 //! The node: a host that runs allocations. A hot record.
 
 mod class;
+mod csi_plugin;
 mod node_record;
 mod resources;
 
 pub use class::{computed_class, offer_class, offers_alike};
+pub use csi_plugin::{ControllerCapability, CsiInstance, CsiNodePlugin, NodeCapability};
 pub use node_record::{
     DrainNote, DrainStatus, DrainStrategy, DriverInfo, LastDrain, Node, NodeEvent, NodeStatus,
 };
