@@ -64,6 +64,7 @@ pub(crate) struct Leader {
     pub(super) retries: Retries,
     /// Commands of the present pass of the garbage collection that are not committed yet.
     pub(super) garbage_open: usize,
+    /// Nodes whose new status is proposed and not committed yet.
     pub(super) statuses_open: BTreeSet<NodeId>,
     pub(super) deployments_open: BTreeSet<DeploymentId>,
     pub(super) drain_open: bool,

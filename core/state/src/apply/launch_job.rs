@@ -12,7 +12,7 @@ use crate::txn::Txn;
 
 impl State {
     /// Whether a child may be registered: its parent is there and runs, and it is not a second one.
-    pub(super) fn check_origin(&self, registration: &JobRegistration) -> Result<(), ApplyError> {
+    pub(super) fn check_parent(&self, registration: &JobRegistration) -> Result<(), ApplyError> {
         let job = &registration.job;
         let parent = match &registration.by {
             RegisteredBy::Caller => return Ok(()),

@@ -24,7 +24,7 @@ impl Txn<'_> {
         if let Some(wanted) = registration.enforce_index {
             self.enforce_index(&key, wanted)?;
         }
-        self.state.check_origin(registration)?;
+        self.state.check_parent(registration)?;
         let stored = self.store_version(&key, job.clone());
         self.record_origin(registration);
         if let Some(submission) = &registration.submission {
