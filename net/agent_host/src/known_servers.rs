@@ -5,7 +5,7 @@
 //!
 //! Limits: [`MAX_SERVERS`] lines; the pause between two rounds of tries doubles from [`FIRST_PAUSE`] to [`LONGEST_PAUSE`].
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -31,8 +31,7 @@ pub async fn run(gossip: Gossip, trust: Option<Arc<Trust>>, region: String, file
     if let Some(trust) = &trust {
         trust.settled().await;
     }
-    // A server that has never met another region has no file.
-    let mut written = std::fs::read_to_string(&file).unwrap_or_default();
+    let mut written = read(&file);
     let mut unmet = Unmet::parse(&written);
     let mut members = gossip.watch();
     let (mut try_at, mut pause) = (Instant::now(), FIRST_PAUSE);
@@ -56,6 +55,12 @@ pub async fn run(gossip: Gossip, trust: Option<Arc<Trust>>, region: String, file
             }
         }
     }
+}
+
+/// Returns the text of the file, in which damaged bytes spoil only their own line.
+fn read(file: &Path) -> String {
+    // A server that has never met another region has no file.
+    String::from_utf8_lossy(&std::fs::read(file).unwrap_or_default()).into_owned()
 }
 
 /// Region and address of the remembered servers whose region gossip has not listed since the start.
@@ -130,6 +135,13 @@ mod tests {
         let met = [own, member("west", 5, Status::Alive)];
         assert_eq!(unmet.update(&met, "east"), "west host5:4647\nnorth host3:4647\n");
         assert_eq!(unmet.update(&met[..1], "east"), "north host3:4647\n", "west was pruned");
+    }
+
+    #[test]
+    fn a_line_that_is_no_text_does_not_hide_the_others() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, b"\xff\nwest host2:4647\n").unwrap();
+        assert_eq!(Unmet::parse(&read(file.path())).0, [("west".to_owned(), "host2:4647".to_owned())]);
     }
 
     #[test]
