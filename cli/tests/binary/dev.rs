@@ -115,6 +115,7 @@ pub(crate) fn regions_suffer_on_demand() {
     assert!(!in_west(), "west is cut off");
     assert!(cluster.get("/v1/nodes").as_array().is_some_and(|nodes| nodes.len() == 1), "east goes on");
     order(&["kill", "server-1"]).expect(0);
+    order(&["kill", "client-1"]).expect(0);
     order(&["slow", "client-0", "200ms"]).expect(0);
     let refused = order(&["kill", "server-9"]);
     assert!(
@@ -122,8 +123,12 @@ pub(crate) fn regions_suffer_on_demand() {
         "{refused:?}"
     );
     let healed = order(&["heal"]).expect(0);
-    assert_eq!(healed, "the network is good; server-1 started again\n");
+    assert_eq!(healed, "the network is good; server-1, client-1 started again\n");
     eventually(SETTLE, || in_west().then_some(()));
+    let is_ready = |node: &serde_json::Value| node["Name"] == "client-1" && node["Status"] == "ready";
+    eventually(SETTLE, || {
+        cluster.get("/v1/nodes?region=west").as_array()?.iter().any(is_ready).then_some(())
+    });
     eventually(SETTLE, || {
         let members = cluster.nomadctl(&["server", "members"]);
         (members.code == 0 && members.stdout.matches(" alive ").count() == 6).then_some(())

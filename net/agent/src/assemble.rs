@@ -90,7 +90,7 @@ pub(crate) struct Agent {
     pub(crate) gossip: Option<Gossip>,
     endpoint: Endpoint,
     link: Option<Arc<QuicLink>>,
-    api: Api<AgentBackend>,
+    api: Arc<Api<AgentBackend>>,
     tasks: JoinSet<()>,
     advertisement: Option<Arc<Advertisement>>,
 }
@@ -141,14 +141,14 @@ impl Agent {
                 gossip,
                 endpoint: endpoint.clone(),
                 link: None,
-                api,
+                api: Arc::new(api),
                 tasks,
                 advertisement: None,
             };
             if let Some(mut config) = parts.client {
                 config.node.http_addr = http_address;
                 let link = Arc::new(QuicLink::new(endpoint, region, servers).spread_by(&parts.config.name));
-                link.serve(Arc::new(agent.api.clone()));
+                link.serve(Arc::<Api<AgentBackend>>::downgrade(&agent.api));
                 link.introduce(&parts.config.client.introduction);
                 link.wait_for(trust);
                 link.remember(&config.state_dir);
@@ -156,7 +156,7 @@ impl Agent {
             }
             agent.discover(&parts.config, &backend);
             // Last, when the locks say that the data directory is this agent's.
-            agent.tasks.spawn(listeners::unix(parts.socket, agent.api.clone()).boxed());
+            agent.tasks.spawn(listeners::unix(parts.socket, Api::clone(&agent.api)).boxed());
             Ok(agent)
         })
     }

@@ -26,7 +26,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::net::SocketAddr;
 use std::os::fd::OwnedFd;
 use std::path::Path;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use axum::body::Body;
@@ -62,7 +62,8 @@ pub struct QuicLink {
     region: Region,
     state: Mutex<State>,
     dialling: tokio::sync::Mutex<()>,
-    api: OnceLock<Arc<dyn LocalApi>>,
+    /// Weak, since the API holds this link: a circle would keep the port of a stopped agent open.
+    api: OnceLock<Weak<dyn LocalApi>>,
     introduction: OnceLock<Secret>,
     /// The refusal that answers requests from servers.
     refusal: Option<&'static str>,
@@ -201,7 +202,7 @@ impl QuicLink {
     }
 
     /// Sets what answers requests that servers send over the connection.
-    pub fn serve(&self, api: Arc<dyn LocalApi>) {
+    pub fn serve(&self, api: Weak<dyn LocalApi>) {
         // It is set once, when the agent is assembled.
         let _ = self.api.set(api);
     }
@@ -213,7 +214,11 @@ impl QuicLink {
     /// Has this agent's own API find the data of an allocation, and writes it to `to`.
     async fn data(&self, request: DataRequest, to: OwnedFd) -> Result<DataAnswer, LinkError> {
         let unavailable = |text: String| LinkError::Unavailable(text);
-        let api = self.api.get().ok_or_else(|| unavailable("the agent is starting".to_owned()))?;
+        let api = self
+            .api
+            .get()
+            .and_then(Weak::upgrade)
+            .ok_or_else(|| unavailable("the agent is starting or has stopped".to_owned()))?;
         let DataRequest { previous, heir, secret } = request;
         let asked = Request::get(format!("/v1/client/allocation/{previous}/snapshot"))
             .header(HEIR, heir_proof(heir, previous, secret))
