@@ -23,7 +23,7 @@ const JOB: &str = r#"job "work" {
       driver = "raw_exec"
       config {
         command = "/bin/sh"
-        args    = ["-c", "trap 'echo heard' USR1; trap 'exit 3' USR2; while :; do sleep 0.1; done"]
+        args    = ["-c", "trap 'echo heard' USR1; trap 'exit 3' USR2; echo ready; while :; do sleep 0.1; done"]
       }
       resources {
         cpu    = 20
@@ -40,6 +40,11 @@ fn ids(allocs: &[Value]) -> Vec<String> {
     ids
 }
 
+/// Waits until the task has printed exactly `text`. It prints "ready" once it has set its traps.
+fn await_output(cluster: &DevCluster, alloc: &str, text: &str) {
+    eventually(SETTLE, || (cluster.nomadctl(&["alloc", "logs", alloc]).stdout == text).then_some(()));
+}
+
 /// Signals, restarts in place and by replacement, forced rescheduling, garbage collection.
 pub(crate) fn people_step_in() {
     let mut cluster = DevCluster::start("step-in", &["-servers", "1", "-clients", "1"]);
@@ -47,9 +52,9 @@ pub(crate) fn people_step_in() {
     cluster.nomadctl(&["job", "run", file.to_str().unwrap()]).expect(0);
     let first = ids(&cluster.await_running("work", 2));
 
+    await_output(&cluster, &first[0], "ready\n");
     cluster.nomadctl(&["alloc", "signal", "-s", "SIGUSR1", &first[0]]).expect(0);
-    let heard = || cluster.nomadctl(&["alloc", "logs", &first[0]]).stdout == "heard\n";
-    eventually(SETTLE, || heard().then_some(()));
+    await_output(&cluster, &first[0], "ready\nheard\n");
 
     let pids = |ids: &[String]| ids.iter().map(|id| task_pids(id)).collect::<Vec<_>>();
     let before = pids(&first);
@@ -65,6 +70,7 @@ pub(crate) fn people_step_in() {
     assert!(second.iter().all(|id| !first.contains(id)), "replaced: {first:?} {second:?}");
 
     // Its policy leaves a failed one alone, until somebody insists.
+    await_output(&cluster, &second[0], "ready\n");
     cluster.nomadctl(&["alloc", "signal", "-s", "SIGUSR2", &second[0]]).expect(0);
     let failed = format!("/v1/allocation/{}", second[0]);
     eventually(SETTLE, || (cluster.get(&failed)["ClientStatus"] == "failed").then_some(()));

@@ -99,12 +99,16 @@ pub(crate) fn agent(state: &str, dir: &Path, alloc: AllocId) {
         servers.mute();
         assign(&servers, state, dir, alloc);
         let _client = Client::start(config(dir), Arc::clone(&servers) as _).await.expect("client");
-        let local = dir.join("allocs").join(alloc.to_string()).join("web/local");
+        let alloc_dir = dir.join("allocs").join(alloc.to_string());
+        let local = alloc_dir.join("web/local");
         let running =
             || servers.update_of(alloc).is_some_and(|update| update.status == ClientStatus::Running);
         match state {
             "stopping" => {
-                eventually(running, || "it does not run".to_owned()).await;
+                // The shell prints its pid once it has set its trap; an earlier signal would end it at once.
+                let log = alloc_dir.join("alloc/logs/web.stdout.0");
+                let trapped = || std::fs::metadata(&log).is_ok_and(|log| log.len() > 0);
+                eventually(|| running() && trapped(), || "it does not run".to_owned()).await;
                 servers.stop(alloc);
             }
             "starting" => {

@@ -187,7 +187,7 @@ fn owed() {
             Template { change_signal: "SIGHUP".to_owned(), splay, ..template(PORTS, "local/a", "signal") };
         let restart = Template { splay, ..template(PORTS, "local/a", "restart") };
         let job =
-            "cat local/a >> local/said; trap 'echo hup >> local/said' HUP; while :; do sleep 0.05; done";
+            "trap 'echo hup >> local/said' HUP; cat local/a >> local/said; while :; do sleep 0.05; done";
         host.servers.assign(&with(shell("service", 0, job), vec![signal]), &[signalled]);
         host.servers.assign(&with(shell("service", 0, job), vec![restart]), &[restarted]);
         let read = |alloc, file| std::fs::read_to_string(host.path(alloc, file)).unwrap_or_default();

@@ -25,10 +25,11 @@ pub(crate) const TESTS: &[Test] = &[
     ("a_state_directory_that_says_nothing_is_an_error", a_state_directory_that_says_nothing_is_an_error),
 ];
 
-const FAMILY: &str = "echo $$ >>pids; \
+/// Four processes. The trap is set first: a test may signal as soon as it has read their pids.
+const FAMILY: &str = "trap 'exit 3' INT; echo $$ >>pids; \
     sh -c 'echo $$ >>pids; setsid sh -c \"echo \\$\\$ >>pids; exec sleep 60\" & wait' & \
     (setsid sh -c 'echo $$ >>pids; exec sleep 60' &) ; \
-    trap 'exit 3' INT; while :; do sleep 0.01; done";
+    while :; do sleep 0.01; done";
 
 fn terminated_executor() {
     let host = Host::new();

@@ -32,6 +32,8 @@ pub(crate) async fn a_task_and_its_output_outlive_plugin_and_agent(node: &Node) 
     let mut driver = node.driver_with(&[]).await;
     let task = node.shell("trap 'exit 4' HUP; i=0; while :; do echo $i; i=$((i+1)); sleep 0.02; done");
     let handle = driver.start(task.clone()).await.expect("start");
+    // Output shows that the trap is set.
+    eventually(async || (!stdout(&task).is_empty()).then_some(())).await;
     for _ in 0..3 {
         crash(&*driver).await;
         driver = node.driver_with(&[]).await;
