@@ -11,7 +11,7 @@ use super::ranking::Ranked;
 use super::roster::Single;
 use super::supply::Supply;
 use crate::candidate_set::index;
-use crate::rank::{Front, Key, Spreads, Tournament};
+use crate::rank::{Front, Key, Spreads, Tournament, mean_with_spread};
 
 /// Rows in sets.
 #[derive(Debug, Clone)]
@@ -138,10 +138,10 @@ impl BySet {
     /// The best row of a set, with the spread's term.
     fn head(&mut self, set: usize, spreads: &Spreads, supply: &mut Supply<'_>) -> Option<Key> {
         let (values, seats) = &self.sets.sets[set];
-        let boost = spreads.boost(values);
+        let spread = spreads.score(values);
         let mut head: Option<Key> = None;
         for lane in std::iter::once(set).chain(self.more[set].iter().map(|lane| *lane as usize)) {
-            let shift = Shift { boost, terms: self.lanes[lane].terms };
+            let shift = Shift { spread, terms: self.lanes[lane].terms };
             let seats = if lane == set { &seats[..] } else { &[] };
             let best = self.lanes[lane].best(1, seats, &self.singles[set], supply).last();
             let best = best.map(|key| shift.apply(*key));
@@ -168,9 +168,9 @@ impl BySet {
         for head in leaders.iter().rev() {
             let set = self.sets.of_row[head.row as usize] as usize;
             let (values, seats) = &self.sets.sets[set];
-            let boost = spreads.boost(values);
+            let spread = spreads.score(values);
             for lane in std::iter::once(set).chain(self.more[set].iter().map(|lane| *lane as usize)) {
-                let shift = Shift { boost, terms: self.lanes[lane].terms };
+                let shift = Shift { spread, terms: self.lanes[lane].terms };
                 let seats = if lane == set { &seats[..] } else { &[] };
                 let keys = self.lanes[lane].best(count, seats, &self.singles[set], supply);
                 let others = keys.iter().rev().take(count).filter(|key| key.row != head.row);
@@ -212,15 +212,12 @@ impl Lane {
 /// The effect of the spread's term on the scores of one lane.
 #[derive(Debug, Clone, Copy)]
 struct Shift {
-    boost: f64,
+    spread: f64,
     terms: u8,
 }
 
 impl Shift {
     fn apply(self, key: Key) -> Key {
-        let terms = f64::from(self.terms);
-        let score =
-            if self.boost == 0.0 { key.score / terms } else { (key.score + self.boost) / (terms + 1.0) };
-        Key { score, ..key }
+        Key { score: mean_with_spread(key.score, self.terms, self.spread), ..key }
     }
 }

@@ -11,7 +11,7 @@ use state::State;
 
 use super::cohorts::CohortCache;
 use super::group_pass::Exclusive;
-use super::picks::{DeviceTerms, PicksByRow};
+use super::picks::{PicksByRow, device_terms};
 use super::tally::{Tally, Verdict};
 use crate::assign::{has_ports_when_idle, pick};
 use crate::candidate_set::{CandidateSet, Recent, index};
@@ -207,7 +207,7 @@ impl GroupFeasibility {
             candidate_set.nodes.iter().enumerate().filter(|row| self.verdicts[row.0] == Verdict::Open)
         {
             if let Ok(picked) = pick(node, &NodeUse::default(), group, AllocId::NONE) {
-                picks.set(row, DeviceTerms::of(&picked));
+                picks.set(row, device_terms(&picked));
             }
         }
         picks

@@ -3,18 +3,11 @@
 //! Rows refer to a short list, since most are alike.
 
 use crate::assign::Picked;
+use crate::rank::DeviceTerms;
 
-/// The score terms of the picked devices: their affinity, and the fill of their groups.
-#[derive(Debug, Clone, Copy, PartialEq, Default)]
-pub(crate) struct DeviceTerms {
-    pub(super) affinity: Option<f64>,
-    pub(super) fill: Option<f64>,
-}
-
-impl DeviceTerms {
-    pub(super) fn of(picked: &Picked) -> Self {
-        Self { affinity: picked.affinity.score(), fill: picked.affinity.fill() }
-    }
+/// What the picked devices add to a score.
+pub(super) fn device_terms(picked: &Picked) -> DeviceTerms {
+    DeviceTerms { affinity: picked.affinity.score(), fill: picked.affinity.fill() }
 }
 
 /// The number of recent picks that are searched for an identical one.

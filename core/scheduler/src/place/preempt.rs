@@ -12,7 +12,7 @@ use model::{Alloc, AllocId, JobKey, Name, NodeId, NodeScore, ScorePart};
 use super::group_pass::GroupPass;
 use super::holders::{free_bandwidth, free_devices};
 use super::request::Request;
-use super::score::After;
+use super::row::After;
 use super::select::Selection;
 use super::tally::Verdict;
 use crate::assign::{Picked, pick};
@@ -90,12 +90,7 @@ impl GroupPass {
         request: &Request,
         victims: &[Arc<Alloc>],
     ) -> Terms {
-        let node = cluster.id(row);
-        let mut terms = self.terms(cluster, row, after, request.penalty.contains(&node));
-        let boost = self.spread_boost(row);
-        if boost != 0.0 {
-            terms.push(ScorePart::Spread, boost);
-        }
+        let mut terms = self.terms(cluster, row, after, request);
         let priorities: Vec<i32> = victims.iter().map(|alloc| priority(alloc)).collect();
         let score = match self.algorithm {
             Algorithm::Pack => lost_work_score(&priorities),

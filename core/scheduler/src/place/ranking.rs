@@ -8,7 +8,7 @@ use super::group_feasibility::Sets;
 use super::group_pass::GroupPass;
 use super::roster::Single;
 use super::supply::{CohortScores, Supply};
-use crate::rank::{Front, Key};
+use crate::rank::{Front, Key, mean};
 
 /// Selections for which rows are prefetched at once.
 const AHEAD: usize = 32;
@@ -44,9 +44,7 @@ impl RowScore {
     /// The key of a row without spreads.
     #[inline]
     pub(super) fn mean_key(self, row: u32) -> Key {
-        // Most have one term, and a division takes longer than all the rest.
-        let score = if self.terms == 1 { self.sum } else { self.sum / f64::from(self.terms) };
-        Key { score, tie: self.tie, row }
+        Key { score: mean(self.sum, self.terms), tie: self.tie, row }
     }
 
     /// The key of a row among those of its set that have as many terms.

@@ -10,7 +10,7 @@ use super::cohorts::{AllCohorts, Cohorts, Common};
 use super::group_pass::{Exclusive, GroupPass, HostVolumes};
 use super::ranking::Ranking;
 use super::roster::Roster;
-use super::score::Last;
+use super::row::Last;
 use super::tally::Verdict;
 use crate::candidate_set::amounts;
 use crate::cluster::Cluster;

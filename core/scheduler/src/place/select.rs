@@ -1,14 +1,13 @@
 //! One selection: the best row, what is said about it, and what would do as well.
 
-use model::{NodeId, NodeScore, ScorePart};
+use model::{NodeId, NodeScore};
 
 use super::group_pass::GroupPass;
 use super::ranking::{Ranked, RowScore};
 use super::request::Request;
-use super::score::After;
+use super::row::After;
 use super::tally::Verdict;
 use crate::cluster::Cluster;
-use crate::rank::Terms;
 
 /// Best nodes that a placement names with their terms.
 const NAMED: usize = 5;
@@ -71,9 +70,7 @@ impl GroupPass {
                 continue;
             };
             let Ok(after) = self.after_scored(cluster, row, request.id) else { continue };
-            let terms = self.terms(cluster, row, &after, true);
-            let tie = self.tie(cluster, row, after.used);
-            let row_score = RowScore { sum: terms.sum, terms: terms.count, tie };
+            let row_score = self.penalized_score(cluster, row, &after);
             penalized.push((row, self.roster.single(row).and_then(|single| single.score)));
             self.settle(cluster, row, (Verdict::Open, Some(row_score)));
         }
@@ -117,7 +114,7 @@ impl GroupPass {
         let mut scores = Vec::with_capacity(top.len().min(NAMED));
         for ranked in top.iter().take(NAMED) {
             if let Ok(after) = self.after_scored(cluster, ranked.row, request.id) {
-                let terms = self.all_terms(cluster, ranked.row, &after, request);
+                let terms = self.terms(cluster, ranked.row, &after, request);
                 let parts = self.recent_parts.share(&terms.parts);
                 scores.push(NodeScore { node: cluster.id(ranked.row), score: terms.mean(), parts });
             }
@@ -133,26 +130,8 @@ impl GroupPass {
         after: &After,
         request: &Request,
     ) -> NodeScore {
-        let terms = self.all_terms(cluster, row, after, request);
+        let terms = self.terms(cluster, row, after, request);
         NodeScore { node: cluster.id(row), score: terms.mean(), parts: terms.parts.as_slice().into() }
-    }
-
-    /// The terms of a row with that of spreads.
-    fn all_terms(&self, cluster: &Cluster<'_>, row: usize, after: &After, request: &Request) -> Terms {
-        let mut terms = self.terms(cluster, row, after, request.penalty.contains(&cluster.id(row)));
-        let boost = self.spread_boost(row);
-        if boost != 0.0 {
-            terms.push(ScorePart::Spread, boost);
-        }
-        terms
-    }
-
-    /// The spread's term of a row; 0 without spreads.
-    pub(crate) fn spread_boost(&self, row: usize) -> f64 {
-        let spreads = &self.counted().spreads;
-        let values: smallvec::SmallVec<[u32; 4]> =
-            spreads.terms.iter().map(|term| term.property.by_row[row]).collect();
-        spreads.boost(&values)
     }
 
     /// Returns the verdict on one row.

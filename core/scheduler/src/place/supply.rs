@@ -9,7 +9,7 @@ use super::cohorts::Member;
 use super::group_feasibility::Seat;
 use super::group_pass::GroupPass;
 use super::roster::Single;
-use super::score::{Last, Scored};
+use super::row::{Last, Scored};
 use super::tally::Verdict;
 use super::ties::{RUN, RunOrder};
 use crate::candidate_set::index;

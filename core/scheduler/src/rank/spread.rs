@@ -85,10 +85,10 @@ impl Spreads {
     }
 
     /// The term for a node with these values, one for each block.
-    pub(crate) fn boost(&self, values: &[u32]) -> f64 {
+    pub(crate) fn score(&self, values: &[u32]) -> f64 {
         let mut total = 0.0;
         for (term, &value) in self.terms.iter().zip(values) {
-            total += term.boost(value, self.total_weight);
+            total += term.score(value, self.total_weight);
         }
         total
     }
@@ -115,22 +115,22 @@ impl SpreadTerm {
         targets.has_zero
     }
 
-    fn boost(&self, value: u32, total_weight: f64) -> f64 {
+    fn score(&self, value: u32, total_weight: f64) -> f64 {
         match &self.targets {
-            Some(targets) => self.target_boost(targets, value, total_weight),
-            None => self.even_boost(value),
+            Some(targets) => self.target_score(targets, value, total_weight),
+            None => self.even_score(value),
         }
     }
 
     /// Returns the shortfall of a value from its target share if one more allocation were placed there.
-    fn target_boost(&self, targets: &Targets, value: u32, total_weight: f64) -> f64 {
+    fn target_score(&self, targets: &Targets, value: u32, total_weight: f64) -> f64 {
         if value == NO_VALUE {
             return -1.0;
         }
         let named = targets.desired.get(&value).copied();
         let Some(wanted) = named.or(targets.implicit) else { return -1.0 };
         if wanted == 0.0 {
-            return self.lowest_boost(targets, total_weight);
+            return self.lowest_score(targets, total_weight);
         }
         let unnamed = || self.property.total().saturating_sub(targets.named);
         let count = if named.is_some() { self.property.count(value) } else { unnamed() };
@@ -138,18 +138,18 @@ impl SpreadTerm {
         ((wanted - used) / wanted) * (self.weight / total_weight)
     }
 
-    /// The lowest boost of any named value, at most -1: what a value that should have none gets.
-    fn lowest_boost(&self, targets: &Targets, total_weight: f64) -> f64 {
+    /// The lowest score of any named value, at most -1: what a value that should have none gets.
+    fn lowest_score(&self, targets: &Targets, total_weight: f64) -> f64 {
         let named = targets.desired.iter().filter(|(_, wanted)| **wanted != 0.0);
-        let boosts = named.map(|(value, wanted)| {
+        let scores = named.map(|(value, wanted)| {
             let used = f64::from(self.property.count(*value) + 1);
             ((wanted - used) / wanted) * (self.weight / total_weight)
         });
-        boosts.fold(-1.0, f64::min)
+        scores.fold(-1.0, f64::min)
     }
 
     /// Prefers the values with the fewest allocations. Not bounded by 1, and not weighted.
-    fn even_boost(&self, value: u32) -> f64 {
+    fn even_score(&self, value: u32) -> f64 {
         let Some((min, max)) = self.property.extremes() else { return 0.0 };
         if value == NO_VALUE {
             return -1.0;

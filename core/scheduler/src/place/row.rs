@@ -1,17 +1,19 @@
-//! One row: whether it may take an allocation of the group, what would be in use then, and how it scores.
+//! One row: whether it may take an allocation of the group, and what would be in use then. `rank/score.rs` scores that.
 
-use model::{AllocId, Node, ScorePart};
+use model::{AllocId, Node};
+use smallvec::SmallVec;
 
 use super::cohorts::{Cohorts, Common};
 use super::group_pass::{Exclusive, GroupPass};
-use super::picks::DeviceTerms;
+use super::picks::device_terms;
 use super::ranking::RowScore;
+use super::request::Request;
 use super::tally::Verdict;
 use crate::assign::Picked;
 use crate::candidate_set::{amounts, index};
 use crate::cluster::Cluster;
 use crate::fits::{Misfit, amounts_fit};
-use crate::rank::{Algorithm, Terms, anti_affinity, stranded};
+use crate::rank::{Algorithm, DeviceTerms, ScoreInputs, Scorer, Terms, stranded};
 use crate::reason::Reason;
 use crate::usage::Amounts;
 
@@ -24,17 +26,7 @@ pub(crate) struct After {
 
 /// The score that was computed last: rows that are alike often follow each other.
 #[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Last(Option<(Alike, Scored)>);
-
-/// The inputs of a row's score.
-#[derive(Debug, Clone, Copy, PartialEq)]
-struct Alike {
-    has: Amounts,
-    used: Amounts,
-    there: u32,
-    affinity: Option<f64>,
-    devices: DeviceTerms,
-}
+pub(super) struct Last(Option<(ScoreInputs, Scored)>);
 
 /// A score without its tie-break.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -63,8 +55,8 @@ impl GroupPass {
         };
         match after {
             Ok(after) => {
-                let alike = self.alike(cluster, row, after.used, DeviceTerms::of(&after.picked));
-                (Verdict::Open, Some(self.row_score(cluster, row, self.score_alike(alike))))
+                let inputs = self.inputs(cluster, row, after.used, device_terms(&after.picked));
+                (Verdict::Open, Some(self.row_score(cluster, row, self.score_inputs(inputs))))
             }
             Err(reason) => (Verdict::Exhausted(self.tally.reason(&reason.to_string())), None),
         }
@@ -91,8 +83,8 @@ impl GroupPass {
         }
         match self.after_plain(cluster, row) {
             Ok(after) => {
-                let alike = self.alike(cluster, row, after.used, self.feasible.picks.get(row));
-                (Verdict::Open, Some(self.row_score(cluster, row, self.score_unless_last(alike, last))))
+                let inputs = self.inputs(cluster, row, after.used, self.feasible.picks.get(row));
+                (Verdict::Open, Some(self.row_score(cluster, row, self.score_unless_last(inputs, last))))
             }
             Err(reason) => (Verdict::Exhausted(self.tally.reason(&reason.to_string())), None),
         }
@@ -102,41 +94,35 @@ impl GroupPass {
     pub(super) fn score_cohort(&self, cohorts: &Cohorts, cohort: usize, last: &mut Last) -> Scored {
         let Common { has, used, .. } = cohorts.common(cohort);
         let row = cohorts.members(cohort)[0].row as usize;
-        let alike = Alike {
+        let inputs = ScoreInputs {
             has: amounts(&has),
             used: amounts(&used).plus(self.plain_amounts()),
             there: 0,
             affinity: self.feasible.affinity.as_ref().map(|scores| scores[row]),
             devices: self.feasible.picks.get(row),
         };
-        self.score_unless_last(alike, last)
+        self.score_unless_last(inputs, last)
     }
 
     fn row_score(&self, cluster: &Cluster<'_>, row: usize, scored: Scored) -> RowScore {
         scored.with_tie(self.ties.of(index(row), cluster.candidate_set().rows[row].mixed, scored.stranded))
     }
 
-    fn alike(&self, cluster: &Cluster<'_>, row: usize, used: Amounts, devices: DeviceTerms) -> Alike {
+    fn inputs(&self, cluster: &Cluster<'_>, row: usize, used: Amounts, devices: DeviceTerms) -> ScoreInputs {
         let affinity = self.feasible.affinity.as_ref().map(|scores| scores[row]);
-        Alike { has: cluster.has(row), used, there: self.counted.of_group(row), affinity, devices }
+        ScoreInputs { has: cluster.has(row), used, there: self.counted.of_group(row), affinity, devices }
     }
 
-    fn score_unless_last(&self, alike: Alike, last: &mut Last) -> Scored {
+    fn score_unless_last(&self, inputs: ScoreInputs, last: &mut Last) -> Scored {
         match last.0 {
-            Some((known, scored)) if known == alike => scored,
-            Some(_) | None => last.0.insert((alike, self.score_alike(alike))).1,
+            Some((known, scored)) if known == inputs => scored,
+            Some(_) | None => last.0.insert((inputs, self.score_inputs(inputs))).1,
         }
     }
 
-    fn score_alike(&self, alike: Alike) -> Scored {
-        let (mut sum, mut terms) = (0.0, 0);
-        self.each_term(alike, false, |_, value, counts| {
-            if counts {
-                sum += value;
-                terms += 1;
-            }
-        });
-        Scored { sum, terms, stranded: self.stranded(alike.has, alike.used) }
+    fn score_inputs(&self, inputs: ScoreInputs) -> Scored {
+        let (sum, terms) = self.scorer().sum(inputs, false);
+        Scored { sum, terms, stranded: self.stranded(inputs.has, inputs.used) }
     }
 
     fn stranded(&self, has: Amounts, used: Amounts) -> u8 {
@@ -226,27 +212,29 @@ impl GroupPass {
         }
     }
 
-    /// The terms of a row without spreads.
-    pub(crate) fn terms(&self, cluster: &Cluster<'_>, row: usize, after: &After, penalty: bool) -> Terms {
-        let alike = self.alike(cluster, row, after.used, DeviceTerms::of(&after.picked));
-        let mut terms = Terms::default();
-        self.each_term(alike, penalty, |part, value, counts| {
-            if counts { terms.push(part, value) } else { terms.show(part, value) }
-        });
-        terms
+    /// What a row is ranked by if the previous attempt failed on it.
+    pub(super) fn penalized_score(&self, cluster: &Cluster<'_>, row: usize, after: &After) -> RowScore {
+        let inputs = self.inputs(cluster, row, after.used, device_terms(&after.picked));
+        let (sum, terms) = self.scorer().sum(inputs, true);
+        RowScore { sum, terms, tie: self.tie(cluster, row, after.used) }
     }
 
-    /// Tells every term in the order in which they are added, and whether it counts or is only shown.
-    fn each_term(&self, alike: Alike, penalty: bool, mut tell: impl FnMut(ScorePart, f64, bool)) {
-        let fit = self.algorithm.score(alike.has, alike.used, &self.ask, alike.devices.fill);
-        tell(self.algorithm.part(), fit, true);
-        if let Some(score) = alike.devices.affinity {
-            tell(ScorePart::Devices, score, true);
-        }
+    /// All terms of a row, that of spreads too.
+    pub(crate) fn terms(&self, cluster: &Cluster<'_>, row: usize, after: &After, request: &Request) -> Terms {
+        let failed_here = request.penalty.contains(&cluster.id(row));
+        let inputs = self.inputs(cluster, row, after.used, device_terms(&after.picked));
+        self.scorer().terms(inputs, failed_here, self.spread_term(row))
+    }
+
+    /// The term of spreads for a row; 0 without spreads.
+    fn spread_term(&self, row: usize) -> f64 {
+        let spreads = &self.counted.spreads;
+        let values: SmallVec<[u32; 4]> = spreads.terms.iter().map(|term| term.property.by_row[row]).collect();
+        spreads.score(&values)
+    }
+
+    fn scorer(&self) -> Scorer<'_> {
         let count = u32::try_from(self.task_group().count).unwrap_or(0);
-        let apart = anti_affinity(alike.there, count).filter(|_| self.anti_affinity);
-        tell(ScorePart::JobAntiAffinity, apart.unwrap_or(0.0), apart.is_some());
-        tell(ScorePart::ReschedulePenalty, if penalty { crate::rank::PENALTY } else { 0.0 }, penalty);
-        tell(ScorePart::NodeAffinity, alike.affinity.unwrap_or(0.0), alike.affinity.is_some());
+        Scorer { algorithm: self.algorithm, ask: &self.ask, count, anti_affinity: self.anti_affinity }
     }
 }
