@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use agent_config::{ConsulSection, DiscoverySection};
 use primitives::Secret;
 
+use super::overlay;
+
 /// Flags for connecting to the Consul agent that services are registered with.
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(super) struct ConsulFlags {
@@ -80,19 +82,15 @@ pub(super) struct ConsulFlags {
 impl ConsulFlags {
     /// Puts the flags that were given over what files say.
     pub(super) fn apply(&self, section: &mut Option<ConsulSection>) {
-        let known = section.clone().unwrap_or_default();
-        let secret = |given: &Option<String>, known: Secret| given.clone().map_or(known, Secret::new);
-        let merged = ConsulSection {
-            address: self.consul_address.clone().unwrap_or(known.address),
-            token: secret(&self.consul_token, known.token),
-            auth: secret(&self.consul_auth, known.auth),
-            ssl: self.consul_ssl || known.ssl,
-            verify_ssl: self.consul_verify_ssl.or(known.verify_ssl),
-            ca_file: self.consul_ca_file.clone().or(known.ca_file),
-            cert_file: self.consul_cert_file.clone().or(known.cert_file),
-            key_file: self.consul_key_file.clone().or(known.key_file),
-            ..known
-        };
+        let mut merged = section.clone().unwrap_or_default();
+        overlay(&mut merged.address, self.consul_address.as_ref());
+        overlay(&mut merged.token, self.consul_token.clone().map(Secret::new).as_ref());
+        overlay(&mut merged.auth, self.consul_auth.clone().map(Secret::new).as_ref());
+        merged.ssl |= self.consul_ssl;
+        overlay(&mut merged.verify_ssl, self.consul_verify_ssl.as_ref());
+        overlay(&mut merged.ca_file, self.consul_ca_file.as_ref());
+        overlay(&mut merged.cert_file, self.consul_cert_file.as_ref());
+        overlay(&mut merged.key_file, self.consul_key_file.as_ref());
         // Switching a part of the discovery off does not say that there is a Consul.
         let discovers =
             [self.consul_auto_advertise, self.consul_server_auto_join, self.consul_client_auto_join]
@@ -103,9 +101,9 @@ impl ConsulFlags {
     }
 
     fn apply_discovery(&self, discovery: &mut DiscoverySection) {
-        discovery.auto_advertise = self.consul_auto_advertise.unwrap_or(discovery.auto_advertise);
-        discovery.server_auto_join = self.consul_server_auto_join.or(discovery.server_auto_join);
-        discovery.client_auto_join = self.consul_client_auto_join.or(discovery.client_auto_join);
+        overlay(&mut discovery.auto_advertise, self.consul_auto_advertise.as_ref());
+        overlay(&mut discovery.server_auto_join, self.consul_server_auto_join.as_ref());
+        overlay(&mut discovery.client_auto_join, self.consul_client_auto_join.as_ref());
         for (name, given) in [
             (&mut discovery.server_service_name, &self.consul_server_service_name),
             (&mut discovery.client_service_name, &self.consul_client_service_name),
@@ -114,7 +112,7 @@ impl ConsulFlags {
             (&mut discovery.server_serf_check_name, &self.consul_server_serf_check_name),
             (&mut discovery.client_http_check_name, &self.consul_client_http_check_name),
         ] {
-            given.iter().for_each(|given| name.clone_from(given));
+            overlay(name, given.as_ref());
         }
     }
 }

@@ -7,6 +7,7 @@ use frontend::Environment;
 
 use super::consul::ConsulFlags;
 use super::ignored_flags::IgnoredFlags;
+use super::overlay;
 use super::vault::VaultFlags;
 
 /// Run an agent: a server, a client, or both
@@ -190,23 +191,18 @@ impl AgentArgs {
     pub fn configuration(&self) -> Result<AgentConfig, ConfigError> {
         let mut config = self.dev_dir().map_or_else(AgentConfig::default, |dir| AgentConfig::dev(&dir));
         load(&self.config, &mut config)?;
-        let set = |slot: &mut String, value: &Option<String>| {
-            if let Some(value) = value {
-                slot.clone_from(value);
-            }
-        };
-        set(&mut config.bind_addr, &self.bind);
-        set(&mut config.region, &self.region);
-        set(&mut config.datacenter, &self.dc);
-        set(&mut config.name, &self.node);
-        set(&mut config.log_level, &self.log_level);
-        set(&mut config.client.node_class, &self.node_class);
-        set(&mut config.client.node_pool, &self.node_pool);
-        set(&mut config.client.network_interface, &self.network_interface);
+        overlay(&mut config.bind_addr, self.bind.as_ref());
+        overlay(&mut config.region, self.region.as_ref());
+        overlay(&mut config.datacenter, self.dc.as_ref());
+        overlay(&mut config.name, self.node.as_ref());
+        overlay(&mut config.log_level, self.log_level.as_ref());
+        overlay(&mut config.client.node_class, self.node_class.as_ref());
+        overlay(&mut config.client.node_pool, self.node_pool.as_ref());
+        overlay(&mut config.client.network_interface, self.network_interface.as_ref());
         config.log_json |= self.log_json;
         config.log.include_location |= self.log_include_location;
-        set(&mut config.client.preferred_address_family, &self.preferred_address_family);
-        set(&mut config.server.encrypt, &self.encrypt);
+        overlay(&mut config.client.preferred_address_family, self.preferred_address_family.as_ref());
+        overlay(&mut config.server.encrypt, self.encrypt.as_ref());
         let client = &mut config.client;
         for (dir, given) in [
             (&mut config.plugin_dir, &self.plugin_dir),
@@ -215,9 +211,9 @@ impl AgentArgs {
             (&mut client.host_volumes_dir, &self.host_volumes_dir),
             (&mut client.host_volume_plugin_dir, &self.host_volume_plugin_dir),
         ] {
-            *dir = given.clone().or(dir.take());
+            overlay(dir, given.as_ref());
         }
-        client.network_speed = self.network_speed.unwrap_or(client.network_speed);
+        overlay(&mut client.network_speed, self.network_speed.as_ref());
         config.acl.enabled |= self.acl_enabled;
         if let Some(token) = &self.acl_replication_token {
             config.acl.replication_token = primitives::Secret::new(token.clone());
@@ -233,10 +229,10 @@ impl AgentArgs {
         self.consul.apply(&mut config.consul);
         config.server.enabled |= self.server;
         config.client.enabled |= self.client;
-        config.data_dir = self.data_dir.clone().or(config.data_dir);
-        config.server.bootstrap_expect = self.bootstrap_expect.unwrap_or(config.server.bootstrap_expect);
+        overlay(&mut config.data_dir, self.data_dir.as_ref());
+        overlay(&mut config.server.bootstrap_expect, self.bootstrap_expect.as_ref());
         let join = &mut config.server.join;
-        join.retry_max = self.retry_max.unwrap_or(join.retry_max);
+        overlay(&mut join.retry_max, self.retry_max.as_ref());
         for (addresses, given) in
             [(&mut join.start_join, &self.join), (&mut join.retry_join, &self.retry_join)]
         {

@@ -20,3 +20,10 @@ pub trait Agents {
     /// Runs a dev cluster, and the job files in it, until the user ends it.
     fn dev(&self, options: DevOptions, jobs: &[String], context: &Context<'_>) -> CommandResult;
 }
+
+/// Replaces a value of the configuration files by that of its flag, if the flag was given.
+fn overlay<T: From<F>, F: Clone>(value: &mut T, flag: Option<&F>) {
+    if let Some(flag) = flag {
+        *value = flag.clone().into();
+    }
+}

@@ -4,6 +4,8 @@ use std::path::PathBuf;
 
 use agent_config::VaultSection;
 
+use super::overlay;
+
 /// Flags for connecting to Vault.
 #[derive(clap::Args, Clone, Debug, Default)]
 pub(super) struct VaultFlags {
@@ -51,16 +53,16 @@ pub(super) struct VaultFlags {
 impl VaultFlags {
     /// Puts the flags that were given over what files say.
     pub(super) fn apply(&self, section: &mut VaultSection) {
-        section.enabled = self.vault_enabled.unwrap_or(section.enabled);
+        overlay(&mut section.enabled, self.vault_enabled.as_ref());
         let vault = &mut section.settings;
-        vault.tls_skip_verify = self.vault_tls_skip_verify.unwrap_or(vault.tls_skip_verify);
+        overlay(&mut vault.tls_skip_verify, self.vault_tls_skip_verify.as_ref());
         for (text, given) in [
             (&mut vault.address, &self.vault_address),
             (&mut vault.namespace, &self.vault_namespace),
             (&mut vault.role, &self.vault_create_from_role),
             (&mut vault.tls_server_name, &self.vault_tls_server_name),
         ] {
-            given.iter().for_each(|given| text.clone_from(given));
+            overlay(text, given.as_ref());
         }
         for (file, given) in [
             (&mut vault.ca_file, &self.vault_ca_file),
@@ -68,7 +70,7 @@ impl VaultFlags {
             (&mut vault.cert_file, &self.vault_cert_file),
             (&mut vault.key_file, &self.vault_key_file),
         ] {
-            *file = given.clone().or(file.take());
+            overlay(file, given.as_ref());
         }
     }
 }
