@@ -34,7 +34,7 @@ mod task_command;
 mod tokens;
 
 pub use agent_host::signals::StopSignal;
-pub use client::{COMPATIBLE_WITH, kept_state, remove_tree};
+pub use client::remove_tree;
 pub use error::AgentError;
 pub use reload::Reload;
 pub use run::{AgentReport, run_agent};

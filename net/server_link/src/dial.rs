@@ -5,7 +5,6 @@
 //! Limits: one attempt for each address; those that are left when one succeeds are dropped.
 
 use std::net::SocketAddr;
-use std::sync::Weak;
 use std::time::Duration;
 
 use axum::handler::HandlerWithoutStateExt as _;
@@ -59,7 +58,7 @@ impl QuicLink {
             Err(error) => return Err(self.explain(server, error).await),
         };
         tokio::spawn(connection.clone().close_when_silent());
-        if let Some(api) = self.api.get().and_then(Weak::upgrade) {
+        if let Some(api) = self.api() {
             tokio::spawn(api.serve_server(connection.clone()));
         } else if let Some(refusal) = self.refusal {
             let refuse = move || std::future::ready((StatusCode::NOT_FOUND, refusal));

@@ -207,6 +207,11 @@ impl QuicLink {
         let _ = self.api.set(api);
     }
 
+    /// The agent's own API; none while the agent starts, and once it has stopped.
+    fn api(&self) -> Option<Arc<dyn LocalApi>> {
+        self.api.get().and_then(Weak::upgrade)
+    }
+
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock()
     }
@@ -214,11 +219,7 @@ impl QuicLink {
     /// Has this agent's own API find the data of an allocation, and writes it to `to`.
     async fn data(&self, request: DataRequest, to: OwnedFd) -> Result<DataAnswer, LinkError> {
         let unavailable = |text: String| LinkError::Unavailable(text);
-        let api = self
-            .api
-            .get()
-            .and_then(Weak::upgrade)
-            .ok_or_else(|| unavailable("the agent is starting or has stopped".to_owned()))?;
+        let api = self.api().ok_or_else(|| unavailable("the agent is starting or has stopped".to_owned()))?;
         let DataRequest { previous, heir, secret } = request;
         let asked = Request::get(format!("/v1/client/allocation/{previous}/snapshot"))
             .header(HEIR, heir_proof(heir, previous, secret))

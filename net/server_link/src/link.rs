@@ -3,7 +3,7 @@
 //! Limits: [`PUSHES`] pushes wait for the client.
 
 use std::os::fd::OwnedFd;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 use client::{BoxFuture, DataAnswer, DataRequest, LinkError, Registered, ServerLink};
@@ -113,7 +113,7 @@ impl ServerLink for Link {
     }
 
     fn serve_api(&self, listener: UnixListener) -> BoxFuture<'static, ()> {
-        let api = self.0.api.get().and_then(Weak::upgrade);
+        let api = self.0.api();
         Box::pin(async move {
             if let Some(api) = api {
                 api.serve_task(listener).await;
