@@ -103,6 +103,7 @@ pub(crate) fn regions_suffer_on_demand() {
     cluster.nomadctl(&["job", "run", file.to_str().unwrap()]).expect(0);
     let in_west = || cluster.get("/v1/job/sleep?region=west")["ID"] == "sleep";
     assert!(in_west());
+    let killed_node = cluster.get("/v1/nodes?region=west")[0]["ID"].clone();
 
     // Whoever is asked, the first region decides about namespaces, and the other one follows.
     cluster.nomadctl(&["namespace", "apply", "-region", "west", "shared"]).expect(0);
@@ -125,7 +126,8 @@ pub(crate) fn regions_suffer_on_demand() {
     let healed = order(&["heal"]).expect(0);
     assert_eq!(healed, "the network is good; server-1, client-1 started again\n");
     eventually(SETTLE, || in_west().then_some(()));
-    let is_ready = |node: &serde_json::Value| node["Name"] == "client-1" && node["Status"] == "ready";
+    // The killed node counts as ready for a while; its successor has another id.
+    let is_ready = |node: &serde_json::Value| node["ID"] != killed_node && node["Status"] == "ready";
     eventually(SETTLE, || {
         cluster.get("/v1/nodes?region=west").as_array()?.iter().any(is_ready).then_some(())
     });

@@ -179,7 +179,9 @@ pub(crate) fn killed_in_every_state() {
     cluster.await_status("running", FIRST, "running");
     cluster.await_status("stopping", FIRST, "running");
     // The shell prints its pid once it has set its trap.
-    eventually(SETTLE, || std::fs::metadata(cluster.path("stopping", PRINTED)).ok().filter(|log| log.len() > 0));
+    eventually(SETTLE, || {
+        std::fs::metadata(cluster.path("stopping", PRINTED)).ok().filter(|log| log.len() > 0)
+    });
     cluster.nomadctl(&["job", "stop", "-detach", "stopping"]);
     cluster.await_file("stopping", "alloc/reached");
     let blocks = "start_block_for = \"5s\"\nrun_for = \"1h\"";
