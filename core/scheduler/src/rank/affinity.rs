@@ -15,7 +15,7 @@ use crate::feasible::{Check, Rows};
 #[derive(Debug, Clone)]
 pub(crate) struct NodeAffinity {
     rules: Vec<(Check, f64)>,
-    /// Whether a rule tells nodes of one class apart.
+    /// Whether a rule tells nodes of one computed class apart.
     unique: bool,
     total: f64,
 }
