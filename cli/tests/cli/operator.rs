@@ -98,8 +98,10 @@ fn the_log_of_an_agent_is_followed_with_or_without_flags() {
 #[test]
 fn a_debug_archive_has_the_chosen_agents_and_topics() {
     let folder = tempfile::tempdir().unwrap();
-    let members =
-        r#"{"Members":[{"Name":"a.global","Status":"alive"},{"Name":"b.global","Status":"failed"}]}"#;
+    let members = r#"{"ServerRegion":"global","Members":[
+        {"Name":"a.global","Status":"alive","Tags":{"region":"global"}},
+        {"Name":"b.global","Status":"failed","Tags":{"region":"global"}},
+        {"Name":"c.west","Status":"alive","Tags":{"region":"west"}}]}"#;
     let nodes =
         r#"[{"ID":"n1","Status":"ready","NodeClass":"big"},{"ID":"n2","Status":"ready","NodeClass":""}]"#;
     let agent = Agent::start(&[
@@ -116,6 +118,7 @@ fn a_debug_archive_has_the_chosen_agents_and_topics() {
     let asked = agent.asked();
     let of = |name: &str| asked.iter().filter(|asked| asked.contains(name)).count();
     assert!(of("monitor?server_id=a.global") == 1 && of("monitor?node_id=n1") == 1, "{asked:?}");
+    assert_eq!(of("c.west"), 0, "a server of another region is not known to this one: {asked:?}");
     assert_eq!((of("b.global"), of("node_id=n2"), of("topic=Job%3Aweb&topic=Node")), (0, 0, 1), "{asked:?}");
     assert!(
         !ran.err.contains("pprof") && !ran.err.contains("profile"),

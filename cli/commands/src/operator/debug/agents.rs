@@ -36,8 +36,12 @@ impl DebugArgs {
         if all(&self.server_id) {
             match client.agent().members().await {
                 Ok(members) => {
-                    let alive = members.value.members.iter().filter(|member| member.status == "alive");
-                    agents.extend(alive.map(|member| server(&member.name)));
+                    // Members are those of all regions, and a request reaches the servers of one.
+                    let region = client.config().region.as_ref().unwrap_or(&members.value.server_region);
+                    let wanted = members.value.members.iter().filter(|member| {
+                        member.status == "alive" && member.tags.get("region") == Some(region)
+                    });
+                    agents.extend(wanted.map(|member| server(&member.name)));
                 }
                 Err(error) => gathered.miss("servers", &error),
             }

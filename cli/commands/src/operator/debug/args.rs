@@ -45,7 +45,7 @@ pub(crate) struct DebugArgs {
     #[arg(long)]
     pub(super) log_file_export: bool,
 
-    /// Names or ids of the servers to capture, separated by commas; or leader, or all
+    /// Names or ids of the servers to capture, separated by commas; or leader, or all of the region
     #[arg(long, value_name = "servers", value_delimiter = ',', default_value = "all")]
     pub(super) server_id: Vec<String>,
 
