@@ -1,7 +1,11 @@
 //! `job validate` and `config validate` on files with mistakes.
 
+use std::time::SystemTime;
+
 use expect_test::expect;
 use frontend::Environment;
+use wire::ca::{CaRequest, ClusterCa, LeafRequest};
+use wire::{Region, Role};
 
 use crate::{golden, run_with};
 
@@ -142,7 +146,8 @@ fn settings_that_cannot_do_what_they_are_meant_for_get_warnings() {
           drain_on_shutdown { deadline = "1m" }
           host_volume "data" { path = "/no/such" }
         }
-        consul { ca_file = "/no/such.pem" }
+        consul { ca_file = "/no/such.pem", cert_file = "/no/cert.pem", key_file = "/no/key.pem" }
+        vault { enabled = true, ca_file = "/no/such.pem" }
         telemetry { prefix_filter = ["-nomad.raft", "nomad.client"] }
     "#;
     std::fs::write(&file, text).unwrap();
@@ -155,5 +160,35 @@ fn settings_that_cannot_do_what_they_are_meant_for_get_warnings() {
         WARNING: client.drain_on_shutdown has no effect without leave_on_terminate or leave_on_interrupt
         WARNING: client.host_volume "data": /no/such does not exist
         WARNING: consul.ca_file: /no/such.pem does not exist
+        WARNING: consul.cert_file: /no/cert.pem does not exist
+        WARNING: consul.key_file: /no/key.pem does not exist
+        WARNING: vault.ca_file: /no/such.pem does not exist
         WARNING: telemetry.prefix_filter: "nomad.client" has no effect, since it begins with neither + nor -"#]].assert_eq(&warnings.join("\n"));
+}
+
+#[test]
+fn a_certificate_of_another_authority_gets_a_warning() {
+    let dir = tempfile::tempdir().unwrap();
+    let write = |name: &str, text: &str| {
+        let path = dir.path().join(name);
+        std::fs::write(&path, text).unwrap();
+        path.display().to_string()
+    };
+    let [own, other] = [(); 2].map(|()| ClusterCa::create(&CaRequest::default(), SystemTime::now()).unwrap());
+    let request = LeafRequest::new(Role::Client, Region::new("global").unwrap());
+    let pair = own.issue(&request, SystemTime::now()).unwrap();
+    let (cert, key) = (write("cert.pem", &pair.cert_pem), write("key.pem", &pair.key_pem));
+    let warnings = |trusted: &ClusterCa| {
+        let ca = write("ca.pem", trusted.cert_pem());
+        let text = format!(
+            r#"data_dir = "/var/lib/nomadctl"
+            client {{ enabled = true, servers = ["127.0.0.1"] }}
+            tls {{ ca_file = "{ca}", cert_file = "{cert}", key_file = "{key}" }}"#
+        );
+        let ran = crate::run(&["config", "validate", &write("agent.hcl", &text)]);
+        assert_eq!(ran.code, 0, "{}", ran.err);
+        ran.err
+    };
+    assert!(!warnings(&own).contains("tls.cert_file"), "{}", warnings(&own));
+    assert!(warnings(&other).contains("cert.pem is not signed by an authority of"), "{}", warnings(&other));
 }

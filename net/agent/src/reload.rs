@@ -4,6 +4,7 @@
 //! reaches Vault. Everything else is said to need one.
 
 use std::sync::{Arc, OnceLock, Weak};
+use std::time::SystemTime;
 
 use agent_config::{AgentConfig, ConfigError, TlsSection};
 use client::{Client, VaultSettings};
@@ -121,6 +122,9 @@ impl Reload {
         // The last step that can fail, and the first that changes something.
         self.use_certificates(&config)?;
         telemetry::log::set_level(level);
+        if let Some(warning) = config.foreign_certificate_warning(SystemTime::now()) {
+            tracing::warn!("{warning}");
+        }
         let mut in_force = self.in_force.lock();
         (in_force.config, in_force.shown) = (None, None);
         in_force.log_level = Some(config.log_level.clone());

@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::path::Path;
+use std::time::SystemTime;
 
 use trust::certificates::{self, everybodys_ca, issue};
 use trust::{CertificateError, certificate_error};
@@ -38,6 +39,23 @@ impl AgentConfig {
     /// The certificates of an agent with this configuration, as they are now.
     pub fn credentials(&self) -> Result<Credentials, CredentialsError> {
         Ok(self.first_credentials()?.0)
+    }
+
+    /// Warns if no authority of `tls.ca_file` has signed `tls.cert_file`. That is no error: other agents may trust more
+    /// authorities than this one. Files that cannot be used, and expired certificates, have messages of their own.
+    #[must_use]
+    pub fn foreign_certificate_warning(&self, now: SystemTime) -> Option<String> {
+        let tls = &self.tls;
+        let authorities = fs::read_to_string(&tls.ca_file).ok()?;
+        let is_signed = self.credentials().ok()?.are_vouched_for_by(&authorities, now);
+        let has_expired = self.expiries().iter().any(|expiry| expiry.at <= now.into());
+        (!is_signed && !has_expired).then(|| {
+            format!(
+                "tls.cert_file: {} is not signed by an authority of {}, or not valid yet: agents with that ca_file will \
+                 refuse this one",
+                tls.cert_file, tls.ca_file
+            )
+        })
     }
 }
 

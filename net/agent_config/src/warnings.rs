@@ -60,6 +60,26 @@ impl AgentConfig {
         warnings
     }
 
+    /// Returns the files by which Consul and Vault are reached, with their keys. They are read only when needed.
+    fn integration_files(&self) -> impl Iterator<Item = (&'static str, &Path)> {
+        let consul = self.consul.iter().flat_map(|consul| {
+            [
+                ("consul.ca_file", &consul.ca_file),
+                ("consul.cert_file", &consul.cert_file),
+                ("consul.key_file", &consul.key_file),
+            ]
+        });
+        let vault = self.vault.enabled.then_some(&self.vault.settings).into_iter().flat_map(|vault| {
+            [
+                ("vault.ca_file", &vault.ca_file),
+                ("vault.ca_path", &vault.ca_path),
+                ("vault.cert_file", &vault.cert_file),
+                ("vault.key_file", &vault.key_file),
+            ]
+        });
+        consul.chain(vault).filter_map(|(key, path)| Some((key, path.as_deref()?)))
+    }
+
     /// Warns of settings of a server that make others fail.
     fn warn_of_server(&self, warnings: &mut Vec<String>) {
         let JobLimits { default_priority, max_priority, .. } = self.server.limits.jobs;
@@ -94,8 +114,8 @@ impl AgentConfig {
         let volumes = self.client.host_volumes.iter();
         let volumes =
             volumes.map(|(name, volume)| (format!("client.host_volume {name:?}"), Path::new(&volume.path)));
-        let consul_ca = self.consul.as_ref().and_then(|consul| consul.ca_file.as_deref());
-        for (key, path) in volumes.chain(consul_ca.map(|path| ("consul.ca_file".to_owned(), path))) {
+        let files = self.integration_files().map(|(key, path)| (key.to_owned(), path));
+        for (key, path) in volumes.chain(files) {
             if matches!(path.try_exists(), Ok(false)) {
                 warnings.push(format!("{key}: {} does not exist", path.display()));
             }

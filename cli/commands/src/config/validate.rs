@@ -37,8 +37,10 @@ impl ValidateArgs {
         for note in config.warnings().iter().chain(&config.notes) {
             context.ui.warn(&format!("WARNING: {note}"));
         }
-        let now = std::time::SystemTime::now().into();
-        for warning in config.expiries().iter().filter_map(|expiry| expiry.warning(now)) {
+        let now = std::time::SystemTime::now();
+        let expiries = config.expiries();
+        let expiring = expiries.iter().filter_map(|expiry| expiry.warning(now.into()));
+        for warning in expiring.chain(config.foreign_certificate_warning(now)) {
             context.ui.warn(&format!("WARNING: {warning}"));
         }
         context.ui.print("Configuration is valid!");
