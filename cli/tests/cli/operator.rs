@@ -98,7 +98,7 @@ fn the_log_of_an_agent_is_followed_with_or_without_flags() {
 #[test]
 fn a_debug_archive_has_the_chosen_agents_and_topics() {
     let folder = tempfile::tempdir().unwrap();
-    let members = r#"{"ServerRegion":"global","Members":[
+    let members = r#"{"ServerRegion":"Global","Members":[
         {"Name":"a.global","Status":"alive","Tags":{"region":"global"}},
         {"Name":"b.global","Status":"failed","Tags":{"region":"global"}},
         {"Name":"c.west","Status":"alive","Tags":{"region":"west"}}]}"#;

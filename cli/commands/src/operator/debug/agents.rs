@@ -38,8 +38,9 @@ impl DebugArgs {
                 Ok(members) => {
                     // Members are those of all regions, and a request reaches the servers of one.
                     let region = client.config().region.as_ref().unwrap_or(&members.value.server_region);
+                    let is_local = |tag: &String| tag.eq_ignore_ascii_case(region);
                     let wanted = members.value.members.iter().filter(|member| {
-                        member.status == "alive" && member.tags.get("region") == Some(region)
+                        member.status == "alive" && member.tags.get("region").is_none_or(is_local)
                     });
                     agents.extend(wanted.map(|member| server(&member.name)));
                 }
