@@ -127,7 +127,9 @@ pub(crate) fn regions_suffer_on_demand() {
     assert_eq!(healed, "the network is good; server-1, client-1 started again\n");
     eventually(SETTLE, || in_west().then_some(()));
     // The killed node counts as ready for a while; its successor has another id.
-    let is_ready = |node: &serde_json::Value| node["ID"] != killed_node && node["Status"] == "ready";
+    let is_ready = |node: &serde_json::Value| {
+        node["Name"] == "client-1" && node["ID"] != killed_node && node["Status"] == "ready"
+    };
     eventually(SETTLE, || {
         cluster.get("/v1/nodes?region=west").as_array()?.iter().any(is_ready).then_some(())
     });
