@@ -1,8 +1,9 @@
 //! The score of a node: the mean of those of its terms that count.
 //!
-//! [`Scorer::each_term`] lists the terms, and [`mean`] divides their sum by their number. Whatever ranks nodes calls these
-//! two and knows no single term. Only the quick path (`rank/scan.rs`) repeats the mean, of the fit and the given value of the
-//! affinity, in single precision; it never chooses, and leaves out only nodes that are clearly worse than the best.
+//! [`Scorer::each_term`] lists the terms, and [`mean`] divides their sum by their number. Two terms join later: that of spreads,
+//! here, and the cost of a preemption, in `place/preempt.rs`. Only the quick path (`rank/scan.rs`) repeats the mean, of the fit
+//! and the given value of the affinity, in single precision; it never chooses, and leaves out only nodes that are clearly worse
+//! than the best.
 
 use model::{GroupAsk, ScorePart};
 use smallvec::SmallVec;
