@@ -1,7 +1,7 @@
 //! Node affinities: the share of the weights whose rule a node meets.
 //!
 //! This is the only formula for it; the mean in `score.rs` takes the result as one term. The tests' reference model has its
-//! own (`score_of` in `tests/scheduler/reference.rs`), and random cases fail if the two differ.
+//! own (`affinity` in `tests/scheduler/reference.rs`), and random cases fail if the two differ.
 //!
 //! Limits: the term is between -1 and 1, since nodes are first sifted in single precision, and the margin for that rounding
 //! assumes small scores. It is cached between evaluations and shared by like nodes, so it depends on nothing but the weights

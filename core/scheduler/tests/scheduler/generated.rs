@@ -54,6 +54,15 @@ fn made(i: u32, shape: (u32, u64, u64, u32, u32, u32, bool)) -> Node {
     node
 }
 
+/// Up to two affinities with the probability `share`, or else none.
+fn affinities(share: f64) -> impl Strategy<Value = Vec<Value>> {
+    let all = vec![
+        json!({"LTarget": "${node.class}", "RTarget": "class-0", "Operand": "=", "Weight": 50}),
+        json!({"LTarget": "${attr.size}", "RTarget": "4", "Operand": ">=", "Weight": -30}),
+    ];
+    prop::option::weighted(share, prop::sample::subsequence(all, 0..3)).prop_map(Option::unwrap_or_default)
+}
+
 fn rules() -> impl Strategy<Value = Value> {
     let constraint = |left: &str, operand: &str, right: &str| json!({"LTarget": left, "Operand": operand, "RTarget": right});
     let constraints = prop::sample::subsequence(
@@ -66,13 +75,6 @@ fn rules() -> impl Strategy<Value = Value> {
         ],
         0..3,
     );
-    let affinities = prop::sample::subsequence(
-        vec![
-            json!({"LTarget": "${node.class}", "RTarget": "class-0", "Operand": "=", "Weight": 50}),
-            json!({"LTarget": "${attr.size}", "RTarget": "4", "Operand": ">=", "Weight": -30}),
-        ],
-        0..3,
-    );
     let targets = json!([{"Value": "dc1", "Percent": 70}, {"Value": "dc2", "Percent": 20}]);
     let spreads = prop::sample::subsequence(
         vec![
@@ -82,11 +84,11 @@ fn rules() -> impl Strategy<Value = Value> {
         0..3,
     );
     let maybe = prop::bool::weighted(0.4);
-    (constraints, affinities, spreads, maybe, maybe, maybe).prop_map(
-        |(constraints, affinities, spreads, constrained, preferring, spread)| {
+    (constraints, affinities(0.4), spreads, maybe, maybe).prop_map(
+        |(constraints, affinities, spreads, constrained, spread)| {
             json!({
                 "Constraints": if constrained { constraints } else { Vec::new() },
-                "Affinities": if preferring { affinities } else { Vec::new() },
+                "Affinities": affinities,
                 "Spreads": if spread { spreads } else { Vec::new() },
             })
         },
@@ -97,8 +99,8 @@ fn group() -> impl Strategy<Value = Value> {
     let amounts = (1_u32..1_500, 1_u32..2_000, 0_u32..900);
     let ports = (0_usize..3, prop::bool::weighted(0.2), prop_oneof![Just(0_u32), 1_u32..400]);
     let gpu = (prop::bool::weighted(0.1), prop_oneof![9 => Just(0_u32), 1 => 1_u32..4]);
-    (amounts, ports, gpu, prop::bool::weighted(0.3)).prop_map(
-        |((cpu, memory, disk), (dynamic, fixed, mbits), (gpu, cores), has_network)| {
+    (amounts, ports, gpu, prop::bool::weighted(0.3), affinities(0.15), affinities(0.15)).prop_map(
+        |((cpu, memory, disk), (dynamic, fixed, mbits), (gpu, cores), has_network, of_group, of_task)| {
             let dynamic: Vec<Value> = (0..dynamic).map(|port| json!({"Label": format!("p{port}")})).collect();
             let fixed = if fixed { vec![json!({"Label": "s", "Value": 8_080})] } else { Vec::new() };
             let network =
@@ -106,9 +108,9 @@ fn group() -> impl Strategy<Value = Value> {
             let devices = if gpu { json!([{"Name": "nvidia/gpu", "Count": 1}]) } else { json!([]) };
             let resources = json!({"CPU": cpu, "MemoryMB": memory, "Cores": cores, "Devices": devices});
             json!([{
-                "Name": "g", "EphemeralDisk": {"SizeMB": disk},
+                "Name": "g", "EphemeralDisk": {"SizeMB": disk}, "Affinities": of_group,
                 "Networks": if has_network { network } else { json!([]) },
-                "Tasks": [{"Name": "t", "Driver": "exec", "Resources": resources}],
+                "Tasks": [{"Name": "t", "Driver": "exec", "Resources": resources, "Affinities": of_task}],
             }])
         },
     )

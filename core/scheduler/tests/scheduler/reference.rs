@@ -122,20 +122,22 @@ impl<'a> Reference<'a> {
         if there > 0 && !is_batch_packing {
             terms.push(-f64::from(there + 1) / ratio(self.job.task_groups[0].count.unsigned_abs(), 1));
         }
-        let weights: f64 = self.job.affinities.iter().map(|affinity| f64::from(affinity.weight).abs()).sum();
-        if weights > 0.0 {
-            let met = self
-                .job
-                .affinities
-                .iter()
-                .filter(|affinity| meets(node, &affinity.ltarget, &affinity.operand, &affinity.rtarget));
-            terms.push(met.map(|affinity| f64::from(affinity.weight)).sum::<f64>() / weights);
-        }
+        terms.extend(self.affinity(node));
         let boost: f64 = self.job.spreads.iter().map(|spread| self.boost(spread, node)).sum();
         if boost != 0.0 {
             terms.push(boost);
         }
         Some(terms.iter().sum::<f64>() / ratio(terms.len() as u64, 1))
+    }
+
+    /// The term of the affinities of job, group and tasks; none if there are none.
+    fn affinity(&self, node: &Node) -> Option<f64> {
+        let group = &self.job.task_groups[0];
+        let of_tasks = group.tasks.iter().flat_map(|task| &task.affinities);
+        let all: Vec<_> = self.job.affinities.iter().chain(&group.affinities).chain(of_tasks).collect();
+        let weights: f64 = all.iter().map(|rule| f64::from(rule.weight).abs()).sum();
+        let met = all.iter().filter(|rule| meets(node, &rule.ltarget, &rule.operand, &rule.rtarget));
+        (!all.is_empty()).then(|| met.map(|rule| f64::from(rule.weight)).sum::<f64>() / weights)
     }
 
     fn is_feasible(&self, node: &Node) -> bool {
