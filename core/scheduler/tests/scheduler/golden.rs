@@ -9,6 +9,13 @@ use crate::load;
 /// Cases that differ from the recording on purpose, with the reason. One that passes must leave the list.
 const KNOWN_FAILURES: &[(&str, &str)] = &[];
 
+/// The end of a failure's message.
+const ADVICE: &str = concat!(
+    "If a difference from Nomad is meant, add (\"case\", \"reason\") to KNOWN_FAILURES in ",
+    file!(),
+    ", which exempts all variants of the case, and tell users in cli/docs/differences.md."
+);
+
 #[test]
 fn recorded_cases_are_decided_as_recorded() {
     let mut counts: BTreeMap<String, (u32, u32)> = BTreeMap::new();
@@ -34,5 +41,5 @@ fn recorded_cases_are_decided_as_recorded() {
     }
     let summary: Vec<String> =
         counts.iter().map(|(family, count)| format!("{family} {}/{}", count.0, count.1)).collect();
-    assert!(report.is_empty(), "{report}\n{}", summary.join(", "));
+    assert!(report.is_empty(), "{report}\n{}\n{ADVICE}", summary.join(", "));
 }
