@@ -92,6 +92,7 @@ impl World {
 region = "{region}"
 data_dir = "{dir}/{name}"
 bind_addr = "{address}"
+enable_debug = true
 tls {{
   rpc = true
   ca_file = "{dir}/nomad-agent-ca.pem"
@@ -233,6 +234,7 @@ pub(crate) fn two_regions() {
     assert!(world.register(0, 1, "west", "by-http"));
     assert_eq!(world.get(1, 0, "/v1/job/by-http")["Region"], "west");
     assert_eq!(world.get(0, 0, "/v1/job/by-http"), Value::Null, "it is not in east");
+    agents_are_reached_in_their_region(&world, alloc["NodeID"].as_str().unwrap());
 
     // West is cut off: east goes on as if nothing had happened, and says what it cannot do.
     world.wires.connect(false);
@@ -293,4 +295,26 @@ fn leader_dies_during_forwarded_writes(world: &World) {
     let lost: Vec<&String> = acknowledged.iter().filter(|id| !kept.contains(&id.as_str())).collect();
     assert!(lost.is_empty(), "of {} acknowledged jobs are lost: {lost:?}", acknowledged.len());
     assert!(acknowledged.len() >= WRITERS, "only {} writes were acknowledged", acknowledged.len());
+}
+
+/// Logs, profiles and host data of an agent in west, asked of east.
+fn agents_are_reached_in_their_region(world: &World, node: &str) {
+    let ask = |path: &str| {
+        world
+            .curl(0, 0, &["-s", "--max-time", "2", "-w", " %{http_code}"], &format!("/v1/agent/{path}"))
+            .stdout
+    };
+    // An agent's command line names its configuration file.
+    for (query, agent) in [
+        ("server_id=west-server-1".to_owned(), "west-server-1.hcl"),
+        (format!("node_id={node}"), "west-client-1.hcl"),
+        (String::new(), "east-server-0.hcl"),
+    ] {
+        let answer = ask(&format!("pprof/cmdline?region=west&{query}"));
+        assert!(answer.contains(agent), "{query}: {answer}");
+    }
+    for path in ["host", "monitor"] {
+        let answer = ask(&format!("{path}?region=west&server_id=west-server-1"));
+        assert!(answer.ends_with(" 200"), "{path}: {answer}");
+    }
 }

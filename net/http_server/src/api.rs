@@ -333,7 +333,7 @@ impl<B: Backend + ?Sized> Api<B> {
             Reach::Agent | Reach::Server | Reach::Region | Reach::Leader => query.region.as_deref(),
         };
         let is_other = |region: &&str| !region.eq_ignore_ascii_case(backend.region());
-        if let Some(region) = wanted.filter(|region| is_other(region) && route.minds_region()) {
+        if let Some(region) = wanted.filter(|region| is_other(region) && route.minds_region(query)) {
             return Some(Destination::Region(region.to_owned()));
         }
         let needs_leader = match route.reach {

@@ -6,7 +6,7 @@
 use std::pin::Pin;
 
 use crate::authorize::{Capability, Scope};
-use crate::{ApiError, Call, Reply};
+use crate::{ApiError, Call, Query, Reply};
 
 /// The methods that an endpoint accepts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -104,12 +104,18 @@ where
 /// Paths that any agent answers, though they are about a node or a region: another region's are answered there.
 const OF_A_REGION: [&str; 5] = ["/v1/client/", "/v1/allocation/", "/v1/job/", "/v1/status/", "/v1/validate/"];
 
+/// Paths about the agent that is asked, unless `node_id` or `server_id` names another, which may be in another region.
+const OF_A_NAMED_AGENT: [&str; 3] = ["/v1/agent/monitor", "/v1/agent/host", "/v1/agent/pprof/"];
+
 impl<B: ?Sized> Route<B> {
     /// Tells whether a request that names another region is answered there.
     #[must_use]
-    pub(crate) fn minds_region(&self) -> bool {
+    pub(crate) fn minds_region(&self, query: &Query) -> bool {
+        let is_below = |starts: &[&str]| starts.iter().any(|start| self.path.starts_with(start));
+        let names_agent = || ["node_id", "server_id"].iter().any(|name| !query.raw.text(name).is_empty());
         !matches!(self.reach, Reach::Agent | Reach::Server)
-            || OF_A_REGION.iter().any(|start| self.path.starts_with(start))
+            || is_below(&OF_A_REGION)
+            || (is_below(&OF_A_NAMED_AGENT) && names_agent())
     }
 
     /// An endpoint of the whole cluster, whose answer is not filtered.
