@@ -97,7 +97,11 @@ impl WhatIfQuestion {
 
 fn impossible(error: WhatIfError) -> ApiError {
     match error {
-        WhatIfError::Request(error) => refused(error),
+        // The real request has status 500 for these mistakes only because it has in Nomad.
+        WhatIfError::Request(error) => match refused(error) {
+            error if error.status().is_server_error() => ApiError::bad_request(error.text()),
+            error => error,
+        },
         WhatIfError::Unbounded(_) => ApiError::internal(error.to_string()),
         WhatIfError::NoNodes
         | WhatIfError::NodeNotFound(_)

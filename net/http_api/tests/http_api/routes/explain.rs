@@ -116,6 +116,10 @@ async fn what_would_happen_is_answered_and_nothing_is_written() {
         (json!({"Drain": {"Nodes": ["x"]}}), "no node has the name or id \"x\""),
         (json!({"Lose": {"Meta": {"rack": "r7"}}}), "no node matches the selection"),
         (json!({"Scale": {"JobID": "x", "Count": 1}}), "job not found"),
+        (
+            json!({"Scale": {"JobID": "web", "Group": "x", "Count": 1}}),
+            "task group \"x\" specified for scaling does not exist in job",
+        ),
     ] {
         let answer = world.put("/v1/whatif", &body).await;
         assert_eq!(answer.text.trim_end(), text, "{body}");
