@@ -47,6 +47,7 @@ mod recorded;
 mod recorded_agent;
 mod recovery;
 mod regions;
+mod reload;
 mod restores;
 mod returns;
 mod rollout;
@@ -154,6 +155,8 @@ const DRILLS: &[Test] = &[
     ("two_regions_on_ten_hosts_help_each_other_and_live_alone", regions::two_regions),
     ("a_dev_cluster_of_two_regions_suffers_on_demand", dev::regions_suffer_on_demand),
     ("certificates_are_renewed_while_everything_runs", trust::certificates_are_renewed),
+    ("every_reload_is_logged", reload::every_reload_is_logged),
+    ("a_signal_during_a_reload_is_not_lost", reload::a_signal_during_a_reload_is_not_lost),
     ("a_first_cluster_gets_acls_and_new_keys", drills::first_cluster_and_its_keys),
     ("an_expired_certificate_is_told_and_healed", drills::expired_certificate),
     ("every_agent_is_replaced_without_a_lost_write_or_a_new_task", upgrade::every_agent_is_replaced),

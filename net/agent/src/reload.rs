@@ -3,6 +3,7 @@
 //! Three things change without a restart: the level of the log, the contents of the files of the `tls` block, and how a client
 //! reaches Vault. Everything else is said to need one.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::SystemTime;
 
@@ -27,6 +28,7 @@ pub struct Reload {
     client: Arc<OnceLock<Weak<Client>>>,
     certificates: Arc<OnceLock<Certificates>>,
     in_force: Arc<Mutex<InForce>>,
+    attempts: Arc<AtomicU64>,
 }
 
 /// The settings that have changed since the agent started.
@@ -110,12 +112,18 @@ impl Reload {
         used.map_or(Ok(()), |certificates| certificates.renew(config))
     }
 
+    /// The number of reloads so far. Lines about one have it, since the log leaves out a line that it has just written.
+    pub(crate) fn attempts(&self) -> u64 {
+        self.attempts.load(Ordering::Relaxed)
+    }
+
     /// Reads the configuration and applies what can change. A configuration that is wrong changes nothing.
     ///
     /// # Errors
     /// What is wrong with the configuration.
     pub(crate) fn run(&self) -> Result<(), AgentError> {
         let Some(source) = &self.source else { return Ok(()) };
+        let reload = self.attempts.fetch_add(1, Ordering::Relaxed) + 1;
         let config = source()?;
         config.vault.check()?;
         let level = config.log_settings()?.level;
@@ -123,7 +131,7 @@ impl Reload {
         self.use_certificates(&config)?;
         telemetry::log::set_level(level);
         if let Some(warning) = config.foreign_certificate_warning(SystemTime::now()) {
-            tracing::warn!("{warning}");
+            tracing::warn!(reload, "{warning}");
         }
         let mut in_force = self.in_force.lock();
         (in_force.config, in_force.shown) = (None, None);
@@ -140,6 +148,7 @@ impl Reload {
         drop(in_force);
         tracing::info!(
             level = config.log_level,
+            reload,
             "the configuration was read again: log level, certificates and the way to Vault count now, all else after a restart"
         );
         Ok(())

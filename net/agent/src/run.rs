@@ -19,7 +19,7 @@ use crate::error::AgentError;
 use crate::reload::Reload;
 use crate::shutdown;
 use agent_host::directories::{make_dir, make_passable_dir};
-use agent_host::signals::{StopSignal, hangup, stop_requested};
+use agent_host::signals::{Hangups, StopSignal, stop_requested};
 
 /// The absence that a stopping agent announces: enough time for a restart or an upgrade.
 const BACK_IN: std::time::Duration = std::time::Duration::from_secs(60);
@@ -58,6 +58,8 @@ async fn run(
     reload: Reload,
     started: &dyn Fn(&AgentReport),
 ) -> Result<StopSignal, AgentError> {
+    // Before the start, which can take long: a renewal of certificates must not end a starting agent.
+    let hangups = Hangups::catch();
     config.check()?;
     if config.name.is_empty() {
         config.name = host_name();
@@ -82,7 +84,7 @@ async fn run(
         }
     };
     tokio::select! {
-        () = reload_on_hangup(&reload) => unreachable!("it waits for signals for ever"),
+        () = reload_on_hangup(hangups, &reload) => unreachable!("it waits for signals for ever"),
         signal = stop_requested() => {
             let leave = match signal {
                 StopSignal::Interrupt => config.leave_on_interrupt,
@@ -122,13 +124,14 @@ async fn stop(agent: Agent, config: &AgentConfig, leave: bool) {
 }
 
 /// Reads the configuration again whenever the agent is told to.
-async fn reload_on_hangup(reload: &Reload) {
+async fn reload_on_hangup(mut hangups: Hangups, reload: &Reload) {
     loop {
-        hangup().await;
+        hangups.next().await;
         notify::tell("RELOADING=1");
         if let Err(error) = reload.run() {
             tracing::error!(
                 error = wire::with_causes(&error),
+                reload = reload.attempts(),
                 "the configuration is wrong: nothing was changed"
             );
         }

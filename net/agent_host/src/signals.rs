@@ -1,6 +1,6 @@
 //! Waiting for the user or the system to end the agent.
 
-use tokio::signal::unix::{SignalKind, signal};
+use tokio::signal::unix::{Signal, SignalKind, signal};
 
 /// The signal that asked the agent to stop.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -28,7 +28,7 @@ pub async fn stop_requested() -> StopSignal {
 /// Waits until the terminal is closed. Under `nohup` that is never.
 pub async fn terminal_closed() {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    if ignores_hangups(&status) { std::future::pending().await } else { hangup().await }
+    if ignores_hangups(&status) { std::future::pending().await } else { Hangups::catch().next().await }
 }
 
 /// Reads the mask of ignored signals in a process's `status`; its lowest bit is SIGHUP.
@@ -37,12 +37,24 @@ fn ignores_hangups(status: &str) -> bool {
     mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).is_some_and(|mask| mask & 1 != 0)
 }
 
-/// Waits for the signal that asks to read the configuration again.
-pub async fn hangup() {
-    match signal(SignalKind::hangup()) {
-        Ok(mut hangup) => {
-            hangup.recv().await;
+/// The signals that ask to read the configuration again. One that comes while nobody waits is kept.
+#[derive(Debug)]
+pub struct Hangups(Option<Signal>);
+
+impl Hangups {
+    /// From now on SIGHUP does not end the process.
+    #[must_use]
+    pub fn catch() -> Self {
+        Self(signal(SignalKind::hangup()).ok())
+    }
+
+    /// Waits for the next signal; several that came meanwhile count as one.
+    pub async fn next(&mut self) {
+        match &mut self.0 {
+            Some(signals) => {
+                signals.recv().await;
+            }
+            None => std::future::pending().await,
         }
-        Err(_) => std::future::pending().await,
     }
 }
