@@ -48,11 +48,15 @@ impl Pattern {
     }
 
     /// Orders patterns that match the same path: the one with more literal segments wins, then the one without
-    /// a `*name`.
+    /// a `*name`, then the one with the longer literal start: `/v1/node/pool/drain` is a pool, and no node's drain.
     #[must_use]
-    pub fn rank(&self) -> (usize, bool) {
-        let literals = self.segments.iter().filter(|segment| matches!(segment, Segment::Literal(_))).count();
-        (literals, !self.segments.iter().any(|segment| matches!(segment, Segment::Many(_))))
+    pub fn rank(&self) -> (usize, bool, usize) {
+        let is_literal = |segment: &&Segment| matches!(segment, Segment::Literal(_));
+        (
+            self.segments.iter().filter(is_literal).count(),
+            !self.segments.iter().any(|segment| matches!(segment, Segment::Many(_))),
+            self.segments.iter().take_while(is_literal).count(),
+        )
     }
 
     /// Returns the second segment, such as `job`, if only paths that have it there can match.

@@ -13,6 +13,7 @@ mod identities;
 mod large_jobs;
 mod matrix;
 mod members;
+mod nodes;
 mod operator;
 mod pages;
 mod plans;

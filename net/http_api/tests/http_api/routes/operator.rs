@@ -80,33 +80,6 @@ async fn clients_see_two_algorithms_and_change_the_score_of_binpack_only_by_its_
 }
 
 #[tokio::test]
-async fn pools_have_an_algorithm_and_a_score_of_their_own() {
-    let world = World::one_node();
-    let put = async |scheduler: serde_json::Value| {
-        let pool = json!({ "Name": "gpu", "SchedulerConfiguration": scheduler });
-        world.ask("PUT", "/v1/node/pools", Some(pool.to_string())).await
-    };
-    for (written, algorithm, score) in [
-        (json!({ "SchedulerAlgorithm": "binpack", "BinpackScore": "nomad" }), "binpack", "nomad"),
-        (json!({ "SchedulerAlgorithm": "binpack" }), "binpack", "nomad"),
-        (json!({ "SchedulerAlgorithm": "pack" }), "binpack", "pack"),
-        (json!({ "MemoryOversubscriptionEnabled": true }), "", "-"),
-    ] {
-        assert_eq!(put(written.clone()).await.status, 200, "{written}");
-        for seen in [world.get("/v1/node/pool/gpu").await.json(), world.get("/v1/node/pools").await.json()] {
-            let pools = seen.as_array().cloned().unwrap_or_else(|| vec![seen.clone()]);
-            let pool = pools.iter().find(|pool| pool["Name"] == "gpu").unwrap();
-            let config = &pool["SchedulerConfiguration"];
-            let words =
-                ["SchedulerAlgorithm", "BinpackScore"].map(|name| config[name].as_str().unwrap_or("-"));
-            assert_eq!(words, [algorithm, score], "{written}");
-        }
-    }
-    let refused = put(json!({ "SchedulerAlgorithm": "best" })).await;
-    assert_eq!(refused.status, 400, "{}", refused.text);
-}
-
-#[tokio::test]
 async fn other_methods_are_refused_as_the_real_thing_does() {
     let world = World::populated().await;
     for (method, path, status, text) in [

@@ -1,0 +1,43 @@
+//! Routes of nodes and node pools.
+
+use serde_json::json;
+
+use super::populate::World;
+
+#[tokio::test]
+async fn a_pool_may_be_named_like_a_route_of_a_node() {
+    let world = World::one_node();
+    for name in ["allocations", "drain", "eligibility", "evaluate", "purge"] {
+        let path = format!("/v1/node/pool/{name}");
+        let written = world.put(&path, &json!({ "Name": name })).await;
+        assert_eq!(written.status, 200, "{name}: {}", written.text);
+        assert_eq!(world.get(&path).await.json()["Name"], name);
+    }
+}
+
+#[tokio::test]
+async fn pools_have_an_algorithm_and_a_score_of_their_own() {
+    let world = World::one_node();
+    let put = async |scheduler: serde_json::Value| {
+        let pool = json!({ "Name": "gpu", "SchedulerConfiguration": scheduler });
+        world.ask("PUT", "/v1/node/pools", Some(pool.to_string())).await
+    };
+    for (written, algorithm, score) in [
+        (json!({ "SchedulerAlgorithm": "binpack", "BinpackScore": "nomad" }), "binpack", "nomad"),
+        (json!({ "SchedulerAlgorithm": "binpack" }), "binpack", "nomad"),
+        (json!({ "SchedulerAlgorithm": "pack" }), "binpack", "pack"),
+        (json!({ "MemoryOversubscriptionEnabled": true }), "", "-"),
+    ] {
+        assert_eq!(put(written.clone()).await.status, 200, "{written}");
+        for seen in [world.get("/v1/node/pool/gpu").await.json(), world.get("/v1/node/pools").await.json()] {
+            let pools = seen.as_array().cloned().unwrap_or_else(|| vec![seen.clone()]);
+            let pool = pools.iter().find(|pool| pool["Name"] == "gpu").unwrap();
+            let config = &pool["SchedulerConfiguration"];
+            let words =
+                ["SchedulerAlgorithm", "BinpackScore"].map(|name| config[name].as_str().unwrap_or("-"));
+            assert_eq!(words, [algorithm, score], "{written}");
+        }
+    }
+    let refused = put(json!({ "SchedulerAlgorithm": "best" })).await;
+    assert_eq!(refused.status, 400, "{}", refused.text);
+}
