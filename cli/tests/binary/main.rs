@@ -144,6 +144,7 @@ const DRILLS: &[Test] = &[
     ("a_service_manager_is_told_and_upgrades_its_agent", drills::service_manager),
     ("a_saved_state_comes_up_on_a_fresh_cluster", servers::snapshot_moves_to_a_fresh_cluster),
     ("new_servers_find_everything_that_runs", restores::new_servers_find_everything),
+    ("a_system_job_that_was_stopped_after_the_backup_comes_back", restores::a_stopped_system_job_comes_back),
     ("new_servers_adopt_what_runs", adoption::jobs_go_on_without_a_restart),
     ("servers_come_and_go", servers::servers_come_and_go),
     ("a_running_server_that_is_told_to_leave_is_leaving", servers::running_server_is_leaving),

@@ -154,6 +154,32 @@ pub(crate) fn new_servers_find_everything() {
     eventually(SETTLE, || pids().is_empty().then_some(()));
 }
 
+/// A system job that was stopped after the backup runs again after the restore.
+pub(crate) fn a_stopped_system_job_comes_back() {
+    let world = World { dir: WorkDir::new("revived"), ports: vec![(free_port(), free_port())] };
+    let part = "server { enabled = true bootstrap_expect = 1 }\nclient { enabled = true network_interface = \"lo\" }\n\
+                plugin \"raw_exec\" { config { enabled = true } }";
+    let _agent = world.start("both", world.ports[0], part);
+    world.bootstrap(OLD_ROOT);
+    let nomadctl = |args: &[&str]| world.nomadctl(0, OLD_ROOT, args).expect(0);
+    let system = "type = \"system\"\n  update { min_healthy_time = \"100ms\" }\n  group";
+    let job = world.dir.write("sleep.nomad.hcl", &sleep_job(1).replace("group", system));
+    nomadctl(&["job", "run", "-detach", job.to_str().unwrap()]);
+    // While it lasts, the deployment would have the job evaluated.
+    eventually(SETTLE, || nomadctl(&["job", "deployments", "sleep"]).contains("successful").then_some(()));
+    let (first, backup) = (world.running(OLD_ROOT), world.path("backup"));
+    nomadctl(&["operator", "snapshot", "save", &backup]);
+    nomadctl(&["job", "stop", "-detach", "sleep"]);
+    eventually(SETTLE, || world.running(OLD_ROOT).is_empty().then_some(()));
+
+    nomadctl(&["operator", "snapshot", "restore", &backup]);
+    let second = eventually(SETTLE, || world.running(OLD_ROOT).into_iter().find(|id| !first.contains(id)));
+    let evals = nomadctl(&["eval", "list"]);
+    assert!(evals.contains("alloc-stop"), "it did not wait for some change of the node: {evals}");
+    nomadctl(&["job", "stop", "-purge", "-detach", "sleep"]);
+    eventually(SETTLE, || task_pids(&second).is_empty().then_some(()));
+}
+
 /// Checks that the error message gives an operator all that is needed after losing the token.
 fn lose_the_token(world: &World) {
     let refused = world.nomadctl(0, "", &["acl", "bootstrap"]);

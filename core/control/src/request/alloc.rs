@@ -129,13 +129,17 @@ fn trigger(state: &State, alloc: &Alloc, update: &AllocUpdate) -> Option<EvalTri
     if alloc.desired != DesiredStatus::Run || replaced || job.stopped() {
         return None;
     }
-    let ended = match update.status {
-        ClientStatus::Failed => may_move(alloc),
-        // A service has no end of its own: the state that wants it was restored after the task was stopped.
-        ClientStatus::Complete => job.kind() == JobKind::Service,
-        ClientStatus::Pending | ClientStatus::Running | ClientStatus::Lost | ClientStatus::Unknown => false,
-    };
-    ended.then_some(EvalTrigger::AllocFailure)
+    match update.status {
+        ClientStatus::Failed => may_move(alloc).then_some(EvalTrigger::AllocFailure),
+        ClientStatus::Complete => match job.kind() {
+            // These have no end of their own: the state that wants them was restored after the task was stopped. The
+            // system scheduler refuses evaluations for failures.
+            JobKind::Service => Some(EvalTrigger::AllocFailure),
+            JobKind::System => Some(EvalTrigger::AllocStop),
+            JobKind::Batch | JobKind::Sysbatch => None,
+        },
+        ClientStatus::Pending | ClientStatus::Running | ClientStatus::Lost | ClientStatus::Unknown => None,
+    }
 }
 
 /// Whether its group's policy lets a failed allocation move at all. System jobs have no such policy.

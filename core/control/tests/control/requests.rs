@@ -193,7 +193,9 @@ fn a_service_that_ended_although_it_is_wanted_is_looked_at_again() {
         evals.len()
     };
     assert_eq!(evals("service", ClientStatus::Complete), 1);
+    assert_eq!(evals("system", ClientStatus::Complete), 1);
     assert_eq!(evals("batch", ClientStatus::Complete), 0);
+    assert_eq!(evals("sysbatch", ClientStatus::Complete), 0);
     assert_eq!(evals("service", ClientStatus::Running), 0);
 }
 
