@@ -103,7 +103,7 @@ impl AllocWatch {
             let before = self.allocs.insert(id, alloc.alloc_modify_index);
             let (waits, goes_on) = self.hold(snapshot, alloc);
             let news = before != Some(alloc.alloc_modify_index) || goes_on;
-            if news && (before.is_some() || !has_ended(alloc)) {
+            if news && is_assigned(alloc, before.is_some()) {
                 push.report |= is_presumed(alloc);
                 push.allocs.push(assignment(alloc, waits, &mut jobs));
             }
@@ -134,7 +134,7 @@ impl AllocWatch {
             if self.allocs.get(&alloc.id) == Some(&alloc.alloc_modify_index) && !goes_on {
                 continue;
             }
-            if self.allocs.contains_key(&alloc.id) || !has_ended(alloc) {
+            if is_assigned(alloc, self.allocs.contains_key(&alloc.id)) {
                 push.report |= is_presumed(alloc);
                 push.allocs.push(assignment(alloc, waits, &mut jobs));
             } else if push.complete {
@@ -194,6 +194,12 @@ const fn is_presumed(alloc: &Alloc) -> bool {
 /// Whether its client said that it has ended. One that is presumed lost may run on there, and is still to be stopped.
 const fn has_ended(alloc: &Alloc) -> bool {
     alloc.client_terminal() && !is_presumed(alloc)
+}
+
+/// Whether a change goes to the client. Of one that has ended only the stop does, and only if the watch `knows` it: its client may
+/// have forgotten it, and would start what it is told to run.
+fn is_assigned(alloc: &Alloc, knows: bool) -> bool {
+    !has_ended(alloc) || (knows && alloc.desired.is_terminal())
 }
 
 fn assignment(alloc: &Alloc, waits: bool, jobs: &mut JobTable) -> Assignment {
@@ -293,6 +299,18 @@ mod tests {
         };
         assert_eq!(connected(Lost), (vec![DesiredStatus::Stop], 0, true));
         assert_eq!(connected(Unknown), (vec![DesiredStatus::Run], 0, true));
+    }
+
+    /// Its client may have forgotten it, as after a restore, and would start it again.
+    #[test]
+    fn what_has_ended_is_never_assigned_to_run() {
+        for client in [ClientStatus::Complete, ClientStatus::Failed] {
+            for dirty in [&Dirty::Anything, &ids(&[1])] {
+                let mut watch = AllocWatch::default();
+                assert!(watch.next(&state(&[(1, 4, client)]), node(1).id, dirty).is_some());
+                assert_eq!(watch.next(&state(&[(1, 5, client)]), node(1).id, dirty), None);
+            }
+        }
     }
 
     /// Returns whether the push tells the replacement of `old`, which is on another node, to wait.
