@@ -277,18 +277,19 @@ fn execute(invocation: &Invocation, ui: &Ui, agents: &dyn Agents, cli: Cli) -> i
         ui.warn(&format!("The web interface is at {address}/ui/; 'ui' opens the page of an id."));
     }
     if let Some(ms) = leaderless.oldest_ms() {
-        let heard = if ms >= NEVER_MS {
-            "has not heard from a leader since it was started".to_owned()
-        } else {
-            let ago = go_duration(i64::try_from(ms / 1_000).unwrap_or(0).saturating_mul(1_000_000_000));
-            format!("heard from a leader {ago} ago")
+        let heard = match ms {
+            // Also answers that do not say when.
+            0..1_000 => String::new(),
+            NEVER_MS.. => " It has not heard from one since it was started.".to_owned(),
+            _ => {
+                let ago = go_duration(i64::try_from(ms / 1_000).unwrap_or(0).saturating_mul(1_000_000_000));
+                format!(" It last heard from one {ago} ago.")
+            }
         };
         ui.warn(&format!(
-            "Warning: the servers have no leader. This is what one server knows, which {heard}."
+            "Warning: the server that answered had no leader, so this may be out of date.{heard}"
         ));
-    }
-    if leaderless.oldest_ms().is_some() {
-        ui.warn("If most servers are gone for good, see 'nomadctl operator raft recover -help'.");
+        ui.warn("Ask another server. If most are gone for good, see 'nomadctl operator raft recover -help'.");
     }
     match outcome {
         Ok(exit) => exit.0,

@@ -63,7 +63,7 @@ pub(crate) fn snapshot_moves_to_a_fresh_cluster() {
     first.interrupt();
 }
 
-/// Leadership moves on demand; a dead server is taken out; a blank one with its name gets a vote only after probation.
+/// Leadership moves on demand; a blank server with the name of a dead one takes its place, but only after probation.
 pub(crate) fn servers_come_and_go() {
     let mut hosts = Hosts::new("members", 3, 0);
     let config = ["operator", "autopilot", "set-config", "-server-stabilization-time=2s"];
@@ -83,7 +83,6 @@ pub(crate) fn servers_come_and_go() {
     let old: Vec<String> = (0..3).map(|server| hosts.id(server)).collect();
     let leads = nomadctl(&hosts.http(other), &["operator", "raft", "remove-peer", "-peer-id", &to]);
     assert!(leads.stderr.contains("transfer leadership first"), "{leads:?}");
-    let name = format!("server-{leader}");
 
     // The same name with an empty directory: another server, which must not vote as the old one.
     hosts.kill_server(leader);
@@ -98,9 +97,10 @@ pub(crate) fn servers_come_and_go() {
     };
     let blank = eventually(SETTLE, || voters(&hosts).into_iter().find(|(id, _)| !old.contains(id)));
     assert!(!blank.1, "a blank server has no vote at first");
-    // The old one counts as failed once it was silent for three seconds.
-    eventually(SETTLE, || {
-        nomadctl(&hosts.http(other), &["server", "force-leave", &name]).code.eq(&0).then_some(())
+    // Autopilot takes the old one out, sooner than it would a dead server.
+    eventually(Duration::from_secs(20), || {
+        let found = voters(&hosts);
+        (!found.is_empty() && found.iter().all(|(id, _)| *id != gone)).then_some(())
     });
     eventually(SETTLE, || {
         let found = voters(&hosts);
@@ -109,9 +109,7 @@ pub(crate) fn servers_come_and_go() {
     });
     let listed = eventually(SETTLE, || {
         let members = nomadctl(&hosts.http(other), &["server", "members"]);
-        // An order that came too early for the old one may have named the new one.
-        let listed = members.stdout.replace(" leaving ", " alive ");
-        (listed.matches(" alive ").count() == 3).then_some(listed)
+        (members.stdout.matches(" alive ").count() == 3).then_some(members.stdout)
     });
     assert_eq!(listed.matches("server-").count(), 3, "the replaced one is gone: {listed}");
     eventually(SETTLE, || {
@@ -211,7 +209,7 @@ pub(crate) fn reads_without_a_quorum() {
     let listed = nomadctl(&hosts.http(follower), &["namespace", "list"]);
     assert_eq!(listed.code, 0, "{listed:?}");
     assert!(listed.stdout.contains("kept"), "{listed:?}");
-    assert!(listed.stderr.contains("Warning: the servers have no leader."), "{listed:?}");
+    assert!(listed.stderr.contains("Warning: the server that answered had no leader"), "{listed:?}");
     let written = nomadctl(&hosts.http(follower), &["namespace", "apply", "lost"]);
     assert_eq!(written.code, 1, "{written:?}");
     hosts.start_server(leader);
@@ -280,5 +278,15 @@ pub(crate) fn running_server_is_leaving() {
     await_status("leaving", 3);
     hosts.kill_server(other);
     await_status("left", 2);
+
+    // One that has only just stopped is not taken for running, even if its successor of the same name does.
+    nomadctl(&address, &["operator", "autopilot", "set-config", "-server-stabilization-time=1h"]).expect(0);
+    hosts.wipe(other);
+    hosts.start_server(other);
+    await_status("alive", 3);
+    hosts.kill_server(other);
+    hosts.wipe(other);
+    hosts.start_server(other);
+    nomadctl(&address, &["server", "force-leave", &format!("server-{other}")]).expect(0);
     hosts.stop();
 }

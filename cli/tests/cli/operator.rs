@@ -71,7 +71,8 @@ fn reads_are_answered_while_nobody_leads_and_say_so() {
     let agent = Agent::start(&[("GET /v1/nodes", 500, "No cluster leader"), ("GET /v1/nodes", 200, "[]")]);
     let ran = run(&["node", "status", "-address", &agent.address]);
     assert_eq!(ran.code, 0, "{}", ran.err);
-    assert!(ran.err.contains("Warning: the servers have no leader."), "{}", ran.err);
+    assert!(ran.err.contains("Warning: the server that answered had no leader"), "{}", ran.err);
+    assert!(!ran.err.contains("0s ago"), "the answer did not say when: {}", ran.err);
     assert!(agent.asked()[1].contains("stale"), "{:?}", agent.asked());
 }
 

@@ -4,7 +4,8 @@
 //!  joined, no vote ──(healthy for the stabilisation time)──▶ voter ──(silent for [`DEAD_AFTER`])──▶ taken out
 //! ```
 //! A dead server is taken out only while those that answer are a majority of the voters, and never below the
-//! configured number of voters: taking servers out must not be what costs the group its quorum.
+//! configured number of voters: taking servers out must not be what costs the group its quorum. A server that was
+//! rebuilt at its address does not wait for that: its predecessor goes when it is ready to vote, or the host would have two votes.
 //!
 //! Limits: one action a look; only the leader looks, and a new leader begins with nothing, so that everybody has a
 //! full time to be heard of.
@@ -25,6 +26,8 @@ pub struct ServerReport {
     pub id: u64,
     /// Its name.
     pub name: Name,
+    /// The address at which the leader reaches it.
+    pub address: Name,
     /// Whether it votes.
     pub voter: bool,
     /// Whether it is the leader itself.
@@ -44,6 +47,11 @@ pub enum AutopilotAction {
     Promote(u64),
     /// Take the server out.
     Remove(u64),
+    /// Take a server out whose address another one has now.
+    Replace {
+        /// The former server.
+        old: u64,
+    },
 }
 
 /// The health of a server.
@@ -110,7 +118,9 @@ impl AutopilotMachine {
             failure_tolerance: healthy.saturating_sub(majority(voters)),
             servers,
         };
-        self.promotion(now, config).or_else(|| self.removal(now, config))
+        self.replacement(now, config)
+            .or_else(|| self.promotion(now, config))
+            .or_else(|| self.removal(now, config))
     }
 
     fn judge(&mut self, now: Timestamp, config: &AutopilotConfig, report: &ServerReport) -> ServerHealth {
@@ -129,20 +139,23 @@ impl AutopilotMachine {
 
     /// The first server without a vote that was healthy for long enough.
     fn promotion(&self, now: Timestamp, config: &AutopilotConfig) -> Option<AutopilotAction> {
-        let steady = |one: &&ServerHealth| {
-            !one.report.voter
-                && one.healthy
-                && now.since(one.stable_since) >= config.server_stabilization_time
-        };
-        let found = self.health.servers.iter().find(steady)?;
+        let found =
+            self.health.servers.iter().find(|one| !one.report.voter && is_steady(now, config, one))?;
         Some(AutopilotAction::Promote(found.report.id))
+    }
+
+    /// A silent server at whose address a steady one answers, if the group can do without it.
+    fn replacement(&self, now: Timestamp, config: &AutopilotConfig) -> Option<AutopilotAction> {
+        let servers = &self.health.servers;
+        let has_successor = |old: &ServerHealth| {
+            servers.iter().any(|new| new.report.address == old.report.address && is_steady(now, config, new))
+        };
+        let found = servers.iter().find(|old| !old.answers && !old.healthy && has_successor(old))?;
+        self.may_remove(config, found).then_some(AutopilotAction::Replace { old: found.report.id })
     }
 
     /// A server that is dead, those without a vote first, if the group can do without it.
     fn removal(&self, now: Timestamp, config: &AutopilotConfig) -> Option<AutopilotAction> {
-        if !config.cleanup_dead_servers {
-            return None;
-        }
         let dead = |one: &&ServerHealth| {
             let seen = self.known.get(&one.report.id).map_or(now, |known| known.first_seen);
             let silent = one.report.silent.unwrap_or_else(|| now.since(seen));
@@ -151,13 +164,21 @@ impl AutopilotMachine {
         };
         let servers = &self.health.servers;
         let found = servers.iter().filter(dead).min_by_key(|one| (one.report.voter, one.report.id))?;
-        let voters = servers.iter().filter(|one| one.report.voter).count();
-        let answering = servers.iter().filter(|one| one.report.voter && one.answers).count();
-        let left = if found.report.voter { voters - 1 } else { voters };
-        let wanted = usize::try_from(config.min_quorum).unwrap_or(usize::MAX);
-        let allowed = !found.report.voter || (left >= wanted && answering >= majority(voters));
-        allowed.then_some(AutopilotAction::Remove(found.report.id))
+        self.may_remove(config, found).then_some(AutopilotAction::Remove(found.report.id))
     }
+
+    /// Whether the configuration and the quorum allow taking a server out.
+    fn may_remove(&self, config: &AutopilotConfig, server: &ServerHealth) -> bool {
+        let voters = || self.health.servers.iter().filter(|one| one.report.voter);
+        let (all, answering) = (voters().count(), voters().filter(|one| one.answers).count());
+        let wanted = usize::try_from(config.min_quorum).unwrap_or(usize::MAX);
+        config.cleanup_dead_servers && (!server.report.voter || (all > wanted && answering >= majority(all)))
+    }
+}
+
+/// Whether a server has been healthy for the stabilisation time.
+fn is_steady(now: Timestamp, config: &AutopilotConfig, server: &ServerHealth) -> bool {
+    server.healthy && now.since(server.stable_since) >= config.server_stabilization_time
 }
 
 const fn majority(voters: usize) -> usize {

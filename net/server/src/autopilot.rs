@@ -69,6 +69,7 @@ fn reports(status: &Status) -> Vec<ServerReport> {
         ServerReport {
             id: one.member.id.0,
             name: one.member.info.name.as_str().into(),
+            address: one.member.info.address.as_str().into(),
             voter: one.voter,
             leads,
             silent: one.last_contact.map(Nanos::from),
@@ -80,7 +81,8 @@ fn reports(status: &Status) -> Vec<ServerReport> {
 }
 
 async fn act(local: &Local, action: AutopilotAction) {
-    let (AutopilotAction::Promote(id) | AutopilotAction::Remove(id)) = action;
+    let (AutopilotAction::Promote(id) | AutopilotAction::Remove(id) | AutopilotAction::Replace { old: id }) =
+        action;
     let server = ServerId(id);
     let members = local.consensus.status().members;
     let known = members.into_iter().find(|one| one.member.id == server);
@@ -89,6 +91,9 @@ async fn act(local: &Local, action: AutopilotAction) {
         AutopilotAction::Promote(_) => ("has got a vote", local.consensus.promote_server(server).await),
         AutopilotAction::Remove(_) => {
             ("was gone for too long and is no member any more", local.consensus.remove_server(server).await)
+        }
+        AutopilotAction::Replace { .. } => {
+            ("is replaced by a new one at its address", local.consensus.remove_server(server).await)
         }
     };
     match result {

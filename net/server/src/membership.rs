@@ -105,10 +105,13 @@ impl Server {
             one.member.id != own && one.last_contact.is_none_or(|ago| ago > ANSWERS_WITHIN)
         };
         let named = |one: &MemberStatus| one.member.info.name == bare;
-        // A leader that has just begun has not heard of anybody yet.
-        let deadline = tokio::time::Instant::now() + ANSWERS_WITHIN;
-        while self.member(|one| named(one) && one.member.id != own && one.last_contact.is_none()).is_some()
-            && tokio::time::Instant::now() < deadline
+        // Only an answer since the order shows that it runs: it may just have been stopped, or this leader may just have begun.
+        let asked = tokio::time::Instant::now();
+        let is_in_doubt = |one: &MemberStatus| {
+            one.last_contact.is_none_or(|ago| ago > asked.elapsed() && ago <= ANSWERS_WITHIN)
+        };
+        while self.member(|one| named(one) && one.member.id != own && is_in_doubt(one)).is_some()
+            && asked.elapsed() <= ANSWERS_WITHIN
         {
             tokio::time::sleep(LOOK).await;
         }

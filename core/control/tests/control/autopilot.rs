@@ -4,7 +4,7 @@ use control::autopilot::{AutopilotAction, AutopilotMachine, ServerReport};
 use model::{AutopilotConfig, Nanos, Timestamp};
 
 /// A cluster described in words: `1*` leads, `2` answers, `3-40s` was silent for 40 s, `4?` has no vote, `5+300` is
-/// 300 entries behind.
+/// 300 entries behind, `6@3` has the address of server 3.
 fn reports(text: &str) -> Vec<ServerReport> {
     text.split_whitespace()
         .map(|word| {
@@ -18,6 +18,7 @@ fn reports(text: &str) -> Vec<ServerReport> {
             ServerReport {
                 id,
                 name: format!("s{id}").as_str().into(),
+                address: format!("host{}", number('@').unwrap_or(id)).as_str().into(),
                 voter: !word.contains('?'),
                 leads: word.contains('*'),
                 silent: Some(Nanos::from_secs(number('-').unwrap_or(0).cast_signed())),
@@ -86,6 +87,26 @@ fn a_dead_server_is_taken_out_while_the_others_are_a_majority() {
     assert_eq!(pilot.look(170, "1* 2 3 4?-34"), Some(AutopilotAction::Remove(4)), "it had no vote");
     pilot.config.cleanup_dead_servers = false;
     assert_eq!(pilot.look(171, "1* 2 3 4?-35"), None);
+}
+
+#[test]
+fn a_rebuilt_server_takes_over_the_vote_of_its_predecessor() {
+    let mut pilot = Pilot::new();
+    assert_eq!(pilot.look(100, "1* 2 3-5 4?@3"), None);
+    assert_eq!(pilot.look(110, "1* 2 3-15 4?@3"), Some(AutopilotAction::Replace { old: 3 }));
+    assert_eq!(pilot.look(111, "1* 2 4?@3"), Some(AutopilotAction::Promote(4)));
+}
+
+#[test]
+fn a_predecessor_stays_while_the_group_cannot_do_without_it() {
+    let mut pilot = Pilot::new();
+    pilot.config.min_quorum = 3;
+    assert_eq!(pilot.look(100, "1* 2 3-5 4?@3"), None);
+    assert_eq!(pilot.look(110, "1* 2 3-15 4?@3"), Some(AutopilotAction::Promote(4)));
+    assert_eq!(pilot.look(111, "1* 2 3-16 4@3"), Some(AutopilotAction::Replace { old: 3 }));
+    assert_eq!(pilot.look(112, "1* 2-4 3-17 4@3"), None, "two of four are no majority");
+    pilot.config.cleanup_dead_servers = false;
+    assert_eq!(pilot.look(113, "1* 2 3-18 4@3"), None);
 }
 
 #[test]

@@ -405,6 +405,7 @@ impl Operations for Fake {
         let report = ServerReport {
             id: 1,
             name: "golden-1".into(),
+            address: "127.0.0.1:4647".into(),
             voter: true,
             leads: true,
             silent: None,
