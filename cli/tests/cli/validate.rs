@@ -167,7 +167,7 @@ fn settings_that_cannot_do_what_they_are_meant_for_get_warnings() {
 }
 
 #[test]
-fn a_certificate_of_another_authority_gets_a_warning() {
+fn a_certificate_that_cannot_be_used_gets_a_warning() {
     let dir = tempfile::tempdir().unwrap();
     let write = |name: &str, text: &str| {
         let path = dir.path().join(name);
@@ -191,4 +191,17 @@ fn a_certificate_of_another_authority_gets_a_warning() {
     };
     assert!(!warnings(&own).contains("tls.cert_file"), "{}", warnings(&own));
     assert!(warnings(&other).contains("cert.pem is not signed by an authority of"), "{}", warnings(&other));
+
+    let warns_of = |text: &str| {
+        let warnings = warnings(&own);
+        assert!(warnings.contains(text) && warnings.contains("would not start here"), "{warnings}");
+    };
+    let request = LeafRequest::new(Role::Server, Region::new("global").unwrap());
+    let of_server = own.issue(&request, SystemTime::now()).unwrap();
+    write("key.pem", &of_server.key_pem);
+    warns_of("key.pem is not the key of");
+    write("cert.pem", &of_server.cert_pem);
+    warns_of("cert.pem belongs to server.global.nomad");
+    write("cert.pem", "junk");
+    warns_of("the certificate");
 }

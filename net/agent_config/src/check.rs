@@ -4,11 +4,13 @@ use std::path::Path;
 
 use gossip::Keyring;
 use settings::JobLimits;
+use trust::CertificateError;
 use wire::Region;
 
 use super::{AgentConfig, ConfigError};
 use crate::addresses;
 use crate::client_settings::client_config;
+use crate::credentials::CredentialsError;
 
 impl AgentConfig {
     /// Checks that an agent could start with these settings.
@@ -143,6 +145,13 @@ impl AgentConfig {
             is_missing.then(|| format!("{key}: there is no file {path}"))
         };
         let mut obstacles: Vec<String> = own.chain(of_regions).filter_map(missing).collect();
+        // A file that this user may not read is no obstacle for the agent's.
+        if self.has_certificates()
+            && let Err(CredentialsError::Certificates(error @ CertificateError::Unusable(_))) =
+                self.credentials()
+        {
+            obstacles.push(format!("tls: {error}"));
+        }
         let parent = &self.client.cgroup_parent;
         if self.client.enabled
             && !parent.is_empty()

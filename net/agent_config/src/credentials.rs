@@ -73,6 +73,10 @@ fn of_agent(
         let tls = &config.tls;
         let (ca, cert, key) = (read(&tls.ca_file)?, read(&tls.cert_file)?, read(&tls.key_file)?);
         let credentials = Credentials::from_pem(&ca, &cert, &key).map_err(certificate_error)?;
+        if credentials.have_foreign_key() {
+            let (key, cert) = (&tls.key_file, &tls.cert_file);
+            return Err(CertificateError::Unusable(format!("{key} is not the key of {cert}")));
+        }
         let identity = credentials.identity();
         if identity.role != role || identity.region != *region {
             let advice = if identity.region == *region {

@@ -14,7 +14,8 @@ use quinn::crypto::rustls::{QuicClientConfig, QuicServerConfig};
 use rustls::client::Resumption;
 use rustls::crypto::CryptoProvider;
 use rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
-use rustls::{CipherSuite, RootCertStore, version::TLS13};
+use rustls::sign::CertifiedKey;
+use rustls::{CipherSuite, InconsistentKeys, RootCertStore, version::TLS13};
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
 
@@ -99,6 +100,13 @@ impl Credentials {
 
     pub(crate) fn regions(&self) -> &Regions {
         &self.regions
+    }
+
+    /// Whether the private key is that of another certificate.
+    #[must_use]
+    pub fn have_foreign_key(&self) -> bool {
+        let pair = CertifiedKey::from_der(self.chain.clone(), self.key.clone_key(), &provider());
+        matches!(pair, Err(rustls::Error::InconsistentKeys(InconsistentKeys::KeyMismatch)))
     }
 
     /// Whether one of these authorities (PEM) stands behind the own certificate, by way of those that came along with it.
