@@ -78,6 +78,23 @@ fn work_that_ran_out_of_time_is_no_success() {
 }
 
 #[test]
+fn work_that_its_client_interrupted_is_no_success() {
+    let code = |kinds: &[&str]| {
+        let mut alloc = done(6);
+        let events: Vec<_> = kinds.iter().map(|kind| json!({ "Type": kind })).collect();
+        alloc["TaskStates"] = json!({ "t": { "Events": events } });
+        waited(&json!({}), &[(200, OVER)], &alloc).code
+    };
+    assert_eq!(code(&["Started", "Killing", "Terminated", "Killed"]), 1);
+    assert_eq!(code(&["Started", "Terminated", "Restarting", "Killing"]), 1);
+    for cause in ["Main Tasks Dead", "Leader Task Dead"] {
+        assert_eq!(code(&["Started", cause, "Killing", "Terminated", "Killed"]), 0, "{cause}");
+    }
+    assert_eq!(code(&["Started", "Killing", "Terminated", "Restarting", "Started", "Terminated"]), 0);
+    assert_eq!(code(&["Started", "Terminated", "Killing"]), 0, "it had ended by itself");
+}
+
+#[test]
 fn a_task_that_never_ran_says_why() {
     let mut alloc = done(6);
     alloc["ClientStatus"] = "failed".into();

@@ -55,6 +55,17 @@ pub(super) fn cause(allocs: &[&AllocStub]) -> Option<String> {
     (event.kind != "Started").then(|| format!("task {task:?}: {}", event.display_message))
 }
 
+/// Whether its client killed a task although the work was not done, as a dev cluster does when it ends. Sidecars and the
+/// followers of a leader are told why first.
+fn was_interrupted(alloc: &AllocStub) -> bool {
+    const ENDS: [&str; 4] = ["Killing", "Terminated", "Leader Task Dead", "Main Tasks Dead"];
+    alloc.task_states.values().any(|state| {
+        let kinds = state.events.iter().rev().map(|event| event.kind.as_str());
+        let of_last_run = kinds.take_while(|kind| !matches!(*kind, "Started" | "Restarting"));
+        of_last_run.filter(|kind| ENDS.contains(kind)).last() == Some("Killing")
+    })
+}
+
 impl Ended {
     /// Looks at all allocations of a job.
     pub(super) fn of(job: &JobView, allocs: &[AllocStub]) -> Self {
@@ -65,7 +76,9 @@ impl Ended {
         for alloc in last {
             match (alloc.client_status.as_str(), alloc.desired_status.as_str()) {
                 ("failed" | "lost", _) => ended.failed += 1,
-                ("complete", "run") if alloc.client_description != EXPIRED => ended.succeeded += 1,
+                ("complete", "run") if alloc.client_description != EXPIRED && !was_interrupted(alloc) => {
+                    ended.succeeded += 1
+                }
                 _ => ended.stopped += 1,
             }
         }
