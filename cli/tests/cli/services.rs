@@ -63,9 +63,14 @@ fn the_only_service_with_a_prefix_is_shown_and_none_is_an_error() {
     let agent = Agent::start(&[("GET /v1/services", 200, &one), ("GET /v1/service/web-http", 200, "[]")]);
     let ran = run(&["service", "info", "-address", &agent.address, "web"]);
     assert_eq!((ran.out.trim(), ran.code), ("No service registrations found", 0), "{}", ran.err);
-    let agent = Agent::start(&[("GET /v1/services", 200, "[]")]);
-    let ran = run(&["service", "info", "-address", &agent.address, "web"]);
-    assert_eq!((ran.err.trim(), ran.code), ("No service registrations with prefix \"web\" found", 1));
+    let agent =
+        Agent::start(&[("GET /v1/services", 200, &listed()), ("GET /v1/service/web-http", 200, "[]")]);
+    assert_eq!(run(&["service", "info", "-address", &agent.address, "web"]).code, 0, "one of several");
+    for services in ["[]", &one] {
+        let agent = Agent::start(&[("GET /v1/services", 200, services)]);
+        let ran = run(&["service", "info", "-address", &agent.address, "db"]);
+        assert_eq!((ran.err.trim(), ran.code), ("No service registrations with prefix \"db\" found", 1));
+    }
 }
 
 #[test]

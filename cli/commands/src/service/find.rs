@@ -6,15 +6,18 @@ use frontend::CommandError;
 
 use crate::show;
 
-/// Returns the name of the service that is called so, or whose name is the only one there.
+/// Returns the name of the service that is called so, or of the only one whose name begins so.
 pub(super) async fn find_service(client: &Client, wanted: &str) -> Result<String, CommandError> {
     let asked = client.services().list(Query::prefix(wanted)).await;
     let found = asked.map_err(|error| CommandError::request("listing service registrations", &error))?.value;
-    let names: Vec<&str> = names(&found).collect();
-    match names[..] {
-        [] => Err(CommandError::failed(format!("No service registrations with prefix {wanted:?} found"))),
-        _ if names.contains(&wanted) => Ok(wanted.to_owned()),
+    // The route ignores the prefix, as Nomad's does.
+    let matching: Vec<&str> = names(&found).filter(|name| name.starts_with(wanted)).collect();
+    match matching[..] {
+        _ if matching.contains(&wanted) => Ok(wanted.to_owned()),
         [only] => Ok(only.to_owned()),
+        [] if names(&found).count() < 2 => {
+            Err(CommandError::failed(format!("No service registrations with prefix {wanted:?} found")))
+        }
         _ => {
             let table = show::service_list(&found, false);
             Err(CommandError::failed(format!("Prefix matched multiple services\n\n{table}")))
