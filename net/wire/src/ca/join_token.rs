@@ -25,7 +25,7 @@ pub struct JoinToken {
 
 /// An error from parsing a join token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("a join token looks like ID.SECRET@http://HOST:PORT")]
+#[error("a join token looks like ID.SECRET@ADDRESS, as 'nomadctl tls token' prints it")]
 pub struct JoinTokenError;
 
 impl JoinToken {

@@ -10,7 +10,7 @@ use super::facts::Facts;
 use super::rule::{Checked, Rule};
 use super::{agents, jobs, nodes, servers, trust};
 
-/// Check a running cluster against 31 rules of good practice
+/// Check a running cluster against rules of good practice
 ///
 /// Each broken rule is shown with its reason and a fix. Rules about settings check the agent that the command connects
 /// to; the others check the whole region. The exit code is 2 if a rule is broken.
