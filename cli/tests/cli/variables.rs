@@ -110,6 +110,13 @@ fn a_program_runs_while_its_lock_is_held() {
 }
 
 #[test]
+fn a_path_may_begin_with_a_slash() {
+    let agent = Agent::start(&[("DELETE /v1/var/app/db", 200, "{}")]);
+    let ran = run(&["var", "purge", "-address", &agent.address, "/app/db"]);
+    assert_eq!(ran.code, 0, "{}", ran.err);
+}
+
+#[test]
 fn root_keys_are_listed_and_rotated_as_recorded() {
     let key = |id: &str, state: &str, time: i64| json!({ "KeyID": id, "State": state, "CreateTime": time });
     let keys = json!([

@@ -82,6 +82,6 @@ fn checked(index: Option<u64>) -> Query {
 }
 
 fn path(name: &str) -> String {
-    let parts: Vec<String> = name.split('/').map(segment).collect();
+    let parts: Vec<String> = name.trim_start_matches('/').split('/').map(segment).collect();
     format!("/v1/var/{}", parts.join("/"))
 }
