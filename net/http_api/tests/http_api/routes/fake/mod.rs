@@ -1,32 +1,30 @@
 //! A server of one: what it is asked to agree on is applied at once.
 
+mod operations;
+
 use std::sync::Arc;
-use std::time::Duration;
 
 use axum::extract::Request;
 use axum::response::Response;
 use bytes::Bytes;
-use control::autopilot::{AutopilotMachine, GroupHealth, ServerReport};
 use control::event_ring::{EventRing, Missed};
 use control::introduction::Expected;
+use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use futures::stream::{self, BoxStream};
-use futures::{FutureExt as _, StreamExt as _};
-use gossip::leaving::Listed;
-use gossip::{KeyOrder, KeyReport, Member, Profile, Status};
+use gossip::{Member, Profile, Status};
 use http_api::access::{AclSettings, Identity};
 use http_api::authorize::{Caller, Permit};
 use http_api::cluster::{AgentInfo, Cluster, Events, LocalClient, ServerInfo};
 use http_api::query::Consistency;
 use http_api::{
-    ApiError, Backend, Contact, Departure, Destination, Diagnostics, JobParser, Joined, Membership,
-    Operations, Position, RegionAuthority, Rollover, Rotation, Schedulers, Secrets, Watch, access,
+    ApiError, Backend, Contact, Destination, Diagnostics, Position, Rotation, Schedulers, Secrets, Watch,
+    access,
 };
-use keyring::{KeySource, Keyring};
+use keyring::Keyring;
 use model::document::GoMap;
 use model::{IntroductionRules, JobKind, NodeId, RootKeyId, Sealed, Timestamp, VariableKey};
 use parking_lot::Mutex;
-use pki::rollover::Step;
 use serde_json::{Value, json};
 use state::apply::KeyringCommand;
 use state::watch::WatchKey;
@@ -34,8 +32,6 @@ use state::{Applied, Command, Entry, News, Snapshot, State};
 use telemetry::journal::JournalQuery;
 use telemetry::metrics::{Gauges, Registry, Report, Series};
 use tokio::sync::watch;
-use trust::redeem::{Redeemed, Redemption};
-use wire::Role;
 
 /// The start of the fake's clock, in ns since the epoch.
 const START: i64 = 1_795_362_554_000_000_000;
@@ -382,120 +378,5 @@ impl Diagnostics for Fake {
 
     fn to_server<'a>(&'a self, _: &'a str, _: Request) -> BoxFuture<'a, Result<Response, ApiError>> {
         Box::pin(async { Err(ApiError::internal("there is one server")) })
-    }
-}
-
-impl Operations for Fake {
-    fn job_parser(&self) -> JobParser {
-        jobspec::parse_text
-    }
-
-    fn save_state(&self, _: KeySource) -> BoxFuture<'_, Result<Bytes, ApiError>> {
-        Box::pin(async { Ok(Bytes::from_static(b"an archive")) })
-    }
-
-    fn restore_state(&self, archive: Bytes, _: KeySource) -> BoxFuture<'_, Result<usize, ApiError>> {
-        Box::pin(async move {
-            let text = "failed to restore from snapshot: failed to decompress snapshot: unexpected EOF";
-            if archive == "an archive" { Ok(0) } else { Err(ApiError::internal(text)) }
-        })
-    }
-
-    fn health(&self) -> Option<GroupHealth> {
-        let report = ServerReport {
-            id: 1,
-            name: "golden-1".into(),
-            address: "127.0.0.1:4647".into(),
-            voter: true,
-            leads: true,
-            silent: None,
-            trailing: 0,
-            last: (2, 261),
-        };
-        let mut machine = AutopilotMachine::default();
-        let action = machine.look(self.now(), &self.snapshot().autopilot, &[report]);
-        assert_eq!(action, None);
-        Some(machine.health().clone())
-    }
-
-    fn remove_server<'a>(&'a self, _: &'a str) -> BoxFuture<'a, Result<(), ApiError>> {
-        Box::pin(async { Ok(()) })
-    }
-
-    fn without_proof(&self) -> BoxFuture<'_, Vec<String>> {
-        Box::pin(async { Vec::new() })
-    }
-
-    fn transfer_leadership<'a>(&'a self, _: &'a str) -> BoxFuture<'a, Result<(), ApiError>> {
-        Box::pin(async { Ok(()) })
-    }
-
-    fn client_servers(&self) -> Option<Vec<String>> {
-        Some(vec!["127.0.0.1:4647".to_owned()])
-    }
-
-    fn set_client_servers(&self, addresses: Vec<String>) -> BoxFuture<'_, Result<(), ApiError>> {
-        assert_eq!(addresses, ["127.0.0.1:4647"]);
-        Box::pin(async { Ok(()) })
-    }
-
-    fn join(&self, addresses: Vec<String>) -> BoxFuture<'_, Result<Joined, ApiError>> {
-        let problem = |address| (address, "nobody answers".to_owned());
-        let problems = addresses.into_iter().map(problem).collect();
-        Box::pin(async move { Ok(Joined { count: 0, problems }) })
-    }
-
-    fn gossip_keys(&self, order: KeyOrder) -> BoxFuture<'_, Result<KeyReport, ApiError>> {
-        let answer = self.gossip_keys.lock().obey(&order);
-        let mut report = KeyReport { servers: 1, ..KeyReport::default() };
-        match answer {
-            Ok(keys) => report.keys = keys.into_iter().map(|key| (key, 1)).collect(),
-            Err(error) => drop(report.complaints.insert("golden-1.global".to_owned(), error.to_string())),
-        }
-        Box::pin(async { Ok(report) })
-    }
-
-    fn join_token(&self, role: Role, _: Duration) -> Result<String, ApiError> {
-        Ok(format!("a token for a {role}"))
-    }
-
-    fn renew_certificate<'a>(
-        &'a self,
-        _: (&'a wire::PeerIdentity, &'a wire::ca::Presented),
-        _: &'a http_api::Renewal,
-    ) -> BoxFuture<'a, Result<String, ApiError>> {
-        std::future::ready(Err(ApiError::permission_denied())).boxed()
-    }
-
-    fn hold(&self, _: &Membership) -> Result<(), ApiError> {
-        Ok(())
-    }
-
-    fn rollover(&self) -> BoxFuture<'_, Result<Rollover, ApiError>> {
-        std::future::ready(Err(ApiError::internal("it has no authority"))).boxed()
-    }
-
-    fn roll_over(&self, _: Step, _: bool) -> BoxFuture<'_, Result<Rollover, ApiError>> {
-        self.rollover()
-    }
-
-    fn own_socket(&self) -> Option<String> {
-        Some("/data/http.sock".to_owned())
-    }
-
-    fn region_authority(&self) -> Result<RegionAuthority, ApiError> {
-        Ok(RegionAuthority { region: "global".to_owned(), certificate: "a certificate".to_owned() })
-    }
-
-    fn certify_host(&self, _: &Redemption) -> Result<Redeemed, ApiError> {
-        Err(ApiError::permission_denied())
-    }
-
-    fn is_leaving(&self, _: u64) -> bool {
-        false
-    }
-
-    fn force_leave<'a>(&'a self, _: &'a str, _: Listed) -> BoxFuture<'a, Result<Departure, ApiError>> {
-        Box::pin(async { Ok(Departure::Gone) })
     }
 }
