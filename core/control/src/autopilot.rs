@@ -5,7 +5,7 @@
 //! ```
 //! A dead server is taken out only while those that answer are a majority of the voters, and never below the
 //! configured number of voters: taking servers out must not be what costs the group its quorum. A server that was
-//! rebuilt at its address does not wait for that: its predecessor goes when it is ready to vote, or the host would have two votes.
+//! rebuilt at the same address has its predecessor taken out as soon as it is ready to vote, or the host would count twice.
 //!
 //! Limits: one action a look; only the leader looks, and a new leader begins with nothing, so that everybody has a
 //! full time to be heard of.

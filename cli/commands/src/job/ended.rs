@@ -56,13 +56,17 @@ pub(super) fn cause(allocs: &[&AllocStub]) -> Option<String> {
 }
 
 /// Whether its client killed a task although the work was not done, as a dev cluster does when it ends. Sidecars and the
-/// followers of a leader are told why first.
+/// followers of a leader are told why.
 fn was_interrupted(alloc: &AllocStub) -> bool {
-    const ENDS: [&str; 4] = ["Killing", "Terminated", "Leader Task Dead", "Main Tasks Dead"];
     alloc.task_states.values().any(|state| {
-        let kinds = state.events.iter().rev().map(|event| event.kind.as_str());
-        let of_last_run = kinds.take_while(|kind| !matches!(*kind, "Started" | "Restarting"));
-        of_last_run.filter(|kind| ENDS.contains(kind)).last() == Some("Killing")
+        let kinds = state.events.iter().map(|event| event.kind.as_str());
+        let mut of_last_run: Vec<&str> =
+            kinds.rev().take_while(|kind| !matches!(*kind, "Started" | "Restarting")).collect();
+        let was_told_why =
+            of_last_run.iter().any(|kind| matches!(*kind, "Leader Task Dead" | "Main Tasks Dead"));
+        of_last_run.retain(|kind| matches!(*kind, "Killing" | "Terminated"));
+        // Newest first: the last one is what ended the run.
+        !was_told_why && of_last_run.last() == Some(&"Killing")
     })
 }
 
@@ -77,7 +81,7 @@ impl Ended {
             match (alloc.client_status.as_str(), alloc.desired_status.as_str()) {
                 ("failed" | "lost", _) => ended.failed += 1,
                 ("complete", "run") if alloc.client_description != EXPIRED && !was_interrupted(alloc) => {
-                    ended.succeeded += 1
+                    ended.succeeded += 1;
                 }
                 _ => ended.stopped += 1,
             }
