@@ -59,14 +59,11 @@ pub(super) fn cause(allocs: &[&AllocStub]) -> Option<String> {
 /// followers of a leader are told why.
 fn was_interrupted(alloc: &AllocStub) -> bool {
     alloc.task_states.values().any(|state| {
-        let kinds = state.events.iter().map(|event| event.kind.as_str());
-        let mut of_last_run: Vec<&str> =
-            kinds.rev().take_while(|kind| !matches!(*kind, "Started" | "Restarting")).collect();
-        let was_told_why =
-            of_last_run.iter().any(|kind| matches!(*kind, "Leader Task Dead" | "Main Tasks Dead"));
-        of_last_run.retain(|kind| matches!(*kind, "Killing" | "Terminated"));
-        // Newest first: the last one is what ended the run.
-        !was_told_why && of_last_run.last() == Some(&"Killing")
+        let began = state.events.iter().rposition(|event| matches!(&*event.kind, "Started" | "Restarting"));
+        let last_run = || state.events.iter().skip(began.unwrap_or(0)).map(|event| event.kind.as_str());
+        let was_told_why = last_run().any(|kind| matches!(kind, "Leader Task Dead" | "Main Tasks Dead"));
+        let ended_by = last_run().find(|kind| matches!(*kind, "Killing" | "Terminated"));
+        ended_by == Some("Killing") && !was_told_why
     })
 }
 
