@@ -4,10 +4,9 @@
 //! different priorities. Bandwidth: lowest priority first, then who comes closest to what is still needed.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::lean::LeanSort as _;
+use model::lean::{LeanCollect as _, LeanSort as _};
 use model::{Alloc, Node, NodeDevice, TaskGroup};
 
 use crate::assign_task::{Unmet, unmet_devices, usable};
@@ -84,7 +83,7 @@ fn held(alloc: &Alloc, device: &NodeDevice) -> u64 {
 
 /// The sum of the different priorities.
 fn cost(allocs: &[Arc<Alloc>]) -> i64 {
-    allocs.iter().map(|alloc| alloc.job.priority).collect::<BTreeSet<i64>>().into_iter().sum()
+    allocs.iter().map(|alloc| alloc.job.priority).collect_set().into_iter().sum()
 }
 
 /// Takes allocations with bandwidth away until there is enough of it; none when there never is.

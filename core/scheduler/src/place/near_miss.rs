@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use model::lean::LeanSort as _;
+use model::lean::{LeanCollect as _, LeanSort as _};
 use model::{ExhaustedAsk, Lack, Name, NearMiss, Node, PassMetrics, TaskGroup};
 
 use super::GroupPass;
@@ -85,7 +85,7 @@ impl GroupPass {
             };
             (Name::from(task.name.as_str()), ask)
         })
-        .collect()
+        .collect_map()
     }
 
     fn near_misses(&self, cluster: &mut Cluster<'_>, index: u32, rows: Range<usize>) -> Vec<NearMiss> {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use model::lean::LeanCollect as _;
 use model::{Deployment, DeploymentId, DeploymentStatus, DeploymentUpdate, Eval, Job, Name, Timestamp};
 use state::State;
 
@@ -66,7 +67,7 @@ pub(crate) fn settle(
     }
     let groups =
         outcomes.iter_mut().filter_map(|outcome| Some((outcome.group.clone(), outcome.deployment.take()?)));
-    let groups: std::collections::BTreeMap<_, _> = groups.collect();
+    let groups = groups.collect_map();
     if groups.is_empty() {
         return None;
     }

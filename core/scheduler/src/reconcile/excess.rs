@@ -89,7 +89,7 @@ fn take_some(
 ) -> Vec<Arc<Alloc>> {
     let mut found: Vec<(u32, AllocId)> =
         allocs.iter().filter(|alloc| matches(alloc)).map(|alloc| (alloc.index, alloc.id)).collect();
-    found.sort_unstable_by(|left, right| right.cmp(left));
-    let chosen: BTreeSet<AllocId> = found.into_iter().take(wanted).map(|entry| entry.1).collect();
+    found.sort_unstable();
+    let chosen: BTreeSet<AllocId> = found.into_iter().rev().take(wanted).map(|entry| entry.1).collect();
     take(allocs, |alloc| chosen.contains(&alloc.id))
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use model::lean::LeanSort as _;
 use model::{
     Alloc, AllocId, ClientStatus, DeploymentGroup, Eval, EvalId, EvalStatus, Name, Nanos, StopReason,
     TaskGroup, Timestamp, Update,
@@ -260,7 +261,7 @@ fn note_later(
     followups: &mut Followups<'_>,
     mut later: Vec<(Timestamp, Arc<Alloc>)>,
 ) {
-    later.sort_by_key(|(at, alloc)| (*at, alloc.id));
+    later.lean_sort_by_key(|(at, alloc)| (*at, alloc.id));
     let times: Vec<Timestamp> = later.iter().map(|entry| entry.0).collect();
     let ids = followups.reschedule(&times);
     outcome.desired.reschedule_later += later.len() as u64;
