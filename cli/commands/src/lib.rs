@@ -17,6 +17,7 @@ mod example;
 mod explain;
 mod external_service;
 mod fmt;
+mod id_prefix;
 mod job;
 mod login;
 mod monitor;

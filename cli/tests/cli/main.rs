@@ -19,6 +19,7 @@ mod jobs;
 mod manual;
 mod operator;
 mod plan;
+mod prefixes;
 mod quotas;
 mod recorded;
 mod scaling;

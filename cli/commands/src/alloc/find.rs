@@ -1,11 +1,12 @@
 //! Allocations by the beginning of their id, or by their job.
 
 use api::view::{AllocStub, AllocView};
-use api::{Client, JobQuery, Query, Reply};
+use api::{Client, JobQuery, Reply};
 use frontend::CommandError;
 use frontend::Context;
 use frontend::format::Length;
 
+use crate::id_prefix::{IdPrefix, is_hexadecimal};
 use crate::show;
 
 /// The allocations that match the prefix of an id.
@@ -22,17 +23,26 @@ pub(crate) async fn look_for(
     prefix: &str,
     length: Length,
 ) -> Result<PrefixMatch, CommandError> {
-    let query = Query::prefix(even_prefix(prefix)?);
-    let asked = client.allocs().list(query).await;
-    let mut reply = asked.map_err(|error| CommandError::request("querying allocation", &error))?;
-    match reply.value.len() {
-        0 => Err(CommandError::failed(format!("No allocation(s) with prefix or id {prefix:?} found"))),
-        1 => Ok(PrefixMatch::One(Box::new(reply.value.remove(0)))),
+    let list = async |query| client.allocs().list(query).await;
+    let asked = IdPrefix::new(prefix)?.matches(list, |alloc| &alloc.id).await;
+    let mut found = asked.map_err(|error| CommandError::request("querying allocation", &error))?;
+    match found.len() {
+        0 => Err(no_match(prefix)),
+        1 => Ok(PrefixMatch::One(Box::new(found.remove(0)))),
         _ => {
-            let table = show::alloc_table(&reply.value, context.clock, length);
+            let table = show::alloc_table(&found, context.clock, length);
             Ok(PrefixMatch::Several(format!("Prefix matched multiple allocations\n\n{table}")))
         }
     }
+}
+
+fn no_match(prefix: &str) -> CommandError {
+    let error = CommandError::failed(format!("No allocation(s) with prefix or id {prefix:?} found"));
+    if is_hexadecimal(prefix) {
+        return error;
+    }
+    error
+        .hint(format!("If that is a job, '{} job allocs {prefix}' lists its allocations.", frontend::PROGRAM))
 }
 
 /// Returns the only allocation whose id begins so, or with `job` the newest running one of that job; with `group` it has to
@@ -71,20 +81,6 @@ async fn newest_of(client: &Client, job: &str, group: Option<&str>) -> Result<St
     let newest = reply.value.iter().filter(wanted).max_by_key(rank).map(|alloc| alloc.id.clone());
     let of_group = group.map(|group| format!(" group {group:?}")).unwrap_or_default();
     newest.ok_or_else(|| CommandError::failed(format!("No allocations for job {job:?}{of_group} found")))
-}
-
-/// Returns the beginning of an id as agents want it: two digits at least, and an even number of them.
-pub(crate) fn even_prefix(prefix: &str) -> Result<String, CommandError> {
-    if prefix.len() < 2 {
-        return Err(CommandError::failed("Identifier must contain at least two characters."));
-    }
-    let digits = prefix.chars().filter(|&digit| digit != '-').count();
-    let whole = prefix.len() == 36 || digits % 2 == 0 || !prefix.is_ascii();
-    let mut even = prefix.to_owned();
-    if !whole {
-        even.pop();
-    }
-    Ok(even.trim_end_matches('-').to_owned())
 }
 
 /// Refuses an allocation of another group than the wanted one.
@@ -133,19 +129,4 @@ pub(super) fn pick_task(alloc: &AllocView, named: Option<&str>) -> Result<String
 
 fn list(tasks: &[&str]) -> String {
     tasks.iter().map(|task| format!("  * {task}")).collect::<Vec<_>>().join("\n")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::even_prefix;
-
-    #[test]
-    fn a_prefix_has_two_digits_at_least_and_loses_an_odd_one() {
-        assert!(even_prefix("a").is_err());
-        assert_eq!(even_prefix("c0f").unwrap(), "c0");
-        assert_eq!(even_prefix("c0c23065").unwrap(), "c0c23065");
-        assert_eq!(even_prefix("c0c23065-1").unwrap(), "c0c23065");
-        let whole = "c0c23065-679e-c497-978a-c2b04da50e09";
-        assert_eq!(even_prefix(whole).unwrap(), whole);
-    }
 }

@@ -15,7 +15,6 @@ mod stop;
 mod tail;
 
 pub(super) use exec::ExecArgs;
-pub(crate) use find::even_prefix;
 pub(super) use find::{PrefixMatch, look_for};
 pub(super) use fs::FsArgs;
 pub(super) use logs::{LogsArgs, print_log};

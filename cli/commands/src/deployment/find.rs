@@ -1,12 +1,12 @@
 //! Deployments by the beginning of their id.
 
+use api::Client;
 use api::view::DeploymentView;
-use api::{Client, Query};
 use frontend::CommandError;
 use frontend::format::Length;
 use primitives::lean::LeanSort as _;
 
-use crate::alloc::even_prefix;
+use crate::id_prefix::IdPrefix;
 use crate::show;
 
 /// Returns the only deployment whose id begins so.
@@ -15,9 +15,9 @@ pub(super) async fn find_deployment(
     wanted: &str,
     length: Length,
 ) -> Result<DeploymentView, CommandError> {
-    let query = Query::prefix(even_prefix(wanted)?);
-    let asked = client.deployments().list(query).await;
-    let mut found = asked.map_err(|error| CommandError::request("retrieving deployment", &error))?.value;
+    let list = async |query| client.deployments().list(query).await;
+    let asked = IdPrefix::new(wanted)?.matches(list, |deployment| &deployment.id).await;
+    let mut found = asked.map_err(|error| CommandError::request("retrieving deployment", &error))?;
     found.lean_sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
     match found.len() {
         0 => Err(CommandError::failed(format!(

@@ -1,9 +1,11 @@
 //! Evaluations.
 
 mod delete;
+mod find;
 mod list;
 mod status;
 
+pub(super) use find::find_eval;
 pub(super) use status::StatusArgs;
 
 use frontend::subcommands;

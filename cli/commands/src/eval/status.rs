@@ -7,7 +7,7 @@ use frontend::follow::Monitor;
 use frontend::format::{Length, OutputArgs, document};
 use frontend::{CommandError, CommandResult, Exit};
 
-use crate::alloc::even_prefix;
+use super::find_eval;
 use crate::show;
 
 /// Show an evaluation
@@ -44,19 +44,7 @@ impl StatusArgs {
         let client = context.client(&self.global)?;
         let length = Length::verbose(self.verbose);
         let querying = |error| CommandError::request("querying evaluation", &error);
-        let found = client.evals().list(Query::prefix(even_prefix(&self.id)?)).await.map_err(querying)?.value;
-        let id = match found.as_slice() {
-            [] => {
-                let text = format!("No evaluation(s) with prefix or id {:?} found", self.id);
-                return Err(CommandError::failed(text));
-            }
-            [only] => &only.id,
-            several => {
-                let table = show::eval_list(several, length);
-                let text = format!("Prefix matched multiple evaluations\n\n{table}");
-                return Err(CommandError::failed(text));
-            }
-        };
+        let id = &find_eval(&client, &self.id, length).await?;
         if self.monitor {
             return Monitor::new(&client, context, length).follow(id).await;
         }

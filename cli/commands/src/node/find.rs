@@ -4,7 +4,7 @@ use api::{ApiError, Client, Query};
 use frontend::CommandError;
 use frontend::format::Length;
 
-use crate::alloc::even_prefix;
+use crate::id_prefix::{IdPrefix, is_hexadecimal};
 use crate::show::{self, NodeColumns};
 
 /// Converts the error of a node query into a command error.
@@ -49,11 +49,15 @@ async fn own_node(client: &Client) -> Result<String, CommandError> {
 
 /// Returns the id of the only node whose id begins so, or else of the only one with that name.
 pub(crate) async fn find_node(client: &Client, prefix: &str, length: Length) -> Result<String, CommandError> {
-    let list = async |query| Ok(client.nodes().list(query).await.map_err(querying)?.value);
-    let may_be_id = prefix.chars().all(|c| c == '-' || c.is_ascii_hexdigit());
-    let mut nodes = if may_be_id { list(Query::prefix(even_prefix(prefix)?)).await? } else { Vec::new() };
+    let list = async |query| client.nodes().list(query).await;
+    let may_be_id = is_hexadecimal(prefix);
+    let mut nodes = Vec::new();
+    if may_be_id {
+        nodes = IdPrefix::new(prefix)?.matches(list, |node| &node.id).await.map_err(querying)?;
+    }
     if nodes.is_empty() {
-        nodes = list(Query::default().with("filter", format!("Name == {prefix:?}"))).await?;
+        let by_name = Query::default().with("filter", format!("Name == {prefix:?}"));
+        nodes = list(by_name).await.map_err(querying)?.value;
     }
     match nodes.as_slice() {
         [] if may_be_id => Err(CommandError::failed(format!("No node(s) with prefix {prefix:?} found"))),
