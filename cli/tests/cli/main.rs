@@ -22,6 +22,7 @@ mod plan;
 mod prefixes;
 mod quotas;
 mod recorded;
+mod restart;
 mod scaling;
 mod services;
 mod setup;

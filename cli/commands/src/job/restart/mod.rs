@@ -1,8 +1,9 @@
 //! `job restart`: some allocations at a time, in place or by replacing them.
 //!
-//! `choose.rs` decides which and in which batches, `run.rs` does it.
+//! `choose.rs` decides which and in which batches, `progress.rs` when one is done, and `run.rs` does it.
 
 mod choose;
+mod progress;
 mod run;
 
 pub(super) use run::RestartArgs;

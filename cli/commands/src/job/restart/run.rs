@@ -1,6 +1,6 @@
 //! Restarts batch after batch, and asks what to do when something goes wrong.
 //!
-//! Limits: the allocations of a batch are restarted together; a replacement is waited for [`PATIENCE`] at most.
+//! Limits: the allocations of a batch are restarted together; each is waited for [`PATIENCE`] at most.
 
 use std::time::Duration;
 
@@ -16,15 +16,17 @@ use tokio::time::{Instant, sleep};
 
 use super::super::find::{find_job, in_namespace};
 use super::choose::{BatchSize, Choice};
+use super::progress::Progress;
 
-/// The time a replacement has to start running.
+/// The time that restarted tasks or a replacement have to start running.
 const PATIENCE: Duration = Duration::from_secs(15 * 60);
-/// Time between two looks at a replacement.
+/// Time between two looks at an allocation.
 const LOOK: Duration = Duration::from_millis(500);
 
 /// Restart or replace the allocations of a job
 ///
-/// Only running allocations are restarted, including those of earlier versions of the job.
+/// Only running allocations are restarted, including those of earlier versions of the job. A batch begins when the
+/// tasks of the previous one run again; -batch-wait gives them more time to become ready.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RestartArgs {
     #[command(flatten)]
@@ -157,7 +159,8 @@ impl Restart<'_> {
         let mut batches = allocs.chunks(size).peekable();
         let mut failed = 0_usize;
         while let Some(batch) = batches.next() {
-            let restarted = join_all(batch.iter().map(|alloc| self.one(alloc))).await;
+            let is_last = batches.peek().is_none();
+            let restarted = join_all(batch.iter().map(|alloc| self.one(alloc, is_last))).await;
             for (alloc, done) in batch.iter().zip(restarted) {
                 let Err(error) = done else { continue };
                 failed += 1;
@@ -169,7 +172,7 @@ impl Restart<'_> {
                     )));
                 }
             }
-            if batches.peek().is_some() && !self.pause(wait).await {
+            if !is_last && !self.pause(wait).await {
                 ui.print("Job restart canceled");
                 return Ok(Exit::OK);
             }
@@ -203,12 +206,39 @@ impl Restart<'_> {
         }
     }
 
-    async fn one(&self, alloc: &AllocStub) -> Result<(), CommandError> {
-        let (id, group) = (self.length().id(&alloc.id), &alloc.task_group);
+    async fn one(&self, alloc: &AllocStub, in_last_batch: bool) -> Result<(), CommandError> {
         if self.args.reschedule {
+            let (id, group) = (self.length().id(&alloc.id), &alloc.task_group);
             self.say(false, &format!("Rescheduling allocation {id:?} for group {group:?}"));
             return self.replace(alloc).await;
         }
+        if in_last_batch { self.restart(alloc).await } else { self.restart_and_wait(alloc).await }
+    }
+
+    /// A client answers as soon as it has signalled the tasks. Without this wait, all batches would be down at once.
+    async fn restart_and_wait(&self, alloc: &AllocStub) -> Result<(), CommandError> {
+        let id = self.length().id(&alloc.id);
+        let failed = |why: &str| CommandError::failed(format!("Error restarting allocation {id:?}: {why}"));
+        let read = async || self.client.allocs().info(&alloc.id).await.map(|reply| reply.value);
+        let before = read().await.map_err(|error| failed(&error.to_string()))?;
+        self.restart(alloc).await?;
+        let deadline = Instant::now() + PATIENCE;
+        while Instant::now() < deadline {
+            match read().await.map(|now| Progress::of(&before, &now, &self.args.tasks)) {
+                Ok(Progress::Done) => return Ok(()),
+                Ok(Progress::Failed(task)) => return Err(failed(&format!("task {task:?} has failed"))),
+                Ok(Progress::Unreachable) => return Err(failed("its node does not answer")),
+                Err(error @ api::ApiError::Status { status: 403 | 404, .. }) => {
+                    return Err(failed(&error.to_string()));
+                }
+                Ok(Progress::Restarting) | Err(_) => sleep(LOOK).await,
+            }
+        }
+        Err(failed(&format!("its tasks do not run after {} minutes", PATIENCE.as_secs() / 60)))
+    }
+
+    async fn restart(&self, alloc: &AllocStub) -> Result<(), CommandError> {
+        let (id, group) = (self.length().id(&alloc.id), &alloc.task_group);
         let restart = async |task: Option<&str>| {
             let asked = self.client.client().restart(&alloc.id, task, self.args.all_tasks).await;
             asked
