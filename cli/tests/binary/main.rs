@@ -150,6 +150,7 @@ const DRILLS: &[Test] = &[
     ("a_running_server_that_is_told_to_leave_is_leaving", servers::running_server_is_leaving),
     ("servers_find_each_other_at_other_addresses", servers::servers_move),
     ("a_server_with_another_gossip_key_gets_no_vote", servers::other_gossip_key_is_refused),
+    ("a_leader_without_a_quorum_names_no_leader", recovery::a_leader_without_a_quorum_names_no_leader),
     ("a_last_server_goes_on_and_the_lost_ones_stay_away", recovery::two_of_three_are_lost),
     ("reads_are_answered_without_a_quorum", servers::reads_without_a_quorum),
     ("a_damaged_log_vote_or_snapshot_is_named", servers::damage_is_named),

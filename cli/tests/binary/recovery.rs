@@ -10,6 +10,16 @@ use crate::cluster::{SETTLE, get, running, sleep_job, task_pids};
 use crate::process::{eventually, is_alive, nomadctl, signal};
 use crate::separate::Hosts;
 
+/// Load balancers and scripts take the address of a leader for a sign of health.
+pub(crate) fn a_leader_without_a_quorum_names_no_leader() {
+    let mut hosts = Hosts::new("no-quorum", 3, 0);
+    let leader = hosts.await_leader();
+    write(&hosts.http(leader), "confirmed");
+    (0..3).filter(|server| *server != leader).for_each(|server| hosts.kill_server(server));
+    eventually(SETTLE, || get(&hosts.http(leader), "/v1/status/leader").eq("").then_some(()));
+    assert_eq!(get(&hosts.http(leader), "/v1/agent/self")["stats"]["nomad"]["leader_addr"], "");
+}
+
 /// Two of three servers lose their directories. The third is recovered as the help says, new ones join it, and what comes
 /// back from a backup is refused. Nomad's `peers.json` does the same.
 pub(crate) fn two_of_three_are_lost() {

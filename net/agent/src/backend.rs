@@ -376,9 +376,7 @@ impl Cluster for AgentBackend {
     fn servers(&self) -> Vec<ServerInfo> {
         let Some(server) = &self.server else { return Vec::new() };
         let view = server.view();
-        // Consensus names a lost leader until there is another, which without a quorum is for ever.
-        let is_lost = view.status.leader_heard.is_some_and(|ago| ago >= LEADER_PATIENCE);
-        let leader = view.status.leader.as_ref().filter(|_| !is_lost).map(|leader| leader.id);
+        let leader = view.status.live_leader(LEADER_PATIENCE).map(|leader| leader.id);
         let silent = Duration::from_secs(3);
         view.status
             .members
@@ -408,7 +406,8 @@ impl Cluster for AgentBackend {
         let mut stats = json!({ "runtime": runtime() });
         if let Some(server) = &self.server {
             let view = server.view();
-            let leader = view.status.leader.as_ref().map_or("", |leader| leader.info.address.as_str());
+            let leader =
+                view.status.live_leader(LEADER_PATIENCE).map_or("", |leader| leader.info.address.as_str());
             let number = |number: Option<u64>| number.unwrap_or(0).to_string();
             stats["nomad"] = json!({
                 "server": "true", "leader": view.leading.to_string(), "leader_addr": leader,

@@ -13,12 +13,7 @@ pub(crate) fn contact_of(server: &Server) -> Contact {
     const FRESH: Duration = Duration::from_secs(2);
     let status = server.view().status;
     let leads = status.leader.as_ref().is_some_and(|leader| leader.id == status.id);
-    let alone = status.members.iter().filter(|one| one.voter).count() <= 1;
-    let ago = match (leads, alone) {
-        (true, true) => Some(Duration::ZERO),
-        (true, false) => status.quorum_acked,
-        (false, _) => status.leader_heard,
-    };
+    let ago = status.leader_contact();
     let fresh = ago.is_some_and(|ago| ago <= FRESH);
     let shown = if leads && fresh { Some(Duration::ZERO) } else { ago };
     Contact {

@@ -38,13 +38,7 @@ pub(crate) fn why_no_leader(status: &Status) -> String {
 
 /// Says why a member has no leader; none while it has one.
 pub(crate) fn trouble(status: &Status) -> Option<String> {
-    let alone = status.voters().all <= 1;
-    let heard = match status.role {
-        Role::Leader if alone => Some(Duration::ZERO),
-        Role::Leader => status.quorum_acked,
-        Role::Learner | Role::Follower | Role::Candidate | Role::Stopped => status.leader_heard,
-    };
-    let has_leader = heard.is_some_and(|ago| ago < PATIENCE);
+    let has_leader = status.leader_contact().is_some_and(|ago| ago < PATIENCE);
     (!has_leader).then(|| why_no_leader(status))
 }
 

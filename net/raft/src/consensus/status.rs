@@ -83,6 +83,23 @@ impl Status {
         let voters = || self.members.iter().filter(|one| one.voter);
         Voters { answering: voters().filter(|one| one.answers).count(), all: voters().count() }
     }
+
+    /// Returns the time since the last sign of a working leader: its message or, on the leader, the answer of a quorum.
+    #[must_use]
+    pub fn leader_contact(&self) -> Option<Duration> {
+        match self.role {
+            Role::Leader if self.voters().all <= 1 => Some(Duration::ZERO),
+            Role::Leader => self.quorum_acked,
+            Role::Learner | Role::Follower | Role::Candidate | Role::Stopped => self.leader_heard,
+        }
+    }
+
+    /// Returns the leader, unless there was no sign of it for `patience`. Consensus itself names a lost one until there is
+    /// another, which without a quorum is for ever.
+    #[must_use]
+    pub fn live_leader(&self, patience: Duration) -> Option<&Member> {
+        self.leader.as_ref().filter(|_| self.leader_contact().is_none_or(|ago| ago < patience))
+    }
 }
 
 /// A picture of one server of the group.
