@@ -1,6 +1,6 @@
 //! The table of drivers: one row for each.
 //!
-//! Settings, allow lists, documentation and what a node reports follow from it.
+//! Settings, allow lists and what a node reports follow from it; a test compares the manual with it.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
