@@ -94,6 +94,7 @@ impl Engine {
         let Some(spec) = context.task(task).filter(|_| context.paths.is_some()) else { return };
         let notes = Notes::new(self.sender.clone(), id, task);
         let mut followers = Vec::new();
+        context.credentials.note_running(task);
         credentials::resume_tokens(&self.shared, &context, &notes);
         if let Some(supervisor) = csi::supervise(&self.shared, &context, runner.created, notes.clone()) {
             followers.push(self.operations.spawn(supervisor.boxed()));

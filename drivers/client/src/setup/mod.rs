@@ -1,10 +1,11 @@
-//! Setup of a task, a step at a time: `lifecycle` has the order, each file here is one step.
+//! Setup of a task, a step at a time: `lifecycle` has the order, and the files here are steps, apart from `outage.rs`.
 //!
 //! A step can be done again from its beginning at any time: after a restart of the task, or when the agent died in the
 //! middle of it. Files of the job are only touched below the allocation's directory.
 
 mod artifacts;
 mod directory;
+mod outage;
 mod payload;
 
 use std::sync::Arc;
@@ -27,6 +28,7 @@ pub(crate) async fn run(
     step: Step,
 ) -> task::Event {
     let task = notes.task();
+    let or_reuse = |fetch| Box::pin(outage::fetch_or_reuse(shared, context, notes, step, fetch));
     let done = match step {
         Step::Directory => {
             if let Some(message) = note_of_long_metadata(shared, context, task) {
@@ -38,12 +40,12 @@ pub(crate) async fn run(
         _ if context.paths.is_none() => Ok(()),
         // On the heap, or every operation on any task would be as large as the largest of them.
         Step::Volumes => Box::pin(crate::csi::mount_all(shared, context, notes)).await,
-        Step::Identities => Box::pin(fetch_identities(shared, context, notes)).await,
+        Step::Identities => or_reuse(Box::pin(fetch_identities(shared, context, notes))).await,
         Step::Tokens => Box::pin(fetch_tokens(shared, context, notes)).await,
         Step::Payload => Box::pin(payload::write(shared, context, task)).await,
-        Step::Secrets => Box::pin(fetch_secrets(shared, context, notes)).await,
+        Step::Secrets => or_reuse(Box::pin(fetch_secrets(shared, context, notes))).await,
         Step::Artifacts => Box::pin(artifacts::fetch(shared, context, task)).await,
-        Step::Templates => Box::pin(templates::render_first(shared, context, notes)).await,
+        Step::Templates => or_reuse(Box::pin(templates::render_first(shared, context, notes))).await,
     };
     match done {
         Ok(()) => task::Event::Prepared,

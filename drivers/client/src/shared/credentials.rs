@@ -35,6 +35,8 @@ struct OfTask {
     /// Serves the API to the task.
     serving: Option<Background>,
     access: Option<Arc<Access>>,
+    /// Whether this agent has seen the task run, so that its setup was once complete.
+    has_run: bool,
 }
 
 impl TaskCredentials {
@@ -60,6 +62,16 @@ impl TaskCredentials {
     /// The secrets of a task, as `name.key`.
     pub(crate) fn secrets(&self, task: &str) -> Arc<BTreeMap<String, String>> {
         self.0.lock().get(task).map(|credentials| Arc::clone(&credentials.secrets)).unwrap_or_default()
+    }
+
+    /// Remembers that a task runs with what it was given.
+    pub(crate) fn note_running(&self, task: &Name) {
+        self.0.lock().entry(Name::clone(task)).or_default().has_run = true;
+    }
+
+    /// Whether this agent has seen a task run.
+    pub(crate) fn has_run(&self, task: &str) -> bool {
+        self.0.lock().get(task).is_some_and(|credentials| credentials.has_run)
     }
 
     /// Remembers what serves the API to a task; whatever did so before ends.

@@ -46,6 +46,14 @@ pub(crate) async fn render_first(
     })
 }
 
+/// Whether each template of a task has a file from an earlier rendering.
+pub(crate) async fn are_rendered(shared: &Shared, context: &AllocContext, task: &str) -> bool {
+    let Ok(Some(plan)) = Plan::new(shared, context, task) else { return false };
+    let all_exist =
+        move || plan.templates.iter().all(|planned| plan.rendered(&planned.destination).is_some());
+    shared.block(all_exist).await.unwrap_or(false)
+}
+
 #[derive(Debug, thiserror::Error)]
 #[error("Template failed")]
 struct Failed(#[source] TemplateError);

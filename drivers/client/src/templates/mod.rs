@@ -15,7 +15,7 @@ mod missing;
 mod plan;
 mod watch;
 
-pub(crate) use first::render_first;
+pub(crate) use first::{are_rendered, render_first};
 pub(crate) use watch::watch;
 
 /// The maximum number of rounds of fetching new data for one rendering.

@@ -13,6 +13,7 @@ mod lives;
 mod metadata;
 mod migrate;
 mod network;
+mod outage;
 mod reattach;
 mod run;
 mod servers;
@@ -81,6 +82,7 @@ fn main() {
         metadata::TESTS,
         migrate::TESTS,
         network::TESTS,
+        outage::TESTS,
         services::TESTS,
         sim::TESTS,
         states::TESTS,

@@ -319,6 +319,9 @@ impl ServerLink for Servers {
         let (mut changed, open) = {
             let mut state = self.0.lock();
             state.asked += 1;
+            if state.down {
+                return Box::pin(std::future::ready(Err(LinkError::Unavailable("down".to_owned()))));
+            }
             (state.found.subscribe(), state.mute)
         };
         Box::pin(async move {

@@ -17,7 +17,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("what_a_changed_template_owes_is_kept_for_the_next_agent", owed),
 ];
 
-fn template(data: &str, destination: &str, mode: &str) -> Template {
+pub(crate) fn template(data: &str, destination: &str, mode: &str) -> Template {
     let none = Some(Nanos::ZERO);
     Template {
         data: data.to_owned(),
@@ -34,7 +34,7 @@ fn with(mut job: Job, templates: Vec<Template>) -> Arc<Job> {
     Arc::new(job)
 }
 
-const PORTS: &str = "{{ range nomadService \"db\" }}{{ .Port }};{{ end }}";
+pub(crate) const PORTS: &str = "{{ range nomadService \"db\" }}{{ .Port }};{{ end }}";
 
 const ENV: &str = "FROM={{ file \"local/a\" | toJSON }}
 AND={{ env \"node.datacenter\" }}{{ range nomadService \"db?ns=prod\" }}{{ .Port }}{{ end }}";

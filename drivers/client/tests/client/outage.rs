@@ -1,0 +1,114 @@
+//! Restarts of tasks while no server answers.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use client::ShutdownMode;
+use model::{AllocId, ClientStatus, Identity, Nanos, SecretBlock, Task};
+
+use crate::fixture::{Host, block_on, eventually, id, shell};
+use crate::templates::{PORTS, template};
+
+pub(crate) const TESTS: &[(&str, fn())] = &[
+    ("in_an_outage_a_task_restarts_with_the_data_of_its_last_run", reused),
+    ("in_an_outage_a_task_waits_if_that_data_has_expired_or_is_lost", not_reused),
+];
+
+/// Starts a task that prints what it was given, and fails when it finds the file `crash`.
+async fn start(host: &Host, change: impl FnOnce(&mut Task)) -> AllocId {
+    let script = "echo up $NOMAD_TOKEN $DB $(cat local/a); until rm local/crash; do sleep 0.05; done; exit 1";
+    let (mut job, alloc) = (shell("service", 3, script), id());
+    // The client records each job once, by id and version.
+    job.id = alloc.to_string();
+    change(&mut job.task_groups[0].tasks[0]);
+    host.servers.assign(&Arc::new(job), &[alloc]);
+    host.reach(alloc, ClientStatus::Running).await;
+    alloc
+}
+
+fn add_identity(task: &mut Task, ttl: Nanos) {
+    task.identity = Some(Identity { name: "default".to_owned(), env: true, ttl, ..Identity::default() });
+}
+
+fn add_secret(task: &mut Task) {
+    task.env.insert("DB".to_owned(), "${secret.db.user}".to_owned());
+    task.secrets.push(SecretBlock {
+        name: "db".to_owned(),
+        provider: "nomad".to_owned(),
+        path: "nomad/jobs/j".to_owned(),
+        ..SecretBlock::default()
+    });
+}
+
+fn add_template(task: &mut Task) {
+    task.templates.push(template(PORTS, "local/a", "restart"));
+}
+
+fn crash(host: &Host, alloc: AllocId) {
+    std::fs::write(host.path(alloc, "web/local/crash"), "").expect("the task's directory");
+}
+
+fn output(host: &Host, alloc: AllocId) -> String {
+    std::fs::read_to_string(host.path(alloc, "alloc/logs/web.stdout.0")).unwrap_or_default()
+}
+
+/// Waits for a run of a task, counted from 1, and returns what it has printed.
+async fn run(host: &Host, alloc: AllocId, number: usize) -> String {
+    eventually(|| output(host, alloc).lines().count() >= number, || output(host, alloc)).await;
+    output(host, alloc).lines().nth(number - 1).expect("a line").to_owned()
+}
+
+fn reused() {
+    block_on(async {
+        let host = Host::new();
+        host.servers.serve(&[1]);
+        let _client = host.client().await;
+        let alloc = start(&host, |task| {
+            add_identity(task, Nanos::ZERO);
+            add_secret(task);
+            add_template(task);
+        })
+        .await;
+        host.servers.set_down(true);
+        crash(&host, alloc);
+        assert_eq!(run(&host, alloc, 2).await, "up default-1 u 1;");
+
+        host.servers.serve(&[1, 2]);
+        host.servers.set_down(false);
+        assert_eq!(run(&host, alloc, 3).await, "up default-2 u 1;2;", "it catches up");
+    });
+}
+
+fn not_reused() {
+    block_on(async {
+        let host = Host::new();
+        host.servers.serve(&[1]);
+        let first = host.client().await;
+        let expired = start(&host, |task| add_identity(task, Nanos::from_secs(1))).await;
+        // The values of secrets are not recorded for the next agent.
+        let forgotten = start(&host, add_secret).await;
+        let deleted = start(&host, add_template).await;
+        let intact = start(&host, add_template).await;
+        first.shutdown(ShutdownMode::Detach { back_in: Duration::from_secs(9) }).await;
+        drop(first);
+        host.servers.set_down(true);
+        let second = host.client().await;
+        let running = || second.allocations().iter().filter(|one| one.running).count();
+        eventually(|| running() == 4, || format!("{} run", running())).await;
+
+        std::fs::remove_file(host.path(deleted, "web/local/a")).expect("the rendered file");
+        let waiting = [expired, forgotten, deleted];
+        waiting.iter().for_each(|alloc| crash(&host, *alloc));
+        // Two restarts of this one leave the others time for theirs.
+        for number in [2, 3] {
+            crash(&host, intact);
+            assert_eq!(run(&host, intact, number).await, "up 1;");
+        }
+        assert_eq!(waiting.map(|alloc| output(&host, alloc).lines().count()), [1, 1, 1]);
+
+        host.servers.set_down(false);
+        assert_ne!(run(&host, expired, 2).await, run(&host, expired, 1).await);
+        assert_eq!(run(&host, forgotten, 2).await, "up u");
+        assert_eq!(run(&host, deleted, 2).await, "up 1;");
+    });
+}
