@@ -112,6 +112,9 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, task: &N
     let Some(driver) = shared.drivers.get(wanted) else {
         return failed(format!("driver {wanted:?} is not available on this node"), false);
     };
+    if network::is_lost(shared, context) {
+        return failed("the allocation's network was lost with the client's state".to_owned(), false);
+    }
     let network = shared.networks.of(context.id);
     let config = match resolve(shared, &shared.node.current(), context, task, &*driver, network.as_ref()) {
         Ok(config) => config,

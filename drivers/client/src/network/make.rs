@@ -358,8 +358,22 @@ fn write_files(
 pub(crate) async fn release(shared: &Arc<Shared>, alloc: AllocId) {
     if shared.networks.of(alloc).is_some() {
         let _one_at_a_time = shared.networks.changing.lock().await;
-        tear_down(shared, alloc).await;
+        return tear_down(shared, alloc).await;
     }
+    // Of one whose record was lost with the client's state.
+    let namespace = shared.networks.dir.join(alloc.to_string());
+    if namespace.exists()
+        && let Some(Err(error)) = shared.block(move || host::remove(&namespace)).await
+    {
+        tracing::warn!(%alloc, %error, "a network was not removed cleanly");
+    }
+}
+
+/// Whether a prepared allocation lacks the network of its own that it asks for, as after the loss of the client's state.
+pub(crate) fn is_lost(shared: &Shared, context: &AllocContext) -> bool {
+    let ask = context.task_group().and_then(|group| group.networks.first());
+    let is_isolated = ask.is_some_and(|ask| !matches!(ask.mode.as_str(), "" | "host"));
+    is_isolated && context.paths.is_some() && shared.networks.of(context.id).is_none()
 }
 
 async fn tear_down(shared: &Arc<Shared>, alloc: AllocId) {

@@ -21,6 +21,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("the_resolvers_of_a_plugin_count_unless_the_group_names_its_own", resolvers_of_a_plugin),
     ("a_container_and_a_process_share_the_bridge_network_of_their_allocation", container),
     ("a_network_of_mode_none_has_only_loopback", none),
+    ("a_task_whose_network_is_lost_does_not_start_in_that_of_the_host", lost),
     ("tasks_have_the_host_name_and_the_resolvers_of_their_job", names),
 ];
 
@@ -329,6 +330,31 @@ fn none() {
         host.servers.assign(&job, &[alloc]);
         let events = host.reach(alloc, ClientStatus::Complete).await;
         assert_eq!(text(&client, alloc, "alloc/logs/web.stdout.0"), "1\nlo:\n", "{events}");
+    });
+}
+
+fn lost() {
+    if skipped() {
+        return;
+    }
+    block_on(async {
+        let host = Host::new();
+        let (first, alloc) = (host.client().await, id());
+        let job = asking(shell("service", 3, "exec sleep 60"), |ask| ask.mode = "none".to_owned());
+        host.servers.assign(&job, &[alloc]);
+        host.reach(alloc, ClientStatus::Running).await;
+        first.shutdown(ShutdownMode::Detach { back_in: Duration::from_secs(9) }).await;
+        drop(first);
+        std::fs::remove_file(host.dir.path().join("state/client.redb")).expect("state");
+        let second = host.client().await;
+        eventually(|| second.allocations().iter().any(|one| one.running), || host.events(alloc)).await;
+        let namespace = host.dir.path().join(format!("state/network/{alloc}"));
+        assert!(namespace.exists());
+
+        second.restart(alloc, None, false).await.expect("asked");
+        let events = host.reach(alloc, ClientStatus::Failed).await;
+        assert!(events.contains("network was lost"), "{events}");
+        eventually(|| !namespace.exists(), || "the namespace is left".to_owned()).await;
     });
 }
 
