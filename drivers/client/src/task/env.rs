@@ -81,10 +81,7 @@ pub(super) fn environment(inputs: &Inputs<'_>, denied: &[String]) -> Env {
     add_ports(inputs.alloc, inputs.group, inputs.task, inputs.network, &mut env);
     metadata(inputs.alloc, inputs.group, inputs.task, (inputs.node, inputs.region), &mut env);
     if inputs.alloc.paths.is_some() && inputs.isolation != FsIsolation::Image {
-        let mut inherited = Env::clone(&HOST);
-        for key in denied {
-            inherited.remove(key);
-        }
+        let mut inherited = inherit(&HOST, denied, inputs.isolation);
         inherited.extend(env);
         env = inherited;
     }
@@ -97,6 +94,21 @@ pub(super) fn environment(inputs: &Inputs<'_>, denied: &[String]) -> Env {
     env.extend(own);
     // A job does not choose devices that others hold.
     env.extend(devices);
+    env
+}
+
+/// The part of the agent's environment that a task gets.
+fn inherit(host: &Env, denied: &[String], isolation: FsIsolation) -> Env {
+    let mut env = host.clone();
+    for key in denied {
+        env.remove(key);
+    }
+    if isolation == FsIsolation::Chroot {
+        // The agent's directory for temporary files is not in the task's root.
+        for (_, path) in env.iter_mut().filter(|(key, _)| ["TMPDIR", "TMP", "TEMP"].contains(&key.as_str())) {
+            "/tmp".clone_into(path);
+        }
+    }
     env
 }
 
@@ -257,5 +269,18 @@ fn metadata(alloc: &AllocContext, group: &TaskGroup, task: &Task, place: (&Node,
         for name in [key.to_owned(), clean(key), clean(&key.to_uppercase())] {
             env.insert(format!("NOMAD_META_{name}"), value.clone());
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_task_with_its_own_root_has_its_own_temporary_files() {
+        let host = Env::from([("TMPDIR".to_owned(), "/tmp/user/0".to_owned())]);
+        assert_eq!(inherit(&host, &[], FsIsolation::Chroot)["TMPDIR"], "/tmp");
+        assert_eq!(inherit(&host, &[], FsIsolation::None), host);
+        assert!(inherit(&host, &["TMPDIR".to_owned()], FsIsolation::Chroot).is_empty());
     }
 }
