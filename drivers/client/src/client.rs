@@ -373,7 +373,7 @@ impl Client {
         Ok(())
     }
 
-    /// Has the servers move the allocations elsewhere, and waits until they have ended here or the time is over.
+    /// Has the servers move the allocations elsewhere, and waits until they have been cleaned up here or the time is over.
     ///
     /// # Errors
     /// No server takes the request.
@@ -383,7 +383,9 @@ impl Client {
         self.shared.link.drain(deadline, ignore_system_jobs).await?;
         let stays = |alloc: &LocalAlloc| ignore_system_jobs && alloc.job.kind().is_system();
         let emptied = async {
-            while self.allocations().iter().any(|alloc| !alloc.ended && !stays(alloc)) {
+            while self.allocations().iter().any(|alloc| !alloc.ended && !stays(alloc))
+                || self.shared.allocs.is_cleaning_up()
+            {
                 tokio::time::sleep(LOOK).await;
             }
         };

@@ -252,7 +252,11 @@ impl Engine {
         shared.networks.close_ports(id);
         let context = Arc::clone(&runner.context);
         let before = runner.take_all();
-        let ended = self.chain(before, async move { operate::cleanup(&shared, context).await });
+        shared.allocs.show_cleanup(id, true);
+        let ended = self.chain(before, async move {
+            operate::cleanup(&shared, context).await;
+            shared.allocs.show_cleanup(id, false);
+        });
         self.set_last(id, ended);
     }
 

@@ -22,6 +22,8 @@ pub(crate) struct SharedAlloc {
     pub(crate) wait: Option<AllocWait>,
     /// Whether its directory is there.
     pub(crate) has_dir: bool,
+    /// Whether its mounts and its network are being removed.
+    cleaning_up: bool,
     /// The job and group that it runs.
     pub(crate) context: Option<Arc<AllocContext>>,
     /// Addresses that drivers have given to its tasks.
@@ -93,6 +95,18 @@ impl AllocViews {
     /// Shows whether an allocation's directory is there.
     pub(crate) fn show_dir(&self, alloc: AllocId, has_dir: bool) {
         self.0.lock().entry(alloc).or_default().has_dir = has_dir;
+    }
+
+    /// Shows whether the cleanup of an allocation is under way.
+    pub(crate) fn show_cleanup(&self, alloc: AllocId, cleaning_up: bool) {
+        if let Some(view) = self.0.lock().get_mut(&alloc) {
+            view.cleaning_up = cleaning_up;
+        }
+    }
+
+    /// Whether the cleanup of any allocation is under way.
+    pub(crate) fn is_cleaning_up(&self) -> bool {
+        self.0.lock().values().any(|view| view.cleaning_up)
     }
 
     /// Shows nothing of an allocation any more.

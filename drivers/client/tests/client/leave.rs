@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::time::Instant;
 
 use client::{Client, ShutdownMode, StartError};
 use model::{AllocId, ClientStatus, Nanos};
@@ -14,6 +15,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_start_sweeps_what_a_killed_client_left", swept),
     ("a_second_client_is_told_who_is_there", second),
     ("a_drain_outlasts_a_changed_node_and_a_new_connection", drained),
+    ("a_drain_ends_when_the_mounts_of_its_allocations_are_gone", unmounted),
 ];
 
 async fn family(host: &Host, ephemeral: bool) -> (Client, AllocId, i32) {
@@ -104,6 +106,23 @@ fn drained() {
         let is_shorter =
             || servers.drain_deadline().is_some_and(|left| Nanos::ZERO < left && left < deadline);
         eventually(is_shorter, || format!("{:?}", servers.drain_deadline())).await;
+    });
+}
+
+fn unmounted() {
+    block_on(async {
+        let host = Host::new();
+        let (client, alloc, _) = family(&host, false).await;
+        host.servers.stop(alloc);
+        // Without a pause, so that the drain begins between the end of the task and the cleanup.
+        let stopped = Instant::now();
+        while !client.allocations()[0].ended {
+            assert!(stopped.elapsed().as_secs() < 20, "the task does not end");
+            std::thread::yield_now();
+        }
+        client.drain(Nanos::from_mins(1), false).await.expect("asked");
+        let mounts = std::fs::read_to_string("/proc/self/mountinfo").expect("mounts");
+        assert!(!mounts.contains(&alloc.to_string()));
     });
 }
 
