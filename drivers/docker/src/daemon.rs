@@ -156,6 +156,14 @@ impl Daemon {
 }
 
 impl Connection {
+    /// The call that is answered when a container has ended.
+    pub(crate) fn wait_call(&self, container: &str) -> Call {
+        match self.libpod {
+            Some(_) => Libpod::wait_call(container),
+            None => Call::new("POST", &format!("/containers/{container}/wait?condition=not-running")),
+        }
+    }
+
     /// Returns the state of a container.
     pub(crate) async fn state(&self, container: &str) -> Result<ContainerState, Error> {
         match &self.libpod {

@@ -11,7 +11,6 @@ use driver::ExitResult;
 use executor::Collector;
 use tokio::sync::watch;
 
-use crate::api::Call;
 use crate::daemon::{Daemon, is_missing};
 use crate::exit::{exit_result, now_ns};
 use crate::logs::Copier;
@@ -65,8 +64,7 @@ async fn wait(daemon: &Daemon, monitored: &MonitoredContainer) -> ExitResult {
             return exit;
         }
         if let Ok(connection) = daemon.connect().await {
-            let path = format!("/containers/{}/wait?condition=not-running", monitored.container);
-            if let Ok(mut answer) = connection.api.open(Call::new("POST", &path)).await {
+            if let Ok(mut answer) = connection.api.open(connection.wait_call(&monitored.container)).await {
                 // Whatever it says, a look tells more.
                 let _ = answer.report().await;
             }

@@ -70,6 +70,11 @@ impl Libpod {
         Ok(known)
     }
 
+    /// The call that is answered when a container has ended. For the Docker-compatible one, Podman 4.3 polls without a pause.
+    pub(crate) fn wait_call(container: &str) -> Call {
+        request("POST", &format!("containers/{container}/wait"))
+    }
+
     /// Kills and removes a container. Podman can only do so together with those that joined its namespaces.
     pub(crate) async fn remove(&self, container: &str) -> Result<(), Error> {
         let path = format!("containers/{container}?force=true&timeout=0&depend=true&v=true&volumes=true");
