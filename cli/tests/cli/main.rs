@@ -27,6 +27,7 @@ mod scaling;
 mod services;
 mod setup;
 mod show;
+mod unhealthy;
 mod usage;
 mod validate;
 mod variables;

@@ -96,6 +96,16 @@ fn work_that_its_client_interrupted_is_no_success() {
 }
 
 #[test]
+fn a_task_that_ran_out_of_memory_says_so() {
+    let mut alloc = done(6);
+    let exit = json!({ "Type": "Terminated", "Details": { "exit_code": "137", "oom_killed": "true" } });
+    alloc["ClientStatus"] = json!("failed");
+    alloc["TaskStates"] = json!({ "t": { "Failed": true, "Events": [exit] } });
+    let ran = waited(&json!({}), &[(200, OVER)], &alloc);
+    assert!(ran.err.contains("task \"t\" exited with code 137: out of memory"), "{}", ran.err);
+}
+
+#[test]
 fn a_task_that_never_ran_says_why() {
     let mut alloc = done(6);
     alloc["ClientStatus"] = "failed".into();

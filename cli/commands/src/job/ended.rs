@@ -33,13 +33,28 @@ pub(super) fn last_attempts<'a>(job: &JobView, allocs: &'a [AllocStub]) -> Vec<&
     last.into_values().collect()
 }
 
-/// The first task that failed by exiting, with its last exit code.
-pub(super) fn task_exit_code<'a>(allocs: &[&'a AllocStub]) -> Option<(&'a str, u8)> {
+/// The last exit of a task that has failed.
+pub(super) struct TaskExit<'a> {
+    task: &'a str,
+    pub(super) code: u8,
+    out_of_memory: bool,
+}
+
+impl std::fmt::Display for TaskExit<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let cause = if self.out_of_memory { ": out of memory" } else { "" };
+        write!(f, "task {:?} exited with code {}{cause}", self.task, self.code)
+    }
+}
+
+/// The exit of the first task that failed by exiting.
+pub(super) fn task_exit<'a>(allocs: &[&'a AllocStub]) -> Option<TaskExit<'a>> {
     let tasks = allocs.iter().flat_map(|alloc| &alloc.task_states);
     tasks.filter(|(_, state)| state.failed).find_map(|(task, state)| {
         let exit = state.events.iter().rfind(|event| event.kind == "Terminated")?;
         let code: u8 = exit.details.get("exit_code")?.parse().ok()?;
-        (code != 0).then_some((task.as_str(), code))
+        let out_of_memory = exit.details.get("oom_killed").is_some_and(|killed| killed == "true");
+        (code != 0).then_some(TaskExit { task, code, out_of_memory })
     })
 }
 

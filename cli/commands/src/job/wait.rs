@@ -9,7 +9,7 @@ use frontend::follow::{EvalMonitor, Verdict, patiently};
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
 
-use super::ended::{Ended, cause, last_attempts, task_exit_code};
+use super::ended::{Ended, cause, last_attempts, task_exit};
 use crate::alloc::{Target, print_log};
 use crate::show;
 
@@ -80,12 +80,12 @@ impl WaitArgs {
         let ended = Ended::of(&job, &allocs);
         let Some(shortfall) = ended.shortfall() else { return Ok(Exit::OK) };
         let how = if job.stop { "was stopped" } else { "did not succeed" };
-        let code = task_exit_code(&last);
-        let why = code.map(|(task, code)| format!("task {task:?} exited with code {code}"));
+        let exit = task_exit(&last);
+        let why = exit.as_ref().map(ToString::to_string);
         let why = why.or_else(|| cause(&last)).map(|why| format!("; {why}")).unwrap_or_default();
         context.ui.warn(&format!("Job {id:?} {how}: {shortfall}{why}"));
-        Ok(match code {
-            Some((_, code)) if self.exit_code => Exit(code.into()),
+        Ok(match exit {
+            Some(exit) if self.exit_code => Exit(exit.code.into()),
             _ if ended.has_failures() => Exit::UNPLACED,
             _ => Exit::FAILED,
         })

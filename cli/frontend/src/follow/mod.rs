@@ -10,6 +10,7 @@ mod eval;
 mod lost_work;
 mod monitor;
 mod retry;
+mod unhealthy;
 
 pub use deployment::deployment_block;
 pub use drain::DrainMonitor;

@@ -9,6 +9,7 @@ use std::time::Duration;
 use api::view::{DeploymentView, EvalView};
 use api::{ApiError, Client, Query, Reply};
 
+use super::unhealthy::UnhealthyAllocs;
 use super::{EvalMonitor, Verdict, deployment_block};
 use crate::Context;
 use crate::format::Length;
@@ -110,7 +111,8 @@ pub async fn monitor_deployment(
     length: Length,
     wait: Duration,
 ) -> Result<DeploymentView, CommandError> {
-    let live = context.ui.live();
+    let mut live = context.ui.live();
+    let mut unhealthy = UnhealthyAllocs::default();
     let mut retries = Retries::default();
     let mut index = 0;
     let mut shown = String::new();
@@ -118,6 +120,12 @@ pub async fn monitor_deployment(
         let query = Query::blocking(index, wait);
         let asked = client.deployments().info(id, query).await;
         let Some(reply) = retries.check(asked, "reading deployment").await? else { continue };
+        let reasons = Box::pin(unhealthy.explain_new(client, &reply.value, length)).await;
+        if !reasons.is_empty() {
+            live.clear();
+            context.ui.warn(&reasons.join("\n"));
+            live = context.ui.live();
+        }
         let block = deployment_block(&reply.value, context.clock, length);
         let now = context.clock.absolute(context.clock.now_ns());
         let settled = reply.value.is_settled();

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::jobs::list;
 use crate::call::{Query, segment};
-use crate::view::{DeploymentChange, DeploymentView};
+use crate::view::{AllocStub, DeploymentChange, DeploymentView};
 use crate::{ApiError, Client, Reply, Request};
 
 /// Requests about deployments.
@@ -30,6 +30,11 @@ impl DeploymentsApi<'_> {
     /// Reads a deployment.
     pub async fn info(&self, id: &str, query: Query) -> Result<Reply<DeploymentView>, ApiError> {
         self.client.json(Request::get(format!("/v1/deployment/{}", segment(id)), query)).await
+    }
+
+    /// Lists the allocations of a deployment.
+    pub async fn allocations(&self, id: &str) -> Result<Reply<Vec<AllocStub>>, ApiError> {
+        list(self.client, format!("/v1/deployment/allocations/{}", segment(id)), Query::default()).await
     }
 
     /// Promotes the canaries of some groups; of all when none is named.

@@ -37,6 +37,8 @@ view! {
         client_description: String,
         /// Further changes that the servers want.
         desired_transition: DesiredTransition,
+        /// Its health in its deployment.
+        deployment_status: Option<AllocDeployment>,
         /// States by task.
         task_states: BTreeMap<String, TaskStateView>,
         /// Index of its making.
