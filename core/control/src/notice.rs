@@ -217,7 +217,9 @@ fn most_common_reason(metric: &AllocMetric) -> String {
     } else {
         &pass.dimension_exhausted
     };
-    match reasons.iter().max_by_key(|(_, nodes)| **nodes) {
+    match reasons.iter().max_by_key(|(reason, nodes)| (***reason != *scheduler::INELIGIBLE, **nodes)) {
+        // Only the first node of each class is counted under its reason.
+        Some((reason, _)) if reasons.contains_key(scheduler::INELIGIBLE) => reason.to_string(),
         // A system job records the first node that refused it.
         Some((reason, _)) if pass.nodes_evaluated == 1 => reason.to_string(),
         Some((reason, nodes)) => format!("{reason}: {nodes} of {} nodes", pass.nodes_evaluated),

@@ -51,7 +51,7 @@ pub use dispatch_limit::DispatchLimit;
 pub use explain::{
     Change, Explanation, Fill, GroupExplained, NodeExplained, Question, Resource, explain, explain_group,
 };
-pub use feasible::unmet;
+pub use feasible::{INELIGIBLE, unmet};
 pub use fits::{Misfit, fits};
 pub use in_flight::{InFlightPlans, PlanHandle};
 pub use options::Options;

@@ -133,4 +133,16 @@ fn a_service_without_room_is_told_with_the_main_reason_and_a_queue_is_not() {
     let again = state(vec![blocked(1, JobKind::Service), blocked(2, JobKind::Service)]);
     check(&first, &again, id(2), &expect![""]);
     check(&State::new(), &state(vec![blocked(1, JobKind::Batch)]), id(1), &expect![""]);
+
+    let constraint_filtered = [("missing drivers".into(), 1), (scheduler::INELIGIBLE.into(), 2)].into();
+    let pass = Arc::new(PassMetrics { nodes_evaluated: 3, constraint_filtered, ..PassMetrics::default() });
+    let failed = BTreeMap::from([("api".into(), AllocMetric { pass, ..AllocMetric::default() })]);
+    check(
+        &State::new(),
+        &state(vec![Eval { failed, ..blocked(1, JobKind::Service) }]),
+        id(1),
+        &expect![
+            "! job web finds no room for 1 of group api (missing drivers); see 'nomadctl explain job web'"
+        ],
+    );
 }

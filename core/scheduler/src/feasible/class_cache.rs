@@ -54,7 +54,7 @@ enum ClassVerdict {
 }
 
 /// The reason under which metrics count the second and later nodes of a class.
-pub(crate) const INELIGIBLE: &str = "computed class ineligible";
+pub const INELIGIBLE: &str = "computed class ineligible";
 
 impl GroupFilter {
     pub(crate) fn new(job: &Job, group: &TaskGroup) -> Self {

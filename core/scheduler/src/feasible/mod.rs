@@ -17,7 +17,8 @@ mod typed;
 mod version;
 mod volume;
 
-pub(crate) use class_cache::{Feasibility, GroupFilter, INELIGIBLE};
+pub use class_cache::INELIGIBLE;
+pub(crate) use class_cache::{Feasibility, GroupFilter};
 pub(crate) use constraint::Check;
 pub use constraint::unmet;
 pub(crate) use csi::Mounts;
