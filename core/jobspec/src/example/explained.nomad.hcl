@@ -51,7 +51,8 @@ job "example" {
       port "http" {}
     }
 
-    # Other jobs find the group under this name, as long as its check passes.
+    # Other jobs find the group under this name while its tasks run. The check
+    # decides whether a new version is healthy.
     service {
       name     = "example"
       provider = "nomad"
@@ -66,7 +67,8 @@ job "example" {
     }
 
     # How long the tasks go on serving after the group's services are taken from
-    # the list, so that nobody is sent to one that has stopped.
+    # the list, so that nobody is sent to one that has stopped. Make it "15s" if
+    # callers read the list in a template, which waits for more changes first.
     shutdown_delay = "2s"
 
     # A task that fails is started again on its node, twice in half an hour.
