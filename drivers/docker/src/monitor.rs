@@ -63,11 +63,11 @@ async fn wait(daemon: &Daemon, monitored: &MonitoredContainer) -> ExitResult {
         if let Some(exit) = look(daemon, monitored).await {
             return exit;
         }
-        if let Ok(connection) = daemon.connect().await {
-            if let Ok(mut answer) = connection.api.open(connection.wait_call(&monitored.container)).await {
-                // Whatever it says, a look tells more.
-                let _ = answer.report().await;
-            }
+        if let Ok(connection) = daemon.connect().await
+            && let Ok(mut answer) = connection.api.open(connection.wait_call(&monitored.container)).await
+        {
+            // Whatever it says, a look tells more.
+            let _ = answer.report().await;
         }
         if let Some(exit) = look(daemon, monitored).await {
             return exit;
