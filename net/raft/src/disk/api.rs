@@ -54,7 +54,7 @@ pub trait Disk: Send + Sync + 'static {
     /// Lets other threads go first for the rest of the calling job, which [`Disk::spawn`] must have started.
     fn give_way(&self) {}
 
-    /// Gives the directory free for another process; nothing is written after that.
+    /// Unlocks the directory for its next owner. Jobs that still run can no longer create, open, rename or remove a file.
     fn release(&self);
 
     /// Returns whether anything failed for want of room since [`Disk::find_room`] last found some; none for a disk that

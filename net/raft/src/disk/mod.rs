@@ -12,4 +12,4 @@ pub use api::{Disk, DiskFile, Done};
 pub(crate) use api::{read_all, run_on};
 pub use model::{Latency, ModelDisk, PowerCut};
 pub use real::RealDisk;
-pub(crate) use real::is_full;
+pub(crate) use real::{is_full, is_released};

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use futures::future::BoxFuture;
-use parking_lot::Mutex;
+use parking_lot::{RwLock, RwLockReadGuard};
 use rustix::fs::{Advice, FallocateFlags, fadvise, fallocate, statvfs};
 
 use super::{Disk, DiskFile, Done, lock};
@@ -27,7 +27,7 @@ const NICER: i32 = 5;
 #[derive(Debug)]
 pub struct RealDisk {
     dir: PathBuf,
-    lock: Mutex<Option<File>>,
+    lock: RwLock<Option<File>>,
     notes: Arc<DiskHealth>,
 }
 
@@ -52,6 +52,16 @@ pub(crate) fn is_full(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
 }
 
+/// The error of an operation that comes after [`Disk::release`].
+#[derive(Debug, thiserror::Error)]
+#[error("the data directory was released")]
+struct Released;
+
+/// Whether an operation failed because its server has stopped.
+pub(crate) fn is_released(error: &io::Error) -> bool {
+    error.get_ref().is_some_and(|cause| cause.is::<Released>())
+}
+
 impl RealDisk {
     /// Opens `dir`, making it when it is missing, and locks it.
     ///
@@ -62,13 +72,19 @@ impl RealDisk {
         let made = DirBuilder::new().recursive(true).mode(0o700).create(&dir);
         made.map_err(OpenError::io("create", dir.display().to_string()))?;
         let lock = lock::acquire(&dir)?;
-        Ok(Self { dir, lock: Mutex::new(Some(lock)), notes: Arc::default() })
+        Ok(Self { dir, lock: RwLock::new(Some(lock)), notes: Arc::default() })
     }
 
     /// Returns how often a file or the directory was synced.
     #[must_use]
     pub fn syncs(&self) -> u64 {
         self.notes.syncs.load(Ordering::Relaxed)
+    }
+
+    /// Keeps the directory locked for one operation on a name. After the release, its names belong to the next owner.
+    fn hold(&self) -> io::Result<RwLockReadGuard<'_, Option<File>>> {
+        let lock = self.lock.read();
+        if lock.is_some() { Ok(lock) } else { Err(io::Error::other(Released)) }
     }
 
     fn wrap(&self, file: File) -> Arc<dyn DiskFile> {
@@ -93,6 +109,7 @@ impl Disk for RealDisk {
     }
 
     fn create(&self, name: &str, reserve: u64) -> io::Result<Arc<dyn DiskFile>> {
+        let _lock = self.hold()?;
         let path = self.dir.join(name);
         let mut options = OpenOptions::new();
         let made = options.create(true).truncate(true).read(true).write(true).mode(0o600).open(&path);
@@ -112,14 +129,17 @@ impl Disk for RealDisk {
     }
 
     fn open(&self, name: &str) -> io::Result<Arc<dyn DiskFile>> {
+        let _lock = self.hold()?;
         Ok(self.wrap(OpenOptions::new().read(true).write(true).open(self.dir.join(name))?))
     }
 
     fn rename(&self, from: &str, to: &str) -> io::Result<()> {
+        let _lock = self.hold()?;
         self.notes.heed(std::fs::rename(self.dir.join(from), self.dir.join(to)))
     }
 
     fn remove(&self, name: &str) -> io::Result<()> {
+        let _lock = self.hold()?;
         std::fs::remove_file(self.dir.join(name))
     }
 
@@ -147,7 +167,7 @@ impl Disk for RealDisk {
     }
 
     fn release(&self) {
-        self.lock.lock().take();
+        self.lock.write().take();
     }
 
     fn has_filled(&self) -> Option<bool> {
@@ -220,6 +240,22 @@ impl DiskFile for RealFile {
 mod tests {
     use super::*;
     use crate::disk::run_on;
+
+    /// A snapshot may still be in the making when its server stops, and the next server uses the same names.
+    #[test]
+    fn a_released_disk_leaves_the_files_of_the_next_owner_alone() {
+        let dir = tempfile::tempdir().unwrap();
+        let former = RealDisk::open(dir.path()).unwrap();
+        former.release();
+        let owner = RealDisk::open(dir.path()).unwrap();
+        owner.create("a.tmp", 0).unwrap().write_at(b"half", 0).unwrap();
+
+        assert!(former.rename("a.tmp", "a.snap").is_err());
+        assert!(former.remove("a.tmp").is_err());
+        assert!(former.create("a.tmp", 0).is_err());
+        assert!(former.open("a.tmp").is_err());
+        assert_eq!(std::fs::read(dir.path().join("a.tmp")).unwrap(), b"half");
+    }
 
     #[test]
     fn a_job_that_gives_way_lowers_no_priority_but_its_own() {

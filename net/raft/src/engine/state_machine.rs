@@ -16,7 +16,7 @@ use parking_lot::Mutex;
 
 use super::Types;
 use super::read_ahead::each_entry;
-use crate::disk::is_full;
+use crate::disk::{is_full, is_released};
 use crate::machine::{Frozen, Machine};
 use crate::member::StoredNode;
 use crate::parts::{Part, Unfinished};
@@ -306,6 +306,7 @@ impl<Rt: AsyncRuntime> RaftSnapshotBuilder<Types<Rt>> for Builder {
         let state = state.ok_or_else(|| io::Error::other("a snapshot is built once"))?;
         let saved = self.snapshots.save(self.meta.clone(), state).await;
         let stored = match (saved, self.snapshots.newest()) {
+            (Err(error), _) if is_released(&error) => return Err(error),
             // A full disk ends no server: the log behind the older snapshot, or all of it, is kept.
             (Err(error), Some(older)) => {
                 tracing::error!(%error, "a snapshot could not be written");

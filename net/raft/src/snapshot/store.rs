@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 use super::content::{Content, Output};
 use super::format;
 use crate::OpenError;
-use crate::disk::{Disk, DiskFile, Done, run_on};
+use crate::disk::{Disk, DiskFile, Done, is_released, run_on};
 use crate::machine::Frozen;
 use crate::wal::{LogId, SnapshotMeta, StoredMembership};
 
@@ -115,7 +115,7 @@ impl Snapshots {
     /// Gives up a file that [`Snapshots::create`] made.
     pub(crate) fn discard(&self, name: &str) {
         match self.disk.remove(name) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => {
+            Err(error) if error.kind() != io::ErrorKind::NotFound && !is_released(&error) => {
                 tracing::warn!(%error, name, "cannot remove an unfinished snapshot");
             }
             _ => {}

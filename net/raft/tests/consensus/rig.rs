@@ -1,6 +1,7 @@
 //! A group of servers in one process, on real files, with a transport that can be cut.
 
 use std::collections::BTreeMap;
+use std::fmt::{self, Display};
 use std::io::{self, Read, Write};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -223,7 +224,7 @@ impl Rig {
 }
 
 /// Waits until `check` returns something; fails after ten seconds.
-pub(crate) async fn eventually<T>(what: &str, mut check: impl FnMut() -> Option<T>) -> T {
+pub(crate) async fn eventually<T>(what: impl Display, mut check: impl FnMut() -> Option<T>) -> T {
     let deadline = Instant::now() + Duration::from_secs(10);
     loop {
         if let Some(value) = check() {
@@ -256,7 +257,11 @@ pub(crate) async fn write(servers: &[Server], command: &str) -> u64 {
 
 /// Waits until all servers have applied the same.
 pub(crate) async fn agree(servers: &[Server]) -> Vec<Bytes> {
-    eventually("agreement", || {
+    let what = fmt::from_fn(|f| {
+        let statuses: Vec<_> = servers.iter().map(|one| (one.ledger.index(), one.raft.status())).collect();
+        write!(f, "agreement among {statuses:#?}")
+    });
+    eventually(what, || {
         let index = servers[0].ledger.index();
         let commands = servers[0].ledger.commands();
         let same = |server: &Server| server.ledger.index() == index && server.ledger.commands() == commands;
