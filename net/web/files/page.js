@@ -114,7 +114,6 @@ function showFailure(error) {
 
 // Says in the header whether the page is current. Screen readers are told at most every ten seconds.
 function setStatus(kind, text, since) {
-  document.documentElement.dataset.live = kind;
   Object.assign($("#live"), { className: kind, textContent: since ? `${text}, as of ${relative(since)}` : text });
   if (($("#announcement").textContent || "live") === text || Date.now() - announcedAt < 10000) return;
   [$("#announcement").textContent, announcedAt] = [text, Date.now()];
