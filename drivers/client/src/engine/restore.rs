@@ -14,9 +14,9 @@ use model::{AllocId, Name};
 use super::operate::{learn_address, wait};
 use super::push::{context, prepare};
 use super::run::Engine;
-use crate::clock;
 use crate::shared::Shared;
 use crate::state_db::Recorded;
+use crate::{clock, network};
 
 /// An allocation that was recorded, and what the drivers found of its tasks.
 pub(crate) struct Restored {
@@ -151,7 +151,10 @@ impl Engine {
         }
         let running = recovered(&found);
         let prepared = prepare(&self.shared, context, &assignment, Arc::clone(&job));
-        let known = reattach::Recorded { tasks, restarts, rebooted: self.shared.rebooted };
+        // A soft reboot, or the restart of a container that holds the agent, keeps the boot id.
+        let rebooted =
+            self.shared.rebooted || (running.is_empty() && network::has_vanished(&self.shared, id));
+        let known = reattach::Recorded { tasks, restarts, rebooted };
         let rules = prepared.rules.clone();
         let (machine, actions) = AllocMachine::restore(clock::now(), rules, known, found);
         let over = machine.is_over();

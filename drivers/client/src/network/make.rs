@@ -376,6 +376,12 @@ pub(crate) fn is_lost(shared: &Shared, context: &AllocContext) -> bool {
     is_isolated && context.paths.is_some() && shared.networks.of(context.id).is_none()
 }
 
+/// Whether the recorded namespace of an allocation is gone.
+pub(crate) fn has_vanished(shared: &Shared, alloc: AllocId) -> bool {
+    let namespace = shared.networks.of(alloc).and_then(|network| network.namespace);
+    namespace.is_some_and(|path| !host::exists(&path))
+}
+
 async fn tear_down(shared: &Arc<Shared>, alloc: AllocId) {
     let Some(network) = shared.networks.known.lock().remove(&alloc) else { return };
     if let Some(made) = &network.cni {

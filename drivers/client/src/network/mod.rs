@@ -19,5 +19,5 @@ mod rules;
 mod tools;
 mod upkeep;
 
-pub(crate) use make::{is_lost, prepare, release, remove_leftovers};
+pub(crate) use make::{has_vanished, is_lost, prepare, release, remove_leftovers};
 pub(crate) use upkeep::run;

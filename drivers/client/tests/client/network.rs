@@ -9,10 +9,11 @@ use client::{Client, Config, DockerSettings, NetworkSettings, ShutdownMode};
 use docker::fixture::{IMAGE, TestDaemon};
 use model::document::Any;
 use model::{AllocId, Assigned, AssignedPort, ClientStatus, Dns, Job, NetworkAsk, Service, ServiceInstance};
+use rustix::process::{Pid, Signal, kill_process};
 use sandbox::cgroup::Hierarchies;
 use serde_json::json;
 
-use crate::fixture::{Host, block_on, eventually, id, shell, text};
+use crate::fixture::{Host, alive, block_on, eventually, id, shell, text};
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("ports_of_the_host_lead_into_the_bridge_network_also_after_a_restart", bridge),
@@ -22,6 +23,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_container_and_a_process_share_the_bridge_network_of_their_allocation", container),
     ("a_network_of_mode_none_has_only_loopback", none),
     ("a_task_whose_network_is_lost_does_not_start_in_that_of_the_host", lost),
+    ("a_network_that_vanished_with_its_tasks_is_made_again", vanished),
     ("tasks_have_the_host_name_and_the_resolvers_of_their_job", names),
 ];
 
@@ -355,6 +357,30 @@ fn lost() {
         let events = host.reach(alloc, ClientStatus::Failed).await;
         assert!(events.contains("network was lost"), "{events}");
         eventually(|| !namespace.exists(), || "the namespace is left".to_owned()).await;
+    });
+}
+
+/// As after a soft reboot, or the restart of a container that holds the agent: the boot id stays.
+fn vanished() {
+    if skipped() {
+        return;
+    }
+    block_on(async {
+        let host = Host::new();
+        let (first, alloc) = (host.client().await, id());
+        let script = "test -e ran && exit; touch ran; echo $PPID; exec sleep 60";
+        host.servers.assign(&asking(shell("batch", 1, script), |ask| ask.mode = "none".to_owned()), &[alloc]);
+        host.reach(alloc, ClientStatus::Running).await;
+        let executor = host.pid(alloc).await;
+        first.shutdown(ShutdownMode::Detach { back_in: Duration::from_secs(9) }).await;
+        drop(first);
+        kill_process(Pid::from_raw(executor).expect("pid"), Signal::KILL).expect("kill");
+        eventually(|| !alive(executor), || "the executor is left".to_owned()).await;
+        sandbox::network::remove(&host.dir.path().join(format!("state/network/{alloc}"))).expect("namespace");
+
+        let second = host.client().await;
+        host.reach(alloc, ClientStatus::Complete).await;
+        second.shutdown(ShutdownMode::Leave).await;
     });
 }
 
