@@ -61,6 +61,14 @@ pub fn nodes_text(nodes: u64) -> String {
     if nodes == 1 { "1 node".to_owned() } else { format!("{nodes} nodes") }
 }
 
+/// Returns a number with its unit, which the API gives in the plural.
+pub(super) fn amount(number: u64, unit: &str) -> String {
+    match unit.strip_suffix('s') {
+        Some(singular) if number == 1 && !unit.contains('/') => format!("1 {singular}"),
+        _ => format!("{number} {unit}"),
+    }
+}
+
 /// Returns one change that would let a group be placed.
 #[must_use]
 pub fn change_text(change: &ChangeView, id: Id) -> String {
@@ -76,8 +84,8 @@ pub fn change_text(change: &ChangeView, id: Id) -> String {
             format!("free port {} on {node}{}", change.port, stopping(&change.stopping, id))
         }
         "free" => {
-            let (by, unit, what) = (change.by, &change.unit, resource(change));
-            format!("free {by} {unit}{what} on {node}{}", stopping(&change.stopping, id))
+            let (by, what) = (amount(change.by, &change.unit), resource(change));
+            format!("free {by}{what} on {node}{}", stopping(&change.stopping, id))
         }
         "drop" => {
             let nodes = nodes_text(change.nodes);
@@ -130,7 +138,7 @@ fn stopping(allocs: &[StoppedView], id: Id) -> String {
 pub fn lack(lack: &LackView) -> String {
     let reason = lack.reason.trim_end();
     if lack.short > 0 {
-        return format!("{reason}: {} {} short of {}", lack.short, lack.unit, lack.asked);
+        return format!("{reason}: {} short of {}", amount(lack.short, &lack.unit), lack.asked);
     }
     if let Some(has) = lack.has.as_ref().filter(|has| !has.is_empty()) {
         return format!("{reason}: it has {has:?}");

@@ -4,6 +4,7 @@
 //! and the smallest change that would let it take the allocation.
 //! Limits: counts are those of the evaluation; of the nodes only the closest is known here.
 
+use super::explain::amount;
 use super::{nodes_checked, nodes_text};
 use crate::view::{AskedResources, Metric, NearMiss};
 
@@ -96,7 +97,7 @@ pub fn near_reason(miss: &NearMiss) -> String {
 /// Returns what the closest node lacks, if more can be said than the reason says.
 fn lack(miss: &NearMiss) -> Option<String> {
     if miss.short > 0 {
-        return Some(format!("is {} {} short", miss.short, miss.unit));
+        return Some(format!("is {} short", amount(miss.short, &miss.unit)));
     }
     if let Some(value) = miss.has.as_ref().filter(|value| !value.is_empty()) {
         return Some(format!("has {value:?}"));
@@ -118,7 +119,7 @@ fn change(miss: &NearMiss) -> Option<String> {
     Some(if lowered > 0 {
         format!("asking for {lowered} instead of {asked} {unit}")
     } else {
-        format!("freeing {} {unit} on it", miss.short)
+        format!("freeing {} on it", amount(miss.short, unit))
     })
 }
 
@@ -207,6 +208,15 @@ mod tests {
              \"${attr.cpu.arch} = arm64\"\n  2 nodes not enough memory (task \"t\" asks 1980000 MiB)\n  2 nodes \
              without drivers"
         );
+    }
+
+    #[test]
+    fn one_of_a_counted_unit_is_singular() {
+        let short =
+            |short, unit: &str| lack(&NearMiss { short, unit: unit.to_owned(), ..NearMiss::default() });
+        assert_eq!(short(1, "ports").unwrap(), "is 1 port short");
+        assert_eq!(short(2, "ports").unwrap(), "is 2 ports short");
+        assert_eq!(short(1, "Mbit/s").unwrap(), "is 1 Mbit/s short");
     }
 
     #[test]
