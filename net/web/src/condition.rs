@@ -173,11 +173,25 @@ pub(crate) fn sentence(state: &State, job: &Job, mark: Mark, now: Timestamp) -> 
             let (healthy, total) = deployment.groups.values().fold((0, 0), |(healthy, total), group| {
                 (healthy + group.healthy, total + group.desired_total)
             });
-            let waits = if deployment.requires_promotion() { ", canaries await promotion" } else { "" };
+            let waits = canaries(deployment);
             Some(format!("version {}: {healthy} of {total} healthy{waits}{held}", deployment.job_version))
         }
         Mark::Lost => Some("a client is not responding".to_owned()),
         Mark::Ok | Mark::Done => None,
+    }
+}
+
+/// Returns a clause on the canaries of a deployment that is not yet promoted.
+fn canaries(deployment: &Deployment) -> &'static str {
+    if !deployment.requires_promotion() {
+        return "";
+    }
+    let unready =
+        deployment.groups.values().filter(|group| !group.promoted && group.healthy < group.desired_canaries);
+    match unready.map(|group| group.unhealthy).max() {
+        None => ", canaries await promotion",
+        Some(0) => ", canaries are starting",
+        Some(_) => ", canaries are unhealthy",
     }
 }
 

@@ -207,4 +207,12 @@ pub(super) fn leader_is_killed() {
     assert_eq!(told[0].1, "no leader");
     assert!(told.windows(2).all(|pair| pair[1].0 - pair[0].0 >= 9_900), "{told:?}");
     browser.assert_clean(&["net::ERR_", "status of 50"]);
+
+    // A page that is out of date gives no all-clear.
+    browser.click("Overview");
+    browser.see("Nothing needs attention.");
+    order("kill server-1");
+    order("kill server-2");
+    browser.see("The cluster has no leader");
+    browser.until("!$('main').innerText.includes('Nothing needs attention')");
 }

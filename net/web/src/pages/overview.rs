@@ -27,9 +27,14 @@ pub fn overview(state: &State, reader: &Reader<'_>) -> Page {
     nodes.lean_sort_by(|one, other| by_status_and_name(one, other));
     let main = html! {
         (heading("Overview", html! { span .muted { "region " (reader.region) } }, jobs::run_button(state, reader)))
+        // A snapshot does not know of elections: the style sheet shows this while the header says "no leader".
+        p #no-leader .card.bad {
+            (shape(Mark::Bad)) "The cluster has no leader: tasks keep running, but nothing can be changed. "
+            a href="/ui/servers" { "Show the servers" }
+        }
         div .figures.excerpt { (job_figure(&jobs)) @if sees_nodes { (client_figures(state)) } }
         @if jobs.is_empty() { (jobs::first_steps()) }
-        @else if troubled.is_empty() && nodes.is_empty() { p .card.ok { (shape(Mark::Ok)) "Nothing needs attention." } }
+        @else if troubled.is_empty() && nodes.is_empty() { p #all-clear .card.ok { (shape(Mark::Ok)) "Nothing needs attention." } }
         @if !troubled.is_empty() {
             h2 { "Jobs that need attention" }
             (table(&["Status", "Job", "Running"], html! { @for row in troubled.iter().take(MAX_PROBLEMS) { tr {

@@ -124,3 +124,18 @@ fn the_overview_tells_a_failed_deployment_from_a_crash_and_leads_to_it() {
         text(&of_another_version).contains("✕failing billing") && !of_another_version.html.contains(link)
     );
 }
+
+#[test]
+fn only_healthy_canaries_await_promotion() {
+    let page = |healthy: u32, unhealthy: u32| {
+        let job = Job { status: "running".to_owned(), ..testkit::job("web") };
+        let mut release = testkit::deployment(1, &job);
+        for group in release.groups.values_mut() {
+            (group.desired_canaries, group.healthy, group.unhealthy) = (1, healthy, unhealthy);
+        }
+        summary(&Builder::new().now(NOW).index(9).job(job).deployment(release).build())
+    };
+    assert!(page(0, 0).contains("healthy, canaries are starting"), "{}", page(0, 0));
+    assert!(page(0, 2).contains("healthy, canaries are unhealthy"));
+    assert!(page(1, 2).contains("healthy, canaries await promotion"));
+}
