@@ -28,11 +28,15 @@ fn flags_become_part_of_the_request() {
     let job = file("job.hcl", "job \"j\" {\n task \"t\" {\n driver = \"exec\"\n }\n}\n");
     let (volume, job) = (volume.as_str(), job.as_str());
     let config = r#"{"SchedulerConfig":{"SchedulerAlgorithm":"binpack","ModifyIndex":1}}"#;
-    let answers = [("GET /v1/operator/scheduler/configuration", 200, config)];
+    let volumes = json!([{ "ID": ID }]).to_string();
+    let answers =
+        [("GET /v1/operator/scheduler/configuration", 200, config), ("GET /v1/volumes", 200, &volumes)];
     for (command, rest, wanted) in [
         ("acl token create", &["-accessor", ID, "-policy", "p"][..], "\"AccessorID\":\"333dc0f2-"),
         ("volume create", &["-id", ID, volume], "\"ID\":\"333dc0f2-"),
         ("volume register", &["-id", ID, volume], "\"ID\":\"333dc0f2-"),
+        ("volume create", &["-id", "333d", volume], "\"ID\":\"333dc0f2-"),
+        ("volume register", &["-id", "333d", volume], "\"ID\":\"333dc0f2-"),
         ("volume delete", &["-type", "host", "-force", ID], "force=true"),
         ("volume claim list", &["-volume-name", "data"], "volume_name=data"),
         ("job run", &["-preserve-resources", job], "\"PreserveResources\":true"),

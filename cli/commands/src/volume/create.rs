@@ -12,8 +12,10 @@ use frontend::{CommandError, CommandResult, Exit};
 use serde_json::Value;
 
 use super::file::{Described, described};
+use super::find::find_host;
 use crate::spec;
 
+const UUID_LENGTH: usize = 36;
 /// The number of polls to wait for a node to offer a new volume.
 const PATIENCE: u32 = 150;
 /// Pause between two looks at it.
@@ -65,7 +67,7 @@ impl CreateArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let client = context.client(&self.global)?;
         let wanted = match read(context, &self.input)? {
-            Described::Host(volume) => with_id(volume, self.volume_id.as_deref()),
+            Described::Host(volume) => with_id(&client, volume, self.volume_id.as_deref()).await?,
             Described::Csi(volume) => return create_csi(context, &client, volume).await,
         };
         let asked = client.volumes().create(wanted).await;
@@ -87,7 +89,7 @@ impl RegisterArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let client = context.client(&self.global)?;
         let wanted = match read(context, &self.input)? {
-            Described::Host(volume) => with_id(volume, self.volume_id.as_deref()),
+            Described::Host(volume) => with_id(&client, volume, self.volume_id.as_deref()).await?,
             Described::Csi(volume) => {
                 let id = text(&volume, "ID");
                 let asked = client.csi().register(&id, volume).await;
@@ -107,11 +109,16 @@ fn read(context: &Context<'_>, input: &str) -> Result<Described, CommandError> {
     described(input, &spec::read(context, input)?)
 }
 
-fn with_id(mut volume: Value, id: Option<&str>) -> Value {
-    if let Some(id) = id {
-        volume["ID"] = id.into();
-    }
-    volume
+/// Sets the id that `-id` gives, whole or by its beginning.
+async fn with_id(client: &Client, mut volume: Value, id: Option<&str>) -> Result<Value, CommandError> {
+    let Some(id) = id else { return Ok(volume) };
+    volume["ID"] = if (1..UUID_LENGTH).contains(&id.len()) {
+        let namespace = volume["Namespace"].as_str().filter(|namespace| !namespace.is_empty());
+        find_host(&client.scoped(None, namespace), id, Length::verbose(true)).await?.into()
+    } else {
+        id.into()
+    };
+    Ok(volume)
 }
 
 fn text(volume: &Value, key: &str) -> String {
