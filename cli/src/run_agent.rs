@@ -48,6 +48,11 @@ fn describe(report: &AgentReport) -> String {
     if let Some(open) = &report.open {
         lines.push(format!("\n    WARNING: {open}."));
     }
+    if report.has_open_api {
+        let text =
+            "ACLs are off: anyone who reaches the HTTP API can run anything; see 'nomadctl help production'";
+        lines.push(format!("\n    WARNING: {text}."));
+    }
     if report.insecure {
         lines.push(
             "\n    WARNING: tls.insecure is set: whoever reaches the port for agents can join and run anything."

@@ -39,6 +39,8 @@ pub struct AgentReport {
     pub open: Option<Openness>,
     /// Whether anybody may speak to it.
     pub insecure: bool,
+    /// Whether its HTTP API obeys other hosts without credentials.
+    pub has_open_api: bool,
 }
 
 /// Runs an agent until a signal ends it; `started` is told once it runs.
@@ -74,6 +76,7 @@ async fn run(
         node_id: agent.client.as_ref().map(|client| client.node_id().to_string()),
         open,
         insecure: config.tls.insecure,
+        has_open_api: config.has_open_api(),
     });
     notify::tell("READY=1");
     let server = agent.server.clone();

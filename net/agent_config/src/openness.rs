@@ -1,4 +1,4 @@
-//! Openness of an agent without a `tls` block: who can join it, and what ends that.
+//! Openness of an agent: who can join it without a `tls` block, and who can use its API.
 
 use std::fmt;
 
@@ -69,6 +69,14 @@ impl AgentConfig {
         } else {
             Openness::Networks
         }
+    }
+
+    /// Returns whether a server's HTTP API obeys other hosts without a token or a certificate.
+    #[must_use]
+    pub fn has_open_api(&self) -> bool {
+        let is_guarded = self.acl.enabled || (self.tls.http && self.tls.verify_https_client);
+        let http = addresses::bind(self, "http", 0).unwrap_or_default();
+        self.server.enabled && !is_guarded && http.iter().any(|address| !address.ip().is_loopback())
     }
 
     /// Binds loopback where nothing says otherwise and nobody else is meant to reach the agent.

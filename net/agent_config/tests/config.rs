@@ -185,3 +185,12 @@ fn only_enable_event_broker_switches_the_event_stream_off() {
     assert!(is_on("server { event_buffer_size = 0 }"));
     assert!(!is_on("server { event_buffer_size = 5 enable_event_broker = false }"));
 }
+
+#[test]
+fn the_api_is_open_without_loopback_tokens_or_certificates() {
+    let is_open = |text| accepted(&format!("server {{ enabled = true }}\n{text}")).has_open_api();
+    assert!(is_open("") && is_open("tls { http = true }"));
+    assert!(!is_open("acl { enabled = true }"));
+    assert!(!is_open(r#"addresses { http = "127.0.0.1" }"#));
+    assert!(!is_open("tls { http = true verify_https_client = true }"));
+}
