@@ -34,7 +34,9 @@ fn install(dir: &WorkDir, cgroup: &str) {
     );
     dir.write(
         "agent.hcl",
-        &(agent + example("plugin \"nomad-driver-podman\"") + example("plugin \"shell-driver\"")),
+        &(agent
+            + example("plugin \"nomad-driver-podman\"")
+            + &example("plugin \"shell-driver\"").replace("/srv/", "")),
     );
 }
 
