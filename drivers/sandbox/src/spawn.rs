@@ -18,6 +18,7 @@ use std::process::{Command, ExitStatus};
 
 use rustix::process::{Pid, WaitOptions, waitpid};
 
+use crate::streams;
 use crate::texts::{Texts, text};
 
 /// Bytes of the child's stack, besides a word for each argument: the C library copies their list for a script.
@@ -174,6 +175,9 @@ impl Child {
             env.insert(key.as_bytes(), value.as_bytes());
         }
         let other_score = spawn.inherited.oom_score_adj != Some(spawn.oom_score_adj);
+        if let Some(identity) = &spawn.identity {
+            streams::set_owner(&spawn.streams, identity.uid);
+        }
         let [stdin, stdout, stderr] = spawn.streams;
         Ok(Self {
             program: text(program)?,

@@ -1,9 +1,9 @@
 //! Standard streams of a command that somebody else reads and writes: pipes, or a terminal.
 
-use std::io;
+use std::io::{self, IsTerminal as _};
 use std::os::fd::OwnedFd;
 
-use rustix::fs::{Mode, OFlags, open};
+use rustix::fs::{FileType, Mode, OFlags, fstat, open};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{Winsize, tcsetwinsize};
 
@@ -54,5 +54,16 @@ impl Streams {
             output: own,
             errors: None,
         })
+    }
+}
+
+/// Gives pipes and terminals to the user of their process, who cannot otherwise open `/dev/stdout` and its like.
+pub(crate) fn set_owner(streams: &[Option<OwnedFd>; 3], uid: u32) {
+    for stream in streams.iter().flatten() {
+        let is_pipe = fstat(stream).is_ok_and(|stat| FileType::from_raw_mode(stat.st_mode) == FileType::Fifo);
+        if is_pipe || stream.is_terminal() {
+            // Where it is refused, the inherited descriptors work all the same.
+            let _ = std::os::unix::fs::fchown(stream, Some(uid), None);
+        }
     }
 }

@@ -35,7 +35,7 @@ fn directories() {
         assert_eq!(node.attributes.get("driver.exec").map(|found| &**found), Some("1"));
         let alloc = id();
         let mut job = shell("batch", 0, "");
-        let script = "id -un; echo $NOMAD_TASK_DIR $NOMAD_ALLOC_DIR $NOMAD_SECRETS_DIR $HOME; \
+        let script = "id -un >/dev/stdout 2>/dev/stderr; echo $NOMAD_TASK_DIR $NOMAD_ALLOC_DIR $NOMAD_SECRETS_DIR $HOME; \
                       echo kept >/secrets/token && cat /secrets/token; touch /local/a /alloc/data/b /tmp/c; \
                       ls -d $0 2>&1 | grep -c 'No such file'";
         let hidden = host.dir.path().to_string_lossy();

@@ -86,7 +86,7 @@ fn other_user() {
             .expect("mode");
         let _client = host.client().await;
         let alloc = id();
-        let script = "set -e; for dir in . $NOMAD_TASK_DIR $NOMAD_ALLOC_DIR $NOMAD_SECRETS_DIR; do echo $dir > $dir/own; cat $dir/own; done";
+        let script = "set -e; for dir in . $NOMAD_TASK_DIR $NOMAD_ALLOC_DIR $NOMAD_SECRETS_DIR; do echo $dir > $dir/own; cat $dir/own >/dev/stdout; done";
         let mut job = shell("batch", 0, script);
         job.task_groups[0].tasks[0].user = "nobody".to_owned();
         host.servers.assign(&Arc::new(job), &[alloc]);

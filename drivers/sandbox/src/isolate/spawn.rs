@@ -12,6 +12,7 @@ use super::child::{self, Failed, INTERPRET, Program, RUN, STEPS, WORK_DIR};
 use super::plan::{Rights, Share};
 use super::prepare::Prepared;
 use crate::spawn::{Identity, NO_INTERPRETER, oom_score};
+use crate::streams;
 use crate::texts::{Texts, text};
 
 /// A program to start in a prepared sandbox.
@@ -88,6 +89,7 @@ pub(super) fn start(
 ) -> Result<Child, SpawnError> {
     let failed = |step| move |source| SpawnError::Step { step, source };
     let (mut notes, report) = io::pipe().map_err(failed("make a pipe"))?;
+    streams::set_owner(&isolated.streams, isolated.identity.uid);
     let [stdin, stdout, stderr] = isolated.streams;
     let stream = |stream: Option<OwnedFd>| stream.map_or_else(Stdio::null, Stdio::from);
     let texts = failed("pass a text with a zero byte");
