@@ -26,7 +26,8 @@ const LOOK: Duration = Duration::from_millis(500);
 /// Restart or replace the allocations of a job
 ///
 /// Only running allocations are restarted, including those of earlier versions of the job. A batch begins when the
-/// tasks of the previous one run again; -batch-wait gives them more time to become ready.
+/// tasks of the previous one run again; -batch-wait gives them more time to become ready. Tasks of the last batch may
+/// still be restarting when the command ends.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RestartArgs {
     #[command(flatten)]
