@@ -12,10 +12,9 @@ use frontend::{CommandError, CommandResult, Exit};
 use serde_json::Value;
 
 use super::file::{Described, described};
-use super::find::find_host;
+use super::find::{WHOLE_ID, find_host};
 use crate::spec;
 
-const UUID_LENGTH: usize = 36;
 /// The number of polls to wait for a node to offer a new volume.
 const PATIENCE: u32 = 150;
 /// Pause between two looks at it.
@@ -112,7 +111,7 @@ fn read(context: &Context<'_>, input: &str) -> Result<Described, CommandError> {
 /// Sets the id that `-id` gives, whole or by its beginning.
 async fn with_id(client: &Client, mut volume: Value, id: Option<&str>) -> Result<Value, CommandError> {
     let Some(id) = id else { return Ok(volume) };
-    volume["ID"] = if (1..UUID_LENGTH).contains(&id.len()) {
+    volume["ID"] = if (1..WHOLE_ID).contains(&id.len()) {
         let namespace = volume["Namespace"].as_str().filter(|namespace| !namespace.is_empty());
         find_host(&client.scoped(None, namespace), id, Length::verbose(true)).await?.into()
     } else {

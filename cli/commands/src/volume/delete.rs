@@ -5,12 +5,10 @@ use frontend::GlobalArgs;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
 
-use super::find::{find_host, is_of_host};
+use super::find::{WHOLE_ID, find_host, is_of_host};
 use super::secrets::SecretArgs;
 use super::status::Kind;
 
-/// Characters of a UUID.
-const WHOLE_ID: usize = 36;
 /// Characters of a UUID that lists show. Fewer may be a name, or an empty variable, that matches one by chance.
 const SHORT_ID: usize = 8;
 

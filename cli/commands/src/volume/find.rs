@@ -7,6 +7,9 @@ use frontend::format::Length;
 
 use crate::show;
 
+/// The length of a host volume's whole id, which needs no lookup.
+pub(super) const WHOLE_ID: usize = 36;
+
 /// Returns the id of the only volume of a host whose id begins so.
 pub(super) async fn find_host(client: &Client, prefix: &str, length: Length) -> Result<String, CommandError> {
     let found: Vec<VolumeView> = hosts(client, prefix).await?;

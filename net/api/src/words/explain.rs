@@ -58,7 +58,7 @@ pub fn ask(group: &GroupExplainedView) -> String {
 /// Returns a number of nodes.
 #[must_use]
 pub fn nodes_text(nodes: u64) -> String {
-    if nodes == 1 { "1 node".to_owned() } else { format!("{nodes} nodes") }
+    amount(nodes, "nodes")
 }
 
 /// Returns a number with its unit, which the API gives in the plural.
