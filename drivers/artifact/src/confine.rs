@@ -10,7 +10,7 @@ use landlock::{ABI, Access, AccessFs, Ruleset, RulesetAttr, RulesetCreatedAttr, 
 use nix::mount::{MsFlags, mount};
 use nix::sched::{CloneFlags, unshare};
 use nix::unistd::{Gid, Uid, setgroups, setresgid, setresuid};
-use rustix::process::{Resource, Rlimit, setrlimit};
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use rustix::thread::set_no_new_privs;
 
 use crate::error::FetchError;
@@ -52,6 +52,8 @@ pub(crate) fn enter(request: &Request) -> Result<(), FetchError> {
     let _ = std::fs::write("/proc/self/oom_score_adj", "0");
     let failed = |what: &'static str| move |error: nix::Error| FetchError::io(what)(error.into());
     for (resource, most) in [(Resource::Core, 0), (Resource::Data, MAX_MEMORY)] {
+        // A lower limit of the agent stays: raising it needs a privilege, and would defeat it.
+        let most = getrlimit(resource).maximum.map_or(most, |inherited| inherited.min(most));
         let limit = Rlimit { current: Some(most), maximum: Some(most) };
         setrlimit(resource, limit).map_err(|error| FetchError::io("cannot set a limit")(error.into()))?;
     }
