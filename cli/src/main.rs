@@ -1,6 +1,6 @@
 //! Entry point: the process that fetches artifacts, or the command line.
 //!
-//! Limits: an executor never gets here; [`before_main`] runs it. This crate is checked and compiled last and alone, so it
+//! Limits: executors and renderers never get here; [`before_main`] runs them. This crate is checked and compiled last and alone, so it
 //! has only what needs `agent`; the rest is in `command_line`.
 #![deny(unsafe_code)]
 
@@ -32,6 +32,7 @@ fn main() -> ExitCode {
     if artifact::is_getter(std::env::args_os()) {
         return exit_code(artifact::main());
     }
+    frontend::format::set_renderer(render::Renderer::new(executor::link::Program::current().path));
     exit_code(command_line::run(&Invocation::from_process(), &Ui::standard(), &InProcess))
 }
 

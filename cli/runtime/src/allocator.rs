@@ -1,4 +1,4 @@
-//! The allocator of the process: the system's in executors, mimalloc elsewhere.
+//! The allocator of the process: the system's in executors and template renderers, mimalloc elsewhere.
 //!
 //! Purpose: mimalloc reserves an arena that costs an executor 4 MB; the system's allocator costs it 0.2 MB.
 //! Limits: the choice is made by `before_main` in `cli`, before any Rust code allocates.

@@ -19,14 +19,23 @@ pub(crate) struct Agent {
     pub(crate) api: Api,
     pub(crate) process: Running,
     pub(crate) dir: WorkDir,
+    wrapper: &'static [&'static str],
 }
 
 impl Agent {
     /// A server with a client.
     pub(crate) fn new(config: &str) -> Self {
-        let agent = Self::start(&format!(
-            "server {{ enabled = true bootstrap_expect = 1 }}\nclient {{ enabled = true }}\n{config}"
-        ));
+        Self::under(&[], config)
+    }
+
+    /// A server with a client, started by a command such as `prlimit`.
+    pub(crate) fn under(wrapper: &'static [&'static str], config: &str) -> Self {
+        let agent = Self::start_under(
+            wrapper,
+            &format!(
+                "server {{ enabled = true bootstrap_expect = 1 }}\nclient {{ enabled = true }}\n{config}"
+            ),
+        );
         until(|| agent.api.get("nodes"), |nodes| nodes[0]["Status"] == "ready");
         until(|| agent.api.list("operator/keyring/keys"), |keys| !keys.is_empty());
         agent
@@ -34,6 +43,10 @@ impl Agent {
 
     /// Whatever the configuration enables.
     pub(crate) fn start(config: &str) -> Self {
+        Self::start_under(&[], config)
+    }
+
+    fn start_under(wrapper: &'static [&'static str], config: &str) -> Self {
         let (api, dir) = (Api::new(""), WorkDir::new("agent"));
         let (http, rpc, serf, path) = (api.port, free_port(), free_port(), dir.path().display());
         let base = format!(
@@ -49,12 +62,12 @@ impl Agent {
             }}"#
         );
         dir.write("agent.hcl", &format!("{base}\n{config}"));
-        Self { api, process: spawn(&dir), dir }
+        Self { api, process: spawn(&dir, wrapper), dir, wrapper }
     }
 
     pub(crate) fn kill_and_restart(&mut self) {
         self.process.kill();
-        self.process = spawn(&self.dir);
+        self.process = spawn(&self.dir, self.wrapper);
         until(|| self.api.status("agent/health"), |status| *status == 200);
     }
 
@@ -85,6 +98,11 @@ impl Agent {
     /// Runs a job of one task.
     pub(crate) fn run(&self, job: &str, blocks: &[&str]) -> Task {
         self.submit(job, 1, &blocks.join("\n")).expect(0);
+        self.task_of(job)
+    }
+
+    /// Waits for the first allocation of a job.
+    pub(crate) fn task_of(&self, job: &str) -> Task {
         let allocs = until(|| self.api.list(&format!("job/{job}/allocations")), |allocs| !allocs.is_empty());
         let alloc = text(&allocs[0]["ID"]);
         Task { api: self.api.clone(), dir: self.dir.path().join("allocs").join(&alloc).join("t"), alloc }
@@ -96,15 +114,10 @@ impl Agent {
 }
 
 /// Starts the agent with tokens in its environment that no task may get.
-fn spawn(dir: &WorkDir) -> Running {
+fn spawn(dir: &WorkDir, wrapper: &[&str]) -> Running {
     let binary = binary();
-    let args = [
-        "VAULT_TOKEN=of-the-agent",
-        "CONSUL_TOKEN=of-the-agent",
-        binary.to_str().unwrap(),
-        "agent",
-        "-config=agent.hcl",
-    ];
+    let tokens = ["VAULT_TOKEN=of-the-agent", "CONSUL_TOKEN=of-the-agent"];
+    let args = [&tokens[..], wrapper, &[binary.to_str().unwrap(), "agent", "-config=agent.hcl"]].concat();
     let mut process = Running::start_program(Path::new("env"), dir.path(), &args);
     process.await_line("agent started", PATIENCE);
     process

@@ -23,6 +23,7 @@ mod outages;
 mod process;
 mod reading;
 mod servers;
+mod template_limits;
 mod tokens;
 #[path = "../binary/work_dir.rs"]
 mod work_dir;
@@ -53,6 +54,13 @@ fn main() -> std::process::ExitCode {
         reading::failures_show_no_secret,
         manual::the_ten_commands_work_as_written,
     ];
+    all.extend(trials![[];
+        template_limits::each_limit_fails_only_its_task,
+        template_limits::syntax_as_large_as_a_job_fails_only_its_task,
+        template_limits::many_large_results_do_not_add_up,
+        template_limits::a_command_names_the_limit,
+        template_limits::artifacts_are_fetched_under_the_agents_limit,
+    ]);
     all.extend(trials![["consul"];
         consul::templates_follow_keys_health_snapshots_and_acls,
         consul::workloads_have_tokens_of_their_own,

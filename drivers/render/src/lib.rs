@@ -3,17 +3,22 @@
 //! [`render`] makes the text of a task's template of what is known, and says what else it needs: whoever calls it finds
 //! that out and renders again. The same functions of sprig serve the command line's `-t`.
 //!
-//! Must never do: open a file, ask a server, wait. Templates come from jobs: loops, texts and depth are bounded.
+//! Templates are untrusted programs, so a [`Renderer`] runs them in a child process, within each [`Limit`].
+//!
+//! Must never do: open a file or ask a server for a template.
 
 #![forbid(unsafe_code)]
 #![warn(missing_docs)]
 
 mod binary;
+mod format;
 mod functions;
 mod go_time;
 mod kinds;
+mod limits;
 mod methods;
 mod need;
+mod process;
 mod query;
 mod records;
 mod sprig;
@@ -22,8 +27,10 @@ mod template;
 mod tests;
 
 pub use binary::{from_bytes, to_bytes};
+pub use format::{FormatError, format};
 pub use go_time::go_time;
+pub use limits::Limit;
 pub use need::{Instance, NamespacedName, Need, NeedValue, ServiceName, VariableName};
+pub use process::{ProcessError, Renderer, Replies, SUBCOMMAND, main};
 pub use query::{ConsulEndpoint, ConsulQuery, VaultOperation, VaultQuery};
-pub use sprig::sprig_functions;
-pub use template::{RenderError, Rendered, Template, render};
+pub use template::{Inputs, RenderError, Rendered, Template, render};

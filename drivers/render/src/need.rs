@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use crate::query::{ConsulQuery, VaultQuery};
+use serde::{Deserialize, Serialize};
+
+use crate::query::{ConsulQuery, VaultOperation, VaultQuery};
 
 /// Something that a template reads.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Need {
     /// The text of a file; the template waits until it exists.
     File(String),
@@ -29,8 +31,27 @@ pub enum Need {
     Vault(VaultQuery),
 }
 
+impl Need {
+    /// Estimates the bytes of memory that it takes.
+    pub(crate) fn size(&self) -> usize {
+        let mut size = size_of::<Self>() + self.to_string().len();
+        if let Self::Consul(ConsulQuery { parameters: pairs, .. })
+        | Self::Vault(VaultQuery { data: pairs, .. }) = self
+        {
+            size += pairs
+                .iter()
+                .map(|(key, value)| 2 * size_of::<String>() + key.len() + value.len())
+                .sum::<usize>();
+        }
+        if let Self::Vault(VaultQuery { operation: VaultOperation::Certificate(destination), .. }) = self {
+            size += destination.len();
+        }
+        size
+    }
+}
+
 /// A name, and where it is looked for.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct NamespacedName {
     /// The namespace; empty means the task's own.
     pub namespace: String,
@@ -63,7 +84,7 @@ impl fmt::Display for Need {
 }
 
 /// The answer to a [`Need`].
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NeedValue {
     /// There is none.
     Missing,
@@ -86,7 +107,7 @@ pub enum NeedValue {
 }
 
 /// A variable without its items.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VariableName {
     /// Its namespace.
     pub namespace: String,
@@ -95,7 +116,7 @@ pub struct VariableName {
 }
 
 /// A service without its instances.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServiceName {
     /// Its name.
     pub name: String,
@@ -104,7 +125,7 @@ pub struct ServiceName {
 }
 
 /// An instance of a service.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Instance {
     /// Its id.
     pub id: String,

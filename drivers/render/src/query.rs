@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
+
 /// The part of Consul's API that a query reads.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum ConsulEndpoint {
     /// One key.
     Key,
@@ -31,14 +33,14 @@ pub enum ConsulEndpoint {
 }
 
 /// A query of Consul.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct ConsulQuery {
     /// The endpoint to read.
     pub endpoint: ConsulEndpoint,
     /// The key, prefix, service or node.
     pub name: String,
     /// Query parameters, by their names in Consul's API.
-    pub parameters: BTreeMap<&'static str, String>,
+    pub parameters: BTreeMap<String, String>,
 }
 
 impl ConsulQuery {
@@ -68,7 +70,7 @@ impl ConsulQuery {
         Ok(Self {
             endpoint,
             name: name.trim_start_matches('/').to_owned(),
-            parameters: given.map(|(key, value)| (key, value.to_owned())).collect(),
+            parameters: given.map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
         })
     }
 }
@@ -95,7 +97,7 @@ impl fmt::Display for ConsulQuery {
 }
 
 /// The kind of a request to Vault.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum VaultOperation {
     /// Reads a secret.
     Read,
@@ -121,7 +123,7 @@ impl VaultOperation {
 }
 
 /// A query of Vault. Its data may be secret, and are never printed.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct VaultQuery {
     /// The operation to perform.
     pub operation: VaultOperation,

@@ -7,21 +7,18 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use gotmpl::parse::Parser;
 use gotmpl::{TemplateError, Value};
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 
 use crate::kinds::Kinds;
+use crate::limits::{Limit, MAX_LOOPS, MAX_MESSAGE, MAX_TEXT};
 use crate::need::{Need, NeedValue};
 use crate::query::{ConsulEndpoint, VaultOperation};
 use crate::records::{Records, Shape};
 use crate::sprig::Arguments;
 use crate::{functions, methods};
 
-/// Passes of all loops of a template.
-const MAX_LOOPS: u64 = 1_000_000;
-/// Longest result, in bytes.
-const MAX_TEXT: usize = 32 << 20;
-
 /// A template.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Template {
     /// Its text.
     pub text: String,
@@ -33,12 +30,23 @@ pub struct Template {
     pub error_on_missing_key: bool,
     /// The file that it is rendered to; `pkiCert` issues one certificate for each.
     pub destination: String,
+}
+
+/// Everything that the templates of a task can see.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Inputs {
+    /// The task's environment.
+    pub env: Arc<BTreeMap<String, String>>,
     /// The variables of the environment that hold a token or another secret.
-    pub secret_variables: BTreeSet<String>,
+    pub secret_variables: Arc<BTreeSet<String>>,
+    /// The data that has been fetched so far.
+    pub answers: Arc<BTreeMap<Need, NeedValue>>,
+    /// The functions that templates may not call.
+    pub denied: Vec<String>,
 }
 
 /// The result of a rendering.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rendered {
     /// The text, for [`crate::to_bytes`]; only worth something when nothing is unknown or missing.
     pub text: String,
@@ -50,8 +58,17 @@ pub struct Rendered {
     pub missing: BTreeSet<Need>,
 }
 
+impl Rendered {
+    /// Estimates the bytes of memory that it takes.
+    #[must_use]
+    pub fn size(&self) -> usize {
+        let needs = self.needs.iter().chain(&self.unknown).chain(&self.missing);
+        self.text.len() + needs.map(Need::size).sum::<usize>()
+    }
+}
+
 /// An error from rendering a template.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, thiserror::Error, Serialize, Deserialize)]
 pub enum RenderError {
     /// It is no template, or what it reads does not fit it.
     #[error("line {line}: {problem}")]
@@ -61,9 +78,9 @@ pub enum RenderError {
         /// A description of the problem.
         problem: String,
     },
-    /// It makes too much text.
-    #[error("the result has more than {MAX_TEXT} bytes")]
-    TooLong,
+    /// It exceeds a limit.
+    #[error(transparent)]
+    Limit(#[from] Limit),
 }
 
 /// The state that the functions of one rendering share.
@@ -75,7 +92,7 @@ pub(crate) struct World {
     pub(crate) kinds: Kinds,
     pub(crate) records: Records,
     pub(crate) destination: String,
-    secret_variables: BTreeSet<String>,
+    secret_variables: Arc<BTreeSet<String>>,
     /// Whether one of them was read.
     read_secret_variable: AtomicBool,
     /// Whether the error that ended the rendering is known to quote no data.
@@ -158,36 +175,31 @@ impl World {
     }
 }
 
-/// Renders a template. `denied` names functions that it may not call.
+/// Renders a template in this process, without a limit on memory, stack or time. Use [`crate::Renderer`] for those of users.
 ///
 /// # Errors
 /// What is wrong with the template, with its line. What it tripped over because something is not known yet is no error.
-pub fn render(
-    template: &Template,
-    env: &Arc<BTreeMap<String, String>>,
-    answers: &Arc<BTreeMap<Need, NeedValue>>,
-    denied: &[String],
-) -> Result<Rendered, RenderError> {
+pub fn render(template: &Template, inputs: &Inputs) -> Result<Rendered, RenderError> {
     let world = Arc::new(World {
-        env: Arc::clone(env),
-        answers: Arc::clone(answers),
+        env: Arc::clone(&inputs.env),
+        answers: Arc::clone(&inputs.answers),
         read: Mutex::default(),
         scratch: Mutex::default(),
         kinds: Kinds::default(),
         records: Records::default(),
         destination: template.destination.clone(),
-        secret_variables: template.secret_variables.clone(),
+        secret_variables: Arc::clone(&inputs.secret_variables),
         read_secret_variable: AtomicBool::new(false),
         error_is_public: AtomicBool::new(false),
         error_on_missing_key: template.error_on_missing_key,
         line: AtomicUsize::new(1),
     });
-    let result = execute(template, &world, denied);
+    let result = execute(template, &world, &inputs.denied);
     let read = std::mem::take(&mut *world.read.lock());
     let complete = read.unknown.is_empty() && read.missing.is_empty();
     let text = match result {
         Ok(text) => text,
-        Err(gotmpl::TemplateError::Write) => return Err(RenderError::TooLong),
+        Err(gotmpl::TemplateError::Write) => return Err(Limit::Text.into()),
         // The functions answered with nothing: what came of that means nothing.
         Err(error) if !complete && !is_syntax(&error) => String::new(),
         Err(error) => {
@@ -217,6 +229,7 @@ fn withhold(error: TemplateError, template: &Template) -> TemplateError {
         | TemplateError::UndefinedVariable(_)
         | TemplateError::NotIterable(_)
         | TemplateError::RangeIterLimit
+        | TemplateError::RecursionLimit
         | TemplateError::ArgCount { .. }
         | TemplateError::IndexOutOfRange { .. } => return error,
         other => other.to_string(),
@@ -235,13 +248,23 @@ fn is_syntax(error: &gotmpl::TemplateError) -> bool {
 /// Says what is wrong, and where.
 fn explain(error: gotmpl::TemplateError, line: usize) -> RenderError {
     use gotmpl::TemplateError::{Exec, Lex, Parse, UndefinedFunction};
-    let (line, problem) = match error {
+    let (line, mut problem) = match error {
         Parse { line, message, .. } | Lex { line, message, .. } => (line, message),
         Exec(problem) => (line, problem),
         UndefinedFunction(name) => (line, format!("function {name:?} is not defined")),
-        other => (line, other.to_string()),
+        other => (line, describe(&other)),
     };
+    problem.truncate(problem.floor_char_boundary(MAX_MESSAGE));
     RenderError::Template { line, problem }
+}
+
+/// Words an error of the engine, which does not say how high its limits are.
+pub(crate) fn describe(error: &TemplateError) -> String {
+    match error {
+        TemplateError::RangeIterLimit => Limit::Loops.to_string(),
+        TemplateError::RecursionLimit => Limit::Recursion.to_string(),
+        other => other.to_string(),
+    }
 }
 
 fn execute(template: &Template, world: &Arc<World>, denied: &[String]) -> gotmpl::Result<String> {

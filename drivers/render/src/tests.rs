@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde_json::json;
 
 use crate::{
-    ConsulEndpoint, ConsulQuery, Instance, NamespacedName, Need, NeedValue, ServiceName, Template,
+    ConsulEndpoint, ConsulQuery, Inputs, Instance, NamespacedName, Need, NeedValue, ServiceName, Template,
     VariableName, render,
 };
 
@@ -64,16 +64,18 @@ fn answers() -> BTreeMap<Need, NeedValue> {
 }
 
 fn show(text: &str, missing_key: bool) -> String {
-    let template = Template {
-        text: text.to_owned(),
-        error_on_missing_key: missing_key,
-        secret_variables: ["PASSWORD".to_owned()].into(),
-        ..Template::default()
-    };
+    let template =
+        Template { text: text.to_owned(), error_on_missing_key: missing_key, ..Template::default() };
     let env =
         [("NAME", "web"), ("PASSWORD", "x("), ("NOMAD_NAMESPACE", "default"), ("NOMAD_REGION", "global")];
     let env = Arc::new(env.map(|(name, value)| (name.to_owned(), value.to_owned())).into());
-    match render(&template, &env, &Arc::new(answers()), &["md5sum".to_owned()]) {
+    let inputs = Inputs {
+        env,
+        secret_variables: Arc::new(["PASSWORD".to_owned()].into()),
+        answers: Arc::new(answers()),
+        denied: vec!["md5sum".to_owned()],
+    };
+    match render(&template, &inputs) {
         Err(error) => format!("error: {error}"),
         Ok(rendered) if !rendered.unknown.is_empty() => format!("unknown: {}", names(&rendered.unknown)),
         Ok(rendered) if !rendered.missing.is_empty() => format!("missing: {}", names(&rendered.missing)),
@@ -259,7 +261,7 @@ fn what_is_wrong_is_said() {
         ("{{ (parseJSON `{}`).a }}", "<no value>"),
         (
             "{{ range loop 1000000 }}{{ range loop 1000000 }}{{ end }}{{ end }}",
-            "error: line 1: range iteration budget exhausted",
+            "error: line 1: loops exceed the limit of 1000000 iterations",
         ),
     ]);
     assert_eq!(show("{{ (parseJSON `{}`).a }}", true), "error: line 1: map has no entry for key: a");
@@ -276,7 +278,7 @@ fn what_is_wrong_is_said() {
         ..Template::default()
     };
     let env = Arc::new(BTreeMap::from([("A".to_owned(), "1".to_owned())]));
-    assert_eq!(render(&delimited, &env, &Arc::default(), &[]).expect("text").text, "1{{x}}");
+    assert_eq!(render(&delimited, &Inputs { env, ..Inputs::default() }).expect("text").text, "1{{x}}");
 }
 
 #[test]

@@ -24,7 +24,7 @@ pub use output::OutputArgs;
 pub use page::PageArgs;
 pub use render::go_time;
 pub use table::Table;
-pub use template::{TemplateError, render_template};
+pub use template::{TemplateError, render_template, set_renderer};
 
 /// The placeholder for an empty value.
 pub const NONE: &str = "<none>";

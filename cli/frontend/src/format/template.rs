@@ -3,31 +3,33 @@
 //! Purpose: `{{.ID}}` over the JSON of an answer.
 //! Limits: the functions of Go's text/template, and those of sprig as `sprig_…`.
 
-use render::sprig_functions;
+use std::sync::OnceLock;
+
+use render::{ProcessError, Renderer};
 use serde_json::Value;
 
-/// Passes of all loops of a template.
-const MAX_LOOPS: u64 = 1_000_000;
+static RENDERER: OnceLock<Renderer> = OnceLock::new();
 
 /// An error from rendering a template.
 #[derive(Debug, thiserror::Error)]
-pub enum TemplateError {
-    /// It cannot be parsed, or the data does not fit it.
-    #[error("template: {0}")]
-    Template(String),
+#[error("template: {0}")]
+pub struct TemplateError(ProcessError);
+
+/// Renders all later templates in child processes. A program that cannot be such a child, like a test, does not call this.
+pub fn set_renderer(renderer: Renderer) {
+    RENDERER.get_or_init(|| renderer);
 }
 
 /// Renders a template over JSON.
 pub fn render_template(template: &str, data: &Value) -> Result<String, TemplateError> {
-    let failed = |error: gotmpl::TemplateError| TemplateError::Template(error.to_string());
-    let data = gotmpl::to_value(data).map_err(failed)?;
-    gotmpl::Template::new("")
-        .max_range_iters(MAX_LOOPS)
-        .funcs(sprig_functions())
-        .parse(template)
-        .map_err(failed)?
-        .execute_to_string(&data)
-        .map_err(failed)
+    let result = match RENDERER.get().map(|renderer| renderer.format(template, data)) {
+        // No child starts in a chroot without `/proc`. The template is the user's own, and can only end this command.
+        None | Some(Err(ProcessError::Start(_))) => {
+            render::format(template, data).map_err(ProcessError::from)
+        }
+        Some(result) => result,
+    };
+    result.map_err(TemplateError)
 }
 
 #[cfg(test)]

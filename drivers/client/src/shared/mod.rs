@@ -12,6 +12,7 @@ pub(crate) mod credentials;
 pub(crate) mod csi_mounts;
 pub(crate) mod csi_plugins;
 pub(crate) mod networks;
+pub(crate) mod render_budget;
 mod throttles;
 pub(crate) mod watchers;
 

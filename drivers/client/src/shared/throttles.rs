@@ -6,6 +6,7 @@ use integrations::Pacer;
 use tokio::sync::Semaphore;
 
 use super::chores::Chores;
+use super::render_budget::RenderBudget;
 
 /// Directories and lookups that block a thread at the same time.
 const BLOCKING: usize = 8;
@@ -23,6 +24,7 @@ pub(crate) struct Throttles {
     pub(crate) vault_reads: Semaphore,
     /// Allocations whose data is being packed.
     pub(crate) packing: Arc<Semaphore>,
+    pub(crate) rendering: RenderBudget,
     pub(super) blocking: Semaphore,
     pub(super) chores: Chores,
 }
@@ -34,6 +36,7 @@ impl Default for Throttles {
             vault_logins: Pacer::default(),
             vault_reads: Semaphore::new(VAULT_READS),
             packing: Arc::new(Semaphore::new(PACKING)),
+            rendering: RenderBudget::default(),
             blocking: Semaphore::new(BLOCKING),
             chores: Chores::default(),
         }

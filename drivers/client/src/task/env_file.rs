@@ -164,10 +164,11 @@ mod tests {
     fn every_text_comes_through_a_template_unchanged() {
         let hard = "p&ss<w>ord'#\"\\ $x \u{2028}\u{1f525}\n\t\u{8}\u{c}\r ";
         let env = Arc::new(BTreeMap::from([("X".to_owned(), hard.to_owned())]));
+        let inputs = render::Inputs { env, ..render::Inputs::default() };
         for function in ["toJSON", "toUnescapedJSON", "sprig_toJson"] {
             let text = format!("A={{{{ env \"X\" | {function} }}}} # note");
             let template = render::Template { text, ..render::Template::default() };
-            let rendered = render::render(&template, &env, &Arc::default(), &[]).expect("text");
+            let rendered = render::render(&template, &inputs).expect("text");
             let found = parse(&rendered.text).expect("environment");
             assert_eq!(found["A"], hard, "{}", rendered.text);
         }

@@ -3,9 +3,11 @@
 use std::path::PathBuf;
 
 use alloc_dir::Outside;
-use render::RenderError;
+use model::lookup::MAX_QUESTIONS;
+use render::ProcessError;
 
 use super::ResolveError;
+use crate::shared::render_budget::{MAX_NODE_BYTES, MAX_TASK_FILES};
 
 /// An error from rendering a template.
 #[derive(Debug, thiserror::Error)]
@@ -30,8 +32,20 @@ pub(crate) enum TemplateError {
         /// Its destination, as written in the job.
         destination: String,
         /// The problem and its line.
-        problem: RenderError,
+        problem: ProcessError,
     },
+    /// The process that renders has failed, through no fault of the template.
+    #[error(transparent)]
+    Renderer(ProcessError),
+    /// The sources of the task's templates, or the files that they read, are too large together.
+    #[error("the files that the task's templates read exceed the limit of {} MiB", MAX_TASK_FILES >> 20)]
+    FilesTooLarge,
+    /// The task's templates ask for more than a server answers.
+    #[error("the task's templates exceed the limit of {MAX_QUESTIONS} variables and services")]
+    TooManyQuestions,
+    /// The large templates of all tasks together take too much of the agent's memory.
+    #[error("large templates on this node exceed the memory limit of {} MiB", MAX_NODE_BYTES >> 20)]
+    NodeMemory,
     /// It reads a file that cannot come to be.
     #[error("there is no file {0:?} in the task's directory, and templates read no others")]
     NotOurs(String),
@@ -60,4 +74,11 @@ pub(crate) enum TemplateError {
     /// The client is shutting down.
     #[error("the client is shutting down")]
     ShuttingDown,
+}
+
+impl TemplateError {
+    /// Whether the cause lies with the host, so that another attempt may succeed.
+    pub(crate) const fn is_recoverable(&self) -> bool {
+        matches!(self, Self::Write { .. } | Self::Renderer(_) | Self::NodeMemory | Self::ShuttingDown)
+    }
 }

@@ -5,13 +5,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::lean::LeanCollect as _;
-use model::lookup::{Finding, FoundService, LookUp, Question};
+use model::lookup::{Finding, FoundService, LookUp, MAX_QUESTIONS, Question};
 use model::{Name, SERVICE_ID_PREFIX};
+use parking_lot::Mutex;
 use render::{Instance, NamespacedName, Need, NeedValue, ServiceName, VariableName};
+use tokio::sync::OwnedSemaphorePermit;
 
+use super::pass::LastPass;
 use super::plan::Plan;
 use crate::shared::Shared;
 use crate::shared::access::Access;
+use crate::shared::render_budget::MAX_TASK_FILES;
 use crate::shared::watchers::{Problem, certificate_file};
 use crate::task::{AllocContext, TemplateError, ask};
 use crate::watchers::{self, is_watched};
@@ -20,7 +24,6 @@ use crate::watchers::{self, is_watched};
 const FILES_EVERY: Duration = Duration::from_secs(1);
 
 /// The data available to templates so far.
-#[derive(Clone)]
 pub(super) struct TemplateData {
     answers: Arc<BTreeMap<Need, NeedValue>>,
     /// Index that the servers' answers are as new as; 0 without any.
@@ -32,6 +35,9 @@ pub(super) struct TemplateData {
     version: u64,
     /// Answers that stand in for those of the watchers.
     pinned: BTreeMap<Need, NeedValue>,
+    pub(super) last_pass: LastPass,
+    /// Covers the files among the answers.
+    file_memory: Mutex<Option<OwnedSemaphorePermit>>,
 }
 
 impl TemplateData {
@@ -44,6 +50,8 @@ impl TemplateData {
             problems: BTreeMap::new(),
             version: 0,
             pinned: BTreeMap::new(),
+            last_pass: LastPass::default(),
+            file_memory: Mutex::default(),
         }
     }
 
@@ -155,6 +163,9 @@ impl TemplateData {
         let files: Vec<String> = needs.iter().filter_map(file).collect();
         let asked: Vec<(&Need, Question)> =
             needs.iter().filter_map(|need| Some((need, question(need)?))).collect();
+        if asked.len() > MAX_QUESTIONS {
+            return Err(TemplateError::TooManyQuestions);
+        }
         let (mut answers, mut index) = (BTreeMap::new(), self.index);
         if !asked.is_empty() {
             let questions = asked.iter().map(|(_, question)| question.clone()).collect();
@@ -175,19 +186,55 @@ impl TemplateData {
             tokio::time::sleep(FILES_EVERY).await;
         }
         if !files.is_empty() {
-            let plan = Arc::clone(plan);
-            let read = move || {
-                let answer = |path: String| {
-                    let text = plan.file(&path).map_or(NeedValue::Missing, NeedValue::Text);
-                    (Need::File(path), text)
-                };
-                files.into_iter().map(answer).collect::<Vec<_>>()
-            };
-            answers.extend(shared.block(read).await.ok_or(TemplateError::ShuttingDown)?);
+            answers.extend(self.read_files(shared, context, plan, files).await?);
         }
-        let expand = shared.config.expand_address;
-        answers.extend(needs.iter().filter_map(|need| Some((need.clone(), address(need, expand)?))));
+        let addresses: Vec<Need> =
+            needs.iter().filter(|need| matches!(need, Need::Address(_))).cloned().collect();
+        if !addresses.is_empty() {
+            // Their regular expressions can be slow to compile.
+            let turn = shared.throttles.rendering.turn(context.job.key()).await;
+            let expand = shared.config.expand_address;
+            let resolve = move || {
+                let _turn = turn;
+                addresses
+                    .iter()
+                    .filter_map(|need| Some((need.clone(), address(need, expand)?)))
+                    .collect::<Vec<_>>()
+            };
+            answers.extend(shared.block(resolve).await.ok_or(TemplateError::ShuttingDown)?);
+        }
         Ok((answers, index))
+    }
+
+    /// Reads the files that templates ask for, within the limits of the task and of the node.
+    async fn read_files(
+        &self,
+        shared: &Shared,
+        context: &AllocContext,
+        plan: &Arc<Plan>,
+        paths: Vec<String>,
+    ) -> Result<Vec<(Need, NeedValue)>, TemplateError> {
+        let (budget, plan) = (&shared.throttles.rendering, Arc::clone(plan));
+        let turn = budget.turn(context.job.key()).await;
+        let read = move || {
+            let _turn = turn;
+            let (mut files, mut bytes) = (Vec::new(), 0);
+            for path in paths {
+                let text = plan.file(&path);
+                bytes += text.as_ref().map_or(0, String::len);
+                if bytes > MAX_TASK_FILES {
+                    return Err(TemplateError::FilesTooLarge);
+                }
+                files.push((Need::File(path), text.map_or(NeedValue::Missing, NeedValue::Text)));
+            }
+            Ok((files, bytes))
+        };
+        let (files, bytes) = shared.block(read).await.ok_or(TemplateError::ShuttingDown)??;
+
+        let mut memory = self.file_memory.lock();
+        *memory = None;
+        *memory = Some(budget.reserve(bytes).ok_or(TemplateError::NodeMemory)?);
+        Ok(files)
     }
 }
 

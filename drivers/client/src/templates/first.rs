@@ -12,6 +12,7 @@ use render::{Need, Rendered};
 use super::MAX_ROUNDS;
 use super::answers::TemplateData;
 use super::missing::{Missing, note_own_services};
+use super::pass::render_pass;
 use super::plan::{Plan, Planned};
 use crate::notes::{Notes, hook_failure};
 use crate::setup_error::SetupError;
@@ -34,8 +35,7 @@ pub(crate) async fn render_first(
             let kind = hook_failure(format!("template: {}", chain(&error)));
             return SetupError { kind, recoverable: true };
         }
-        // Anything else would fail again: only the disk may have a better moment.
-        let recoverable = matches!(error, TemplateError::Write { .. } | TemplateError::ShuttingDown);
+        let recoverable = error.is_recoverable();
         let failed = Failed(error);
         if recoverable {
             return SetupError::new(&failed, true);
@@ -124,11 +124,7 @@ pub(super) async fn render_known(
     known: &mut TemplateData,
 ) -> Result<Vec<Rendered>, TemplateError> {
     for _ in 0..MAX_ROUNDS {
-        let (own, now) = (Arc::clone(plan), TemplateData::clone(known));
-        let render = move || own.templates.iter().map(|planned| own.render(planned, &now)).collect();
-        let rendered: Result<Vec<Rendered>, TemplateError> =
-            shared.block(render).await.ok_or(TemplateError::ShuttingDown)?;
-        let rendered = rendered?;
+        let rendered = render_pass(shared, context, plan, known).await?;
         if rendered.iter().all(|one| one.unknown.is_empty()) {
             let complete = rendered.iter().all(|one| one.missing.is_empty());
             watchers::prune(&known.access, &needs_of(&rendered), complete);

@@ -12,6 +12,7 @@ mod answers;
 mod change;
 mod first;
 mod missing;
+mod pass;
 mod plan;
 mod watch;
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use alloc_dir::{AllocPaths, Outside, inside};
 use model::lean::LeanCollect as _;
 use model::{Nanos, Template};
-use render::{Need, Rendered, render};
+use render::{Inputs, Need};
 use sandbox::beneath::{Links, Root};
 
 use super::answers::TemplateData;
@@ -33,7 +33,7 @@ pub(super) struct Plan {
     pub(super) templates: Vec<Planned>,
     pub(super) task: String,
     env: Arc<BTreeMap<String, String>>,
-    secret_variables: BTreeSet<String>,
+    secret_variables: Arc<BTreeSet<String>>,
     denied: Vec<String>,
     open_files: bool,
 }
@@ -67,7 +67,9 @@ impl Plan {
             name.contains("_TOKEN") || context.credentials.redact(task, (*value).clone()) != **value
         };
         Ok(Some(Self {
-            secret_variables: scene.env.iter().filter(is_secret).map(|(name, _)| name.clone()).collect_set(),
+            secret_variables: Arc::new(
+                scene.env.iter().filter(is_secret).map(|(name, _)| name.clone()).collect_set(),
+            ),
             templates: spec.templates.iter().map(planned).collect::<Result<_, Outside>>()?,
             paths: paths.clone(),
             task: task.to_owned(),
@@ -77,8 +79,18 @@ impl Plan {
         }))
     }
 
-    /// Renders one template with what is known. Blocks.
-    pub(super) fn render(&self, planned: &Planned, known: &TemplateData) -> Result<Rendered, TemplateError> {
+    /// Returns what the templates can see.
+    pub(super) fn inputs(&self, known: &TemplateData) -> Inputs {
+        Inputs {
+            env: Arc::clone(&self.env),
+            secret_variables: Arc::clone(&self.secret_variables),
+            answers: known.answers(),
+            denied: self.denied.clone(),
+        }
+    }
+
+    /// Returns a template with its text. Blocks.
+    pub(super) fn load(&self, planned: &Planned) -> Result<render::Template, TemplateError> {
         let text = match &planned.source {
             None => planned.spec.data.clone(),
             Some(path) => {
@@ -90,16 +102,12 @@ impl Plan {
                 read.map_err(|source| TemplateError::Source { path: path.clone(), source })?
             }
         };
-        let template = render::Template {
+        Ok(render::Template {
             text,
             left: planned.spec.left_delimiter.clone(),
             right: planned.spec.right_delimiter.clone(),
             error_on_missing_key: planned.spec.error_on_missing_key,
             destination: planned.destination.to_string_lossy().into_owned(),
-            secret_variables: self.secret_variables.clone(),
-        };
-        render(&template, &self.env, &known.answers(), &self.denied).map_err(|problem| {
-            TemplateError::Render { destination: planned.spec.destination.clone(), problem }
         })
     }
 

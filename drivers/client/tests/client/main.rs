@@ -33,6 +33,9 @@ fn main() {
     if artifact::is_getter(std::env::args_os()) {
         std::process::exit(artifact::main());
     }
+    if std::env::args().nth(1).as_deref() == Some(render::SUBCOMMAND) {
+        std::process::exit(render::main());
+    }
     if std::env::args().nth(1).as_deref() == Some(lives::MODE) {
         return lives::count();
     }

@@ -20,8 +20,7 @@ pub(super) use arguments::{Arguments, Function, float_of, int_of};
 pub(super) use convert::{base64_decode, json};
 
 /// Returns all functions by name.
-#[must_use]
-pub fn sprig_functions() -> FuncMap {
+pub(crate) fn sprig_functions() -> FuncMap {
     let groups: [&[(&'static str, Function)]; 5] =
         [&texts::FUNCTIONS, &lists::FUNCTIONS, &maps::FUNCTIONS, &numbers::FUNCTIONS, &convert::FUNCTIONS];
     let mut all = FuncMap::new();

@@ -1,0 +1,53 @@
+//! The child's side: it reads one request, confines itself and replies.
+
+use std::io;
+use std::os::fd::AsFd as _;
+use std::os::unix::net::UnixStream;
+
+use super::confine::confine;
+use super::protocol::{Request, receive, send};
+use crate::format;
+use crate::limits::Usage;
+use crate::template::render;
+
+/// The first argument with which the program must call [`main`].
+pub const SUBCOMMAND: &str = "template-renderer";
+
+/// Serves the request on standard input, and returns the exit code.
+///
+/// Call it on the main thread, with the system's allocator: the kernel cannot limit the use of memory that an allocator
+/// has reserved in advance.
+#[must_use]
+pub fn main() -> i32 {
+    // An uncaught panic may abort, which the parent would take for a failed allocation.
+    match std::panic::catch_unwind(serve) {
+        Ok(Ok(())) => 0,
+        Ok(Err(_)) => 1,
+        Err(_) => 101,
+    }
+}
+
+fn serve() -> io::Result<()> {
+    let parent = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
+    match receive(&parent)? {
+        Request::Render { templates, inputs } => {
+            confine()?;
+
+            let mut usage = Usage::default();
+            templates.iter().try_for_each(|template| {
+                let reply = render(template, &inputs).and_then(|rendered| {
+                    usage.add(&rendered)?;
+                    Ok(rendered)
+                });
+                send(&parent, &reply)
+            })
+        }
+        Request::Format { template, document } => {
+            // The response of a large cluster does not count against the template.
+            let document = gotmpl::to_value(&*document).map_err(io::Error::other)?;
+            confine()?;
+
+            send(&parent, &format::execute(&template, &document))
+        }
+    }
+}
