@@ -7,7 +7,7 @@ use model::{AllocId, Name};
 
 use super::run::Engine;
 use crate::message::Message;
-use crate::services::Watch;
+use crate::services::{Watch, report_registration};
 
 impl Engine {
     /// Ends the checks of an allocation that are not wanted any more, and starts those that are new.
@@ -20,13 +20,17 @@ impl Engine {
             }
             keep
         });
-        self.shared.checks.keep(id, wanted);
-        for spec in runner.specs.iter().filter(|spec| wanted.contains(&spec.id)) {
-            if runner.checks.contains_key(&spec.id) {
+
+        let specs = runner.specs.iter().map(|spec| (spec.key(), spec));
+        let specs: Vec<_> = specs.filter(|(key, _)| wanted.contains(key)).collect();
+        let ids: Vec<Name> = specs.iter().map(|(_, spec)| Name::clone(&spec.id)).collect();
+        self.shared.checks.keep(id, &ids);
+        for (key, spec) in specs {
+            if runner.checks.contains_key(&key) {
                 continue;
             }
             let mut watch = Watch::new(Arc::clone(&self.shared), id, spec.clone());
-            let (sender, check) = (self.sender.clone(), Name::clone(&spec.id));
+            let sender = self.sender.clone();
             let repeat = async move {
                 loop {
                     let event = watch.make().await;
@@ -37,7 +41,19 @@ impl Engine {
                 }
             };
             let looping = self.operations.spawn(repeat.boxed());
-            runner.checks.insert(check, looping);
+            runner.checks.insert(key, looping);
+        }
+
+        for revision in runner.of_consul.values().map(|details| &details.revision) {
+            if wanted.contains(revision) && !runner.checks.contains_key(revision) {
+                let report = report_registration(
+                    Arc::clone(&self.shared),
+                    self.sender.clone(),
+                    id,
+                    Name::clone(revision),
+                );
+                runner.checks.insert(Name::clone(revision), self.operations.spawn(report.boxed()));
+            }
         }
     }
 }

@@ -11,6 +11,7 @@ use integrations::tls::Tls;
 use model::{AllocId, Name};
 use tokio::net::TcpStream;
 
+use super::digest::digest;
 use super::grpc;
 use super::redirect::Step;
 use super::script::{self, Script};
@@ -56,6 +57,11 @@ pub(crate) struct CheckSpec {
 }
 
 impl CheckSpec {
+    /// Identifies it to the allocation's machine. Unlike the id it changes with every setting, so an edited check is restarted.
+    pub(crate) fn key(&self) -> Name {
+        digest(self)
+    }
+
     /// Whether this client can make it.
     pub(super) fn is_made(&self) -> bool {
         !matches!(self.kind, CheckKind::Unsupported(_))

@@ -9,7 +9,7 @@
 //! later and later, and holds up nothing else. Limits: the checks are made by this client, not by Consul; one request
 //! at a time.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -23,10 +23,10 @@ use text::percent_encode;
 use tokio::sync::mpsc;
 
 use super::CheckSpec;
+use super::consul_format::{NODE, definition, latest, stale_checks, status_for};
 use crate::message::Message;
 use crate::notes::Notes;
 use crate::shared::Shared;
-use crate::shared::checks::CheckStatus;
 use crate::shared::consul::{Consul, ConsulService, OfConsul, Refusal, RegisteredState, WantedCheck};
 
 /// Time between two looks at the results of checks.
@@ -37,8 +37,6 @@ const LOOK: Duration = Duration::from_secs(30);
 const RETRY: Duration = Duration::from_secs(5);
 /// The initial and maximum delay before a service that the agent refused is tried again.
 const PATIENCE: (Duration, Duration) = (Duration::from_secs(5), Duration::from_mins(5));
-/// Says in the metadata of a service which node it is from.
-const NODE: &str = "nomadctl-node";
 
 impl Consul {
     /// Takes the services that are Consul's out of a report for the servers.
@@ -59,6 +57,7 @@ impl Consul {
         let check = |spec: &CheckSpec| WantedCheck {
             id: Name::clone(&spec.id),
             name: Name::clone(&spec.name),
+            counts: spec.counts,
             initial: Name::clone(&spec.initial),
             notes: Name::clone(&spec.notes),
             ttl: (spec.interval + spec.timeout).saturating_mul(3).max(Duration::from_secs(30)),
@@ -76,6 +75,29 @@ impl Consul {
             self.changed.notify_one();
         }
     }
+
+    /// Publishes the revisions that Consul serves.
+    fn set_served(&self, revisions: HashSet<Name>) {
+        if *self.served.borrow() != revisions {
+            self.served.send_replace(revisions);
+        }
+    }
+
+    /// Returns a message for each service that an outage keeps out of Consul, unless its revision is in `notified`.
+    async fn held_up(&self, error: &RemoteError, notified: &mut HashSet<Name>) -> Vec<TaskMessage> {
+        let told = self.told.lock().await;
+        let before = std::mem::take(notified);
+        let mut messages = Vec::new();
+        for (alloc, services) in self.wanted.lock().iter() {
+            for service in services.iter().filter(|service| !told.has(service)) {
+                notified.insert(Name::clone(&service.rest.revision));
+                if !before.contains(&service.rest.revision) {
+                    messages.push(not_registered(*alloc, service, &error.to_string()));
+                }
+            }
+        }
+        messages
+    }
 }
 
 /// Keeps the agent up to date, for ever.
@@ -84,6 +106,7 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
         return;
     }
     let mut silent = false;
+    let mut notified = HashSet::new();
     loop {
         let synced = sync(&shared).await;
         if let Err(error) = &synced
@@ -92,7 +115,14 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
             tracing::warn!(error = executor::chain(error), "services are not registered with Consul now");
         }
         silent = synced.is_err();
-        for (alloc, task, message) in synced.unwrap_or_default() {
+        let served = if silent { HashSet::new() } else { shared.consul.told.lock().await.served() };
+        shared.consul.set_served(served);
+
+        let messages = match synced {
+            Ok(messages) => messages,
+            Err(error) => shared.consul.held_up(&error, &mut notified).await,
+        };
+        for (alloc, task, message) in messages {
             tracing::warn!(%alloc, "{message}");
             Notes::new(engine.clone(), alloc, &task).hook("Consul", message).await;
         }
@@ -105,6 +135,11 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
 
 /// A sentence for a task.
 type TaskMessage = (AllocId, Name, String);
+
+fn not_registered(alloc: AllocId, service: &ConsulService, reason: &str) -> TaskMessage {
+    let message = format!("service {:?} is not registered: {reason}", service.instance.name);
+    (alloc, Name::clone(&service.rest.task), message)
+}
 
 /// Tells the agent once what has changed. Returns what it refuses now and did not before.
 pub(crate) async fn sync(shared: &Shared) -> Result<Vec<TaskMessage>, RemoteError> {
@@ -124,14 +159,12 @@ pub(crate) async fn sync(shared: &Shared) -> Result<Vec<TaskMessage>, RemoteErro
     let mut said = Vec::new();
     let tokens = &shared.consul.tokens;
     for (id, (alloc, one)) in &wanted {
-        if told.services.get(id) == Some(&Some(one.clone())) || told.must_wait(id, Some(one)) {
+        if told.has(one) || told.must_wait(id, Some(one)) || awaits_result(shared, &told, *alloc, one) {
             continue;
         }
         let registered = register(shared, settings, *alloc, one).await;
         if let Err(news) = told.taken(id, Some(one), registered)? {
-            let (task, name) = (Name::clone(&one.rest.task), &one.instance.name);
-            let message = |reason: String| format!("service {name:?} is not registered: {reason}");
-            said.extend(news.map(|reason| (*alloc, task, message(reason))));
+            said.extend(news.map(|reason| not_registered(*alloc, one, &reason)));
             continue;
         }
         for check in &one.checks {
@@ -139,20 +172,16 @@ pub(crate) async fn sync(shared: &Shared) -> Result<Vec<TaskMessage>, RemoteErro
         }
         told.services.insert(Name::clone(id), Some(one.clone()));
     }
+    let is_starting = told.first_look.is_none_or(|at| at.elapsed() < LOOK);
     let over = told.services.iter().filter(|(id, known)| {
         // Of what an earlier client registered some may go on, and be reported in a moment.
-        !wanted.contains_key(*id) && (known.is_some() || !runs(shared, id)) && !told.must_wait(id, None)
+        let may_go_on = is_starting && known.is_none() && runs(shared, id);
+        !wanted.contains_key(*id) && !may_go_on && !told.must_wait(id, None)
     });
     let over: Vec<Name> = over.map(|(id, _)| Name::clone(id)).collect();
     for id in over {
-        let gone = put(
-            shared,
-            settings,
-            &id,
-            &format!("/v1/agent/service/deregister/{}", percent_encode(&id)),
-            &Value::Null,
-        )
-        .await;
+        let path = format!("/v1/agent/service/deregister/{}", percent_encode(&id));
+        let gone = put(shared, settings, &id, &path, &Value::Null).await;
         match told.taken(&id, None, gone)? {
             Ok(()) => drop(told.services.remove(&id)),
             Err(Some(reason)) => tracing::warn!("service {id} stays in Consul: {reason}"),
@@ -173,6 +202,14 @@ pub(crate) async fn sync(shared: &Shared) -> Result<Vec<TaskMessage>, RemoteErro
     Ok(said)
 }
 
+/// Whether an update waits for the first result of a new check. In-place updates reach all instances at once, and a
+/// check that starts as critical would take them all out of Consul.
+fn awaits_result(shared: &Shared, told: &RegisteredState, alloc: AllocId, service: &ConsulService) -> bool {
+    let is_update = matches!(told.services.get(&service.instance.id), Some(Some(_)));
+    let results = shared.checks.of(alloc);
+    is_update && service.checks.iter().any(|check| latest(check, &results).is_none())
+}
+
 async fn register(
     shared: &Shared,
     settings: &ConsulSettings,
@@ -186,14 +223,32 @@ async fn register(
     {
         return Err(isolated(settings, error).await);
     }
-    put(
-        shared,
-        settings,
-        id,
-        "/v1/agent/service/register",
-        &registration(service, &shared.node.current().id.to_string()),
-    )
-    .await
+
+    let body = definition(service, &shared.node.current().id.to_string(), &shared.checks.of(alloc));
+    put(shared, settings, id, "/v1/agent/service/register", &body).await?;
+    remove_stale_checks(shared, settings, service).await
+}
+
+/// Consul keeps the checks that a registration leaves out, and they turn the service critical when their TTL ends. Its
+/// option `replace-existing-checks` would also end an operator's maintenance mode, which is a check too.
+async fn remove_stale_checks(
+    shared: &Shared,
+    settings: &ConsulSettings,
+    service: &ConsulService,
+) -> Result<(), RemoteError> {
+    let id = &service.instance.id;
+    // Unlike the id, the name has no characters that a filter would have to escape.
+    let filter = percent_encode(&format!("ServiceName == \"{}\"", service.instance.name));
+    let session = shared.consul.tokens.session(settings, id);
+    let listed = match session.get(&format!("/v1/agent/checks?filter={filter}")).await {
+        Ok(listed) => listed,
+        Err(error) => return Err(isolated(settings, error).await),
+    };
+
+    for check in stale_checks(service, &listed) {
+        put(shared, settings, id, &format!("/v1/agent/check/deregister/{check}"), &Value::Null).await?;
+    }
+    Ok(())
 }
 
 /// Writes with the token of a service. One that Consul rejects is given up, so that the next attempt logs in again.
@@ -224,6 +279,20 @@ async fn isolated(settings: &ConsulSettings, error: RemoteError) -> RemoteError 
 }
 
 impl RegisteredState {
+    /// Whether the agent has accepted exactly this service.
+    fn has(&self, service: &ConsulService) -> bool {
+        self.services.get(&service.instance.id).and_then(Option::as_ref) == Some(service)
+    }
+
+    /// Returns the revisions that the agent has accepted, together with a good result for every check that counts.
+    fn served(&self) -> HashSet<Name> {
+        let is_good = |check: &WantedCheck| {
+            !check.counts || self.checks.get(&check.id).is_some_and(|(status, _)| *status != "critical")
+        };
+        let served = self.services.values().flatten().filter(|service| service.checks.iter().all(is_good));
+        served.map(|service| Name::clone(&service.rest.revision)).collect()
+    }
+
     /// Whether the agent refused just this, not long ago.
     fn must_wait(&self, id: &Name, wanted: Option<&ConsulService>) -> bool {
         let same = |refusal: &&Refusal| refusal.wanted.as_ref() == wanted;
@@ -281,6 +350,7 @@ async fn look(
     told.services =
         found.into_iter().map(|id| (Name::clone(&id), before.remove(&id).flatten())).collect_map();
     told.looked = Some(Instant::now());
+    told.first_look = told.first_look.or(told.looked);
     if !shared.config.fingerprints.allows("consul") {
         return Ok(());
     }
@@ -307,34 +377,27 @@ async fn tell_results(
     told: &mut RegisteredState,
     wanted: &BTreeMap<Name, (AllocId, ConsulService)>,
 ) -> Result<(), RemoteError> {
-    told.checks
-        .retain(|id, _| wanted.values().any(|(_, one)| one.checks.iter().any(|check| check.id == *id)));
-    for (id, (alloc, one)) in wanted {
-        let registered = told.services.get(id).is_some_and(Option::is_some);
-        let results =
-            if one.checks.is_empty() || !registered { Vec::new() } else { shared.checks.of(*alloc) };
-        for check in &one.checks {
-            let Some(result) = results.iter().find(|result| result.id == check.id) else { continue };
-            let status = match result.status {
-                CheckStatus::Pending => continue,
-                _ if result.warning => "warning",
-                CheckStatus::Success => "passing",
-                CheckStatus::Failure => "critical",
-            };
+    let registered_checks = || told.services.values().flatten().flat_map(|service| &service.checks);
+    told.checks.retain(|id, _| registered_checks().any(|check| check.id == *id));
+    for (id, (alloc, service)) in wanted {
+        // Consul may still have an earlier revision, without the newest checks.
+        let Some(Some(registered)) = told.services.get(id) else { continue };
+        let checks: Vec<WantedCheck> = registered.checks.clone();
+        let results = if checks.is_empty() { Vec::new() } else { shared.checks.of(*alloc) };
+        for check in &checks {
+            let Some((status, output)) = status_for(check, service, &results) else { continue };
             let fresh = |(last, at): &(&str, Instant)| *last == status && at.elapsed() < check.ttl / 3;
             if told.checks.get(&check.id).is_some_and(fresh) {
                 continue;
             }
-            let body = json!({ "Status": status, "Output": result.output });
+            let body = json!({ "Status": status, "Output": output });
             match put(shared, settings, id, &format!("/v1/agent/check/update/{}", check.id), &body).await {
                 // The others are still to be told. It may have forgotten all, so it is asked soon what it has.
                 Err(error @ RemoteError::Refused { .. }) => {
                     tracing::debug!(%error, "a result was not taken");
                     told.looked = None;
-                    if one.rest.identity.is_some() {
-                        // Registering it again gets it a new token.
-                        told.services.insert(Name::clone(id), None);
-                    }
+                    // Registering it again brings back a check that was removed, and gets it a new token.
+                    told.services.insert(Name::clone(id), None);
                 }
                 other => other?,
             }
@@ -342,36 +405,4 @@ async fn tell_results(
         }
     }
     Ok(())
-}
-
-fn registration(wanted: &ConsulService, node: &str) -> Value {
-    let check = |check: &WantedCheck| {
-        let status = if check.initial.is_empty() { "critical" } else { &*check.initial };
-        json!({
-            "CheckID": &*check.id, "Name": &*check.name, "TTL": format!("{}s", check.ttl.as_secs()), "Status": status,
-            "Notes": &*check.notes,
-        })
-    };
-    let (instance, rest) = (&wanted.instance, &wanted.rest);
-    let mut meta = rest.meta.clone();
-    meta.extend(
-        [("external-source", "nomad"), (NODE, node)].map(|(key, value)| (key.to_owned(), value.to_owned())),
-    );
-    let address = |(name, (address, port)): (&String, &(String, u16))| {
-        (name.clone(), json!({ "Address": address, "Port": port }))
-    };
-    let mut body = json!({
-        "ID": &*instance.id, "Name": &*instance.name, "Tags": instance.tags.iter().map(|tag| &**tag).collect::<Vec<_>>(),
-        "Address": &*instance.address, "Port": instance.port, "Meta": meta,
-        "EnableTagOverride": rest.enable_tag_override,
-        "TaggedAddresses": rest.addresses.iter().map(address).collect::<serde_json::Map<_, _>>(),
-        "Checks": wanted.checks.iter().map(check).collect::<Vec<_>>(),
-    });
-    if let Some((passing, warning)) = rest.weights {
-        body["Weights"] = json!({ "Passing": passing, "Warning": warning });
-    }
-    if !rest.kind.is_empty() {
-        body["Kind"] = json!(rest.kind);
-    }
-    body
 }

@@ -5,13 +5,17 @@
 
 mod check;
 pub(crate) mod consul;
+mod consul_format;
+mod digest;
 mod grpc;
 mod offer;
 mod redirect;
+mod registration;
 mod script;
 mod watch;
 
 pub(crate) use crate::shared::consul::OfConsul;
 pub(crate) use check::CheckSpec;
 pub(crate) use offer::{Offered, ServiceContext, notes, offers, want_addresses_of_drivers};
+pub(crate) use registration::report_registration;
 pub(crate) use watch::Watch;

@@ -15,6 +15,8 @@ use model::{
 use sha2::{Digest, Sha256};
 
 use super::check::{CheckKind, CheckSpec};
+use super::digest::digest;
+use super::registration::require_registrations;
 use super::script::Script;
 use crate::shared::consul::OfConsul;
 use crate::task::{AllocContext, NO_SECRETS, Scope, known_ports, service_environment};
@@ -72,12 +74,15 @@ pub(crate) fn offers(place: &ServiceContext<'_>) -> Offered {
                 owned.service.checks.iter().map(|check| owned.check(check, &instance)).collect();
             let (rules, made): (Vec<_>, Vec<_>) = checks.into_iter().unzip();
             if place.consul && owned.service.provider != "nomad" {
-                offered.of_consul.insert(Name::clone(&instance.id), owned.of_consul(&instance));
+                let mut details = owned.of_consul(&instance);
+                details.revision = digest(&(&instance, &details, &made));
+                offered.of_consul.insert(Name::clone(&instance.id), details);
             }
             offered.offers.push(Offer { task: owned.task.map(Name::from), instance, checks: rules });
             offered.specs.extend(made);
         }
     });
+    require_registrations(place.alloc, &mut offered.offers, &offered.of_consul);
     offered
 }
 
@@ -212,6 +217,7 @@ impl Owned<'_> {
         };
         let first = || self.place.alloc.task_group()?.tasks.first().map(|task| task.name.as_str());
         OfConsul {
+            revision: Name::default(),
             task: Name::from(self.task.or_else(first).unwrap_or_default()),
             meta: texts(if canary { &service.canary_meta } else { &service.meta }),
             addresses: texts(&service.tagged_addresses)
@@ -303,16 +309,6 @@ impl Owned<'_> {
         // What cannot be made tells nothing: no deployment waits for it.
         let made = !matches!(kind, CheckKind::Unsupported(_));
         let counts = self.on_update(check) != "ignore" && made;
-        let rules = CheckRules {
-            id: Name::clone(&id),
-            name: Name::clone(&name),
-            counts,
-            restart: check
-                .check_restart
-                .as_ref()
-                .filter(|_| made)
-                .and_then(|rules| self.restart(check, rules)),
-        };
         let spec = CheckSpec {
             id,
             name,
@@ -328,6 +324,16 @@ impl Owned<'_> {
             notes: Name::from(text(&check.notes)),
             warns_after: u32::try_from(check.failures_before_warning).ok().filter(|failures| *failures > 0),
             turns_after: (in_a_row(check.success_before_passing), in_a_row(check.failures_before_critical)),
+        };
+        let rules = CheckRules {
+            id: spec.key(),
+            name: Name::clone(&spec.name),
+            counts,
+            restart: check
+                .check_restart
+                .as_ref()
+                .filter(|_| made)
+                .and_then(|rules| self.restart(check, rules)),
         };
         (rules, spec)
     }

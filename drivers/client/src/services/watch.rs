@@ -16,6 +16,7 @@ pub(crate) struct Watch {
     shared: Arc<Shared>,
     alloc: AllocId,
     spec: CheckSpec,
+    key: Name,
     verdict: Verdict,
 }
 
@@ -43,7 +44,7 @@ impl Watch {
     /// A check of an allocation that has not been made yet.
     pub(crate) fn new(shared: Arc<Shared>, alloc: AllocId, spec: CheckSpec) -> Self {
         shared.checks.note(alloc, &spec, None, clock::now());
-        Self { shared, alloc, spec, verdict: Verdict::default() }
+        Self { shared, alloc, key: spec.key(), spec, verdict: Verdict::default() }
     }
 
     /// Makes the check, and returns what its machine is to know.
@@ -57,7 +58,7 @@ impl Watch {
         outcome.warning |=
             passing && self.spec.warns_after.is_some_and(|failures| self.verdict.against >= failures);
         self.shared.checks.note(self.alloc, &self.spec, Some(outcome), clock::now());
-        Event::Checked { check: Name::clone(&self.spec.id), passing }
+        Event::Checked { check: Name::clone(&self.key), passing }
     }
 
     /// Waits until it is time for the next one.

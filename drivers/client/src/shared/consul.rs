@@ -1,11 +1,11 @@
 //! The services that the Consul agent of this host is to have, and those that it was told of.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::time::{Duration, Instant};
 
 use model::{AllocId, IdentityName, Name, ServiceInstance};
 use parking_lot::Mutex;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, watch};
 
 use super::consul_tokens::ConsulTokens;
 use crate::state_db::StateDb;
@@ -15,6 +15,8 @@ use crate::state_db::StateDb;
 pub(crate) struct Consul {
     pub(crate) wanted: Mutex<HashMap<AllocId, Vec<ConsulService>>>,
     pub(crate) changed: Notify,
+    /// The revisions of services that Consul has accepted, and for whose checks it has good results.
+    pub(crate) served: watch::Sender<HashSet<Name>>,
     pub(crate) tokens: ConsulTokens,
     pub(crate) told: tokio::sync::Mutex<RegisteredState>,
 }
@@ -22,6 +24,8 @@ pub(crate) struct Consul {
 /// The parts of a service that only Consul stores.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct OfConsul {
+    /// A digest of the whole service with its checks.
+    pub(crate) revision: Name,
     /// The task that hears of problems.
     pub(crate) task: Name,
     /// Metadata.
@@ -50,6 +54,8 @@ pub(crate) struct ConsulService {
 pub(crate) struct WantedCheck {
     pub(crate) id: Name,
     pub(crate) name: Name,
+    /// Whether the health of the allocation depends on it.
+    pub(crate) counts: bool,
     /// Its status before its first run.
     pub(crate) initial: Name,
     pub(crate) notes: Name,
@@ -73,6 +79,8 @@ pub(crate) struct RegisteredState {
     pub(crate) refused: HashMap<Name, Refusal>,
     pub(crate) checks: HashMap<Name, (&'static str, Instant)>,
     pub(crate) looked: Option<Instant>,
+    /// The time at which this client first reached the agent.
+    pub(crate) first_look: Option<Instant>,
 }
 
 impl Consul {

@@ -1,6 +1,7 @@
 //! Clients with real processes and servers that are only a double. This binary is also the executor that tasks run
 //! under, hence its own `main`; `NOMADCTL_BINARY` names another one, such as a program that is to be released.
 
+mod consul;
 mod credentials;
 mod escapes;
 mod exec;
@@ -70,6 +71,7 @@ fn main() {
         })
     };
     let tests = [
+        consul::TESTS,
         credentials::TESTS,
         escapes::TESTS,
         exec::TESTS,

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use client::CheckStatus;
-use model::{AllocId, Assigned, AssignedPort, Check, ClientStatus, Nanos, NetworkAsk, PortAsk, Service};
+use model::{Assigned, AssignedPort, Check, ClientStatus, Nanos, NetworkAsk, PortAsk, Service};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
@@ -16,10 +16,9 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("services_are_registered_in_the_network_that_a_mock_reports", mocked),
     ("a_script_checks_its_task_from_within", scripted),
     ("checks_speak_tls_with_those_whom_they_may_trust", trusting),
-    ("an_agent_of_consul_hears_of_the_services_that_are_its_own", consul),
 ];
 
-fn port(value: u16) -> Assigned {
+pub(crate) fn port(value: u16) -> Assigned {
     let port = AssignedPort {
         label: "http".into(),
         value,
@@ -31,7 +30,7 @@ fn port(value: u16) -> Assigned {
     Assigned { ports: Box::new([port]), ..Assigned::default() }
 }
 
-fn service(name: &str) -> Service {
+pub(crate) fn service(name: &str) -> Service {
     Service {
         name: name.to_owned(),
         port_label: "http".to_owned(),
@@ -283,160 +282,4 @@ fn trusting() {
         let strict = client.checks(alloc).into_iter().find(|one| &*one.check == "strict").expect("check");
         assert!(strict.output.contains("certificate"), "{strict:?}");
     });
-}
-
-/// An agent of Consul: it keeps services, and writes down what it is told.
-#[derive(Default)]
-struct Agent {
-    /// A name that the token may not write, while it may not.
-    forbidden: Option<&'static str>,
-    services: std::collections::BTreeMap<String, serde_json::Value>,
-    told: Vec<String>,
-}
-
-impl Agent {
-    /// The status, and the answer.
-    fn answer(&mut self, method: &str, path: &str, body: &[u8]) -> (u16, String) {
-        let body: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
-        match (method, path) {
-            ("GET", "/v1/agent/self") => {
-                return (
-                    200,
-                    r#"{"Config":{"Version":"1.20.1","Datacenter":"dc7","NodeName":"n"}}"#.to_owned(),
-                );
-            }
-            ("GET", "/v1/agent/services") => {
-                return (200, serde_json::to_string(&self.services).expect("JSON"));
-            }
-            ("PUT", "/v1/agent/service/register") if body["Name"].as_str() == self.forbidden => {
-                return (403, "Permission denied".to_owned());
-            }
-            ("PUT", "/v1/agent/service/register") => {
-                let text = |key: &str| body[key].as_str().expect(key).to_owned();
-                self.told.push(format!("register {} {}:{}", text("Name"), text("Address"), body["Port"]));
-                self.services.insert(text("ID"), body);
-            }
-            ("PUT", path) if path.starts_with("/v1/agent/service/deregister/") => {
-                let id = path.rsplit('/').next().expect("id");
-                let known = self.services.remove(id).expect("a service that is there");
-                self.told.push(format!("deregister {}", known["Name"].as_str().expect("name")));
-            }
-            ("PUT", path) if path.starts_with("/v1/agent/check/update/") => {
-                self.told.push(format!("check {}", body["Status"].as_str().expect("status")));
-            }
-            other => panic!("{other:?}"),
-        }
-        (200, String::new())
-    }
-}
-
-async fn serve(agent: Arc<parking_lot::Mutex<Agent>>) -> String {
-    use tokio::io::{AsyncBufReadExt, BufReader};
-    let listener = TcpListener::bind("127.0.0.1:0").await.expect("listener");
-    let address = listener.local_addr().expect("address").to_string();
-    tokio::spawn(async move {
-        while let Ok((stream, _)) = listener.accept().await {
-            let mut stream = BufReader::new(stream);
-            let (mut first, mut length) = (String::new(), 0);
-            stream.read_line(&mut first).await.expect("a request");
-            loop {
-                let mut line = String::new();
-                stream.read_line(&mut line).await.expect("a header");
-                if line.trim().is_empty() {
-                    break;
-                }
-                if let Some(number) = line.to_lowercase().strip_prefix("content-length:") {
-                    length = number.trim().parse().expect("a length");
-                }
-            }
-            let mut body = vec![0; length];
-            stream.read_exact(&mut body).await.expect("a body");
-            let mut words = first.split(' ');
-            let (method, path) = (words.next().expect("method"), words.next().expect("path"));
-            let (status, answer) = agent.lock().answer(method, path, &body);
-            let answer =
-                format!("HTTP/1.1 {status} Status\r\ncontent-length: {}\r\n\r\n{answer}", answer.len());
-            // Who has heard enough may be gone.
-            let _ = stream.write_all(answer.as_bytes()).await;
-        }
-    });
-    address
-}
-
-fn consul() {
-    block_on(async {
-        let host = Host::new();
-        let agent = Arc::<parking_lot::Mutex<Agent>>::default();
-        let settings = client::ConsulSettings {
-            address: serve(Arc::clone(&agent)).await,
-            verify: true,
-            ..client::ConsulSettings::default()
-        };
-        let mut config = host.config();
-        config.consul = Some(settings);
-        let client = host.client_with(config).await;
-        let node = client.node_id().to_string();
-        let stale = serde_json::json!({ "Name": "stale", "Meta": { "nomadctl-node": &node } });
-        let foreign = serde_json::json!({ "Name": "foreign", "Meta": { "nomadctl-node": "another" } });
-        let stale = [("_nomad-task-gone".to_owned(), stale), ("_nomad-task-x".to_owned(), foreign)];
-        agent.lock().services.extend(stale);
-        let alloc = id();
-        let mut job = shell("service", 0, "exec sleep 60");
-        let check = Check {
-            name: "up".to_owned(),
-            check_type: "script".to_owned(),
-            command: "/bin/true".to_owned(),
-            initial_status: "warning".to_owned(),
-            interval: Nanos::from_secs(1),
-            timeout: Nanos::from_secs(5),
-            ..Check::default()
-        };
-        let consul = |name| Service { provider: "consul".to_owned(), ..service(name) };
-        let mut own = Service { checks: vec![check], enable_tag_override: true, ..consul("web") };
-        own.meta.insert("team".to_owned(), "t-${NOMAD_ALLOC_INDEX}".to_owned());
-        own.canary_meta.insert("team".to_owned(), "trial".to_owned());
-        own.tagged_addresses.insert("lan".to_owned(), "10.0.0.7".to_owned());
-        own.weights = Some(model::ServiceWeights { passing: 5, warning: 1 });
-        agent.lock().forbidden = Some("alien");
-        job.task_groups[0].tasks[0].services = vec![consul("alien"), own, service("native")];
-        host.servers.assign_with(&Arc::new(job), &[alloc], &port(8_080));
-        let told = || agent.lock().told.join(", ");
-        let wanted = "register web 127.0.0.1:8080, check passing";
-        eventually(|| told().replace("deregister stale, ", "").starts_with(wanted), told).await;
-        let said = || host.events(alloc).contains("service \\\"alien\\\" is not registered");
-        eventually(said, || host.events(alloc)).await;
-        every_field_arrives(&host, &agent, alloc, &node).await;
-        // It is tried again.
-        agent.lock().forbidden = None;
-        eventually(|| told().contains("register alien"), told).await;
-        let update = host.servers.update_of(alloc).expect("update");
-        let native: Vec<&str> = update.services.iter().map(|service| &*service.name).collect();
-        assert_eq!(native, ["native"]);
-        let version = || client.node().attributes.get("consul.version").map(ToString::to_string);
-        assert_eq!(version().as_deref(), Some("1.20.1"));
-        host.servers.stop(alloc);
-        host.reach(alloc, ClientStatus::Complete).await;
-        eventually(|| told().contains("deregister web"), told).await;
-        client.shutdown(client::ShutdownMode::Leave).await;
-        let left: Vec<String> = agent.lock().services.keys().cloned().collect();
-        assert!(left.contains(&"_nomad-task-x".to_owned()), "{left:?}");
-    });
-}
-
-/// Checks what Consul has of the service `web`, also as a canary and after its promotion.
-async fn every_field_arrives(host: &Host, agent: &parking_lot::Mutex<Agent>, alloc: AllocId, node: &str) {
-    let registered = || {
-        let agent = agent.lock();
-        agent.services.values().find(|one| one["Name"] == "web").cloned().expect("service")
-    };
-    let web = registered();
-    let node_of = &web["Meta"]["nomadctl-node"];
-    assert_eq!((&web["Meta"]["team"], node_of.as_str()), (&"t-0".into(), Some(node)), "{web}");
-    assert_eq!(web["TaggedAddresses"]["lan"], serde_json::json!({ "Address": "10.0.0.7", "Port": 8_080 }));
-    assert_eq!((&web["Weights"]["Passing"], &web["EnableTagOverride"]), (&5.into(), &true.into()));
-    assert_eq!(web["Checks"][0]["Status"], "warning");
-    for (canary, team) in [(true, "trial"), (false, "t-0")] {
-        host.servers.change(alloc, |assignment, _| assignment.deployment = Some(canary));
-        eventually(|| registered()["Meta"]["team"] == team, || registered().to_string()).await;
-    }
 }
