@@ -1,6 +1,7 @@
 //! The bounds that make a hostile job file harmless.
 //!
 //! Limits: depth of nesting is bounded by the parsers (64 levels, 128 chained operators), because they recurse first.
+//! What libraries spend is not counted, so agents also limit the process in which they parse.
 
 use std::cell::Cell;
 
@@ -13,6 +14,8 @@ pub struct Limits {
     pub source_bytes: usize,
     /// Levels of nesting in JSON texts and in values.
     pub nesting: usize,
+    /// Levels of recursion of the whole evaluation, whichever constructs cause them.
+    pub depth: usize,
     /// Expressions evaluated, counting each pass of a loop.
     pub steps: u64,
     /// Bytes of all strings and collections that expressions make, and of any one value when nothing is shared.
@@ -33,6 +36,7 @@ impl Default for Limits {
             // The worst text of this size takes less than 256 MiB.
             source_bytes: 3 << 19,
             nesting: 64,
+            depth: 256,
             steps: 2_000_000,
             expansion_bytes: 32 << 20,
             work_bytes: 128 << 20,
@@ -62,6 +66,8 @@ pub enum LimitError {
     Work(u64),
     #[error("the values of this job are nested more than {0} levels deep")]
     Nesting(usize),
+    #[error("the expressions and blocks of this job are nested more than {0} levels deep")]
+    Depth(usize),
     #[error("this job has more than {0} blocks after expanding its dynamic blocks")]
     Blocks(u64),
 }
@@ -74,16 +80,49 @@ pub struct Budget {
     bytes: Cell<u64>,
     work: Cell<u64>,
     blocks: Cell<u64>,
+    depth: Cell<usize>,
+}
+
+/// Levels of recursion, which go back to the [`Budget`] when this is dropped.
+#[derive(Debug)]
+#[must_use]
+pub struct DepthGuard<'a> {
+    depth: &'a Cell<usize>,
+    levels: usize,
+}
+
+impl Drop for DepthGuard<'_> {
+    fn drop(&mut self) {
+        self.depth.set(self.depth.get() - self.levels);
+    }
 }
 
 impl Budget {
     pub fn new(limits: Limits) -> Budget {
         let none = Cell::new(0);
-        Budget { limits, steps: none.clone(), bytes: none.clone(), work: none.clone(), blocks: none }
+        Budget {
+            limits,
+            steps: none.clone(),
+            bytes: none.clone(),
+            work: none.clone(),
+            blocks: none,
+            depth: Cell::new(0),
+        }
     }
 
     pub(crate) fn limits(&self) -> &Limits {
         &self.limits
+    }
+
+    /// Counts levels of recursion for as long as the guard lives.
+    pub(crate) fn descend(&self, levels: usize) -> Result<DepthGuard<'_>, LimitError> {
+        let depth = self.depth.get().saturating_add(levels);
+        if depth > self.limits.depth {
+            return Err(LimitError::Depth(self.limits.depth));
+        }
+
+        self.depth.set(depth);
+        Ok(DepthGuard { depth: &self.depth, levels })
     }
 
     /// Counts one evaluated expression.

@@ -39,6 +39,7 @@ impl Evaluator<'_> {
         span: Span,
         scope: &Scope,
     ) -> Result<Value, Failed> {
+        let _depth = self.descend(1, span)?;
         let items = match value {
             Value::Null => Vec::new(),
             Value::Sequence(_, items) => items.to_vec(),

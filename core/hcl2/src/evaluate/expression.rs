@@ -1,6 +1,6 @@
 //! Evaluates one expression to a value.
 //!
-//! Limits: recursion follows the syntax tree, whose depth the parsers bound.
+//! Limits: every recursion counts against the depth of the budget.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,7 +11,7 @@ use text::nearest_name;
 use super::scope::Scope;
 use crate::diagnostic::{Diagnostic, Failed, Report};
 use crate::functions::{FileAccess, LastPattern};
-use crate::limits::{Budget, LimitError};
+use crate::limits::{Budget, DepthGuard, LimitError};
 use crate::span::Span;
 use crate::syntax::{Expr, ExprKind, ObjectItem, StepKind};
 use crate::values::{Kind, Value, convert, unify};
@@ -57,6 +57,7 @@ impl Evaluator<'_> {
     /// Returns the value of the expression.
     pub fn value(&self, expr: &Expr, scope: &Scope) -> Result<Value, Failed> {
         self.within(expr.span, self.budget.step())?;
+        let _depth = self.descend(1, expr.span)?;
         let value = self.value_of(expr, scope)?;
         self.within(expr.span, self.budget.value(&value))?;
         Ok(value)
@@ -90,8 +91,13 @@ impl Evaluator<'_> {
     }
 
     /// Reports a passed limit at `span`.
-    pub(super) fn within(&self, span: Span, used: Result<(), LimitError>) -> Result<(), Failed> {
+    pub(super) fn within<T>(&self, span: Span, used: Result<T, LimitError>) -> Result<T, Failed> {
         used.map_err(|error| self.fail(span, "Job too large", format!("{error}.")))
+    }
+
+    /// Counts levels of recursion for as long as the guard lives.
+    pub fn descend(&self, levels: usize, span: Span) -> Result<DepthGuard<'_>, Failed> {
+        self.within(span, self.budget.descend(levels))
     }
 
     /// Counts the copy of a value that becomes part of the job.

@@ -20,6 +20,7 @@ impl Evaluator<'_> {
     }
 
     fn parts(&self, parts: &[Part], scope: &Scope, span: Span, text: &mut String) -> Result<(), Failed> {
+        let _depth = self.descend(1, span)?;
         let mut failed = Ok(());
         for part in parts {
             if self.part(part, scope, span, text).is_err() {

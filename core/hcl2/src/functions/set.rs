@@ -51,6 +51,10 @@ pub(super) fn setproduct(context: &FunctionContext<'_>, args: &[Value]) -> Funct
         factors.push(factor);
     }
     let count = factors.iter().fold(1usize, |count, factor| count.saturating_mul(factor.len()));
+    if count == 0 {
+        // The factors before the empty one may multiply to any size.
+        return Ok(Value::list(Vec::new()));
+    }
     let each = (factors.len() + 2) * std::mem::size_of::<Value>();
     context.room(count.saturating_mul(each))?;
     let mut rows: Vec<Vec<Value>> = vec![Vec::new()];

@@ -69,8 +69,11 @@ impl<'a> YamlReader<'a> {
     }
 
     fn value(&mut self, event: Event<'a>) -> FunctionResult {
-        if self.depth >= self.context.budget.limits().nesting {
-            return Err(FunctionError::failed("the document is nested too deeply"));
+        let limit = self.context.budget.limits().nesting;
+        if self.depth >= limit {
+            return Err(FunctionError::failed(format!(
+                "the document is nested more than {limit} levels deep"
+            )));
         }
         self.depth += 1;
         let (value, anchor) = match event {

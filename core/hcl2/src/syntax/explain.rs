@@ -22,6 +22,9 @@ pub(super) fn explain(
     let at = text.floor_char_boundary(error.location().offset());
     let place = |range: std::ops::Range<usize>| Span::new(file, range.start + base..range.end + base);
     let message = error.message();
+    if message.contains("; expected at most") {
+        return Diagnostic::error(place(token_at(&scan, text, at)), "Invalid syntax", sentence(message));
+    }
     if message.contains("redefined attribute") {
         return redefined(sources, &scan, text, at, &place);
     }

@@ -98,7 +98,9 @@ impl JsonReader<'_> {
 
     fn nested(&mut self, read: fn(&mut Self) -> Result<Expr, Failed>) -> Result<Expr, Failed> {
         if self.depth >= self.most_depth {
-            return Err(self.fail("The JSON values are nested too deeply."));
+            return Err(
+                self.fail(&format!("The JSON values are nested more than {} levels deep.", self.most_depth))
+            );
         }
         self.depth += 1;
         let value = read(self);

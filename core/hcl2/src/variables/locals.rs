@@ -76,7 +76,8 @@ impl<'a> Resolver<'a> {
             return false;
         }
         if self.chain.len() >= LONGEST_CHAIN {
-            self.evaluator.report.add(finding.help("the chain of locals is too long"));
+            let detail = format!("more than {LONGEST_CHAIN} locals refer to each other in a chain.");
+            self.evaluator.report.add(Diagnostic::error(span, "Job too large", detail));
             return false;
         }
         self.resolve(name);

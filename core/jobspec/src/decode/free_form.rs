@@ -48,6 +48,10 @@ impl Reader<'_> {
     }
 
     fn labelled_object(&self, instance: &Instance<'_>) -> Json {
+        // Each label nests the content one level deeper.
+        let depth = self.decoder.evaluator.descend(1 + instance.labels.len(), instance.block.kind_span);
+        let Ok(_depth) = depth else { return Json::Null };
+
         let content = Json::Object(self.object_of(instance));
         instance.labels.iter().rev().fold(content, |inner, label| {
             Json::Object(Map::from_iter([(label.text.to_string(), Json::Array(vec![inner]))]))

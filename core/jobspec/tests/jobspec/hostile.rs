@@ -220,3 +220,20 @@ fn an_object_with_many_keys_is_refused_where_it_opens_and_a_block_is_not() {
     assert_eq!(outcome(job("= ", 1_000)), "accepted");
     assert_eq!(outcome(job("", 5_001)), "accepted");
 }
+
+#[test]
+fn chains_that_recurse_without_brackets_share_one_depth() {
+    for splat in ["[*]", ".*[*]"] {
+        refused(job(&format!("[1]{}", splat.repeat(50_000))), "x:2,", "nested more than 256 levels deep");
+    }
+    assert_eq!(outcome(job(&vec!["1"; 128].join(" + "))), "accepted");
+
+    let labels = "l ".repeat(50_000);
+    let text = format!("job \"j\" {{\n task \"t\" {{\n config {{\n b {labels}{{}}\n}}\n}}\n}}\n");
+    refused(text, "x:4,", "nested more than 256 levels deep");
+}
+
+#[test]
+fn a_product_with_an_empty_factor_costs_nothing() {
+    assert_eq!(outcome(job("setproduct(range(1000), range(1000), range(1000), [])")), "accepted");
+}
