@@ -154,6 +154,18 @@ impl<T: Field> Field for Option<T> {
     }
 }
 
+/// Items of a list that get room before they have been read and counted.
+const MAX_PREALLOCATED: usize = 1_024;
+
+/// Reads an item of a list or map. `null` stands for the default, which takes as much memory as any other draft.
+fn item_from_json<T: Field>(item: &Value, path: &mut JsonPath) -> Result<Option<T::Draft>, DecodeError> {
+    if let Some(draft) = T::from_json(item, path)? {
+        return Ok(Some(draft));
+    }
+    path.draft(size_of::<T::Draft>())?;
+    Ok(T::default().draft())
+}
+
 impl<T: Field> Field for Vec<T> {
     type Draft = Vec<T::Draft>;
     const KIND: Kind = match T::KIND {
@@ -184,10 +196,10 @@ impl<T: Field> Field for Vec<T> {
                 return Err(path.wrong_type("a list", value));
             }
         };
-        let mut drafts = Vec::with_capacity(items.len());
+        let mut drafts = Vec::with_capacity(items.len().min(MAX_PREALLOCATED));
         for (index, item) in items.iter().enumerate() {
-            let draft = path.step(format!("[{index}]"), |path| T::from_json(item, path))?;
-            drafts.extend(draft.or_else(|| T::default().draft()));
+            let draft = path.step(format!("[{index}]"), |path| item_from_json::<T>(item, path))?;
+            drafts.extend(draft);
         }
         Ok(Some(drafts))
     }
@@ -231,8 +243,8 @@ impl<T: Field> Field for BTreeMap<String, T> {
         };
         let mut drafts = BTreeMap::new();
         for (key, item) in entries {
-            let draft = path.step(key.clone(), |path| T::from_json(item, path))?;
-            if let Some(draft) = draft.or_else(|| T::default().draft()) {
+            let draft = path.step(key.clone(), |path| item_from_json::<T>(item, path))?;
+            if let Some(draft) = draft {
                 drafts.insert(key.clone(), draft);
             }
         }
