@@ -16,6 +16,10 @@ extern "C" fn enter(argc: c_int, argv: *const *const c_char, _envp: *const *cons
     // SAFETY: glibc passes `argc` pointers to texts that end with a zero byte and last as long as the process.
     let args = (0..count).map(|at| OsStr::from_bytes(unsafe { CStr::from_ptr(*argv.add(at)) }.to_bytes()));
     let subcommand = args.clone().nth(1).unwrap_or_default();
+    if subcommand == agent::job_parser::SUBCOMMAND {
+        // Its memory limit holds only with the executor's allocator, which reserves nothing in advance.
+        runtime::choose_for_executor();
+    }
     let is_renderer = subcommand == render::SUBCOMMAND;
     if !is_renderer && subcommand != executor::SUBCOMMAND {
         return;

@@ -1,4 +1,4 @@
-//! Entry point: the process that fetches artifacts, or the command line.
+//! Entry point: a helper process of the agent, or the command line.
 //!
 //! Limits: executors and renderers never get here; [`before_main`] runs them. This crate is checked and compiled last and alone, so it
 //! has only what needs `agent`; the rest is in `command_line`.
@@ -31,6 +31,9 @@ impl Agents for InProcess {
 fn main() -> ExitCode {
     if artifact::is_getter(std::env::args_os()) {
         return exit_code(artifact::main());
+    }
+    if std::env::args_os().nth(1).is_some_and(|argument| argument == agent::job_parser::SUBCOMMAND) {
+        return agent::job_parser::main();
     }
     frontend::format::set_renderer(render::Renderer::new(executor::link::Program::current().path));
     exit_code(command_line::run(&Invocation::from_process(), &Ui::standard(), &InProcess))

@@ -18,6 +18,7 @@ mod adoption;
 mod bad_input;
 mod batch;
 mod bridges;
+mod budgets;
 mod chance;
 mod churn;
 mod cluster;
@@ -92,6 +93,12 @@ const TESTS: &[Test] = &[
     ("a_full_disk_passes", full_disk::a_node_goes_on_once_there_is_room),
     ("a_bridge_beside_dockerd_reaches_others_and_sees_them", bridges::others_are_reached_and_seen),
     ("the_manuals_podman_and_plugin_jobs_outlive_their_agent", plugins::examples_outlive_the_agent),
+    ("budgets_bound_recursion_in_job_files", budgets::hcl::recursion),
+    ("budgets_bound_repetition_in_job_files", budgets::hcl::repetition),
+    ("budgets_bound_policies", budgets::hcl::policies),
+    ("budgets_bound_filters", budgets::filters::expressions),
+    ("budgets_bound_json_also_of_many_requests_at_once", budgets::bodies::json),
+    ("budgets_leave_little_to_callers_without_rights", budgets::bodies::without_rights),
     ("four_jobs_of_nine_megabytes_run_on_one_node", large_jobs::run_on_one_node),
     ("a_periodic_job_is_launched_at_every_tick", launches::a_cron_of_seconds),
     ("a_parameterized_job_runs_once_for_each_dispatch", launches::a_dispatch),

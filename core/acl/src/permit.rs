@@ -175,6 +175,19 @@ impl Permit {
         reads && self.workload.as_ref().is_some_and(|workload| workload.owns(namespace, path))
     }
 
+    /// Whether a policy grants a capability on at least one path of variables.
+    #[must_use]
+    pub fn on_any_variable(&self, capability: &str) -> bool {
+        self.management
+            || self.variables.values().flat_map(Patterns::values).any(|grants| grants.allows(capability))
+    }
+
+    /// Whether a capability is allowed on at least one node pool.
+    #[must_use]
+    pub fn on_any_node_pool(&self, capability: &str) -> bool {
+        self.management || self.node_pools.values().any(|grants| grants.allows(capability))
+    }
+
     /// Whether `read`, `write` or `delete` is allowed on a node pool.
     #[must_use]
     pub fn on_node_pool(&self, pool: &str, capability: &str) -> bool {

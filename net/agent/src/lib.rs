@@ -18,6 +18,7 @@ mod error;
 mod expiry;
 mod federation;
 mod gauges;
+pub mod job_parser;
 mod listeners;
 mod local_client;
 mod new_hosts;

@@ -11,7 +11,8 @@ use gossip::leaving::Listed;
 use gossip::{KeyOrder, KeyReport, Status};
 use http_api::cluster::Cluster as _;
 use http_api::{
-    ApiError, Departure, JobParser, Joined, Membership, Operations, RegionAuthority, Renewal, Rollover,
+    ApiError, Departure, Joined, Membership, Operations, ParseJobError, ParseRequest, RegionAuthority,
+    Renewal, Rollover,
 };
 use keyring::KeySource;
 use pki::rollover::Step;
@@ -65,8 +66,12 @@ impl AgentBackend {
 }
 
 impl Operations for AgentBackend {
-    fn job_parser(&self) -> JobParser {
-        jobspec::parse_text
+    fn parse_job<'a>(
+        &'a self,
+        request: &'a ParseRequest,
+        memory: usize,
+    ) -> BoxFuture<'a, Result<Vec<u8>, ParseJobError>> {
+        crate::job_parser::parse(request, memory).boxed()
     }
 
     fn save_state(&self, key: KeySource) -> BoxFuture<'_, Result<Bytes, ApiError>> {

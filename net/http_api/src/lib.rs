@@ -10,6 +10,7 @@ pub mod access;
 pub mod cluster;
 pub mod csi;
 mod diagnostics;
+mod job_parser;
 mod operations;
 mod reader;
 pub mod routes;
@@ -20,7 +21,6 @@ pub mod what_if;
 
 pub use diagnostics::{Diagnostics, Schedulers};
 pub use http_server::*;
-pub use operations::{
-    Departure, JobParser, Joined, Membership, Operations, RegionAuthority, Renewal, Rollover,
-};
+pub use job_parser::{ParseJobError, ParseRequest};
+pub use operations::{Departure, Joined, Membership, Operations, RegionAuthority, Renewal, Rollover};
 pub use secrets::{Rotation, Secrets};

@@ -18,7 +18,7 @@ use trust::redeem::{Redeemed, Redemption};
 use wire::ca::Presented;
 use wire::{PeerIdentity, Role};
 
-use crate::ApiError;
+use crate::{ApiError, ParseJobError, ParseRequest};
 
 /// The result of an attempt to join servers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -81,13 +81,14 @@ pub struct Rollover {
     pub behind: Vec<String>,
 }
 
-/// `jobspec::parse_text`. The agent hands it in, so that this crate is compiled beside `jobspec` and not after it.
-pub type JobParser = fn(String, String, u128) -> Result<model::JobDraft, hcl2::diagnostic::Diagnostics>;
-
 /// Everything the routes of operators need.
 pub trait Operations: Send + Sync {
-    /// Returns the parser of job files.
-    fn job_parser(&self) -> JobParser;
+    /// Returns the JSON of a job file, parsed within `memory` bytes.
+    fn parse_job<'a>(
+        &'a self,
+        request: &'a ParseRequest,
+        memory: usize,
+    ) -> BoxFuture<'a, Result<Vec<u8>, ParseJobError>>;
 
     /// Returns an archive of the newest state that this server has, with its root keys if there is a key for them.
     fn save_state(&self, key: KeySource) -> BoxFuture<'_, Result<Bytes, ApiError>>;

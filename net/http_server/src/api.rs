@@ -24,6 +24,7 @@ use wire::http::ListenerKind;
 use crate::answer::{ResponseFormat, SharedAnswers, render, render_error};
 use crate::audit::{Audit, Recording};
 use crate::authorize::{Authorized, Caller, Nothing, Permit, Scope, Token, authorize};
+use crate::body::BodyMemory;
 use crate::query::Consistency;
 use crate::requests::{Measured, Target};
 use crate::route::{Cleaned, Filter, HandlerFuture, Params, Reach, Route, RouteMatch, clean};
@@ -55,6 +56,7 @@ struct Shared<B: ?Sized> {
     routes: RouteTable<B>,
     streams: Streams,
     answers: Arc<SharedAnswers>,
+    body_memory: Arc<BodyMemory>,
     backend: Arc<B>,
 }
 
@@ -93,6 +95,7 @@ impl<B: Backend + ?Sized> Api<B> {
             routes,
             streams: Streams::default(),
             answers: Arc::default(),
+            body_memory: Arc::default(),
             backend,
         }))
     }
@@ -304,6 +307,9 @@ impl<B: Backend + ?Sized> Api<B> {
             parts: asked.parts,
             body: body.into(),
             answers: Arc::clone(&self.0.answers),
+            scope: route.scope,
+            body_memory: Arc::clone(&self.0.body_memory),
+            lease: None,
         };
         let revoked = call.revoked();
         Ok(Running { route, answer: (route.handler)(call), revoked, again })

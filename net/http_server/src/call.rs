@@ -2,18 +2,21 @@
 //!
 //! Purpose: everything a handler gets: the backend, the path's parameters, the query, the proof of the check and
 //! the body.
-//! Limits: a body is read once, up to [`body::MAX_BODY`](crate::body::MAX_BODY) bytes.
+//! Limits: a body is read once, and only for a caller who may have the route's right. Its memory is leased until the call is dropped.
 
 use std::sync::Arc;
 
-use axum::body::Body;
+use axum::body::{Body, HttpBody as _};
+use bytes::Bytes;
 use futures::future::BoxFuture;
 use http::request::Parts;
 use parking_lot::Mutex;
 
-use crate::answer::{Asker, SharedAnswers};
+use crate::answer::{Asker, JSON, ReplyBody, SharedAnswers, indent};
+use crate::authorize::Scope;
+use crate::body::{BodyMemory, Lease, MAX_BODY, MAX_RESTRICTED_BODY, MeasuredJson, Sender};
 use crate::route::Params;
-use crate::{ApiError, Authorized, Backend, Meta, Query, body};
+use crate::{ApiError, Authorized, Backend, Meta, Query, Reply, body};
 
 /// A request that has been routed and checked.
 #[derive(Debug)]
@@ -31,6 +34,10 @@ pub struct Call<B: ?Sized> {
     /// The body, unread; behind a lock only so that a call can be shared between threads.
     pub body: Mutex<Body>,
     pub(crate) answers: Arc<SharedAnswers>,
+    pub(crate) scope: Scope,
+    pub(crate) body_memory: Arc<BodyMemory>,
+    /// Opened by the first read of the body; boxed, since the many queries that wait have none.
+    pub(crate) lease: Option<Box<Lease>>,
 }
 
 impl<B: Backend + ?Sized> Call<B> {
@@ -77,13 +84,13 @@ impl<B: ?Sized> Call<B> {
         Some(self.answers.join(target, self.authorized.caller(), Arc::clone(self.authorized.permit())))
     }
 
-    /// Takes the body as it came.
+    /// Takes the body as it came, to pass it on.
     pub fn unread_body(&mut self) -> Body {
         std::mem::take(self.body.get_mut())
     }
 
     /// Puts a body back that was only looked at, so that the call can be passed on.
-    pub fn put_back(&mut self, body: bytes::Bytes) {
+    pub fn put_back(&mut self, body: Bytes) {
         self.body = Mutex::new(Body::from(body));
     }
 
@@ -97,18 +104,77 @@ impl<B: ?Sized> Call<B> {
     }
 
     /// Reads the whole body.
-    pub async fn take_body(&mut self) -> Result<bytes::Bytes, ApiError> {
-        body::collect(self.unread_body()).await
+    pub async fn take_body(&mut self) -> Result<Bytes, ApiError> {
+        self.take_body_up_to(MAX_BODY).await
+    }
+
+    /// Reads the whole body for a route that has its own limit.
+    pub async fn take_body_up_to(&mut self, limit: usize) -> Result<Bytes, ApiError> {
+        let body = self.unread_body();
+        // Other scopes were checked before the handler ran; here the body may name the object.
+        if self.scope == Scope::Object
+            && let Err(refusal) = self.authorized.require_anywhere()
+        {
+            body::discard(body);
+            return Err(refusal);
+        }
+
+        let limit = if self.lease().is_restricted() { limit.min(MAX_RESTRICTED_BODY) } else { limit };
+        if limit <= MAX_BODY {
+            return body::receive(body, limit, Some(self.lease())).await;
+        }
+
+        // An archive may be larger than all buffers together, so it takes working memory instead.
+        let announced = body.size_hint().exact().and_then(|length| usize::try_from(length).ok());
+        self.reserve_memory(announced.unwrap_or(limit)).await?;
+        body::collect_at_most(body, limit).await
     }
 
     /// Reads the body as JSON; an empty one is refused.
     pub async fn take_json(&mut self) -> Result<serde_json::Value, ApiError> {
-        body::json(&self.take_body().await?)
+        let bytes = self.take_body().await?;
+        self.decode_json(&bytes).await
     }
 
     /// Reads the body as JSON; `None` when it is empty.
     pub async fn take_optional_json(&mut self) -> Result<Option<serde_json::Value>, ApiError> {
         let bytes = self.take_body().await?;
-        if bytes.is_empty() { Ok(None) } else { body::json(&bytes).map(Some) }
+        if bytes.is_empty() { Ok(None) } else { self.decode_json(&bytes).await.map(Some) }
+    }
+
+    /// Decodes the body that was taken, once there is memory for the result.
+    pub async fn decode_json(&mut self, bytes: &[u8]) -> Result<serde_json::Value, ApiError> {
+        let json = MeasuredJson::new(bytes, self.lease().working_limit())?;
+        self.reserve_memory(json.footprint).await?;
+        json.decode()
+    }
+
+    /// Waits for memory to work on the body. It replaces what was reserved before, so drop the decoded JSON first.
+    pub fn reserve_memory(&mut self, bytes: usize) -> BoxFuture<'_, Result<(), ApiError>> {
+        Box::pin(self.lease().reserve(bytes))
+    }
+
+    /// Replies with JSON that was made from the body and may be far larger. It counts as the body did until it has been read.
+    pub fn into_leased_reply(self, json: Vec<u8>) -> Result<Reply, ApiError> {
+        let json = if self.query.pretty { indent(&json) } else { json };
+        let bytes = match self.lease {
+            Some(lease) => lease.into_answer(json)?,
+            None => json.into(),
+        };
+        Ok(Reply::new(ReplyBody::Bytes(JSON, bytes)))
+    }
+
+    fn lease(&mut self) -> &mut Lease {
+        self.lease.get_or_insert_with(|| {
+            let caller = self.authorized.caller();
+            let sender = if self.scope == Scope::Open && !caller.is_agent() {
+                Sender::Anybody
+            } else if self.query.index > 0 {
+                Sender::BlockingQuery
+            } else {
+                Sender::Entitled(caller.token.clone())
+            };
+            Box::new(self.body_memory.lease(sender))
+        })
     }
 }

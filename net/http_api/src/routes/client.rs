@@ -104,7 +104,7 @@ async fn identity<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
 /// `PUT /v1/client/identity/renew`: there is nothing that could grow old.
 async fn renew_identity<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let bytes = call.take_body().await?;
-    let body = crate::body::json(&bytes)?;
+    let body = call.decode_json(&bytes).await?;
     if call.query.raw.text("node_id").is_empty()
         && let Some(node) = field(&body, "NodeID").and_then(Value::as_str).filter(|node| !node.is_empty())
     {
@@ -128,7 +128,7 @@ async fn metadata<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
 /// `POST /v1/client/metadata?node_id=…` with `{"NodeID": …, "Meta": {"key": "value", "other": null}}`
 async fn apply_metadata<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let bytes = call.take_body().await?;
-    let body = crate::body::json(&bytes)?;
+    let body = call.decode_json(&bytes).await?;
     let changes = changes(field(&body, "Meta"))?;
     if call.query.raw.text("node_id").is_empty()
         && let Some(node) = field(&body, "NodeID").and_then(Value::as_str).filter(|node| !node.is_empty())

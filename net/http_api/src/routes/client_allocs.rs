@@ -112,8 +112,10 @@ async fn restart<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
 async fn signal<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let id = alloc_id(call.param("id"))?;
     let bytes = call.take_body().await?;
-    let body = crate::body::json(&bytes)
-        .map_err(|error| ApiError::bad_request(format!("Failed to decode body: {}", error.text())))?;
+    let body = call
+        .decode_json(&bytes)
+        .await
+        .map_err(|error| ApiError::new(error.status(), format!("Failed to decode body: {}", error.text())))?;
     call.put_back(bytes);
     let local = match place(&mut call, id).await? {
         CallTarget::Elsewhere(reply) => return Ok(reply),

@@ -95,9 +95,10 @@ fn wanted<'a, C: Cluster>(call: &'a Call<C>, state: &'a Snapshot) -> impl Iterat
 /// `GET /v1/evaluations/count`
 async fn count<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     call.query.prefix = uuid_prefix(&call.query.prefix, "eval")?;
-    let filter = crate::filter::Filter::parse_optional(&call.query.filter)
-        .map_err(|error| ApiError::bad_request(format!("failed to create result paginator: {error}")))?;
     object(&call, &[Table::Evals], &mut |state| {
+        // Compiled for each read, so that a query holds no patterns while it waits.
+        let filter = crate::filter::Filter::parse_optional(&call.query.filter)
+            .map_err(|error| ApiError::bad_request(format!("failed to create result paginator: {error}")))?;
         let mut count = 0_u64;
         // A filter sees only what the caller may, whose fields it could spell out otherwise.
         let seen = |eval: &&Arc<Eval>| call.authorized.allows(READ[0], On::Namespace(&eval.job.namespace));

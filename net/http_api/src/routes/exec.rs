@@ -162,7 +162,7 @@ async fn without_socket<C: Cluster>(
         CallTarget::Elsewhere(reply) => return Ok(reply),
         CallTarget::Here(local) => local,
     };
-    let frames = body::collect_at_most(call.unread_body(), MAX_MESSAGE).await?;
+    let frames = call.take_body_up_to(MAX_MESSAGE).await?;
     let owner = Owner { alloc: wanted.alloc, token: call.authorized.caller().token.clone() };
     let session = call.query.raw.text("session");
     if !session.is_empty() {

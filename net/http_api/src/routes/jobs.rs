@@ -1,17 +1,14 @@
 //! `/v1/jobs` and what concerns jobs that are not registered: parse, validate.
 
 use control::request::{self, RequestError};
-use hcl2::limits::Limits;
 use lean_serde::json;
 use model::errors_occurred;
 use serde_json::Value;
 use state::Table;
-use tokio::sync::Semaphore;
 
-use super::body::field;
+use super::job_parse::parse;
 use super::job_writes::{self, any_job_draft, job_draft, join_warnings};
 use super::reading::{Entry, Listing, in_namespace};
-use crate::aside::aside;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
@@ -99,33 +96,6 @@ async fn register<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let body = job_writes::take_job(&mut call).await?;
     let draft = job_draft(&body)?;
     job_writes::register(&mut call, draft, &body).await
-}
-
-/// Job files beyond the usual size are parsed one after the other, since the worst of them take two gigabytes.
-static LARGE: Semaphore = Semaphore::const_new(1);
-
-/// `PUT /v1/jobs/parse`: job file text to JSON. No file and no environment functions exist here.
-async fn parse<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = call.take_json().await?;
-    let text = |name: &str| field(&body, name).and_then(Value::as_str).unwrap_or("").to_owned();
-    let source = text("JobHCL");
-    if source.is_empty() {
-        return Err(ApiError::bad_request("Job spec is empty"));
-    }
-    let canonicalize = field(&body, "Canonicalize").and_then(Value::as_bool).unwrap_or(false);
-    let (variables, random) = (text("Variables"), call.backend.random_id());
-    let is_large = source.len() + variables.len() > Limits::default().source_bytes;
-    let _turn = if is_large { LARGE.acquire().await.ok() } else { None };
-    let parser = call.backend.job_parser();
-    let parsed = aside(move || parser(source, variables, random)).await;
-    let parsed = parsed.map_err(|error| ApiError::internal(error.to_string()))?;
-    let mut draft = parsed.map_err(|problems| {
-        ApiError::bad_request(format!("Failed to parse job: {}", problems.to_one_line()))
-    })?;
-    if canonicalize {
-        draft.canonicalise();
-    }
-    Reply::json(&draft.to_json())
 }
 
 /// `PUT /v1/validate/job`

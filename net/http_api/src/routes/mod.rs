@@ -32,6 +32,7 @@ mod forward_agent;
 mod job;
 mod job_adoption;
 mod job_launches;
+mod job_parse;
 mod job_queue;
 mod job_reads;
 mod job_region;

@@ -12,7 +12,7 @@ use crate::answer::ReplyBody;
 use crate::authorize::Capability;
 use crate::cluster::Cluster;
 use crate::route::{Method, Reach, handler};
-use crate::{ApiError, Call, Reply, Route, body};
+use crate::{ApiError, Call, Reply, Route};
 
 const PATH: &str = "/v1/operator/snapshot";
 const DIGEST: HeaderName = HeaderName::from_static("digest");
@@ -56,7 +56,7 @@ async fn save<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 
 /// `PUT /v1/operator/snapshot`
 async fn restore<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let archive = body::collect_at_most(call.unread_body(), MAX_ARCHIVE).await?;
+    let archive = call.take_body_up_to(MAX_ARCHIVE).await?;
     let unreadable = call.backend.restore_state(archive, key_source(&call)?).await?;
     Ok(Reply::empty().with_header(UNREADABLE, HeaderValue::from(unreadable)))
 }

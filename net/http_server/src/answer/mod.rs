@@ -14,5 +14,6 @@ pub use render::ResponseFormat;
 pub use reply::{ContactMeta, Meta, Reply, ReplyBody};
 pub use shared::Asker;
 
-pub(crate) use render::{render, render_error};
+pub(crate) use pretty::indent;
+pub(crate) use render::{JSON, render, render_error};
 pub(crate) use shared::SharedAnswers;

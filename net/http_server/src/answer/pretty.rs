@@ -4,9 +4,11 @@
 //! Limits: expects valid JSON; works on bytes and needs no tree.
 
 const INDENT: &[u8] = b"    ";
+/// Bytes that indentation may always add; beyond them it may make a text four times as long.
+const FREE_GROWTH: usize = 16 << 20;
 
-/// Indents encoded JSON.
-pub(super) fn indent(json: &[u8]) -> Vec<u8> {
+/// Indents encoded JSON, unless it nests so deeply that the result would be mostly blanks.
+pub(crate) fn indent(json: &[u8]) -> Vec<u8> {
     let mut out = Vec::with_capacity(json.len() * 2);
     let mut level = 0_usize;
     let mut in_string = false;
@@ -17,6 +19,9 @@ pub(super) fn indent(json: &[u8]) -> Vec<u8> {
             in_string = escaped || byte != b'"';
             escaped = byte == b'\\' && !escaped;
             continue;
+        }
+        if out.len() > FREE_GROWTH + 4 * at {
+            return json.to_vec();
         }
         match byte {
             b'{' | b'[' => {
@@ -61,6 +66,12 @@ mod tests {
     use expect_test::expect;
 
     use super::*;
+
+    #[test]
+    fn many_deep_values_stay_compact() {
+        let json = format!("{}{}0{}", "[".repeat(100), "0,".repeat(50_000), "]".repeat(100));
+        assert_eq!(indent(json.as_bytes()).len(), json.len());
+    }
 
     #[test]
     fn json_is_indented_by_four_spaces() {

@@ -16,6 +16,19 @@ pub struct Access {
     pub ends: Option<Timestamp>,
 }
 
+impl Access {
+    /// Tells whether the token may have a capability on some object.
+    pub(super) fn allows_anywhere(&self, capability: Capability) -> bool {
+        if let Capability::Variables(name) = capability {
+            self.permit.on_any_variable(name)
+        } else if let Capability::NodePool(name) = capability {
+            self.permit.on_any_node_pool(name)
+        } else {
+            self.allows(capability, On::AnyNamespace)
+        }
+    }
+}
+
 impl Permit for Access {
     fn allows(&self, capability: Capability, on: On<'_>) -> bool {
         let permit = &self.permit;

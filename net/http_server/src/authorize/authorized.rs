@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use super::{Access, Caller, Capability, On, Permit, Scope};
-use crate::{ApiError, Query};
+use crate::{ApiError, Meta, Query};
 
 /// A checked request: who asks, and what else they may do.
 #[derive(Clone)]
@@ -53,6 +53,19 @@ impl Authorized {
     /// Checks the route's capabilities on an object that the handler has found.
     pub fn require(&self, on: On<'_>) -> Result<(), ApiError> {
         if self.allows_wanted(on) { Ok(()) } else { Err(ApiError::permission_denied()) }
+    }
+
+    /// Refuses a caller for whom [`Authorized::require`] would fail on every object.
+    pub(crate) fn require_anywhere(&self) -> Result<(), ApiError> {
+        let Some(access) = self.access() else { return Ok(()) };
+        if self.wanted.iter().any(|capability| access.allows_anywhere(*capability)) {
+            return Ok(());
+        }
+
+        let refusal = ApiError::permission_denied();
+        // Nomad's refusals to write a variable carry an index.
+        let has_index = matches!(self.wanted, [Capability::Variables(_)]);
+        Err(if has_index { refusal.with_meta(Meta::default()) } else { refusal })
     }
 
     /// Keeps the entries on which the caller has one of the route's capabilities.

@@ -3,10 +3,14 @@
 //! Purpose: the face of the module.
 //! Limits: those of the constants below.
 
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
+
 use serde_json::Value;
 
 use super::error::{EvaluateError, ParseError};
-use super::{evaluate, parse, syntax};
+use super::evaluate::{Evaluation, MAX_STEPS};
+use super::{parse, syntax};
 
 /// Longest expression in bytes.
 pub const MAX_LEN: usize = 16 << 10;
@@ -14,15 +18,20 @@ pub const MAX_LEN: usize = 16 << 10;
 pub const MAX_DEPTH: usize = 64;
 /// Largest compiled regular expression in bytes.
 pub const MAX_REGEX: usize = 1 << 20;
+/// Steps that each document gives back to the budget, so that usual filters work on lists of any length.
+const STEPS_PER_DOCUMENT: usize = 5_000;
 
 /// A parsed expression.
 #[derive(Debug)]
-pub struct Filter(syntax::Expression);
+pub struct Filter {
+    expression: syntax::Expression,
+    steps: AtomicUsize,
+}
 
 impl Filter {
     /// Parses an expression.
     pub fn parse(text: &str) -> Result<Filter, ParseError> {
-        parse::parse(text).map(Filter)
+        parse::parse(text).map(|expression| Filter { expression, steps: AtomicUsize::new(0) })
     }
 
     /// Parses an expression, unless there is none.
@@ -40,6 +49,15 @@ impl Filter {
 
     /// Tells whether a document fits.
     pub fn matches(&self, document: &Value) -> Result<bool, EvaluateError> {
-        evaluate::evaluate(&self.0, document)
+        let steps = self.steps.load(Relaxed);
+        if steps > MAX_STEPS {
+            return Err(EvaluateError::Steps(MAX_STEPS));
+        }
+
+        let mut evaluation =
+            Evaluation { document, bindings: Vec::new(), steps: steps.saturating_sub(STEPS_PER_DOCUMENT) };
+        let outcome = evaluation.holds(&self.expression);
+        self.steps.store(evaluation.steps, Relaxed);
+        outcome
     }
 }

@@ -25,6 +25,9 @@ pub enum ParseError {
 /// An expression that does not fit the documents.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EvaluateError {
+    /// It has used up its budget.
+    #[error("the filter takes more than {0} evaluation steps")]
+    Steps(usize),
     /// A selector leads nowhere.
     #[error("error finding value in datum: {0}")]
     Select(String),

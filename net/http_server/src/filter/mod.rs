@@ -10,12 +10,13 @@
 //! ```
 //!
 //! Limits: an expression has [`MAX_LEN`] bytes and nests [`MAX_DEPTH`] deep; a compiled regular expression takes
-//! [`MAX_REGEX`] bytes. Evaluation looks at each value once per comparison and cannot loop otherwise.
+//! [`MAX_REGEX`] bytes. Evaluation has a budget of steps for all documents of a list together.
 
 mod compiled;
 mod error;
 mod evaluate;
 mod parse;
+mod pattern;
 mod scan;
 mod select;
 mod syntax;

@@ -85,17 +85,18 @@ pub(super) enum Selected<'a> {
 }
 
 /// Names that a collection gives to its entries, innermost last.
-pub(super) type Bindings<'a> = Vec<(&'a str, Value)>;
+pub(super) type Bindings<'a> = Vec<(&'a str, Cow<'a, Value>)>;
 
 /// Finds the value of a selector.
 pub(super) fn select<'a>(
     selector: &Selector,
     document: &'a Value,
-    bindings: &Bindings<'_>,
+    bindings: &Bindings<'a>,
 ) -> Result<Selected<'a>, EvaluateError> {
     let (head, rest) = selector.path.split_first().expect("a selector has a part");
     match bindings.iter().rev().find(|(name, _)| name == head) {
-        Some((_, bound)) => Ok(match walk(selector, rest, 1, bound)? {
+        Some((_, Cow::Borrowed(bound))) => walk(selector, rest, 1, bound),
+        Some((_, Cow::Owned(bound))) => Ok(match walk(selector, rest, 1, bound)? {
             Selected::Value(value) => Selected::Value(Cow::Owned(value.into_owned())),
             Selected::NotPresent => Selected::NotPresent,
         }),

@@ -3,7 +3,7 @@
 //! Purpose: what the parser builds and the evaluator walks.
 //! Limits: chains of `and` and `or` are flat, so depth comes from nesting only.
 
-use regex::Regex;
+use super::pattern::Pattern;
 
 /// An expression.
 #[derive(Debug)]
@@ -46,7 +46,7 @@ pub(super) enum Operator {
     /// `in` and `contains`, which are the same with the sides swapped.
     In(String),
     /// `matches`
-    Matches(Regex),
+    Matches(Pattern),
     /// `is empty`
     Empty,
     /// `is nil`

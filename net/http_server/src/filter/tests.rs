@@ -352,3 +352,15 @@ fn no_text_makes_the_parser_panic() {
         }
     }
 }
+
+#[test]
+fn the_budget_spans_all_documents_and_grows_with_them() {
+    let document = serde_json::json!({ "Text": "a".repeat(64_000) });
+    let documents_matched = |comparisons: usize| {
+        let filter = Filter::parse(&vec!["Text == b"; comparisons].join(" or ")).unwrap();
+        (0..3_000).take_while(|_| filter.matches(&document).is_ok()).count()
+    };
+
+    assert_eq!(documents_matched(4), 3_000);
+    assert_eq!(documents_matched(900), 2);
+}

@@ -1,13 +1,9 @@
 //! Expressions: how comparisons are joined, and what they compare.
 //!
 //! Purpose: the upper half of the grammar.
-//! Limits: see the parent; a regular expression is compiled here, within [`MAX_REGEX`] bytes.
-
-use regex::RegexBuilder;
+//! Limits: see the parent.
 
 use super::parser::{Miss, Parsed, Parser};
-use crate::filter::MAX_REGEX;
-use crate::filter::error::ParseError;
 use crate::filter::syntax::{Expression, Match, Names, Operator, Selector};
 
 impl Parser<'_> {
@@ -130,7 +126,8 @@ impl Parser<'_> {
         }
         for (words, negated) in [(&["matches"][..], false), (&["not", "matches"], true)] {
             if self.attempt(|parser| parser.words_before_value(words))?.is_some() {
-                let operator = Operator::Matches(compile(&self.value()?)?);
+                let pattern = self.value()?;
+                let operator = Operator::Matches(self.patterns.compile(&pattern).map_err(Miss::Fatal)?);
                 return Ok(Match { selector, operator, negated });
             }
         }
@@ -163,15 +160,4 @@ impl Parser<'_> {
             None => Err(self.fatal(start, "match", "Invalid selector")),
         }
     }
-}
-
-fn compile(pattern: &str) -> Parsed<regex::Regex> {
-    RegexBuilder::new(pattern)
-        .size_limit(MAX_REGEX)
-        .dfa_size_limit(MAX_REGEX)
-        .nest_limit(100)
-        .build()
-        .map_err(|error| {
-            Miss::Fatal(ParseError::Regex { pattern: pattern.to_owned(), reason: error.to_string() })
-        })
 }

@@ -4,6 +4,7 @@
 //! Limits: see the parent.
 
 use crate::filter::error::ParseError;
+use crate::filter::pattern::PatternBudget;
 use crate::filter::scan::Scanner;
 use crate::filter::syntax::Expression;
 use crate::filter::{MAX_DEPTH, MAX_LEN};
@@ -21,7 +22,7 @@ pub(in crate::filter) fn parse(text: &str) -> Result<Expression, ParseError> {
     if text.len() > MAX_LEN {
         return Err(ParseError::Limit(format!("the expression is longer than {MAX_LEN} bytes")));
     }
-    let mut parser = Parser { scanner: Scanner::new(text), depth: 0 };
+    let mut parser = Parser { scanner: Scanner::new(text), patterns: PatternBudget::default(), depth: 0 };
     match parser.input() {
         Ok(expression) => Ok(expression),
         Err(Miss::Here) => Err(ParseError::Syntax(parser.scanner.no_match())),
@@ -31,6 +32,7 @@ pub(in crate::filter) fn parse(text: &str) -> Result<Expression, ParseError> {
 
 pub(super) struct Parser<'a> {
     pub(super) scanner: Scanner<'a>,
+    pub(super) patterns: PatternBudget,
     depth: usize,
 }
 

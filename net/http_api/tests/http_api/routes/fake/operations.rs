@@ -10,7 +10,8 @@ use gossip::leaving::Listed;
 use gossip::{KeyOrder, KeyReport};
 use http_api::cluster::Cluster as _;
 use http_api::{
-    ApiError, Departure, JobParser, Joined, Membership, Operations, RegionAuthority, Rollover, Watch as _,
+    ApiError, Departure, Joined, Membership, Operations, ParseJobError, ParseRequest, RegionAuthority,
+    Rollover, Watch as _,
 };
 use keyring::KeySource;
 use pki::rollover::Step;
@@ -20,8 +21,20 @@ use wire::Role;
 use super::Fake;
 
 impl Operations for Fake {
-    fn job_parser(&self) -> JobParser {
-        jobspec::parse_text
+    fn parse_job<'a>(
+        &'a self,
+        request: &'a ParseRequest,
+        _: usize,
+    ) -> BoxFuture<'a, Result<Vec<u8>, ParseJobError>> {
+        Box::pin(async move {
+            let mut draft =
+                jobspec::parse_text(request.source.clone(), request.variables.clone(), self.random_id())
+                    .map_err(|diagnostics| ParseJobError::Invalid(diagnostics.to_one_line()))?;
+            if request.canonicalize {
+                draft.canonicalise();
+            }
+            Ok(draft.to_json().to_string().into_bytes())
+        })
     }
 
     fn save_state(&self, _: KeySource) -> BoxFuture<'_, Result<Bytes, ApiError>> {

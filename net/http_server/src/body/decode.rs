@@ -1,44 +1,42 @@
-//! Request bodies.
+//! Decodes JSON, with the errors that clients of a Go server know.
 //!
-//! Purpose: read a body and decode its JSON, with the errors that clients of a Go server know.
-//! Limits: [`MAX_BODY`] bytes; JSON nests at most 128 deep (serde_json's limit).
+//! Limits: no tree is built before the text has been measured.
 
-use axum::body::Body;
-use bytes::Bytes;
-use http::StatusCode;
 use serde_json::Value;
 
+use super::WORKING_MEMORY;
+use super::footprint::footprint;
 use crate::ApiError;
-
-/// Largest request body in bytes.
-pub(crate) const MAX_BODY: usize = 32 << 20;
-
-/// Reads a whole body.
-pub(crate) async fn collect(body: Body) -> Result<Bytes, ApiError> {
-    collect_at_most(body, MAX_BODY).await
-}
-
-/// Reads a whole body of at most `limit` bytes.
-pub async fn collect_at_most(body: Body, limit: usize) -> Result<Bytes, ApiError> {
-    axum::body::to_bytes(body, limit).await.map_err(|error| {
-        if std::error::Error::source(&error)
-            .is_some_and(|source| source.is::<http_body_util::LengthLimitError>())
-        {
-            ApiError::new(
-                StatusCode::PAYLOAD_TOO_LARGE,
-                format!("the request body is larger than {limit} bytes"),
-            )
-        } else {
-            ApiError::bad_request("unexpected EOF")
-        }
-    })
-}
 
 /// The byte-order mark with which editors and shells on Windows begin UTF-8.
 const MARK: &[u8] = b"\xef\xbb\xbf";
 
+/// A JSON text that is within the limits.
+pub(crate) struct MeasuredJson<'a> {
+    text: &'a [u8],
+    /// The bytes of memory to reserve for it.
+    pub(crate) footprint: usize,
+}
+
+impl<'a> MeasuredJson<'a> {
+    /// Refuses a text that nests too deeply, or would take more than `limit` bytes of memory.
+    pub(crate) fn new(text: &'a [u8], limit: usize) -> Result<Self, ApiError> {
+        let footprint = footprint(text, limit).map_err(|error| ApiError::bad_request(error.to_string()))?;
+        Ok(MeasuredJson { text, footprint })
+    }
+
+    pub(crate) fn decode(self) -> Result<Value, ApiError> {
+        decode(self.text)
+    }
+}
+
+/// Decodes a short text, such as a parameter. Bodies go through [`Call`](crate::Call), which reserves their memory.
+pub fn json(text: &[u8]) -> Result<Value, ApiError> {
+    MeasuredJson::new(text, WORKING_MEMORY)?.decode()
+}
+
 /// Decodes JSON, behind a byte-order mark, too; what follows the first value is ignored, as Go's decoder does.
-pub fn json(bytes: &[u8]) -> Result<Value, ApiError> {
+fn decode(bytes: &[u8]) -> Result<Value, ApiError> {
     let bytes = bytes.strip_prefix(MARK).unwrap_or(bytes);
     if bytes.iter().all(u8::is_ascii_whitespace) {
         let text = if bytes.is_empty() { "Request body is empty" } else { "EOF" };
@@ -138,11 +136,5 @@ mod tests {
     #[test]
     fn what_follows_the_first_value_is_ignored() {
         assert_eq!(json(b"{\"a\":1} trailing").unwrap()["a"], 1);
-    }
-
-    #[tokio::test]
-    async fn a_body_above_the_limit_is_refused() {
-        let error = collect(Body::from(vec![b' '; MAX_BODY + 1])).await.unwrap_err();
-        assert_eq!(error.status(), 413);
     }
 }

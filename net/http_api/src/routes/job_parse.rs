@@ -1,0 +1,38 @@
+//! `/v1/jobs/parse`: the text of a job file to JSON.
+//!
+//! Limits: no file and no environment functions exist here. The parser's memory counts as that of the request's body.
+
+use serde_json::Value;
+
+use super::body::field;
+use crate::body::WORKING_MEMORY;
+use crate::cluster::Cluster;
+use crate::{ApiError, Call, ParseJobError, ParseRequest, Reply};
+
+/// Bytes for the first attempt: plenty for usual job files, and few enough for several to be parsed at once.
+const USUAL_MEMORY: usize = 48 << 20;
+
+/// `PUT /v1/jobs/parse`
+pub(super) async fn parse<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+    let request = parse_request(&call.take_json().await?);
+    if request.source.is_empty() {
+        return Err(ApiError::bad_request("Job spec is empty"));
+    }
+
+    call.reserve_memory(USUAL_MEMORY).await?;
+    let mut parsed = call.backend.parse_job(&request, USUAL_MEMORY).await;
+    if matches!(parsed, Err(ParseJobError::Memory(_))) {
+        call.reserve_memory(WORKING_MEMORY).await?;
+        parsed = call.backend.parse_job(&request, WORKING_MEMORY).await;
+    }
+    call.into_leased_reply(parsed?)
+}
+
+fn parse_request(body: &Value) -> ParseRequest {
+    let text = |name: &str| field(body, name).and_then(Value::as_str).unwrap_or("").to_owned();
+    ParseRequest {
+        source: text("JobHCL"),
+        variables: text("Variables"),
+        canonicalize: field(body, "Canonicalize").and_then(Value::as_bool).unwrap_or(false),
+    }
+}
