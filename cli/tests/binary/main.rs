@@ -56,6 +56,7 @@ mod separate;
 mod servers;
 mod sessions;
 mod states;
+mod sticky;
 mod strict_setup;
 mod trust;
 mod upgrade;
@@ -71,6 +72,8 @@ const TESTS: &[Test] = &[
     ("a_killed_dev_cluster_is_swept_by_the_next_start", dev::killed_cluster_is_swept),
     ("a_dev_cluster_ends_with_its_terminal_unless_under_nohup", dev::ends_with_its_terminal),
     ("a_kept_dev_cluster_starts_again_at_other_ports", dev::persisted_cluster_starts_again),
+    ("a_sticky_disk_survives_a_restart_of_a_kept_dev_cluster", sticky::survives_a_restart_of_a_kept_cluster),
+    ("a_sticky_disk_survives_updates_in_quick_succession", sticky::survives_quick_updates),
     ("a_canary_runs_beside_the_old_version_until_it_is_promoted", rollout::canary_is_promoted),
     ("a_version_whose_check_fails_is_taken_back", rollout::failing_check_is_taken_back),
     ("a_version_without_progress_fails_at_its_deadline", rollout::progress_deadline_is_kept),

@@ -52,7 +52,7 @@ impl Dirty {
 pub fn changed_allocs(state: &State, news: &News) -> Option<impl Iterator<Item = (NodeId, AllocId)>> {
     let changed = |change: &Change| {
         if let Change::Alloc { alloc, by_client } = change {
-            let heir = state.alloc(alloc.next).filter(|_| alloc.client_terminal());
+            let heir = alloc.client_terminal().then(|| state.unstarted_successors(alloc).last()).flatten();
             [(!by_client).then_some((alloc.node, alloc.id)), heir.map(|heir| (heir.node, heir.id))]
         } else if let Change::AllocRemoved { id, node } = change {
             [Some((*node, *id)), None]
@@ -105,7 +105,7 @@ impl AllocWatch {
             let news = before != Some(alloc.alloc_modify_index) || goes_on;
             if news && is_assigned(alloc, before.is_some()) {
                 push.report |= is_presumed(alloc);
-                push.allocs.push(assignment(alloc, waits, &mut jobs));
+                push.allocs.push(assignment(snapshot, alloc, waits, &mut jobs));
             }
         }
         push.jobs = jobs.jobs;
@@ -136,7 +136,7 @@ impl AllocWatch {
             }
             if is_assigned(alloc, self.allocs.contains_key(&alloc.id)) {
                 push.report |= is_presumed(alloc);
-                push.allocs.push(assignment(alloc, waits, &mut jobs));
+                push.allocs.push(assignment(snapshot, alloc, waits, &mut jobs));
             } else if push.complete {
                 push.ended.push(alloc.id);
             }
@@ -162,11 +162,11 @@ impl AllocWatch {
 /// missed client runs is not waited for.
 fn waits(state: &State, alloc: &Alloc) -> bool {
     let starts = alloc.desired == DesiredStatus::Run && alloc.client == ClientStatus::Pending;
-    let previous = state.alloc(alloc.previous).filter(|_| starts && !alloc.previous.is_none());
-    previous.is_some_and(|previous| {
-        let ends = previous.desired.is_terminal() && !previous.client_terminal();
-        ends && previous.node != alloc.node && previous.client != ClientStatus::Unknown
-    })
+    starts
+        && state.lineage(alloc.previous).any(|previous| {
+            let ends = previous.desired.is_terminal() && !previous.client_terminal();
+            ends && previous.node != alloc.node && previous.client != ClientStatus::Unknown
+        })
 }
 
 /// The job versions of a push, each once.
@@ -202,7 +202,7 @@ fn is_assigned(alloc: &Alloc, knows: bool) -> bool {
     !has_ended(alloc) || (knows && alloc.desired.is_terminal())
 }
 
-fn assignment(alloc: &Alloc, waits: bool, jobs: &mut JobTable) -> Assignment {
+fn assignment(state: &State, alloc: &Alloc, waits: bool, jobs: &mut JobTable) -> Assignment {
     Assignment {
         id: alloc.id,
         job: jobs.position(&alloc.job),
@@ -211,6 +211,7 @@ fn assignment(alloc: &Alloc, waits: bool, jobs: &mut JobTable) -> Assignment {
         desired: alloc.desired,
         assigned: alloc.assigned.clone(),
         previous: alloc.previous,
+        earlier: state.lineage(alloc.previous).skip(1).map(|earlier| earlier.id).collect(),
         deployment: (!alloc.deployment.is_none()).then(|| alloc.is_canary()),
         no_shutdown_delay: alloc.transition().no_shutdown_delay.unwrap_or(false),
         alloc_modify_index: alloc.alloc_modify_index,
@@ -339,6 +340,33 @@ mod tests {
         for missed in [ClientStatus::Unknown, ClientStatus::Lost] {
             let missed = old(DesiredStatus::Stop, missed);
             assert_eq!(heir(&mut AllocWatch::default(), missed, &Dirty::Anything), Some(false));
+        }
+    }
+
+    #[test]
+    fn a_replacement_waits_through_allocations_that_never_started() {
+        let job = Arc::new(job("web"));
+        let id = |number| alloc_id("web", number);
+        let stopped = |number, previous, client| Alloc {
+            desired: DesiredStatus::Stop,
+            client,
+            previous,
+            ..alloc(&job, number, &node(2))
+        };
+        let mut watch = AllocWatch::default();
+
+        for (oldest, waits) in [(ClientStatus::Running, true), (ClientStatus::Complete, false)] {
+            let chain = [
+                stopped(1, AllocId::NONE, oldest),
+                stopped(2, id(1), ClientStatus::Complete),
+                stopped(3, id(2), ClientStatus::Complete),
+                Alloc { previous: id(3), ..alloc(&job, 4, &node(1)) },
+            ];
+            let state = Arc::new(Builder::new().node(node(1)).node(node(2)).allocs(chain).build());
+
+            let push = watch.next(&state, node(1).id, &Dirty::Anything).expect("news");
+            assert_eq!(push.allocs[0].waits, waits);
+            assert_eq!(push.allocs[0].earlier, [id(2), id(1)]);
         }
     }
 

@@ -114,7 +114,13 @@ fn old_alloc(state: &State, alloc: &Alloc, now: Timestamp, retention: Nanos) -> 
         && alloc.next.is_none()
         && !alloc.desired.is_terminal()
         && state.job(&alloc.job_key()).is_some_and(|job| !job.stopped());
-    alloc.is_terminal() && !moves && now.since(alloc.modify_time) >= retention
+    alloc.is_terminal() && !moves && now.since(alloc.modify_time) >= retention && !is_awaited(state, alloc)
+}
+
+/// Whether a replacement that has yet to start needs the allocation: for its disk, or as the link to one that still stops.
+fn is_awaited(state: &State, alloc: &Alloc) -> bool {
+    let is_waiting = |heir: &Alloc| heir.client == ClientStatus::Pending && !heir.is_terminal();
+    state.unstarted_successors(alloc).any(|heir| is_waiting(heir))
 }
 
 /// The state keeps whatever an allocation refers to, so allocations come first and jobs last.

@@ -231,6 +231,9 @@ pub struct Assignment {
     pub assigned: Assigned,
     /// Allocation that it replaces.
     pub previous: AllocId,
+    /// If that one never started, the allocations before it, newest first: one of them may still have the ephemeral disk.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub earlier: Vec<AllocId>,
     /// `None` outside of a deployment; within one, whether it is a canary.
     pub deployment: Option<bool>,
     /// Stops without waiting for the shutdown delay.

@@ -75,6 +75,7 @@ mod tests {
             desired: DesiredStatus::Run,
             assigned: Assigned::default(),
             previous: AllocId::NONE,
+            earlier: Vec::new(),
             deployment: None,
             no_shutdown_delay: false,
             alloc_modify_index: 1,

@@ -39,11 +39,14 @@ fn io_error(what: &str) -> impl FnOnce(io::Error) -> CreateError + use<'_> {
     move |source| CreateError::Io { what: what.to_owned(), source }
 }
 
+/// Makes the directory of an allocation. Its mode alone keeps the host's users away from everything below.
+pub(super) fn create_root(paths: &AllocPaths) -> io::Result<()> {
+    std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&paths.root)
+}
+
 /// Makes the shared directories of an allocation.
 pub fn create_alloc(paths: &AllocPaths) -> Result<(), CreateError> {
-    let mut builder = std::fs::DirBuilder::new();
-    builder.recursive(true).mode(0o755);
-    builder.create(&paths.root).map_err(io_error("the allocation's directory"))?;
+    create_root(paths).map_err(io_error("the allocation's directory"))?;
     let root = open(paths)?;
     // Tasks of any user write here.
     let shared = open_to_all(&root, SHARED)?;

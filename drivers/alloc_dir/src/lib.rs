@@ -25,5 +25,5 @@ pub use inside::{Outside, inside};
 pub use layout::AllocPaths;
 pub use pack::pack;
 pub use remove::{remove_alloc, remove_secrets};
-pub use sticky::take_data;
+pub use sticky::{has_disk, mark_occupied, mark_vacant, take_data};
 pub use unpack::unpack;

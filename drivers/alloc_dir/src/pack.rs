@@ -17,6 +17,7 @@ use sandbox::beneath::{Links, Root};
 use tar::{Builder, EntryType, Header};
 
 use super::layout::{AllocPaths, SHARED, check_task_name};
+use super::sticky::has_disk;
 
 /// Name of the last entry.
 pub(super) const COMPLETE: &str = "complete";
@@ -25,10 +26,21 @@ pub(super) const MAX_DEPTH: usize = 64;
 /// Names in one directory.
 const MAX_NAMES: usize = 1 << 20;
 
-/// Writes what the next allocation takes over: the shared data, and each task's `local`.
+/// Writes what the next allocation takes over: the shared data, and each task's `local`. The archive is empty if the
+/// allocation does not have the disk.
 pub fn pack(paths: &AllocPaths, tasks: &[Name], to: impl Write) -> io::Result<()> {
-    let root = Root::open(&paths.root)?;
     let mut archive = Builder::new(to);
+    if has_disk(paths) {
+        add_disk(&mut archive, paths, tasks)?;
+    }
+    let mut end = Header::new_gnu();
+    end.set_size(0);
+    archive.append_data(&mut end, COMPLETE, io::empty())?;
+    archive.into_inner()?.flush()
+}
+
+fn add_disk(archive: &mut Builder<impl Write>, paths: &AllocPaths, tasks: &[Name]) -> io::Result<()> {
+    let root = Root::open(&paths.root)?;
     let shared = Path::new(SHARED).join("data");
     let own = tasks
         .iter()
@@ -38,13 +50,10 @@ pub fn pack(paths: &AllocPaths, tasks: &[Name], to: impl Write) -> io::Result<()
         match root.open_dir(&dir, Links::Refused) {
             // The task never started.
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-            found => add_dir(&mut archive, &found?, &dir, 0)?,
+            found => add_dir(archive, &found?, &dir, 0)?,
         }
     }
-    let mut end = Header::new_gnu();
-    end.set_size(0);
-    archive.append_data(&mut end, COMPLETE, io::empty())?;
-    archive.into_inner()?.flush()
+    Ok(())
 }
 
 fn add_dir(archive: &mut Builder<impl Write>, dir: &Root, path: &Path, depth: usize) -> io::Result<()> {

@@ -1,14 +1,36 @@
-//! Data that goes from an allocation to the one that replaces it on the same node. Blocks.
+//! The ephemeral disk, which passes from an allocation to the one that replaces it. Blocks.
+//!
+//! An allocation is *vacant* before the disk has reached it, and after it has passed it on. A file in its directory says
+//! so, which tells an empty disk from one that is elsewhere, also after a crash.
 
-use std::io;
 use std::path::Path;
+use std::{fs, io};
 
 use primitives::Name;
 use rustix::fs::renameat;
 use rustix::io::Errno;
 use sandbox::beneath::{Links, Root};
 
+use super::create::create_root;
 use super::layout::{AllocPaths, SHARED, check_task_name};
+
+const VACANT: &str = ".vacant";
+
+/// Whether an allocation's directory holds its disk.
+pub fn has_disk(paths: &AllocPaths) -> bool {
+    paths.shared().is_dir() && !paths.root.join(VACANT).is_file()
+}
+
+/// Records that an allocation's disk is elsewhere. Its directory need not exist yet.
+pub fn mark_vacant(paths: &AllocPaths) -> io::Result<()> {
+    create_root(paths)?;
+    fs::write(paths.root.join(VACANT), "")
+}
+
+/// Records that what a vacant allocation has now is its disk.
+pub fn mark_occupied(paths: &AllocPaths) -> io::Result<()> {
+    fs::remove_file(paths.root.join(VACANT))
+}
 
 /// Moves the shared data and each task's `local` of `from`, which has ended, to `to`, whose shared directories exist.
 /// What the old one does not have is left as it is.
@@ -44,8 +66,6 @@ fn take(old: &Root, new: &Root, parent: &str, name: &str) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use std::fs;
-
     use super::super::{create_alloc, create_task, remove_alloc};
     use super::*;
 

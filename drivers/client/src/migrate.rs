@@ -15,11 +15,9 @@ use std::io::{self, BufWriter};
 use std::sync::Arc;
 use std::time::Duration;
 
-use alloc_dir::{AllocPaths, pack, remove_alloc, take_data, unpack};
-use executor::chain;
+use alloc_dir::{AllocPaths, pack, remove_alloc, unpack};
 use model::{AllocId, Name, RunState};
 use rustix::pipe::{PipeFlags, pipe_with};
-use tokio::sync::oneshot;
 
 use crate::background::spawn_blocking;
 use crate::server_link::{DataAnswer, DataRequest, LinkError};
@@ -37,49 +35,23 @@ const MAX_TRIES: u32 = 13;
 
 /// An error from transferring data.
 #[derive(Debug, thiserror::Error)]
-enum MoveError {
+pub(crate) enum MoveError {
     /// The servers or the other node.
-    #[error("cannot ask for it")]
+    #[error("cannot fetch the data from its node")]
     Link(#[from] LinkError),
     /// The archive, or this disk.
-    #[error("cannot unpack it")]
+    #[error("cannot unpack the data")]
     Unpack(#[source] io::Error),
+    #[error("it has not ended within an hour")]
+    TimedOut,
 }
 
-/// Fetches the data of `previous` into the directories of `heir`, until the other side of `interrupted` is dropped.
-pub(crate) async fn fetch(
-    shared: &Shared,
-    heir: AllocId,
-    previous: AllocId,
-    tasks: &[Name],
-    interrupted: oneshot::Receiver<()>,
-) {
-    let Some(paths) = shared.paths(heir) else { return };
-    let moved = tokio::select! {
-        moved = ask(shared, &paths, heir, previous) => moved,
-        _ = interrupted => Ok(false),
-    };
-    let arrived = matches!(moved, Ok(true));
-    if let Err(error) = moved {
-        tracing::warn!(alloc = %heir, from = %previous, error = chain(&error), "starting without the data of the replaced allocation");
-    }
-    let tasks = tasks.to_vec();
-    let settled = shared.block(move || {
-        let moved = paths.moved();
-        if arrived {
-            take_data(&moved, &paths, &tasks)?;
-        }
-        remove_alloc(&moved)
-    });
-    if let Some(Err(error)) = settled.await {
-        tracing::warn!(alloc = %heir, %error, "cannot take the data of the replaced allocation");
-    }
-}
-
-/// Packs the data of an allocation while the result is read; `None` while it runs, and while others are packed.
+/// Packs the data of an allocation while the result is read; `None` while it runs or gets data itself, and while others are packed.
 pub(crate) fn send(shared: &Shared, alloc: AllocId, paths: AllocPaths) -> io::Result<Option<File>> {
     let runs = |view: &SharedAlloc| view.tasks.iter().any(|(_, state)| *state != RunState::Dead);
-    let Some(view) = shared.allocs.get(alloc).filter(|view| !runs(view)) else { return Ok(None) };
+    let Some(view) = shared.allocs.get(alloc).filter(|view| !runs(view) && view.wait.is_none()) else {
+        return Ok(None);
+    };
     let Ok(permit) = Arc::clone(&shared.throttles.packing).try_acquire_owned() else { return Ok(None) };
     let tasks: Vec<Name> = view.tasks.into_iter().map(|(name, _)| name).collect();
     let (from, to) = pipe_with(PipeFlags::CLOEXEC)?;
@@ -93,19 +65,19 @@ pub(crate) fn send(shared: &Shared, alloc: AllocId, paths: AllocPaths) -> io::Re
     Ok(Some(File::from(from)))
 }
 
-/// Returns whether the data is there.
-async fn ask(
+/// Fetches the data of `previous` into the staging directory of `heir`, whose paths these are.
+pub(crate) async fn fetch(
     shared: &Shared,
     paths: &AllocPaths,
     heir: AllocId,
     previous: AllocId,
-) -> Result<bool, MoveError> {
+) -> Result<(), MoveError> {
     let (mut waits, mut tries, mut pause) = (0, 0, SOON);
     loop {
         match once(shared, paths, heir, previous).await {
-            Ok(DataAnswer::Sent) => return Ok(true),
+            Ok(DataAnswer::Sent) => return Ok(()),
             Ok(DataAnswer::NotYet) if waits < MAX_WAITS => waits += 1,
-            Ok(DataAnswer::NotYet) => return Ok(false),
+            Ok(DataAnswer::NotYet) => return Err(MoveError::TimedOut),
             Err(MoveError::Link(LinkError::Unavailable(_) | LinkError::Busy(_))) if tries < MAX_TRIES => {
                 tries += 1
             }

@@ -26,6 +26,7 @@ fn assigned(one: u64, changed: u64, desired: DesiredStatus) -> Assignment {
         desired,
         assigned: Assigned::default(),
         previous: AllocId::NONE,
+        earlier: Vec::new(),
         deployment: None,
         no_shutdown_delay: false,
         alloc_modify_index: changed,

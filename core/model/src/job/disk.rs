@@ -83,3 +83,11 @@ document! {
         selinux_label: String = "SELinuxLabel" ptr show,
     }
 }
+
+impl EphemeralDisk {
+    /// Whether the disk passes to the allocation's replacement. `migrate` implies `sticky`.
+    #[must_use]
+    pub const fn is_sticky(&self) -> bool {
+        self.sticky || self.migrate
+    }
+}

@@ -16,7 +16,7 @@ use crate::options::Options;
 use crate::place::{Placer, Request, RuledOut};
 use crate::plan_builder::{Extras, PlanBuilder};
 use crate::reconcile::{
-    Deployments, Followups, GroupOutcome, PendingPlacement, Scope, Stop, Taint, next_tracker,
+    Deployments, Followups, GroupOutcome, PendingPlacement, Scope, Stop, Taint, UnclaimedDisks, next_tracker,
     reconcile_group, settle, taint,
 };
 
@@ -103,9 +103,12 @@ fn reconcile(
     for (at, name) in names.into_iter().enumerate() {
         let group = scope.job.task_groups.get(at);
         let allocs = by_group.remove(&name).unwrap_or_default();
-        outcomes.push(reconcile_group(scope, name, group, allocs, followups, &mut |alloc, group| {
+        let disks = UnclaimedDisks::find(scope, group, &allocs);
+        let mut outcome = reconcile_group(scope, name, group, allocs, followups, &mut |alloc, group| {
             stay.can_stay(alloc, group)
-        }));
+        });
+        disks.assign(&mut outcome.place);
+        outcomes.push(outcome);
     }
     (outcomes, stay.into_ruled_out())
 }
@@ -197,7 +200,7 @@ impl Writer<'_, '_> {
             self.builder.fail(group, None);
             return false;
         };
-        let mut request = request(&place.job, at, place);
+        let mut request = request(self.snapshot, &place.job, at, place);
         match self.placer.place(&place.job, at, &mut request) {
             Ok(placed) => {
                 let extras = Extras { index: place.index, canary: place.canary, rare: self.rare(place) };
@@ -230,13 +233,16 @@ impl Writer<'_, '_> {
 }
 
 /// Builds the request for a placement, with the nodes to prefer and to avoid.
-fn request(job: &Job, group: usize, place: &PendingPlacement) -> Request {
+fn request(snapshot: &Snapshot, job: &Job, group: usize, place: &PendingPlacement) -> Request {
     let mut request = Request { index: place.index, ..Request::default() };
     let Some(previous) = &place.previous else { return request };
     let disk = job.task_groups[group].ephemeral_disk.as_ref();
     let volumes = &job.task_groups[group].volumes;
-    if disk.is_some_and(|disk| disk.sticky || disk.migrate) || volumes.values().any(|one| one.sticky) {
+    if disk.is_some_and(|disk| disk.migrate) || volumes.values().any(|one| one.sticky) {
         request.preferred = Some(previous.node);
+    } else if disk.is_some_and(|disk| disk.sticky) {
+        // The disk cannot move, so it is where the group last ran.
+        request.preferred = snapshot.lineage(previous.id).last().map(|alloc| alloc.node);
     }
     let mut penalty: BTreeSet<NodeId> = BTreeSet::new();
     if previous.client == ClientStatus::Failed {

@@ -16,6 +16,7 @@ mod outcome;
 mod place;
 mod reschedule;
 mod scope;
+mod sticky;
 mod taint;
 
 pub(crate) use delay::next_tracker;
@@ -25,4 +26,5 @@ pub(crate) use followup::Followups;
 pub(crate) use group::reconcile_group;
 pub(crate) use outcome::{GroupOutcome, PendingPlacement, Stop};
 pub(crate) use scope::Scope;
+pub(crate) use sticky::UnclaimedDisks;
 pub(crate) use taint::{Taint, lost_after, taint, was_unknown};

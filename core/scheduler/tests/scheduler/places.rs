@@ -326,6 +326,24 @@ fn a_sticky_disk_goes_back_to_its_node() {
 }
 
 #[test]
+fn a_sticky_disk_is_found_after_its_client_has_ended_the_allocation() {
+    check(
+        r##"
+        node a
+        node b
+        job web service count=2 {"Group": {"EphemeralDisk": {"Migrate": true}}}
+        alloc web 0 b complete v=0
+        alloc web 1 a complete v=0
+        eval web job-register
+        "##,
+        &expect![[r#"
+            place g[0] on b after web/0
+            place g[1] on a after web/1
+        "#]],
+    );
+}
+
+#[test]
 fn bandwidth_of_group_and_tasks_runs_out() {
     check(
         r##"

@@ -14,6 +14,7 @@ mod hand_over;
 mod job;
 mod job_record;
 mod job_work;
+mod lineage;
 mod links;
 mod make_way;
 mod node;

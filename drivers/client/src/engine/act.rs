@@ -10,7 +10,8 @@ use model::{AllocId, Name, RunState, Timestamp};
 use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
 
-use super::operate::{self, Previous};
+use super::handover::{Handover, Location};
+use super::operate;
 use super::redact::redact;
 use super::run::Engine;
 use super::runner::{Ended, Runner};
@@ -185,7 +186,7 @@ impl Engine {
         let Some(heir) = self.runners.get(&id) else { return };
         let goes_first = |(other, runner): &(&AllocId, &Runner)| {
             let stops = runner.is_stopping() && **other != id;
-            stops && (**other == heir.previous || runner.context.is_same_instance(&heir.context))
+            stops && (heir.replaces(**other) || runner.context.is_same_instance(&heir.context))
         };
         let before = if self.may_be_stopping { self.runners.iter().find(goes_first) } else { None };
         let before = before.map(|(other, _)| *other);
@@ -216,33 +217,42 @@ impl Engine {
     }
 
     fn prepare(&mut self, id: AllocId) {
-        self.shared.allocs.show_wait(id, None);
+        let handover = self.plan_handover(id);
+        self.shared.allocs.show_wait(id, handover.is_some().then_some(AllocWait::Migrating));
         let shared = Arc::clone(&self.shared);
-        // One that ran before the host was started anew has data of its own.
-        let is_new = |runner: &&Runner| {
-            let tasks = runner.machine.reported().into_iter().flat_map(|update| update.tasks.iter());
-            tasks.into_iter().all(|(_, state)| state.started_at.is_never())
-        };
-        let wanted = self.runners.get(&id).filter(is_new).map(|runner| runner.previous);
-        let previous = wanted.filter(|id| !id.is_none());
-        let here = previous.map(|id| self.runners.get(&id).map(|old| old.machine.is_over()));
         let Some(runner) = self.runners.get_mut(&id) else { return };
-        let previous = match (previous, here.flatten()) {
-            (Some(previous), Some(true)) => Previous::Here(previous),
-            (Some(previous), None) if runner.stop_told.is_none() => {
-                let (moving, interrupted) = oneshot::channel();
-                runner.moving = Some(moving);
-                Previous::Elsewhere(previous, interrupted)
-            }
-            _ => Previous::None,
-        };
         let (context, sender) = (Arc::clone(&runner.context), self.sender.clone());
         let before = runner.take_all();
         let ended = self.chain(before, async move {
-            let event = operate::prepare_alloc(&shared, context, previous).await;
+            let event = operate::prepare_alloc(&shared, context, handover).await;
+            shared.allocs.show_wait(id, None);
             let _ = sender.send(Message::Alloc { id, event }).await;
         });
         self.set_last(id, ended);
+    }
+
+    /// Returns the handover of a sticky disk, if the allocation is to get one.
+    fn plan_handover(&mut self, id: AllocId) -> Option<Handover> {
+        let runner = self.runners.get(&id).filter(|runner| runner.inherits_disk())?;
+        let group = runner.context.task_group()?;
+        let locate = |id: AllocId| match self.runners.get(&id) {
+            Some(other) if other.machine.is_over() => (id, Location::EndedHere),
+            Some(_) => (id, Location::RunningHere),
+            None => (id, Location::Elsewhere),
+        };
+        let notes = |task: &str| Notes::new(self.sender.clone(), id, &Name::from(task));
+
+        let (moving, stopped) = oneshot::channel();
+        let handover = Handover {
+            heir: id,
+            paths: runner.context.paths.clone()?,
+            tasks: group.tasks.iter().map(|task| notes(&task.name)).collect(),
+            predecessors: runner.predecessors().map(locate).collect(),
+            migrate: group.ephemeral_disk.as_ref()?.migrate,
+            stopped: (runner.stop_told.is_none() && !self.is_leaving()).then_some(stopped),
+        };
+        self.runners.get_mut(&id)?.moving = Some(moving);
+        Some(handover)
     }
 
     fn cleanup(&mut self, id: AllocId) {

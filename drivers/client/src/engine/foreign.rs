@@ -83,6 +83,7 @@ impl Engine {
                 desired: DesiredStatus::Run,
                 assigned: assigned.clone(),
                 previous: runner.previous,
+                earlier: Vec::new(),
                 deployment: None,
                 no_shutdown_delay: false,
                 alloc_modify_index: runner.modify_index,

@@ -21,9 +21,11 @@ impl Engine {
             return;
         }
         let options = self.shared.config.gc;
+        let awaited = self.awaited_disks();
         let ended: Vec<Ended> = self
             .runners
             .iter()
+            .filter(|(id, _)| !awaited.contains(id))
             .filter_map(|(id, runner)| Some(Ended { id: *id, at: runner.ended_at? }))
             .collect();
         if ended.is_empty() {
@@ -45,8 +47,10 @@ impl Engine {
             Some((id, Some(runner))) if !runner.machine.is_over() => Err(ControlError::NotEnded(id)),
             Some(_) | None => Ok(()),
         };
+        let awaited = self.awaited_disks();
         let wanted = |(found, runner): (&AllocId, &Runner)| {
-            (runner.ended_at.is_some() && id.is_none_or(|id| id == *found)).then_some(*found)
+            (runner.ended_at.is_some() && id.map_or(!awaited.contains(found), |id| id == *found))
+                .then_some(*found)
         };
         let ids: Vec<AllocId> = self.runners.iter().filter_map(wanted).collect();
         // The last one to be gone answers: each holds a share of the sender.
@@ -64,6 +68,11 @@ impl Engine {
             let _ = reply.send(answer);
         };
         self.operations.spawn(answering.boxed());
+    }
+
+    /// Returns the allocations whose disks a replacement on this node may still take.
+    fn awaited_disks(&self) -> Vec<AllocId> {
+        self.runners.values().filter(|runner| runner.inherits_disk()).flat_map(Runner::predecessors).collect()
     }
 
     /// Deletes the directory of an allocation after everything else that goes on for it, then does `after`.

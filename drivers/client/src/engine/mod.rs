@@ -8,6 +8,7 @@ mod checks;
 mod control;
 mod foreign;
 mod garbage;
+mod handover;
 mod operate;
 mod push;
 mod redact;

@@ -3,40 +3,31 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use alloc_dir::{CreateError, create_alloc, remove_secrets, take_data};
+use alloc_dir::{create_alloc, remove_secrets};
 use driver::signal::Signal;
 use driver::{Driver, ExitResult, StopRequest, TaskId};
 use executor::chain;
 use lifecycle::alloc::Event;
 use lifecycle::task::{self, Exit, Step};
-use model::{AllocId, Name, Nanos, TaskEventKind};
+use model::{Name, Nanos, TaskEventKind};
 use tokio::sync::oneshot;
 
+use super::handover::Handover;
 use crate::notes::Notes;
 use crate::postponed::remove_or_postpone;
 use crate::setup;
 use crate::shared::Shared;
 use crate::task::{AllocContext, resolve, unsupported_in_group};
-use crate::{AllocWait, csi, devices, migrate, network, services};
+use crate::{csi, devices, network, services};
 
 /// The time that a driver gets to repeat how a task ended.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// The allocation that another one replaces.
-pub(super) enum Previous {
-    /// There is none, or it has not ended.
-    None,
-    /// It ran here and has ended.
-    Here(AllocId),
-    /// It ran on another node; dropping the other side gives up waiting for its data.
-    Elsewhere(AllocId, oneshot::Receiver<()>),
-}
 
 /// Makes the directory of an allocation, with the data of the one that it replaces where its group wants that.
 pub(super) async fn prepare_alloc(
     shared: &Arc<Shared>,
     context: Arc<AllocContext>,
-    previous: Previous,
+    mut handover: Option<Handover>,
 ) -> Event {
     let failed = |message: String| Event::PrepareFailed { message: Name::from(message) };
     let Some(group) = context.task_group() else {
@@ -46,33 +37,18 @@ pub(super) async fn prepare_alloc(
         return failed(text);
     }
     let Some(paths) = context.paths.clone() else { return Event::Prepared { network: None } };
-    let tasks: Vec<Name> = group.tasks.iter().map(|task| Name::from(task.name.as_str())).collect();
-    let wanted = group.ephemeral_disk.as_ref();
-    let (sticky, migrate) = wanted.map_or((false, false), |disk| (disk.sticky, disk.sticky && disk.migrate));
-    let old = match previous {
-        Previous::Here(previous) if sticky => shared.paths(previous),
-        _ => None,
-    };
-    let names = tasks.clone();
-    let made = shared.block(move || {
-        create_alloc(&paths)?;
-        if let Some(old) = old
-            && let Err(error) = take_data(&old, &paths, &tasks)
-        {
-            // Data is kept where that is possible, not promised.
-            tracing::warn!(from = %old.root.display(), %error, "cannot take the data of the replaced allocation");
+    if let Some(pending) = &handover {
+        match pending.begin(shared).await {
+            Ok(true) => {}
+            Ok(false) => handover = None,
+            Err(error) => return failed(format!("cannot make the allocation's directory: {error}")),
         }
-        Ok::<_, CreateError>(())
-    });
-    match made.await {
+    }
+    match shared.block(move || create_alloc(&paths)).await {
         Some(Ok(())) => {
             shared.allocs.show_dir(context.id, true);
-            if let Previous::Elsewhere(previous, interrupted) = previous
-                && migrate
-            {
-                shared.allocs.show_wait(context.id, Some(AllocWait::Migrating));
-                Box::pin(migrate::fetch(shared, context.id, previous, &names, interrupted)).await;
-                shared.allocs.show_wait(context.id, None);
+            if let Some(handover) = handover {
+                Box::pin(handover.run(shared)).await;
             }
             // On the heap, so that allocations which wait for their directories stay small.
             match Box::pin(network::prepare(shared, &context)).await {

@@ -165,7 +165,6 @@ impl Engine {
             runner.modify_index = 0;
             runner.foreign = !cluster.is_empty() && cluster != self.cluster;
             runner.cluster = cluster;
-            runner.stop_told = assignment.desired.is_terminal().then_some(assignment.no_shutdown_delay);
         }
         TakenOver { id, running, actions, has_dir }
     }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use lifecycle::AllocMachine;
 use lifecycle::offer::Offer;
 use lifecycle::reconcile::Local;
-use model::{AllocId, Name, Timestamp};
+use model::{AllocId, EphemeralDisk, Name, Timestamp};
 use tokio::sync::oneshot;
 use tokio::task::AbortHandle;
 
@@ -44,7 +44,9 @@ pub(super) struct Runner {
     pub(super) in_deployment: bool,
     /// The allocation that it replaces.
     pub(super) previous: AllocId,
-    /// Dropped to give up fetching that one's data from another node.
+    /// The allocations before that one, if it never started.
+    pub(super) earlier: Vec<AllocId>,
+    /// Dropped to give up fetching their data from another node.
     pub(super) moving: Option<oneshot::Sender<()>>,
     /// The time at which it ended, while its directory still exists.
     pub(super) ended_at: Option<Timestamp>,
@@ -90,6 +92,25 @@ impl Runner {
     /// Whether it was told to stop and has not ended yet.
     pub(super) const fn is_stopping(&self) -> bool {
         self.stop_told.is_some() && !self.machine.is_over()
+    }
+
+    /// Returns the allocations that it replaces, newest first.
+    pub(super) fn predecessors(&self) -> impl Iterator<Item = AllocId> {
+        std::iter::once(self.previous).chain(self.earlier.iter().copied())
+    }
+
+    pub(super) fn replaces(&self, other: AllocId) -> bool {
+        self.predecessors().any(|id| id == other)
+    }
+
+    /// Whether it is to start with a predecessor's disk. Once a task has run, it has data of its own.
+    pub(super) fn inherits_disk(&self) -> bool {
+        let disk = || self.context.task_group()?.ephemeral_disk.as_ref();
+        let mut tasks = self.machine.reported().into_iter().flat_map(|update| update.tasks.values());
+        !self.previous.is_none()
+            && !self.machine.is_over()
+            && disk().is_some_and(EphemeralDisk::is_sticky)
+            && tasks.all(|state| state.started_at.is_never())
     }
 
     /// The operations that everything later must wait for.

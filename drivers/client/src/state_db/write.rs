@@ -333,6 +333,7 @@ mod tests {
             desired: model::DesiredStatus::Run,
             assigned: model::Assigned::default(),
             previous: AllocId::NONE,
+            earlier: Vec::new(),
             deployment: None,
             no_shutdown_delay: false,
             alloc_modify_index: 3,

@@ -15,7 +15,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
 /// A job that writes down how often its data was used.
 fn job() -> Arc<Job> {
     let mut job = shell("service", 0, "echo x >> $NOMAD_ALLOC_DIR/data/lives; echo $$; exec sleep 60");
-    let disk = EphemeralDisk { sticky: true, migrate: true, ..EphemeralDisk::default() };
+    let disk = EphemeralDisk { migrate: true, ..EphemeralDisk::default() };
     job.task_groups[0].ephemeral_disk = Some(disk);
     Arc::new(job)
 }

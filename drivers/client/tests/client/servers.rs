@@ -107,6 +107,7 @@ impl Servers {
                 desired: DesiredStatus::Run,
                 assigned: assigned.clone(),
                 previous,
+                earlier: Vec::new(),
                 deployment: None,
                 no_shutdown_delay: false,
                 alloc_modify_index: state.index,

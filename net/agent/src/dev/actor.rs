@@ -106,6 +106,9 @@ pub(super) struct Stage {
     pub(super) dir: PathBuf,
     pub(super) pid: u32,
     pub(super) persist: bool,
+    /// Whether servers start without scheduling. A kept cluster waits for all its clients, or the first one back would get
+    /// the allocations whose sticky disks are on the others.
+    pub(super) awaits_clients: bool,
     /// Regions, one at least.
     pub(super) regions: usize,
     /// The region that decides about namespaces and node pools.
@@ -200,12 +203,18 @@ impl Stage {
         config.autopilot.server_stabilization_time = Nanos::ZERO;
         let dir = self.dir.join(&actor.name);
         make_dir(&dir)?;
-        let all = self.servers * self.regions;
-        let server = ServerParts {
-            data_dir: dir.join("raft"),
-            workers: WorkerSettings { seats: cores().div_ceil(all).max(1), kinds: JobKind::ALL.to_vec() },
-        };
+        let mut workers = self.workers();
+        if self.awaits_clients {
+            workers.kinds.clear();
+        }
+        let server = ServerParts { data_dir: dir.join("raft"), workers };
         Ok(Parts { server: Some(server), ..self.parts(actor, &dir, config, http)? })
+    }
+
+    /// Returns the settings of each server's workers.
+    pub(super) fn workers(&self) -> WorkerSettings {
+        let seats = cores().div_ceil(self.servers * self.regions).max(1);
+        WorkerSettings { seats, kinds: JobKind::ALL.to_vec() }
     }
 
     fn client_parts(

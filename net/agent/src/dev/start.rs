@@ -13,6 +13,7 @@ use futures::FutureExt as _;
 use futures::future::LocalBoxFuture;
 use gossip::Gossip;
 use model::NodeStatus;
+use server::WorkerSettings;
 use server_link::simulated::{Fleet, FleetOptions};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
@@ -145,6 +146,8 @@ impl DevCluster {
             dir: self.record.dir.clone(),
             pid: self.record.pid,
             persist: self.record.persist,
+            awaits_clients: self.record.clients.iter().filter(|(state_dir, _)| state_dir.exists()).count()
+                > 1,
             regions: options.regions,
             authority: options.region_names().first().copied().unwrap_or_default().to_owned(),
             servers: options.servers,
@@ -168,6 +171,11 @@ impl DevCluster {
             let simulated = if at == 0 { options.sim_nodes } else { 0 };
             self.await_ready(region, options.clients + simulated).await?;
             self.report.regions.push(self.describe(region));
+        }
+        if let Some(stage) = &mut self.stage
+            && std::mem::take(&mut stage.awaits_clients)
+        {
+            set_workers(&self.actors, &stage.workers());
         }
         self.await_federation(names.len()).await?;
         if let Some((_, address)) = self.report.regions.first().and_then(|region| region.servers.first()) {
@@ -275,6 +283,8 @@ impl DevCluster {
         Box::pin(async move {
             // Tasks are stopped by way of the servers, which a bad network would keep from hearing of it.
             self.actors.iter().filter(|one| one.agent.is_some()).for_each(|one| one.faults.heal());
+            // The work of the first client that leaves must not move to the others.
+            set_workers(&self.actors, &WorkerSettings { seats: 0, kinds: Vec::new() });
             let (servers, clients): (Vec<Actor>, Vec<Actor>) =
                 std::mem::take(&mut self.actors).into_iter().partition(|actor| actor.role == Role::Server);
             let mut simulated = self.simulated.take();
@@ -297,6 +307,12 @@ impl DevCluster {
             self.tasks.shutdown().await;
             clean(&self.record).await;
         })
+    }
+}
+
+fn set_workers(actors: &[Actor], workers: &WorkerSettings) {
+    for server in actors.iter().filter_map(|actor| actor.agent.as_ref()?.server.as_ref()) {
+        server.set_workers(workers.clone());
     }
 }
 

@@ -58,7 +58,8 @@ fn asks_for_heir<C: Cluster>(call: &Call<C>, previous: AllocId) -> bool {
         let heir = state.alloc(given.split(' ').next()?.parse().ok()?)?;
         let disk = heir.job.group(&heir.group)?.ephemeral_disk.as_ref()?;
         let node = state.node(heir.node)?;
-        let wanted = heir.previous == previous && disk.migrate && !heir.desired.is_terminal();
+        let replaces = state.lineage(heir.previous).any(|alloc| alloc.id == previous);
+        let wanted = replaces && disk.migrate && !heir.desired.is_terminal();
         Some(wanted && given == heir_proof(heir.id, previous, node.secret))
     };
     asked().unwrap_or(false)

@@ -1,0 +1,41 @@
+//! Chains of allocations that replace each other.
+//!
+//! An allocation can be replaced before it has started. Its replacement must then wait for an earlier one, and finds the
+//! ephemeral disk there. Limits: [`MAX_CHAIN`] such allocations in a row.
+
+use std::iter::successors;
+use std::sync::Arc;
+
+use model::{Alloc, AllocId};
+
+use crate::State;
+
+const MAX_CHAIN: usize = 1_024;
+
+impl State {
+    /// Returns an allocation and those that it replaces, newest first, up to the first that has started.
+    pub fn lineage(&self, newest: AllocId) -> impl Iterator<Item = &Arc<Alloc>> {
+        let first = if newest.is_none() { None } else { self.alloc(newest) };
+        successors(first, |alloc| if has_started(alloc) { None } else { self.alloc(alloc.previous) })
+            .take(MAX_CHAIN)
+    }
+
+    /// Returns the allocations that replace `alloc`, oldest first, for as long as they have not started.
+    pub fn unstarted_successors<'a>(
+        &'a self,
+        alloc: &Alloc,
+    ) -> impl Iterator<Item = &'a Arc<Alloc>> + use<'a> {
+        successors(self.alloc(alloc.next), |alloc| self.alloc(alloc.next))
+            .take_while(|alloc| !has_started(alloc))
+            .take(MAX_CHAIN)
+    }
+}
+
+/// Whether a task has run or failed. Poststop tasks do not count: they run even if the allocation is stopped while it waits.
+fn has_started(alloc: &Alloc) -> bool {
+    let tasks = alloc.task_group().into_iter().flat_map(|group| &group.tasks);
+    tasks
+        .filter(|task| task.lifecycle.as_ref().is_none_or(|lifecycle| lifecycle.hook != "poststop"))
+        .filter_map(|task| alloc.tasks.get(task.name.as_str()))
+        .any(|state| state.failed || !state.started_at.is_never())
+}
