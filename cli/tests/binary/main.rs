@@ -40,6 +40,7 @@ mod launches;
 mod main_job;
 mod moving;
 mod open;
+mod peers;
 mod plugins;
 mod process;
 mod python_nomad;
@@ -74,6 +75,7 @@ const TESTS: &[Test] = &[
     ("a_kept_dev_cluster_starts_again_at_other_ports", dev::persisted_cluster_starts_again),
     ("a_sticky_disk_survives_a_restart_of_a_kept_dev_cluster", sticky::survives_a_restart_of_a_kept_cluster),
     ("a_sticky_disk_survives_updates_in_quick_succession", sticky::survives_quick_updates),
+    ("a_task_that_lists_its_own_service_restarts_once", peers::restarts_once_and_sees_itself),
     ("a_canary_runs_beside_the_old_version_until_it_is_promoted", rollout::canary_is_promoted),
     ("a_version_whose_check_fails_is_taken_back", rollout::failing_check_is_taken_back),
     ("a_version_without_progress_fails_at_its_deadline", rollout::progress_deadline_is_kept),

@@ -23,7 +23,7 @@ pub(crate) struct Access {
     pub(crate) watchers: Watchers,
     /// Notified when Vault denies a request: the token may have been revoked.
     pub(crate) denied: Notify,
-    /// The last rendered lists of Consul services that have the task's own allocation in them.
+    /// The last rendered lists of services that have the task's own allocation in them.
     pub(crate) own_services: tokio::sync::Mutex<BTreeMap<Need, NeedValue>>,
     /// The background task that renews the Vault token.
     pub(crate) renewer: Mutex<Option<Background>>,

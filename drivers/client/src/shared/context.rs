@@ -41,6 +41,14 @@ impl AllocContext {
         self.task_group()?.task(name)
     }
 
+    /// Whether its group or one of its tasks has a service of this name.
+    pub(crate) fn has_service(&self, name: &str) -> bool {
+        self.task_group().is_some_and(|group| {
+            let of_tasks = group.tasks.iter().flat_map(|task| &task.services);
+            group.services.iter().chain(of_tasks).any(|service| service.name == name)
+        })
+    }
+
     /// Returns the driver of a task, if this node has it.
     pub(crate) fn driver(&self, drivers: &Drivers, task: &str) -> Option<Arc<dyn Driver>> {
         drivers.get(&self.task(task)?.driver)

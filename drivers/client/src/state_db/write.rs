@@ -45,7 +45,7 @@ pub(super) struct Inner {
     pub(super) problem: watch::Sender<Option<Name>>,
 }
 
-/// Bounded by the keys there are: eight per task, three per allocation and one per waiting writer.
+/// Bounded by the keys there are: nine per task, three per allocation and one per waiting writer.
 #[derive(Debug)]
 struct Content {
     /// Everything that is on disk or is to be there: what is written anew when the file fails.
@@ -212,6 +212,17 @@ impl StateDb {
         msgpack::from_slice(content.entries.get(&format!("owed/{alloc}/{task}"))?).ok()
     }
 
+    /// Records what was last rendered for a task.
+    pub(crate) fn put_rendered(&self, alloc: AllocId, task: &str, rendered: &impl Serialize) {
+        self.put(format!("rendered/{alloc}/{task}"), encode(rendered));
+    }
+
+    /// Returns what was last rendered for a task.
+    pub(crate) fn rendered<T: DeserializeOwned>(&self, alloc: AllocId, task: &str) -> Option<T> {
+        let content = self.0.as_ref()?.content.lock();
+        msgpack::from_slice(content.entries.get(&format!("rendered/{alloc}/{task}"))?).ok()
+    }
+
     /// Records tokens, or forgets them. They are JSON, as the responses of Vault among them are.
     pub(crate) fn put_tokens(&self, key: &str, tokens: Option<&impl Serialize>) {
         self.put(format!("tokens/{key}"), tokens.and_then(|tokens| serde_json::to_vec(tokens).ok()));
@@ -237,6 +248,7 @@ impl StateDb {
             self.remove_handle(alloc, &task);
             self.put(format!("identities/{alloc}/{task}"), None);
             self.put(format!("tokens/{alloc}/{task}"), None);
+            self.put(format!("rendered/{alloc}/{task}"), None);
             self.remove_owed(alloc, &task);
         }
         if let Some(job) = job {

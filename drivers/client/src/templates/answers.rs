@@ -22,6 +22,8 @@ use crate::watchers::{self, is_watched};
 
 /// The interval at which files are checked.
 const FILES_EVERY: Duration = Duration::from_secs(1);
+/// The time that the services of a restarted task get to reappear.
+const REGISTRATION_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The data available to templates so far.
 pub(super) struct TemplateData {
@@ -33,7 +35,7 @@ pub(super) struct TemplateData {
     pub(super) problems: BTreeMap<Need, Problem>,
     /// Version of the watchers' answers.
     version: u64,
-    /// Answers that stand in for those of the watchers.
+    /// Answers that stand in for those of the servers and the watchers.
     pinned: BTreeMap<Need, NeedValue>,
     pub(super) last_pass: LastPass,
     /// Covers the files among the answers.
@@ -55,30 +57,40 @@ impl TemplateData {
         }
     }
 
-    /// For the rendering before a start. A restart takes a task out of Consul for a moment: rendered without itself, it
+    /// For the rendering before a start. A restart withdraws a task's services for a moment: rendered without itself, it
     /// would be restarted again once it is back, for ever. So lists that it was in stay as they were.
     pub(super) async fn before_start(access: Arc<Access>) -> Self {
-        let pinned = std::mem::take(&mut *access.own_services.lock().await);
+        let pinned = access.own_services.lock().await.clone();
         Self { pinned, ..Self::new(access) }
+    }
+
+    /// Waits until a task that has started is back in those lists.
+    pub(super) async fn await_own_services(
+        &self,
+        shared: &Arc<Shared>,
+        context: &AllocContext,
+        plan: &Arc<Plan>,
+    ) {
+        let lists = std::mem::take(&mut *self.access.own_services.lock().await);
+        let needs: BTreeSet<Need> = lists.into_keys().collect_set();
+        let is_back = |known: &Self| {
+            needs.iter().all(|need| known.answers.get(need).is_some_and(|list| lists_alloc(list, context)))
+        };
+
+        let mut known = Self::new(Arc::clone(&self.access));
+        let registered = async {
+            while !is_back(&known) && known.learn(shared, context, plan, &needs, true).await.is_ok() {}
+        };
+        // A service that stays away is a change like any other.
+        let _ = tokio::time::timeout(REGISTRATION_TIMEOUT, registered).await;
     }
 
     /// Keeps those lists for the next start.
     pub(super) async fn keep_own_services(&self, context: &AllocContext) {
-        let prefix = format!("{SERVICE_ID_PREFIX}{}", context.id);
-        let is_own = |entry: &serde_json::Value| {
-            entry["Service"]["ID"].as_str().is_some_and(|id| id.starts_with(&prefix))
-        };
-        let mut lists = BTreeMap::new();
-        for (need, answer) in self.answers.iter() {
-            if let NeedValue::Json(list) = answer
-                && list.as_array().is_some_and(|entries| entries.iter().any(is_own))
-            {
-                lists.insert(need.clone(), answer.clone());
-            }
-        }
         let mut kept = self.access.own_services.lock().await;
         kept.retain(|need, _| self.answers.contains_key(need));
-        kept.extend(lists);
+        let lists = self.answers.iter().filter(|(_, answer)| lists_alloc(answer, context));
+        kept.extend(lists.map(|(need, answer)| (need.clone(), answer.clone())));
     }
 
     /// Everything that is known.
@@ -235,6 +247,21 @@ impl TemplateData {
         *memory = None;
         *memory = Some(budget.reserve(bytes).ok_or(TemplateError::NodeMemory)?);
         Ok(files)
+    }
+}
+
+/// Whether an answer is a list of services or instances with one of the allocation's among them.
+fn lists_alloc(answer: &NeedValue, alloc: &AllocContext) -> bool {
+    let prefix = format!("{SERVICE_ID_PREFIX}{}", alloc.id);
+    if let NeedValue::Service(instances) = answer {
+        instances.iter().any(|instance| instance.id.starts_with(&prefix))
+    } else if let NeedValue::Services(services) = answer {
+        services.iter().any(|service| alloc.has_service(&service.name))
+    } else if let NeedValue::Json(list) = answer {
+        let entries = list.as_array().into_iter().flatten();
+        entries.filter_map(|entry| entry["Service"]["ID"].as_str()).any(|id| id.starts_with(&prefix))
+    } else {
+        false
     }
 }
 

@@ -72,6 +72,11 @@ impl Change {
         self.simplify();
     }
 
+    /// Whether the task is to be restarted.
+    pub(super) const fn restarts(&self) -> bool {
+        self.restart
+    }
+
     /// Whether nothing is to be done.
     pub(super) fn is_nothing(&self) -> bool {
         !self.restart && self.signals.is_empty() && self.scripts.is_empty()

@@ -11,16 +11,17 @@ use render::{Need, Rendered};
 
 use super::MAX_ROUNDS;
 use super::answers::TemplateData;
-use super::missing::{Missing, note_own_services};
+use super::history::{Comparison, History, Output};
+use super::missing::{Missing, note_own_services, without_secrets};
 use super::pass::render_pass;
-use super::plan::{Plan, Planned};
+use super::plan::Plan;
 use crate::notes::{Notes, hook_failure};
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::{AllocContext, Rights, TemplateError, env_file, file};
 use crate::watchers;
 
-/// Renders every template of a task.
+/// Renders the templates of a task. At a restart, files stay as they are unless their data has changed.
 pub(crate) async fn render_first(
     shared: &Arc<Shared>,
     context: &Arc<AllocContext>,
@@ -67,29 +68,28 @@ async fn render_until_complete(
     let Some(plan) = Plan::new(shared, context, notes.task())? else { return Ok(()) };
     let mut plan = Arc::new(plan);
     let mut told = Missing::default();
-    let mut written: Vec<Option<String>> = vec![None; plan.templates.len()];
+    let mut history = kept_history(shared, context, &plan).await?;
+    let kept: Vec<bool> = plan.templates.iter().map(|template| history.contains(template)).collect();
     loop {
         adopt_token(shared, context, &mut plan, known)?;
         let rendered = render_known(shared, context, &plan, known).await?;
+        let awaited = rendered.iter().zip(&kept).filter(|(_, kept)| !**kept);
         let missing: BTreeSet<Need> =
-            rendered.iter().flat_map(|one| one.missing.iter().cloned()).collect_set();
-        let pairs = plan.templates.iter().zip(&rendered).zip(&mut written);
-        let new =
-            pairs.filter(|((_, one), before)| one.missing.is_empty() && before.as_ref() != Some(&one.text));
-        let new: Vec<(Planned, String)> = new
-            .map(|((planned, one), before)| {
-                *before = Some(one.text.clone());
-                (planned.clone(), one.text.clone())
-            })
-            .collect();
+            awaited.flat_map(|(rendered, _)| rendered.missing.iter().cloned()).collect_set();
+        let mut new = Output::complete(&plan, known, &rendered);
+        new.retain(|output| match history.compare(output) {
+            Comparison::Unrecorded => true,
+            Comparison::Unchanged => false,
+            Comparison::Changed => !output.template.spec.once,
+        });
         // Another template may read what was just written.
         let progress = !new.is_empty();
-        write(shared, &plan, new).await?;
+        write(shared, &plan, &mut history, new).await?;
         if missing.is_empty() {
             return Ok(());
         }
         if let Some(path) = missing.iter().filter(|_| !progress).find_map(|need| plan.never_there(need)) {
-            return Err(TemplateError::NotOurs(path.to_owned()));
+            return Err(TemplateError::NotOurs(without_secrets(&known.answers(), path)));
         }
         if !progress {
             told.report(notes, known, &rendered).await?;
@@ -97,6 +97,29 @@ async fn render_until_complete(
         let needs = needs_of(&rendered);
         known.learn(shared, context, &plan, &needs, !progress).await?;
     }
+}
+
+/// Returns the history of the files that a start keeps: those that still exist, or none with `render_templates`.
+async fn kept_history(
+    shared: &Shared,
+    context: &AllocContext,
+    plan: &Arc<Plan>,
+) -> Result<History, TemplateError> {
+    let own_policy = context.task(&plan.task).and_then(|task| task.restart.as_ref());
+    let policy = own_policy.or_else(|| context.task_group()?.restart.as_ref());
+    let renders_again = policy.is_some_and(|policy| policy.render_templates);
+
+    let mut history = History::load(&shared.db, context.id, &plan.task);
+    let plan = Arc::clone(plan);
+    let kept = shared.block(move || {
+        for template in &plan.templates {
+            if renders_again || plan.rendered(&template.destination).is_none() {
+                history.forget(template);
+            }
+        }
+        history
+    });
+    kept.await.ok_or(TemplateError::ShuttingDown)
 }
 
 /// Has the next rendering use a new Vault token, in `env` too. Tells whether there is one.
@@ -140,24 +163,28 @@ pub(super) fn needs_of(rendered: &[Rendered]) -> BTreeSet<Need> {
     rendered.iter().flat_map(|one| one.needs.iter().cloned()).collect_set()
 }
 
-/// Writes rendered templates to their places.
+/// Writes rendered templates to their places, and records them.
 pub(super) async fn write(
     shared: &Arc<Shared>,
     plan: &Arc<Plan>,
-    texts: Vec<(Planned, String)>,
+    history: &mut History,
+    outputs: Vec<Output>,
 ) -> Result<(), TemplateError> {
     let root = plan.paths.root.clone();
     let written = shared.block(move || {
-        for (planned, text) in texts {
-            let path = || -> PathBuf { planned.destination.clone() };
-            if planned.spec.env {
+        for Output { template, text, .. } in &outputs {
+            let path = || -> PathBuf { template.destination.clone() };
+            if template.spec.env {
                 let bad = |line| TemplateError::Environment { path: path(), line };
-                env_file::parse(&text).map_err(bad)?;
+                env_file::parse(text).map_err(bad)?;
             }
-            file::write(&root, &planned.destination, &text, &Rights::of(&planned.spec))
+            file::write(&root, &template.destination, text, &Rights::of(&template.spec))
                 .map_err(|source| TemplateError::Write { path: path(), source })?;
         }
-        Ok(())
+        Ok::<_, TemplateError>(outputs)
     });
-    written.await.ok_or(TemplateError::ShuttingDown)?
+    for output in written.await.ok_or(TemplateError::ShuttingDown)?? {
+        history.record(&output);
+    }
+    Ok(())
 }

@@ -59,7 +59,7 @@ impl Missing {
 }
 
 /// Removes what templates have read from Vault and from variables: they can build a path out of it.
-fn without_secrets(answers: &BTreeMap<Need, NeedValue>, text: &str) -> String {
+pub(super) fn without_secrets(answers: &BTreeMap<Need, NeedValue>, text: &str) -> String {
     let mut secrets = Vec::new();
     for (need, answer) in answers {
         if let NeedValue::Items(items) = answer {
@@ -75,19 +75,11 @@ fn without_secrets(answers: &BTreeMap<Need, NeedValue>, text: &str) -> String {
 
 /// Explains why a Consul service of the task's own group has no instances before the task starts.
 pub(super) async fn note_own_services(context: &AllocContext, notes: &Notes, known: &TemplateData) {
-    let Some(group) = context.task_group() else { return };
-    let is_own = |name: &str| {
-        group
-            .services
-            .iter()
-            .chain(group.tasks.iter().flat_map(|task| &task.services))
-            .any(|service| service.name == name)
-    };
     for (need, answer) in known.answers().iter() {
         if let (Need::Consul(query), NeedValue::Json(instances)) = (need, answer)
             && query.endpoint == ConsulEndpoint::Service
             && instances.get(0).is_none()
-            && is_own(&query.name)
+            && context.has_service(&query.name)
         {
             let message =
                 format!("{need} is empty: it belongs to this group, and is registered only after the start");

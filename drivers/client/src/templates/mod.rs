@@ -3,14 +3,15 @@
 //! ```text
 //!  start:  render ── something unknown ▶ find it out ▶ render … ── something missing ▶ wait for it ▶ render …
 //!             └─ all there ▶ write ▶ the task starts
-//!  runs:   wait for a change ▶ render ▶ other than the file? ▶ let it settle ▶ write ▶ restart, signal or script
+//!  runs:   wait for a change ▶ render ▶ other than last time? ▶ let it settle ▶ write ▶ restart, signal or script
 //! ```
-//! What was rendered is compared with the file itself, so that an agent that was restarted goes on where the last one
-//! was. Limits: [`MAX_ROUNDS`] times something new is found out for one rendering; files of 16 MiB.
+//! A file is written again only when the data that its template reads has changed, across restarts of the task and of the
+//! agent too. Limits: [`MAX_ROUNDS`] times something new is found out for one rendering; files of 16 MiB.
 
 mod answers;
 mod change;
 mod first;
+mod history;
 mod missing;
 mod pass;
 mod plan;

@@ -126,6 +126,11 @@ impl Plan {
         (is_absolute && !shared && !rendered).then_some(path)
     }
 
+    /// Returns the variables of the task's environment that hold a token or a secret.
+    pub(super) fn secret_env(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.secret_variables.iter().filter_map(|name| Some((name.as_str(), self.env.get(name)?.as_str())))
+    }
+
     /// Reads what was rendered to a destination.
     pub(super) fn rendered(&self, destination: &Path) -> Option<String> {
         Root::open(&self.paths.root).and_then(|root| read(&root, destination, Links::Refused)).ok()

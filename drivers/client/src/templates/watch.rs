@@ -10,8 +10,9 @@ use render::{Need, Rendered};
 use super::answers::TemplateData;
 use super::change::{Change, carry_out, owe, owed, run_first};
 use super::first::{adopt_token, needs_of, render_known, write};
+use super::history::{Comparison, History, Output};
 use super::missing::Missing;
-use super::plan::{Plan, Planned, waits};
+use super::plan::{Plan, waits};
 use crate::credentials::fetch_secrets;
 use crate::notes::{Notes, template_event};
 use crate::shared::Shared;
@@ -45,12 +46,13 @@ pub(crate) async fn watch(shared: Arc<Shared>, context: Arc<AllocContext>, notes
     let mut owed = owed(&shared, &context, notes.task(), started).await;
     if started {
         run_first(&shared, &context, &plan, &notes).await;
+        known.await_own_services(&shared, &context, &plan).await;
     }
     let mut missing = Missing::default();
     loop {
         match follow(&shared, &context, &mut plan, &mut known, &mut owed, &mut missing, &notes).await {
             Ok(true) => {}
-            // Nothing that they show can change.
+            // Nothing that they show can change, or the task restarts.
             Ok(false) => return,
             Err(error @ TemplateError::Exhausted(..)) => {
                 let reason = format!("Template failed: {}", chain(&error)).into();
@@ -84,25 +86,31 @@ async fn follow(
         owe(shared, context, notes.task(), owed).await;
     }
     let mut rendered = render_known(shared, context, plan, known).await?;
-    let mut changed = changes(shared, plan, &rendered).await?;
+    let mut history = History::load(&shared.db, context.id, notes.task());
+    let mut changed = changes(shared, plan, &mut history, Output::complete(plan, known, &rendered)).await?;
     // The old token and its leases are about to end, so nothing waits after a new one.
     if !changed.is_empty() && !new_token {
         rendered = settle(shared, context, plan, known, &changed).await?;
         if known.access.has_new_token() {
             return Ok(true);
         }
-        changed = changes(shared, plan, &rendered).await?;
+        changed = changes(shared, plan, &mut history, Output::complete(plan, known, &rendered)).await?;
     }
     if !changed.is_empty() {
-        owed.add(Change::of(changed.iter().map(|(planned, _)| &planned.spec)));
+        owed.add(Change::of(changed.iter().map(|output| &output.template.spec)));
         if !owed.is_nothing() {
             owe(shared, context, notes.task(), owed).await;
         }
-        write(shared, plan, changed).await?;
+        write(shared, plan, &mut history, changed).await?;
     }
     known.keep_own_services(context).await;
     if !owed.is_nothing() {
+        let restarts = owed.restarts();
         carry_out(shared, context, notes, std::mem::take(owed)).await;
+        // The restart withdraws the task's services, which must not count as the next change.
+        if restarts {
+            return Ok(false);
+        }
     }
     let needs = needs_of(&rendered);
     // Addresses of the host stay as they are while it runs.
@@ -124,9 +132,9 @@ async fn settle(
     context: &Arc<AllocContext>,
     plan: &Arc<Plan>,
     known: &mut TemplateData,
-    changed: &[(Planned, String)],
+    changed: &[Output],
 ) -> Result<Vec<Rendered>, TemplateError> {
-    let wanted = changed.iter().map(|(planned, _)| waits(shared, &planned.spec));
+    let wanted = changed.iter().map(|output| waits(shared, &output.template.spec));
     let (min, max) = wanted.fold((Duration::ZERO, Duration::ZERO), |a, b| (a.0.max(b.0), a.1.max(b.1)));
     let start = Instant::now();
     let mut quiet = Quiet { start, last: start, min, max };
@@ -166,21 +174,35 @@ impl Quiet {
     }
 }
 
-/// The templates whose text is other than their file; what is missing something keeps its file.
+/// Returns the outputs that have to be written.
 async fn changes(
     shared: &Arc<Shared>,
     plan: &Arc<Plan>,
-    rendered: &[Rendered],
-) -> Result<Vec<(Planned, String)>, TemplateError> {
-    let pairs = plan.templates.iter().zip(rendered);
-    let candidates = pairs.filter(|(planned, one)| !planned.spec.once && one.missing.is_empty());
-    let candidates: Vec<(Planned, String)> =
-        candidates.map(|(planned, one)| (planned.clone(), one.text.clone())).collect();
-    let plan = Arc::clone(plan);
-    let differs =
-        move |(planned, text): &(Planned, String)| plan.rendered(&planned.destination).as_ref() != Some(text);
-    let differ = move || candidates.into_iter().filter(differs).collect();
-    shared.block(differ).await.ok_or(TemplateError::ShuttingDown)
+    history: &mut History,
+    outputs: Vec<Output>,
+) -> Result<Vec<Output>, TemplateError> {
+    let mut changed = Vec::new();
+    for output in outputs {
+        let once = output.template.spec.once;
+        let is_outdated = match history.compare(&output) {
+            Comparison::Unchanged => continue,
+            Comparison::Changed if once => continue,
+            // The agent that started the task kept no history, or has lost it.
+            Comparison::Unrecorded if once || !output.is_dynamic => false,
+            Comparison::Changed | Comparison::Unrecorded => {
+                let (plan, path) = (Arc::clone(plan), output.template.destination.clone());
+                let file = shared.block(move || plan.rendered(&path)).await;
+                file.ok_or(TemplateError::ShuttingDown)?.as_ref() != Some(&output.text)
+            }
+        };
+
+        if is_outdated {
+            changed.push(output);
+        } else {
+            history.record(&output);
+        }
+    }
+    Ok(changed)
 }
 
 #[cfg(test)]

@@ -44,7 +44,7 @@ fn add_template(task: &mut Task) {
     task.templates.push(template(PORTS, "local/a", "restart"));
 }
 
-fn crash(host: &Host, alloc: AllocId) {
+pub(crate) fn crash(host: &Host, alloc: AllocId) {
     std::fs::write(host.path(alloc, "web/local/crash"), "").expect("the task's directory");
 }
 
@@ -53,7 +53,7 @@ fn output(host: &Host, alloc: AllocId) -> String {
 }
 
 /// Waits for a run of a task, counted from 1, and returns what it has printed.
-async fn run(host: &Host, alloc: AllocId, number: usize) -> String {
+pub(crate) async fn run(host: &Host, alloc: AllocId, number: usize) -> String {
     eventually(|| output(host, alloc).lines().count() >= number, || output(host, alloc)).await;
     output(host, alloc).lines().nth(number - 1).expect("a line").to_owned()
 }

@@ -8,6 +8,7 @@ use client::{Config, ShutdownMode};
 use model::{ChangeScript, ClientStatus, DesiredStatus, DispatchPayload, Job, Nanos, Template, TemplateWait};
 
 use crate::fixture::{Host, alive, block_on, eventually, id, shell, text};
+use crate::outage::{crash, run};
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("templates_are_rendered_before_the_start", rendered),
@@ -15,6 +16,8 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_change_is_followed_by_what_the_template_asks_for", changed),
     ("an_agent_that_comes_back_follows_templates_without_restarting_tasks", taken_over),
     ("what_a_changed_template_owes_is_kept_for_the_next_agent", owed),
+    ("restarts_of_task_and_agent_keep_rendered_files_unless_the_policy_says_otherwise", kept),
+    ("a_restart_renders_what_has_changed_or_is_gone", refreshed),
 ];
 
 pub(crate) fn template(data: &str, destination: &str, mode: &str) -> Template {
@@ -204,5 +207,63 @@ fn owed() {
         for (alloc, said) in [(signalled, "1;hup\n"), (restarted, "1;1;2;")] {
             eventually(|| read(alloc, "web/local/said") == said, || host.events(alloc)).await;
         }
+    });
+}
+
+const UNTIL_CRASH: &str = "until rm local/crash; do sleep 0.05; done; exit 1";
+
+fn kept() {
+    for render_templates in [false, true] {
+        block_on(async {
+            let (host, alloc) = (Host::new(), id());
+            host.servers.serve(&[1]);
+            let script = "printf + | tee -a local/a local/b >/dev/null; echo $(cat local/a local/b)";
+            let mut job = shell("service", 3, &format!("{script}; {UNTIL_CRASH}"));
+            job.task_groups[0].restart.as_mut().expect("a policy").render_templates = render_templates;
+            let stamped = format!("{PORTS}{{{{ timestamp `15:04:05.000000` }}}}");
+            let once = Template { once: true, ..template(&stamped, "local/b", "restart") };
+            let first_agent = host.client().await;
+            host.servers.assign(&with(job, vec![template(&stamped, "local/a", "restart"), once]), &[alloc]);
+            let first = run(&host, alloc, 1).await;
+
+            crash(&host, alloc);
+            run(&host, alloc, 2).await;
+            first_agent.shutdown(ShutdownMode::Detach { back_in: Duration::from_secs(9) }).await;
+            drop(first_agent);
+            let _second_agent = host.client().await;
+            crash(&host, alloc);
+            let third = run(&host, alloc, 3).await;
+
+            if render_templates {
+                assert_ne!(third, first);
+                assert_eq!(third.matches('+').count(), 2, "{third}");
+            } else {
+                assert_eq!(third, first.replace('+', "+++"));
+            }
+        });
+    }
+}
+
+fn refreshed() {
+    block_on(async {
+        let (host, alloc) = (Host::new(), id());
+        host.servers.serve(&[1]);
+        let _client = host.client().await;
+        let hour = Some(Nanos::from_mins(60));
+        let templates = vec![
+            Template {
+                wait: Some(TemplateWait { min: hour, max: hour }),
+                ..template(PORTS, "local/a", "noop")
+            },
+            Template { once: true, ..template(PORTS, "local/b", "noop") },
+            template("fixed", "local/c", "noop"),
+        ];
+        let script = format!("echo $(cat local/a local/b local/c); rm local/c; {UNTIL_CRASH}");
+        host.servers.assign(&with(shell("service", 1, &script), templates), &[alloc]);
+        assert_eq!(run(&host, alloc, 1).await, "1;1;fixed");
+
+        host.servers.serve(&[2]);
+        crash(&host, alloc);
+        assert_eq!(run(&host, alloc, 2).await, "2;1;fixed");
     });
 }
