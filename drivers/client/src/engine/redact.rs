@@ -1,6 +1,6 @@
 //! Redaction: a task's tokens and secrets are taken out of its events before they are recorded.
 //!
-//! Limits: only values as they were given are found, not parts or other encodings of them.
+//! Limits: values are found as they were given or rendered, not in other encodings.
 
 use lifecycle::task::Event;
 use model::{Name, TaskEventKind};
@@ -10,7 +10,7 @@ use crate::shared::credentials::TaskCredentials;
 /// Replaces the tokens and secrets of `task` by their references, in every text of an event.
 pub(super) fn redact(credentials: &TaskCredentials, task: &str, event: &mut Event) {
     for text in texts(event).into_iter().filter(|text| !text.is_empty()) {
-        *text = Name::from(credentials.redact(task, text.to_string()));
+        *text = Name::from(credentials.redact_variables(task, credentials.redact(task, text.to_string())));
     }
 }
 

@@ -18,6 +18,12 @@ use crate::state_db::{IssuedIdentity, StateDb};
 pub(crate) const DEFAULT: &str = "default";
 /// Name of the socket in the task's secrets.
 pub(crate) const SOCKET: &str = "api.sock";
+/// Characters at which drivers split a value, such as an image or a mount, before they quote a part of it.
+const SEPARATORS: [char; 7] = [':', '/', '@', ',', '=', ' ', '\n'];
+/// Shorter parts are left in events: they are mostly words such as `local` or `latest`.
+const SHORTEST_PART: usize = 7;
+/// The parts of one value that are looked for.
+const MAX_PARTS: usize = 256;
 
 /// The identities that a task wants to see; the others are only names.
 pub(crate) fn wanted(task: &Task) -> impl Iterator<Item = &Identity> {
@@ -32,6 +38,8 @@ pub(crate) struct TaskCredentials(Arc<Mutex<HashMap<Name, OfTask>>>);
 struct OfTask {
     identities: Vec<IssuedIdentity>,
     secrets: Arc<BTreeMap<String, String>>,
+    /// The variables of its `env` templates that its configuration uses.
+    interpolated: BTreeMap<String, String>,
     /// Serves the API to the task.
     serving: Option<Background>,
     access: Option<Arc<Access>>,
@@ -62,6 +70,11 @@ impl TaskCredentials {
     /// The secrets of a task, as `name.key`.
     pub(crate) fn secrets(&self, task: &str) -> Arc<BTreeMap<String, String>> {
         self.0.lock().get(task).map(|credentials| Arc::clone(&credentials.secrets)).unwrap_or_default()
+    }
+
+    /// Remembers the rendered variables that went into a task's configuration.
+    pub(crate) fn put_interpolated(&self, task: &str, variables: BTreeMap<String, String>) {
+        self.0.lock().entry(Name::from(task)).or_default().interpolated = variables;
     }
 
     /// Remembers that a task runs with what it was given.
@@ -115,15 +128,31 @@ impl TaskCredentials {
         replace_secrets(message, references.collect())
     }
 
+    /// Replaces a task's identities and interpolated variables in a message by their references. A template can encode a
+    /// secret in any way, so all that it rendered counts as one.
+    pub(crate) fn redact_variables(&self, task: &str, message: String) -> String {
+        let all = self.0.lock();
+        let Some(credentials) = all.get(task) else { return message };
+
+        let mut references = Vec::new();
+        for held in &credentials.identities {
+            let name = token_variable(&held.signed.name.identity);
+            references.push((held.signed.token.reveal(), format!("${{{name}}}")));
+        }
+        for (name, value) in &credentials.interpolated {
+            references.push((value.as_str(), format!("${{{name}}}")));
+            let parts =
+                value.split(SEPARATORS).filter(|part| (SHORTEST_PART..value.len()).contains(&part.len()));
+            references.extend(parts.take(MAX_PARTS).map(|part| (part, "<redacted>".to_owned())));
+        }
+        replace_secrets(message, references)
+    }
+
     /// The variables by which a task finds its tokens; `secrets` is its directory as it sees it.
     pub(crate) fn environment(&self, task: &Task, secrets: &Path) -> BTreeMap<String, String> {
-        let variable = |name: &str| match name {
-            DEFAULT => "NOMAD_TOKEN".to_owned(),
-            name => format!("NOMAD_TOKEN_{name}"),
-        };
         let tokens = wanted(task).filter(|identity| identity.env).filter_map(|identity| {
             let held = self.identity(&task.name, &identity.name)?;
-            Some((variable(&identity.name), held.signed.token.reveal().to_owned()))
+            Some((token_variable(&identity.name), held.signed.token.reveal().to_owned()))
         });
         let mut env: BTreeMap<String, String> = tokens.collect_map();
         if !env.is_empty() {
@@ -132,5 +161,13 @@ impl TaskCredentials {
         let access = self.0.lock().get(task.name.as_str()).and_then(|credentials| credentials.access.clone());
         env.extend(access.iter().flat_map(|access| access.environment(task)));
         env
+    }
+}
+
+/// Returns the name of the variable that holds an identity's token.
+fn token_variable(identity: &str) -> String {
+    match identity {
+        DEFAULT => "NOMAD_TOKEN".to_owned(),
+        name => format!("NOMAD_TOKEN_{name}"),
     }
 }

@@ -113,25 +113,32 @@ fn job_environment(
     Ok(environment(&inputs, &config.drivers.denied_environment))
 }
 
-/// Adds what templates rendered for the environment of a task.
-fn add_rendered(
-    env: &mut BTreeMap<String, String>,
+/// Returns what templates rendered for the environment of a task.
+fn rendered_environment(
     config: &Config,
     node: &Node,
     alloc: &AllocContext,
     task: &Task,
     network: Option<&Network>,
-) -> Result<(), ResolveError> {
+) -> Result<BTreeMap<String, String>, ResolveError> {
     let Some(paths) = alloc.paths.as_ref().filter(|_| task.templates.iter().any(|one| one.env)) else {
-        return Ok(());
+        return Ok(BTreeMap::new());
     };
     let host_env = job_environment(config, node, alloc, &task.name, FsIsolation::None, network)?;
     let secrets = alloc.credentials.secrets(&task.name);
     let scope = Scope { node, region: &config.region, env: &host_env, secrets: &secrets };
     let rendered = task.templates.iter().filter(|one| one.env).map(|one| scope.text(&one.destination));
     let rendered = env_of_templates(paths, &task.name, rendered);
-    env.extend(rendered.map_err(|error| ResolveError::Environment(Box::new(error)))?);
-    Ok(())
+    rendered.map_err(|error| ResolveError::Environment(Box::new(error)))
+}
+
+/// Returns the variables whose values a driver may quote in an error, since they are in the task's configuration.
+fn interpolated(mut variables: BTreeMap<String, String>, task: &TaskConfig) -> BTreeMap<String, String> {
+    let mut texts: Vec<&str> = task.config.values().flat_map(integrations::strings).collect();
+    texts.extend(task.user.as_deref());
+    texts.extend(task.mounts.iter().map(|mount| mount.target.as_str()));
+    variables.retain(|_, value| texts.iter().any(|text| text.contains(value.as_str())));
+    variables
 }
 
 /// Resolves a task of an allocation on `node`.
@@ -150,7 +157,8 @@ pub(crate) fn resolve(
     let resources = resources(task, alloc, node);
     let dirs = alloc.paths.as_ref().map_or_else(nowhere, |paths| paths.task(name));
     let mut env = job_environment(config, node, alloc, name, driver.capabilities().fs_isolation, network)?;
-    add_rendered(&mut env, config, node, alloc, task, network)?;
+    let rendered = rendered_environment(config, node, alloc, task, network)?;
+    env.extend(rendered.clone());
     let secrets = alloc.credentials.secrets(name);
     let scope = Scope { node, region: &config.region, env: &env, secrets: &secrets };
     let mut block = match &task.config {
@@ -170,7 +178,7 @@ pub(crate) fn resolve(
         Vec::new()
     };
     take_long(&mut env);
-    Ok(TaskConfig {
+    let resolved = TaskConfig {
         id: alloc.task_id(name),
         config: block,
         user,
@@ -186,7 +194,11 @@ pub(crate) fn resolve(
         mounts,
         devices: block_devices(&shared.csi_mounts, alloc, task),
         network: network.map(Network::of_tasks),
-    })
+    };
+    if !rendered.is_empty() {
+        alloc.credentials.put_interpolated(name, interpolated(rendered, &resolved));
+    }
+    Ok(resolved)
 }
 
 fn port(port: &AssignedPort) -> TaskPort {

@@ -5,9 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::{Config, ShutdownMode};
-use model::{ChangeScript, ClientStatus, DesiredStatus, DispatchPayload, Job, Nanos, Template, TemplateWait};
+use model::{
+    ChangeScript, ClientStatus, DesiredStatus, DispatchPayload, Identity, Job, Nanos, Template, TemplateWait,
+};
 
-use crate::fixture::{Host, alive, block_on, eventually, id, shell, text};
+use crate::fixture::{Host, alive, block_on, eventually, id, set_config, shell, text};
 use crate::outage::{crash, run};
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
@@ -18,6 +20,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("what_a_changed_template_owes_is_kept_for_the_next_agent", owed),
     ("restarts_of_task_and_agent_keep_rendered_files_unless_the_policy_says_otherwise", kept),
     ("a_restart_renders_what_has_changed_or_is_gone", refreshed),
+    ("events_show_no_rendered_variable_and_no_identity", redacted),
 ];
 
 pub(crate) fn template(data: &str, destination: &str, mode: &str) -> Template {
@@ -265,5 +268,23 @@ fn refreshed() {
         host.servers.serve(&[2]);
         crash(&host, alloc);
         assert_eq!(run(&host, alloc, 2).await, "2;1;fixed");
+    });
+}
+
+fn redacted() {
+    block_on(async {
+        let (host, alloc) = (Host::new(), id());
+        let _client = host.client().await;
+        let command = "/x/${WORD}/${NOMAD_TOKEN}";
+        let mut job = shell("batch", 0, "");
+        set_config(&mut job, serde_json::json!({ "command": command }));
+        job.task_groups[0].tasks[0].identity =
+            Some(Identity { name: "default".to_owned(), env: true, ..Identity::default() });
+        let env = Template { env: true, ..template("WORD=hunter2", "secrets/env", "noop") };
+        host.servers.assign(&with(job, vec![env]), &[alloc]);
+
+        let events = host.reach(alloc, ClientStatus::Failed).await;
+        assert!(events.contains(command), "{events}");
+        assert!(!events.contains("hunter2"), "{events}");
     });
 }
