@@ -1,6 +1,7 @@
 //! The directory of an allocation: how it is laid out, made, browsed and removed.
 //!
 //! ```text
+//!  <alloc_dir>/<id>                            closed to other users of the host
 //!  <alloc_dir>/<id>/alloc/{data,logs,tmp}      shared by the tasks
 //!  <alloc_dir>/<id>/<task>/{local,secrets,tmp} secrets is a tmpfs of mode 0700
 //! ```

@@ -43,6 +43,7 @@ mod node;
 mod node_record;
 mod notes;
 mod outage;
+mod permissions;
 mod postponed;
 mod progress;
 mod reports;

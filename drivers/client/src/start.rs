@@ -29,7 +29,7 @@ use crate::shared::{Parts, Shared};
 use crate::state_db::{StateDb, StateError};
 use crate::sweep::{Roots, sweep_leftovers};
 use crate::volumes::Volumes;
-use crate::{Config, ServerLink, credentials, csi, external, gc, session};
+use crate::{Config, ServerLink, credentials, csi, external, gc, permissions, session};
 
 /// An error from starting a client.
 #[derive(Debug, thiserror::Error)]
@@ -100,6 +100,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
     let devices = Devices::new(&config.devices, config.sim.is_some());
     if config.sim.is_none() {
         drivers.add_plugins(external::start(&config, &node).await);
+        permissions::close_directories(&config, &drivers, &recorded);
         node.drivers.extend(drivers.fingerprint_plugins().await);
         node.attributes.extend(node::host::of_drivers(&node.drivers));
         devices.describe(drivers.plugins(), &mut node).await;

@@ -104,6 +104,12 @@ pub trait Driver: Send + Sync {
         None
     }
 
+    /// Returns the socket of the service that would run a task, if that service may be unprivileged. The socket's owner is
+    /// let into the task's directories.
+    fn service_socket(&self, _task: &TaskConfig) -> Option<&std::path::Path> {
+        None
+    }
+
     /// Finds out whether the driver works on this host.
     fn fingerprint(&self) -> BoxFuture<'_, Fingerprint>;
 

@@ -3,6 +3,7 @@
 //! The only crate of the workspace with `unsafe`; each block says why it is sound. It never decides anything (the
 //! executor and the client do) and never touches a cgroup outside the name that its caller gave.
 
+pub mod acl;
 pub mod beneath;
 pub mod cgroup;
 pub mod descendants;

@@ -18,7 +18,7 @@ use crate::assemble::{Agent, Parts, ServerParts};
 use crate::error::AgentError;
 use crate::reload::Reload;
 use crate::shutdown;
-use agent_host::directories::{make_dir, make_passable_dir};
+use agent_host::directories::{make_dir, make_passable_dir, make_temporary_dir};
 use agent_host::signals::{Hangups, StopSignal, stop_requested};
 
 /// The absence that a stopping agent announces: enough time for a restart or an upgrade.
@@ -144,7 +144,9 @@ async fn reload_on_hangup(mut hangups: Hangups, reload: &Reload) {
 
 async fn start(config: &AgentConfig, reload: Reload) -> Result<Agent, AgentError> {
     let data_dir = config.data_dir.clone().unwrap_or_default();
-    if config.client.enabled {
+    if config.ephemeral && data_dir.parent() == Some(&std::env::temp_dir()) {
+        make_temporary_dir(&data_dir)?
+    } else if config.client.enabled {
         make_passable_dir(&data_dir)?
     } else {
         make_dir(&data_dir)?

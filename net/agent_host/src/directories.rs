@@ -1,13 +1,11 @@
 //! Directories of agents, and who gets into them.
 
-use std::fs::{DirBuilder, Permissions, metadata, set_permissions};
-use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
+use std::fs::DirBuilder;
+use std::io;
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::Path;
 
 use crate::HostError;
-
-/// The right to pass through a directory, for everybody.
-const PASS: u32 = 0o011;
 
 /// Makes a directory that only its owner gets into.
 pub fn make_dir(dir: &Path) -> Result<(), HostError> {
@@ -15,18 +13,18 @@ pub fn make_dir(dir: &Path) -> Result<(), HostError> {
 }
 
 /// Makes a directory above those of tasks: tasks with users of their own pass through it, and see no names in it. What
-/// is not for them has modes of its own.
+/// is not for them has modes of its own. A directory that exists keeps its mode.
 pub fn make_passable_dir(dir: &Path) -> Result<(), HostError> {
-    make(dir, 0o700 | PASS)?;
-    let opened = metadata(dir).and_then(|found| {
-        let mode = found.permissions().mode() & 0o7777;
-        // Earlier versions closed it.
-        if mode & PASS == PASS { Ok(()) } else { set_permissions(dir, Permissions::from_mode(mode | PASS)) }
-    });
-    if let Err(error) = opened {
-        tracing::warn!(dir = %dir.display(), %error, "tasks with users of their own cannot reach their directories");
+    make(dir, 0o711)
+}
+
+/// Makes the directory of a development agent. Its name can be guessed, so one that another user has put there is refused.
+pub fn make_temporary_dir(dir: &Path) -> Result<(), HostError> {
+    make_passable_dir(dir)?;
+    if dir.symlink_metadata().is_ok_and(|found| found.uid() == rustix::process::geteuid().as_raw()) {
+        return Ok(());
     }
-    Ok(())
+    Err(HostError::File { path: dir.to_owned(), source: io::Error::other("it belongs to another user") })
 }
 
 fn make(dir: &Path, mode: u32) -> Result<(), HostError> {
@@ -36,6 +34,9 @@ fn make(dir: &Path, mode: u32) -> Result<(), HostError> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs::{Permissions, metadata, set_permissions};
+    use std::os::unix::fs::PermissionsExt as _;
+
     use super::*;
 
     #[test]
@@ -46,8 +47,8 @@ mod tests {
         make_passable_dir(&dir).expect("made");
         assert_eq!((mode(&parent), mode(&dir)), (0o711, 0o711));
         set_permissions(&dir, Permissions::from_mode(0o700)).expect("closed");
-        make_passable_dir(&dir).expect("opened");
-        assert_eq!(mode(&dir), 0o711);
+        make_passable_dir(&dir).expect("kept");
+        assert_eq!(mode(&dir), 0o700, "an administrator's mode stays");
         make_dir(&dir.join("server")).expect("made");
         assert_eq!(mode(&dir.join("server")), 0o700);
     }

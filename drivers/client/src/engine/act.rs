@@ -151,13 +151,13 @@ impl Engine {
         }
         let before: Vec<Ended> = runner.slot(task).last.take().into_iter().collect();
         let ended = self.chain(before, async move {
+            let notes = Notes::new(sender.clone(), id, &name);
             let event = match action {
                 task::Action::Prepare(step) => {
-                    let notes = Notes::new(sender.clone(), id, &name);
                     Some(operate::prepare_task(&shared, &context, &notes, step, interrupted).await)
                 }
                 task::Action::Interrupt => None,
-                task::Action::Start => Some(operate::start(&shared, &context, &name).await),
+                task::Action::Start => Some(operate::start(&shared, &context, &notes).await),
                 task::Action::Stop { signal, timeout } => {
                     operate::stop(&shared, &context, &name, &signal, timeout).await;
                     None

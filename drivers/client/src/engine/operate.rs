@@ -18,7 +18,7 @@ use crate::postponed::remove_or_postpone;
 use crate::setup;
 use crate::shared::Shared;
 use crate::task::{AllocContext, resolve, unsupported_in_group};
-use crate::{csi, devices, network, services};
+use crate::{csi, devices, network, permissions, services};
 
 /// The time that a driver gets to repeat how a task ended.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -81,7 +81,8 @@ pub(super) async fn prepare_task(
 }
 
 /// Starts a task and records how to find it again, before anybody learns that it runs.
-pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, task: &Name) -> task::Event {
+pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &Notes) -> task::Event {
+    let task = &Name::from(notes.task());
     let failed =
         |message: String, recoverable| task::Event::StartFailed { message: Name::from(message), recoverable };
     let wanted = context.task(task).map_or("", |task| task.driver.as_str());
@@ -105,6 +106,9 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, task: &N
     };
     if let Err(error) = csi::add_to_task(&shared.config.state_dir, context, isolation, &mut config) {
         return failed(error.to_string(), false);
+    }
+    if let Err(error) = permissions::admit(shared, context, &*driver, &config, notes).await {
+        return failed(format!("cannot let the task's user into its directories: {error}"), true);
     }
     let id = config.id.clone();
     if shared.db.has_handle(context.id, task) {

@@ -18,7 +18,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("the_default_of_users_that_exec_denies_is_root", root_is_denied),
 ];
 
-fn skipped() -> bool {
+pub(crate) fn skipped() -> bool {
     let limited = Hierarchies::detect().is_ok_and(|found| found.obstacle().is_none());
     !limited || sandbox::isolate::missing().is_some()
 }

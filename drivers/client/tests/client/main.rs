@@ -15,6 +15,7 @@ mod metadata;
 mod migrate;
 mod network;
 mod outage;
+mod permissions;
 mod reattach;
 mod run;
 mod servers;
@@ -93,6 +94,7 @@ fn main() {
         states::TESTS,
         volumes::TESTS,
     ];
-    let trials = tests.iter().flat_map(|tests| tests.iter()).map(trial).collect();
+    let need_root = permissions::TESTS.iter().map(|test| trial(test).with_ignored_flag(exec::skipped()));
+    let trials = tests.iter().flat_map(|tests| tests.iter()).map(trial).chain(need_root).collect();
     libtest_mimic::run(&Arguments::from_args(), trials).exit();
 }

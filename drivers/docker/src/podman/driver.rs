@@ -16,6 +16,7 @@ use futures::future::join_all;
 
 use super::settings::DEFAULT_SOCKET;
 use super::{NAME, PodmanSettings, config, start};
+use crate::config::Config;
 use crate::daemon::{Connection, Daemon};
 use crate::leftovers::Reaper;
 use crate::record::{Record, Records};
@@ -59,7 +60,9 @@ impl Podman {
         Self { services: settings.sockets.iter().map(service).collect(), settings }
     }
 
-    fn named(&self, name: &str) -> Result<&Service, StartError> {
+    fn service_of(&self, config: &Config) -> Result<&Service, StartError> {
+        let socket = config.filled("socket");
+        let name = socket.as_deref().unwrap_or(DEFAULT_SOCKET);
         let found = self.services.iter().find(|service| service.name == name);
         found.or(self.services.first().filter(|_| name == DEFAULT_SOCKET)).ok_or_else(|| {
             let known: Vec<&str> = self.services.iter().map(|service| service.name.as_str()).collect();
@@ -125,6 +128,11 @@ impl Driver for Podman {
         Capabilities { send_signals: true, exec: true, fs_isolation: FsIsolation::Image }
     }
 
+    fn service_socket(&self, task: &TaskConfig) -> Option<&Path> {
+        let service = self.service_of(&config::decode(&task.config).ok()?).ok()?;
+        service.daemon.endpoint().strip_prefix("unix://").map(Path::new)
+    }
+
     fn fingerprint(&self) -> BoxFuture<'_, Fingerprint> {
         Box::pin(self.probe())
     }
@@ -136,7 +144,7 @@ impl Driver for Podman {
     fn start(&self, task: TaskConfig) -> BoxFuture<'_, Result<TaskHandle, StartError>> {
         Box::pin(async move {
             let config = config::decode(&task.config)?;
-            let service = self.named(config.filled("socket").as_deref().unwrap_or(DEFAULT_SOCKET))?;
+            let service = self.service_of(&config)?;
             start::start(&service.tasks, &self.settings, &config, &task).await
         })
     }

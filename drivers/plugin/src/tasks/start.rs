@@ -10,6 +10,7 @@ use executor::{Collector, Pipes, chain, now_ns};
 use grpc::Status;
 use primitives::Core;
 use prost::Message;
+use sandbox::acl;
 use sandbox::cgroup::{CgroupError, Group, GroupName, Hierarchies, Mode};
 
 use super::Record;
@@ -124,8 +125,10 @@ fn prepare(plugin: &Plugin, session: &Session, task: &TaskConfig, record: &mut R
     if session.dynamic_users && task.user.is_none() {
         let mut taken = plugin.context.users.lock();
         let free = { DYNAMIC_USERS }.find(|id| taken.insert(*id));
-        record.dynamic_user = Some(free.ok_or_else(|| io::Error::other("all dynamic users are taken"))?);
+        let id = free.ok_or_else(|| io::Error::other("all dynamic users are taken"))?;
+        record.dynamic_user = Some(id);
         std::os::unix::fs::lchown(&task.dirs.secrets, free, free)?;
+        acl::admit(&task.dirs.alloc, acl::User { uid: id, gid: id })?;
     }
     record.save(&plugin.dir)?;
     if let Some(Err(error)) =

@@ -24,7 +24,7 @@ use wire::{Region, Role};
 
 use super::actor::{self, Actor, Stage, bridge, cgroup};
 use crate::error::AgentError;
-use agent_host::directories::make_passable_dir;
+use agent_host::directories::{make_passable_dir, make_temporary_dir};
 use agent_host::signals::{StopSignal, stop_requested, terminal_closed};
 
 /// The time limit for a cluster to become ready.
@@ -107,7 +107,11 @@ impl DevCluster {
             Some(dir) => std::path::absolute(dir).unwrap_or_else(|_| dir.clone()),
             None => std::env::temp_dir().join(format!("nomadctl-dev-{pid}")),
         };
-        make_passable_dir(&dir)?;
+        if options.persist.is_some() {
+            make_passable_dir(&dir)?;
+        } else {
+            make_temporary_dir(&dir)?;
+        }
         let clients = options.clients * options.regions;
         let client_dir = |number: usize| dir.join(format!("client-{number}"));
         let record = Record {
