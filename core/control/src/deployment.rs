@@ -237,14 +237,17 @@ fn is_unhealthy(alloc: &Alloc) -> bool {
 fn failure(state: &State, deployment: &Deployment, now: Timestamp) -> Option<&'static str> {
     let gives_up = |alloc: &Alloc| {
         let group = deployment.groups.get(&alloc.group);
-        // What fails of a system job begins anew on its node with the next evaluation.
-        let stays_failed = !alloc.job.kind().is_system() && !may_move(alloc);
-        group.is_some_and(|group| group.progress_deadline == Nanos::ZERO) || stays_failed
+        group.is_some_and(|group| group.progress_deadline == Nanos::ZERO) || !may_move(alloc)
     };
-    let has_unhealthy = deployment.groups.values().any(|group| group.unhealthy > 0);
-    if has_unhealthy
-        && state.failing_allocs_of_deployment(deployment.id).any(|one| is_unhealthy(one) && gives_up(one))
-    {
+    let failing = || state.failing_allocs_of_deployment(deployment.id);
+    let is_hopeless = if state.job(&deployment.job).is_some_and(|job| job.kind().is_system()) {
+        // A system job has no other node to try, and no reschedule policy that would pace attempts on the same one.
+        failing().any(|alloc| alloc.failed_before_healthy() || (is_unhealthy(alloc) && alloc.next.is_none()))
+    } else {
+        let has_unhealthy = deployment.groups.values().any(|group| group.unhealthy > 0);
+        has_unhealthy && failing().any(|alloc| is_unhealthy(alloc) && gives_up(alloc))
+    };
+    if is_hopeless {
         return Some("Failed due to unhealthy allocations");
     }
     let late = |group: &DeploymentGroup| {

@@ -226,7 +226,8 @@ fn evals_of_allocs(
 ) -> Vec<Eval> {
     let mut jobs = BTreeMap::new();
     let allocs = state.allocs_on_node(node.id).filter(|alloc| !alloc.client_terminal());
-    for alloc in allocs.filter(|alloc| wanted(alloc.job.kind())) {
+    // An allocation that is stopping holds its quota until it has ended, or an evaluation finds it lost.
+    for alloc in allocs.filter(|alloc| wanted(alloc.job.kind()) || alloc.desired.is_terminal()) {
         jobs.entry(alloc.job_key()).or_insert_with(|| alloc.job.clone());
     }
     jobs.into_iter()

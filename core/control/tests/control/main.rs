@@ -26,6 +26,7 @@ mod repairs;
 mod requests;
 mod rollbacks;
 mod servers;
+mod system_updates;
 mod terms;
 mod turns;
 mod volumes;

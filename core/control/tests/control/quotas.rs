@@ -1,13 +1,14 @@
 //! Quotas: what exceeds one waits, and goes on when something was given back or more is allowed.
 
+use control::{EvalIds, request};
 use expect_test::expect;
 use governance::Namespace;
-use model::{Quota, QuotaLimit, QuotaResources, QuotaSpec};
+use model::{ClientStatus, Job, NodeStatus, Quota, QuotaLimit, QuotaResources, QuotaSpec};
 use state::Command;
 use state::apply::QuotaCommand;
 
 use crate::cluster::Cluster;
-use crate::servers::{add_node, counted, register, registration, stop};
+use crate::servers::{add_node, counted, register, registration, report_all_healthy, stop};
 
 /// Lets allocations ask for that much memory together.
 pub(crate) fn allow(cluster: &mut Cluster, memory_mb: i64) {
@@ -36,6 +37,60 @@ fn running(cluster: &Cluster) -> usize {
     cluster.state.allocs().filter(|alloc| !alloc.is_terminal()).count()
 }
 
+fn end_stopped(cluster: &mut Cluster) {
+    let stopped = cluster.state.allocs().filter(|alloc| alloc.desired.is_terminal());
+    let updates = stopped.map(|alloc| testkit::update(alloc.id, ClientStatus::Complete)).collect();
+    cluster.commit(Command::UpdateAllocs { updates, evals: Vec::new() });
+}
+
+#[test]
+fn a_renamed_group_waits_for_the_quota_of_the_old_one() {
+    let mut cluster = held(1, 256);
+    register(&mut cluster, counted("web", 1), 1);
+
+    let mut renamed = counted("web", 1);
+    renamed.task_groups[0].name = "other".to_owned();
+    register(&mut cluster, renamed, 2);
+    assert_eq!(running(&cluster), 0);
+
+    end_stopped(&mut cluster);
+    assert_eq!(running(&cluster), 1);
+}
+
+#[test]
+fn a_job_that_fills_its_quota_can_be_updated() {
+    let mut cluster = held(1, 512);
+    register(&mut cluster, counted("web", 2), 1);
+    report_all_healthy(&mut cluster);
+
+    let mut changed = counted("web", 2);
+    changed.task_groups[0].tasks[0].user = "other".to_owned();
+    register(&mut cluster, changed, 2);
+    report_all_healthy(&mut cluster);
+    report_all_healthy(&mut cluster);
+
+    let live = cluster.state.allocs().filter(|alloc| !alloc.client_terminal());
+    assert_eq!(live.map(|alloc| alloc.job.version).collect::<Vec<_>>(), [1, 1]);
+    assert_eq!(cluster.state.quota_use("team").memory_mb, 512);
+}
+
+#[test]
+fn an_allocation_whose_node_dies_while_it_stops_gives_its_quota_back() {
+    for kind in ["service", "batch", "system", "sysbatch"] {
+        let mut cluster = held(1, 256);
+        let mut job = Job { job_type: kind.to_owned(), ..testkit::system_job("web") };
+        register(&mut cluster, job.clone(), 1);
+        job.task_groups[0].count = 0;
+        register(&mut cluster, job, 2);
+        assert_eq!(cluster.state.quota_use("team").memory_mb, 256, "{kind}");
+
+        let (mut ids, node) = (EvalIds::new(7), testkit::node_id(1));
+        let down = request::set_status(&cluster.state, cluster.now, &mut ids, node, NodeStatus::Down);
+        cluster.commit(down.unwrap());
+        assert_eq!(cluster.state.quota_use("team").memory_mb, 0, "{kind}");
+    }
+}
+
 #[test]
 fn what_exceeds_the_quota_waits_until_another_job_stops() {
     let mut cluster = held(2, 1024);
@@ -52,6 +107,8 @@ fn what_exceeds_the_quota_waits_until_another_job_stops() {
     assert_eq!((&*blocked.quota, reasons), ("team", vec!["memory exhausted (1280 needed > 1024 limit)"]));
 
     stop(&mut cluster, "old", 3);
+    assert_eq!(running(&cluster), 2, "stopped tasks count until they have ended");
+    end_stopped(&mut cluster);
     expect![[r#"
         1 × eval job-register complete
         1 × eval queued-allocs complete

@@ -154,6 +154,16 @@ impl Alloc {
         self.client.is_terminal()
     }
 
+    /// Whether it failed before it was ever healthy, and has been neither stopped nor replaced.
+    #[must_use]
+    pub fn failed_before_healthy(&self) -> bool {
+        let was_healthy = self.health.is_some_and(|health| health.healthy == Some(true));
+        self.client == ClientStatus::Failed
+            && !was_healthy
+            && !self.desired.is_terminal()
+            && self.next.is_none()
+    }
+
     /// Desired transitions, which wait for the next evaluation.
     #[must_use]
     pub fn transition(&self) -> AllocTransition {

@@ -21,7 +21,7 @@ pub struct QuotaUse {
     pub cpu_mhz: u64,
     /// Cores.
     pub cores: u64,
-    /// Memory in MiB.
+    /// Memory in MiB, secrets included.
     pub memory_mb: u64,
     /// Memory in MiB that tasks may reach.
     pub memory_max_mb: u64,
@@ -40,20 +40,22 @@ impl QuotaUse {
 
     fn add_task(&mut self, task: &Task) {
         let Some(resources) = &task.resources else { return };
-        let unsigned = |number: i64| u64::try_from(number).unwrap_or(0);
+        // Jobs that an earlier release stored may ask for any number.
+        let unsigned = |number: i64| u64::try_from(number).unwrap_or(0).min(UNBOUNDED_MB);
         if resources.cores > 0 {
             self.cores += unsigned(resources.cores);
         } else {
             self.cpu_mhz += unsigned(resources.cpu);
         }
-        let memory = unsigned(resources.memory_mb);
-        self.memory_mb += memory;
+        let (memory, secrets) = (unsigned(resources.memory_mb), unsigned(resources.secrets_mb));
+        self.memory_mb += memory + secrets;
         self.memory_max_mb += match resources.memory_max_mb {
             max if max < 0 => UNBOUNDED_MB,
-            max => unsigned(max).max(memory),
+            max => unsigned(max).max(memory) + secrets,
         };
         for device in resources.devices.iter().filter(|device| device.count > 0) {
-            *self.devices.entry(Name::from(device.name.as_str())).or_default() += device.count;
+            *self.devices.entry(Name::from(device.name.as_str())).or_default() +=
+                device.count.min(u32::MAX.into());
         }
     }
 
@@ -127,6 +129,14 @@ mod tests {
         let expected =
             QuotaUse { cpu_mhz: 500, cores: 2, memory_mb: 356, memory_max_mb: 556, ..QuotaUse::default() };
         assert_eq!(QuotaUse::of(&group), expected);
+    }
+
+    #[test]
+    fn secrets_count_as_memory() {
+        let resources =
+            Resources { memory_mb: 90, memory_max_mb: 100, secrets_mb: 80, ..Resources::default() };
+        let used = QuotaUse::of(&TaskGroup { tasks: vec![task(resources)], ..TaskGroup::default() });
+        assert_eq!((used.memory_mb, used.memory_max_mb), (170, 180));
     }
 
     #[test]

@@ -129,7 +129,7 @@ impl Writer<'_, '_> {
         *self.builder.desired_of(&outcome.group) = outcome.desired;
         for stop in &outcome.stops {
             self.builder.stop(stop);
-            self.placer.stop(&stop.alloc);
+            self.placer.stop_for(&stop.alloc, stop.reason);
         }
         for note in &outcome.notes {
             self.builder.update(InPlaceUpdate {

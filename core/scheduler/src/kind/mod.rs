@@ -7,6 +7,7 @@ mod stay;
 mod sysbatch;
 mod system;
 mod system_diff;
+mod system_health;
 mod system_plan;
 
 pub(crate) use batch::batch;

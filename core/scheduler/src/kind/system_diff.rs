@@ -24,12 +24,14 @@ pub(super) enum SystemClass {
 /// One name on one node.
 pub(super) type Slot = (NodeId, Name, u32);
 
+/// A name to place, with an ended allocation of the same name if there is one.
+pub(super) type Vacancy = (Slot, Option<Arc<Alloc>>);
+
 /// The allocations of a system job by what is done with them.
 #[derive(Debug, Clone, Default)]
 pub(super) struct SystemDiff {
     pub(super) known: Vec<(Arc<Alloc>, SystemClass)>,
-    /// Names to place, with an ended allocation of the same name if there is one.
-    pub(super) missing: Vec<(Slot, Option<Arc<Alloc>>)>,
+    pub(super) missing: Vec<Vacancy>,
 }
 
 /// The filters of groups that changed, made when first needed.

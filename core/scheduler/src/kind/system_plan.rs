@@ -12,12 +12,13 @@ use state::Snapshot;
 
 use super::generic::{self, FOLLOWUP_SALT};
 use super::stay::Stay;
-use super::system_diff::{Slot, SystemClass, SystemScope};
+use super::system_diff::{Slot, SystemClass, SystemScope, Vacancy};
+use super::system_health::{count_healthy, count_unproven};
 use crate::cluster::Cluster;
 use crate::options::Options;
 use crate::place::{Placer, Rejection, Request};
 use crate::plan_builder::{Extras, PlanBuilder, eligibility};
-use crate::reconcile::{Deployments, Followups, Stop, describe, lost_after, needs_replacement};
+use crate::reconcile::{Deployments, Followups, Stop, Taint, describe, lost_after, needs_replacement, taint};
 
 /// Nodes without room that have a blocked evaluation each, as in Nomad.
 const MOST_ALONE: usize = 64;
@@ -31,7 +32,9 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
     let mut followups = Followups::new(eval, FOLLOWUP_SALT | u128::from(snapshot.index));
     let scope = SystemScope { snapshot, job: &job, now: options.now, sysbatch };
     let cluster = Cluster::new(snapshot, &job);
-    let diff = scope.diff(snapshot.allocs_of_job(&eval.job).cloned().collect(), &cluster.candidate_set().ids);
+    let allocs: Vec<Arc<Alloc>> = snapshot.allocs_of_job(&eval.job).cloned().collect();
+    builder.lose_stopping(&allocs, |alloc| matches!(taint(snapshot, alloc), Taint::Gone | Taint::Down));
+    let diff = scope.diff(allocs, &cluster.candidate_set().ids);
     let deployments =
         if sysbatch { Deployments::default() } else { Deployments::of(snapshot, eval, Some(&job)) };
     let mut placer = Placer::new(snapshot, cluster, &job, eval, options.seed);
@@ -56,8 +59,11 @@ pub(super) fn run(snapshot: &Snapshot, eval: &Eval, options: &Options<'_>, sysba
             updates.entry(Name::clone(group)).or_default();
         }
     }
-    writer.update(updates);
-    writer.place(diff.missing);
+    let has_failed =
+        |(_, ended): &Vacancy| ended.as_ref().is_some_and(|alloc| alloc.client == ClientStatus::Failed);
+    let (failed, missing) = diff.missing.into_iter().partition(has_failed);
+    writer.update(updates, failed);
+    writer.place(missing);
     let blocked = std::mem::take(&mut writer.blocked);
     finish(builder, followups, &placer, &blocked, options)
 }
@@ -112,7 +118,7 @@ impl SystemWriter<'_, '_> {
                 }
             };
             self.builder.stop(&stop);
-            self.placer.stop(&stop.alloc);
+            self.placer.stop_for(&stop.alloc, stop.reason);
         }
         updates
     }
@@ -141,7 +147,7 @@ impl SystemWriter<'_, '_> {
     }
 
     /// Updates allocations where they run, and replaces the others as fast as the group allows.
-    fn update(&mut self, updates: BTreeMap<Name, Vec<Arc<Alloc>>>) {
+    fn update(&mut self, updates: BTreeMap<Name, Vec<Arc<Alloc>>>, failed: Vec<Vacancy>) {
         let mut stay = Stay::new(self.snapshot, self.job);
         let job = Arc::clone(self.job);
         let mut sorted = Vec::new();
@@ -153,7 +159,8 @@ impl SystemWriter<'_, '_> {
             sorted.push((name, replaced, in_place));
         }
         self.open_deployment(&sorted);
-        let unproven = self.unproven();
+        let mut unproven = count_unproven(self.snapshot, self.deployment);
+        self.retry(failed, &mut unproven);
         for (name, replaced, in_place) in sorted {
             self.builder.desired_of(&name).in_place_update += in_place.len() as u64;
             for alloc in &in_place {
@@ -171,15 +178,20 @@ impl SystemWriter<'_, '_> {
         }
     }
 
-    /// Counts the live allocations of the current deployment that are not healthy yet, by group.
-    fn unproven(&self) -> BTreeMap<Name, usize> {
-        let mut counts = BTreeMap::new();
-        let current = self.deployments.current.as_deref().or(self.builder.plan.deployment.as_ref());
-        let allocs = current.into_iter().flat_map(|current| self.snapshot.allocs_of_deployment(current.id));
-        for alloc in allocs.filter(|alloc| !alloc.is_terminal() && !is_healthy(alloc)) {
-            *counts.entry(alloc.group.clone()).or_default() += 1;
+    /// Replaces failed allocations, and counts the replacements as unproven: a new version is tried first where the job is
+    /// down already. What failed in the active deployment stays as it is, and fails that deployment.
+    fn retry(&mut self, failed: Vec<Vacancy>, unproven: &mut BTreeMap<Name, usize>) {
+        let active = self.deployment;
+        let fails_deployment =
+            |alloc: &Alloc| !active.is_none() && alloc.deployment == active && alloc.failed_before_healthy();
+
+        for (slot, ended) in failed {
+            if !ended.as_deref().is_some_and(fails_deployment) && self.place_one(&slot, ended.as_ref(), false)
+            {
+                self.builder.desired_of(&slot.1).place += 1;
+                *unproven.entry(slot.1).or_default() += 1;
+            }
         }
-        counts
     }
 
     fn replace(&mut self, name: &Name, allocs: &[Arc<Alloc>], unproven: usize) {
@@ -229,11 +241,12 @@ impl SystemWriter<'_, '_> {
             return (0, false);
         }
         let state = deployment.groups.get(group).cloned().unwrap_or_default();
+        let free = max_parallel.saturating_sub(unproven);
         if state.desired_canaries > 0 && !state.promoted {
             let missing = (state.desired_canaries as usize).saturating_sub(state.placed_canaries.len());
-            return (missing.min(max_parallel), true);
+            return (missing.min(free), true);
         }
-        (max_parallel.saturating_sub(unproven), false)
+        (free, false)
     }
 
     /// Uses the deployment that runs, or opens one when a version rolls out.
@@ -348,7 +361,7 @@ impl SystemWriter<'_, '_> {
         if !quiet {
             return;
         }
-        let counts = self.healthy(current.id);
+        let counts = count_healthy(self.snapshot, &current);
         let healthy = current.groups.iter().all(|(name, group)| {
             let promoted = group.desired_canaries == 0 || group.promoted;
             let live = counts.get(name).copied().flatten().unwrap_or(0);
@@ -365,23 +378,7 @@ impl SystemWriter<'_, '_> {
         }
     }
 
-    /// Counts the healthy live allocations of a deployment, by group; none where an older one runs on a node that may only be
-    /// silent for a moment.
-    fn healthy(&self, deployment: DeploymentId) -> BTreeMap<Name, Option<u32>> {
-        let mut counts: BTreeMap<Name, Option<u32>> = BTreeMap::new();
-        for alloc in self.snapshot.allocs_of_job(&self.builder.plan.job).filter(|alloc| !alloc.is_terminal())
-        {
-            let count = counts.entry(alloc.group.clone()).or_insert(Some(0));
-            if alloc.deployment == deployment {
-                *count = count.map(|count| count + u32::from(is_healthy(alloc)));
-            } else if alloc.client != ClientStatus::Unknown {
-                *count = None;
-            }
-        }
-        counts
-    }
-
-    fn place(&mut self, missing: Vec<(Slot, Option<Arc<Alloc>>)>) {
+    fn place(&mut self, missing: Vec<Vacancy>) {
         for (slot, ended) in missing {
             if self.place_one(&slot, ended.as_ref(), false) {
                 self.builder.desired_of(&slot.1).place += 1;
@@ -426,10 +423,6 @@ impl SystemWriter<'_, '_> {
             }
         }
     }
-}
-
-fn is_healthy(alloc: &Alloc) -> bool {
-    alloc.health.and_then(|health| health.healthy) == Some(true)
 }
 
 /// Hands the plan over. A node without room gets a blocked evaluation of its own; many nodes share one.

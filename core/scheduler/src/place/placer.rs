@@ -160,6 +160,14 @@ impl<'a> Placer<'a> {
         }
     }
 
+    /// Like [`Self::stop`], but a surplus allocation keeps its share of the quota: no replacement waits for it to end.
+    pub(crate) fn stop_for(&mut self, alloc: &Alloc, reason: model::StopReason) {
+        self.stop(alloc);
+        if reason == model::StopReason::NotNeeded {
+            self.quota.unstop(alloc);
+        }
+    }
+
     /// Gives the room back to an allocation that is not stopped after all.
     pub(crate) fn unstop(&mut self, alloc: &Alloc) {
         self.cluster.unfree(alloc);

@@ -171,6 +171,28 @@ fn updates_are_made_two_at_a_time() {
 }
 
 #[test]
+fn a_failed_update_is_not_repeated_and_takes_a_place_of_max_parallel() {
+    check(
+        r##"
+        node a
+        node b
+        node c
+        job logs system {"Group": {"Update": {"MaxParallel": 2}}}
+        version logs cpu=600 {"Group": {"Update": {"MaxParallel": 2}}}
+        alloc logs 0 a failed v=1 deployment=1 ended=900
+        alloc logs 0 b running v=0 id=b
+        alloc logs 0 c running v=0 id=c
+        deployment logs 1 v=1 {"DesiredTotal": 3, "Placed": 1}
+        eval logs node-update
+        "##,
+        &expect![[r#"
+            place g[0] on b deployed after logs/b
+            stop logs/b "alloc is being updated due to job update"
+        "#]],
+    );
+}
+
+#[test]
 fn a_node_that_drains_stops_it() {
     check(
         r##"

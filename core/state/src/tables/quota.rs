@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, Name, Quota, QuotaUse};
+use model::{Alloc, ClientStatus, Name, Quota, QuotaUse};
 
 use crate::{State, Table};
 
@@ -77,8 +77,8 @@ impl State {
         if self.quotas.is_empty() {
             return;
         }
-        let old = old.filter(|alloc| !alloc.is_terminal());
-        let new = new.filter(|alloc| !alloc.is_terminal());
+        let old = old.filter(|alloc| counts(alloc));
+        let new = new.filter(|alloc| counts(alloc));
         if let (Some(old), Some(new)) = (old, new)
             && Arc::ptr_eq(&old.job, &new.job)
         {
@@ -106,12 +106,18 @@ impl State {
         let mut used = QuotaUse::default();
         let held: Vec<&str> = self.namespaces_of_quota(name).collect();
         if !held.is_empty() {
-            let live = self.allocs().filter(|alloc| !alloc.is_terminal());
+            let live = self.allocs().filter(|alloc| counts(alloc));
             let mine = live.filter(|alloc| held.contains(&alloc.job.namespace.as_str()));
             mine.for_each(|alloc| used.add(&taken(alloc)));
         }
         used
     }
+}
+
+/// An allocation counts until its tasks have ended. One that was stopped on a disconnected node may never be heard of again.
+fn counts(alloc: &Alloc) -> bool {
+    let is_abandoned = alloc.desired.is_terminal() && alloc.client == ClientStatus::Unknown;
+    !alloc.client_terminal() && !is_abandoned
 }
 
 /// Returns an allocation's quota usage; zero if its group is not in its version of the job.
