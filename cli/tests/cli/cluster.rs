@@ -88,6 +88,26 @@ meta {
 }
 
 #[test]
+fn the_example_namespace_is_applied_with_its_allow_lists() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("namespace.hcl");
+    let path = path.to_str().unwrap();
+    assert_eq!(run(&["namespace", "init", path]).code, 0);
+
+    let agent = Agent::start(&[("PUT /v1/namespace", 200, "")]);
+    let ran = run(&["namespace", "apply", "-address", &agent.address, path]);
+    assert_eq!((ran.code, ran.err.as_str()), (0, ""));
+
+    let request = &agent.asked()[0];
+    let body: Value = serde_json::from_str(&request[request.find('{').unwrap()..]).unwrap();
+    let pools = json!({ "Default": "default", "Allowed": null, "Denied": ["prod-*", "all"] });
+    let clusters = json!({ "Default": "default", "Allowed": [], "Denied": null });
+    assert_eq!(body["NodePoolConfiguration"], pools);
+    assert_eq!(body["VaultConfiguration"], clusters);
+    assert_eq!(body["ConsulConfiguration"], clusters);
+}
+
+#[test]
 fn node_pools_read_as_nomad_shows_them() {
     let pool = json!({ "Name": "arm", "Description": "ARM nodes", "Meta": { "arch": "arm64" } });
     let list = json!([

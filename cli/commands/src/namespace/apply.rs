@@ -56,6 +56,9 @@ impl ApplyArgs {
             namespace["Quota"] = quota.as_str().into();
         }
         let name = namespace.get("Name").and_then(Value::as_str).unwrap_or_default().to_owned();
+        if pool_all_escapes(&namespace["NodePoolConfiguration"]) {
+            context.ui.warn(r#"Warning: jobs reach the denied node pools through the pool "all", unless it is denied too"#);
+        }
         let asked = client.namespaces().apply(namespace).await;
         asked.map_err(|error| CommandError::request("applying namespace", &error))?;
         context.ui.print(&format!("Successfully applied namespace {name:?}!"));
@@ -66,7 +69,10 @@ impl ApplyArgs {
 /// The namespace that HCL describes, as the API has it.
 fn namespace(file: &str, text: &str) -> Result<Value, CommandError> {
     let file = Spec::parse(file, text)?;
-    file.check_names(&["name", "description", "quota"], &["meta", "capabilities", "node_pool_config"])?;
+    file.check_names(
+        &["name", "description", "quota"],
+        &["meta", "capabilities", "node_pool_config", "vault", "consul"],
+    )?;
     let capabilities = file.block("capabilities")?.map(|block| {
         let names = [
             "enabled_task_drivers",
@@ -81,20 +87,38 @@ fn namespace(file: &str, text: &str) -> Result<Value, CommandError> {
             "EnabledNetworkModes": modes?, "DisabledNetworkModes": no_modes?,
         }))
     });
-    let pools = file.block("node_pool_config")?.map(|block| {
-        block.check_names(&["default", "allowed", "denied"], &[])?;
-        Ok::<_, CommandError>(json!({
-            "Default": block.text("default")?.unwrap_or_default(),
-            "Allowed": block.texts("allowed")?,
-            "Denied": block.texts("denied")?,
-        }))
-    });
     Ok(json!({
         "Name": file.text("name")?.unwrap_or_default(),
         "Description": file.text("description")?.unwrap_or_default(),
         "Quota": file.text("quota")?.unwrap_or_default(),
         "Meta": file.map("meta")?,
         "Capabilities": capabilities.transpose()?,
-        "NodePoolConfiguration": pools.transpose()?,
+        "NodePoolConfiguration": allow_list(&file, "node_pool_config")?,
+        "VaultConfiguration": allow_list(&file, "vault")?,
+        "ConsulConfiguration": allow_list(&file, "consul")?,
     }))
+}
+
+/// Reads a block with `default`, `allowed` and `denied`; null if the file has none.
+fn allow_list(file: &Spec, name: &str) -> Result<Value, CommandError> {
+    let Some(block) = file.block(name)? else { return Ok(Value::Null) };
+    block.check_names(&["default", "allowed", "denied"], &[])?;
+
+    let (allowed, denied) = (block.optional_texts("allowed")?, block.optional_texts("denied")?);
+    if allowed.as_ref().is_some_and(Vec::is_empty) && denied.is_some() {
+        return Err(
+            block.wrong("denied", &"cannot be combined with allowed = [], which allows the default only")
+        );
+    }
+    Ok(json!({ "Default": block.text("default")?.unwrap_or_default(), "Allowed": allowed, "Denied": denied }))
+}
+
+/// Returns whether the rules deny some pools, but not the pool that contains every node.
+fn pool_all_escapes(rules: &Value) -> bool {
+    let patterns = |list: &str| rules[list].as_array().map_or(&[][..], Vec::as_slice);
+    let covers_all = |list: &str| {
+        patterns(list).iter().filter_map(Value::as_str).any(|pattern| text::matches_wildcard(pattern, "all"))
+    };
+    let is_allowed = patterns("Allowed").is_empty() || covers_all("Allowed");
+    is_allowed && !patterns("Denied").is_empty() && !covers_all("Denied")
 }

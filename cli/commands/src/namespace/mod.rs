@@ -2,6 +2,7 @@
 
 mod apply;
 mod delete;
+mod init;
 mod inspect;
 mod list;
 mod status;
@@ -14,6 +15,7 @@ subcommands! {
     pub(super) enum NamespaceCommand {
         Apply(apply::ApplyArgs),
         Delete(delete::DeleteArgs),
+        Init(init::InitArgs),
         Inspect(inspect::InspectArgs),
         List(list::ListArgs),
         Status(status::StatusArgs),

@@ -120,6 +120,11 @@ impl Spec {
         }
     }
 
+    /// Like [`Self::texts`], but tells a missing list from an empty one.
+    pub(crate) fn optional_texts(&self, name: &str) -> Result<Option<Vec<String>>, CommandError> {
+        self.attribute(name).map(|_| self.texts(name)).transpose()
+    }
+
     /// A map of texts, written as a block or as an attribute; empty if it is not given.
     pub(crate) fn map(&self, name: &str) -> Result<BTreeMap<String, String>, CommandError> {
         let needed = || self.wrong(name, &"strings, numbers or booleans are needed");
