@@ -16,7 +16,7 @@ use model::{EvalId, EvalTrigger, Job, JobKey, Name, Nanos, Schedule, Timestamp};
 use state::apply::{JobRegistration, RegisteredBy};
 use state::{Command, State};
 
-use crate::request::eval_of;
+use crate::request::{Operation, RequestError, admit, eval_of};
 
 /// Launches that are proposed at a time; the others follow at once.
 pub const BATCH: usize = 64;
@@ -163,18 +163,22 @@ fn launch_of(
     if exclusive && children.is_some_and(|children| children.pending + children.running > 0) {
         return Command::SkipLaunch { key, slot };
     }
-    Command::RegisterJob(Box::new(child_of(now, job, slot, next_id(), RegisteredBy::Launch { slot })))
+    match child_of(state, now, job, slot, next_id(), RegisteredBy::Launch { slot }) {
+        Ok(registration) => Command::RegisterJob(Box::new(registration)),
+        Err(_) => Command::SkipLaunch { key, slot },
+    }
 }
 
 /// The registration of the child that is launched at `slot`.
 pub(crate) fn child_of(
+    state: &State,
     now: Timestamp,
     job: &Job,
     slot: Timestamp,
     eval: EvalId,
     by: RegisteredBy,
-) -> JobRegistration {
-    let child = job.periodic_child(slot);
+) -> Result<JobRegistration, RequestError> {
+    let child = admit(state, job.periodic_child(slot), Operation::Launch)?;
     let eval = eval_of(now, eval, &child, EvalTrigger::PeriodicJob);
-    JobRegistration { job: child, submission: None, enforce_index: None, eval: Some(eval), by }
+    Ok(child.into_registration(by, Some(eval)))
 }

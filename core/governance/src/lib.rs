@@ -8,6 +8,7 @@
 #![warn(clippy::wildcard_enum_match_arm)]
 #![warn(missing_docs)]
 
+mod allow_list;
 mod auth_method;
 mod binding_rule;
 mod namespace;
@@ -16,6 +17,7 @@ mod policy;
 mod pool_algorithm;
 mod token;
 
+pub use allow_list::{AllowList, ClusterRulesError};
 pub use auth_method::{AclAuthMethod, AclAuthMethodDraft};
 pub use binding_rule::{AclBindingRule, AclBindingRuleDraft};
 pub use namespace::{

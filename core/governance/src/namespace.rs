@@ -15,9 +15,9 @@ document! {
         capabilities: Option<NamespaceCapabilities> = "Capabilities" ptr show,
         /// Node pools it may use.
         node_pool: Option<NamespaceNodePool> = "NodePoolConfiguration" ptr show,
-        /// Nomad's Vault settings; stored unchanged.
+        /// Vault clusters it may use; see [`Namespace::vault_clusters`].
         vault: Option<Any> = "VaultConfiguration" ptr show,
-        /// Nomad's Consul settings; stored unchanged.
+        /// Consul clusters it may use; see [`Namespace::consul_clusters`].
         consul: Option<Any> = "ConsulConfiguration" ptr show,
         /// Claims that identities of its jobs may add; kept as it is.
         optional_claims: Option<Any> = "OptionalExtraClaims" ptr show,
@@ -51,9 +51,9 @@ document! {
     NamespaceNodePool / NamespaceNodePoolDraft {
         /// Pool of jobs that name none.
         default: String = "Default" val show,
-        /// Only these pools.
+        /// Only pools that match one of these patterns; empty means any.
         allowed: Vec<String> = "Allowed" val show,
-        /// Not these pools.
+        /// No pools that match one of these patterns.
         denied: Vec<String> = "Denied" val show,
     }
 }

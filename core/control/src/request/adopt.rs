@@ -5,12 +5,12 @@
 use std::collections::BTreeMap;
 
 use model::link::AllocPush;
-use model::{EvalId, EvalTrigger, Job, JobKey, JobLimits, NodeId, TaskGroup, Timestamp};
+use model::{EvalId, EvalTrigger, Job, JobKey, NodeId, TaskGroup, Timestamp};
 use state::apply::{AdoptedAlloc, AdoptedVersion, JobAdoption};
 use state::{ApplyError, Command, State};
 
-use super::RequestError;
-use super::job::{check_against_state, eval_of};
+use super::job::eval_of;
+use super::{Operation, RequestError, Submitter, admit};
 
 /// The reason for refusing to adopt a job.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -63,8 +63,7 @@ impl ForeignJob {
         self,
         state: &State,
         now: Timestamp,
-        region: &str,
-        limits: &JobLimits,
+        submitter: &Submitter<'_>,
         eval: EvalId,
     ) -> Result<Command, AdoptError> {
         let mut versions: Vec<AdoptedVersion> = self.versions.into_values().collect();
@@ -72,10 +71,7 @@ impl ForeignJob {
             if version.job.kind().is_batch() {
                 return Err(AdoptError::Batch);
             }
-            if let Some(text) = version.job.validate_within(limits).error_text() {
-                return Err(RequestError::InvalidJob(text).into());
-            }
-            check_against_state(state, region, &mut version.job)?;
+            version.job = admit(state, version.job.clone(), Operation::Adopt(submitter))?.into_job();
             check_volumes(state, version)?;
         }
         let newest = versions.last().ok_or(RequestError::NoJobId)?;

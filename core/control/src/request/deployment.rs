@@ -8,8 +8,8 @@ use model::{
 };
 use state::{Command, State};
 
-use super::RequestError;
 use super::job::eval_of;
+use super::{Operation, RequestError, admit};
 
 /// The command that fails a deployment by hand; with `auto_revert` its job goes back to the last stable version.
 ///
@@ -50,9 +50,14 @@ pub(crate) fn fail(
             let why = "as current job has same specification";
             (None, format!("{reason} - not rolling back to stable job version {version} {why}"))
         }
-        Some(stable) => {
-            (Some(Job::clone(stable)), format!("{reason} - rolling back to job version {}", stable.version))
-        }
+        Some(stable) => match admit(state, Job::clone(stable), Operation::AutoRevert) {
+            Ok(job) => {
+                (Some(job.into_job()), format!("{reason} - rolling back to job version {}", stable.version))
+            }
+            Err(error) => {
+                (None, format!("{reason} - not rolling back to job version {}: {error}", stable.version))
+            }
+        },
         None if reverts => (None, format!("{reason} - no stable job version to auto revert to")),
         None => (None, reason.to_owned()),
     };

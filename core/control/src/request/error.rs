@@ -56,6 +56,22 @@ pub enum RequestError {
     /// The job is not valid.
     #[error("{0}")]
     InvalidJob(String),
+    /// The caller may not use the job's volumes or storage plugins.
+    #[error("Permission denied")]
+    PermissionDenied,
+    /// The job cannot use a volume in this way.
+    #[error(transparent)]
+    Volume(#[from] crate::csi::ChangeError),
+    /// A dispatched or periodic child is to run something else than its parent gave it.
+    #[error(
+        "job {job:?} runs with the identity of {parent:?}, so its tasks and services cannot be changed: change {parent:?} instead"
+    )]
+    ChildChanged {
+        /// The child.
+        job: String,
+        /// Its parent.
+        parent: String,
+    },
     /// The job is another than the caller believes.
     #[error("Enforcing job modify index {wanted}: {problem}")]
     JobModifyIndex {

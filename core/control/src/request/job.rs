@@ -1,11 +1,10 @@
 //! Requests about jobs: register, deregister, evaluate.
 
-use governance::Namespace;
-use model::{Eval, EvalId, EvalTrigger, Job, JobKey, JobKind, JobSubmission, Timestamp, errors_occurred};
+use model::{Eval, EvalId, EvalTrigger, Job, JobKey, JobKind, JobSubmission, Timestamp};
 use state::apply::JobRegistration;
 use state::{Command, State};
 
-use super::RequestError;
+use super::{AdmittedJob, RequestError};
 
 /// Priority of an evaluation whose job says none.
 const DEFAULT_PRIORITY: u8 = 50;
@@ -13,8 +12,8 @@ const DEFAULT_PRIORITY: u8 = 50;
 /// A job to register.
 #[derive(Debug, Clone)]
 pub struct RegisterJob {
-    /// The job, canonical.
-    pub job: Job,
+    /// The job.
+    pub job: AdmittedJob,
     /// The text it was submitted as.
     pub submission: Option<JobSubmission>,
     /// Only if the specification was last changed at this index; 0 means that it must be new.
@@ -25,8 +24,6 @@ pub struct RegisterJob {
     pub preserve_resources: bool,
     /// Priority of the evaluation; none means the job's.
     pub eval_priority: Option<u8>,
-    /// Whether the caller may register jobs whatever the scheduler configuration says.
-    pub management: bool,
     /// Id for the evaluation.
     pub eval: EvalId,
 }
@@ -60,18 +57,10 @@ pub struct EvaluateJob {
 /// The command that registers a job, with its evaluation.
 ///
 /// # Errors
-/// The job is not valid, or does not belong here.
-pub fn register_job(
-    state: &State,
-    now: Timestamp,
-    region: &str,
-    request: RegisterJob,
-) -> Result<Command, RequestError> {
-    let RegisterJob { mut job, submission, enforce_index, eval_priority, management, eval, .. } = request;
-    if state.config.reject_job_registration && !management {
-        return Err(RequestError::RegistrationRejected);
-    }
-    check_against_state(state, region, &mut job)?;
+/// The priority is out of range, or the stored job has another index than the caller expects.
+pub fn register_job(state: &State, now: Timestamp, request: RegisterJob) -> Result<Command, RequestError> {
+    let RegisterJob { job, submission, enforce_index, eval_priority, eval, .. } = request;
+    let mut job = job.into_job();
     check_priority(eval_priority)?;
     let key = job.key();
     let existing = state.job(&key);
@@ -162,80 +151,6 @@ pub fn evaluate_job(state: &State, now: Timestamp, request: &EvaluateJob) -> Res
         .map(|alloc| (alloc.id, transition))
         .collect();
     Ok(Command::SetAllocTransitions { transitions, evals: vec![eval] })
-}
-
-/// Checks what registering the job would be refused for, though the job itself is right: its namespace, its node pool, and
-/// what they allow.
-///
-/// # Errors
-/// The reason.
-pub fn check_job(state: &State, job: &Job) -> Result<(), RequestError> {
-    let mut job = job.clone();
-    let region = job.region.clone();
-    check_against_state(state, &region, &mut job)
-}
-
-/// Checks what depends on the state: region, namespace and node pool. The job itself is validated by `model`.
-pub(super) fn check_against_state(state: &State, region: &str, job: &mut Job) -> Result<(), RequestError> {
-    if job.id.is_empty() {
-        return Err(RequestError::NoJobId);
-    }
-    if job.region.is_empty() || job.region == "global" {
-        job.region = region.to_owned();
-    }
-    if job.region != region {
-        return Err(RequestError::OtherRegion { wanted: job.region.clone(), here: region.to_owned() });
-    }
-    let Some(namespace) = state.namespace(&job.namespace) else {
-        return Err(RequestError::NoNamespace { job: job.id.clone(), namespace: job.namespace.clone() });
-    };
-    if state.node_pool(&job.node_pool).is_none() {
-        return Err(RequestError::NoNodePool { job: job.id.clone(), pool: job.node_pool.clone() });
-    }
-    if let Some(known) = state.job(&job.key()) {
-        // The groups have what these say, and no API shows them: a job that is read and written back is the same one.
-        job.reschedule.clone_from(&known.reschedule);
-        job.migrate.clone_from(&known.migrate);
-    }
-    let problems = forbidden(namespace, job);
-    if problems.is_empty() { Ok(()) } else { Err(RequestError::InvalidJob(errors_occurred(&problems))) }
-}
-
-/// Returns the parts of a job that its namespace forbids: drivers, network modes, node pools.
-fn forbidden(namespace: &Namespace, job: &Job) -> Vec<String> {
-    let refused = |only: &[String], never: &[String], name: &str| {
-        let listed = |names: &[String]| names.iter().any(|one| one == name);
-        (!only.is_empty() && !listed(only)) || listed(never)
-    };
-    let mut problems = Vec::new();
-    let pool = job.node_pool.as_str();
-    if let Some(pools) = &namespace.node_pool
-        && pool != pools.default
-        && refused(&pools.allowed, &pools.denied, pool)
-    {
-        problems.push(format!("node pool {pool:?} is not allowed in namespace {:?}", namespace.name));
-    }
-    let Some(rules) = &namespace.capabilities else { return problems };
-    for group in &job.task_groups {
-        for task in &group.tasks {
-            if refused(&rules.enabled_task_drivers, &rules.disabled_task_drivers, &task.driver) {
-                let (task, driver) = (&task.name, &task.driver);
-                let name = &namespace.name;
-                problems
-                    .push(format!("driver {driver:?} of task {task:?} is not allowed in namespace {name:?}"));
-            }
-        }
-        for mode in group.networks.iter().map(|network| network.mode.as_str()).filter(|mode| !mode.is_empty())
-        {
-            if refused(&rules.enabled_network_modes, &rules.disabled_network_modes, mode) {
-                let (group, name) = (&group.name, &namespace.name);
-                problems.push(format!(
-                    "network mode {mode:?} of group {group:?} is not allowed in namespace {name:?}"
-                ));
-            }
-        }
-    }
-    problems
 }
 
 pub(super) fn check_index(wanted: u64, existing: Option<u64>) -> Result<(), RequestError> {

@@ -4,7 +4,7 @@ use model::{EvalId, Job, JobKey, JobSubmission, Timestamp};
 use state::{Command, State};
 
 use super::job::register_job;
-use super::{RegisterJob, RequestError};
+use super::{Operation, RegisterJob, RequestError, Submitter, admit};
 
 /// A job to register once more as it was.
 #[derive(Debug, Clone)]
@@ -15,8 +15,6 @@ pub struct RevertJob {
     pub version: u64,
     /// Only if the job is at this version now.
     pub enforce_prior_version: Option<u64>,
-    /// Whether the caller may register jobs whatever the scheduler configuration says.
-    pub management: bool,
     /// Id for the evaluation.
     pub eval: EvalId,
 }
@@ -24,14 +22,14 @@ pub struct RevertJob {
 /// The command that registers an old version of a job, with its text, as the newest.
 ///
 /// # Errors
-/// The job or the version is not there, or the job is at another version than the caller believes.
+/// The job or the version is not there, the job is at another version than the caller believes, or the version is not admitted.
 pub fn revert_job(
     state: &State,
     now: Timestamp,
-    region: &str,
+    submitter: &Submitter<'_>,
     request: &RevertJob,
 ) -> Result<Command, RequestError> {
-    let RevertJob { key, version, enforce_prior_version, management, eval } = request;
+    let RevertJob { key, version, enforce_prior_version, eval } = request;
     let current = state.job(key).ok_or_else(|| RequestError::JobNotFound(key.clone()))?;
     if let Some(wanted) = enforce_prior_version.filter(|wanted| *wanted != current.version) {
         return Err(RequestError::PriorVersion { current: current.version, wanted });
@@ -40,16 +38,15 @@ pub fn revert_job(
         return Err(RequestError::RevertToCurrent);
     }
     let registration = RegisterJob {
-        job: Job::clone(version_of(state, key, *version)?),
+        job: admit(state, version_of(state, key, *version)?.clone(), Operation::Revert(submitter))?,
         submission: state.submission(key, *version).map(|text| JobSubmission::clone(text)),
         enforce_index: Some(current.job_modify_index),
         preserve_counts: false,
         preserve_resources: false,
         eval_priority: None,
-        management: *management,
         eval: *eval,
     };
-    register_job(state, now, region, registration)
+    register_job(state, now, registration)
 }
 
 /// The command that marks a version as deployed successfully, or not.

@@ -6,8 +6,8 @@ use model::{EvalId, EvalTrigger, Job, JobKey, Nanos, Parameterized, Timestamp};
 use state::apply::{JobRegistration, RegisteredBy};
 use state::{Command, State};
 
-use super::RequestError;
 use super::job::eval_of;
+use super::{Operation, RequestError, admit};
 use crate::launcher::{child_of, launches};
 
 /// Longest payload of a dispatch, in bytes.
@@ -124,7 +124,7 @@ pub fn force_launch(
         .map(|second| now + Nanos::from_secs(second))
         .find(|at| state.job(&job.periodic_child_key(*at)).is_none())
         .ok_or_else(|| LaunchError::TooOften(key.clone()))?;
-    let mut registration = child_of(now, job, free, eval, RegisteredBy::Caller);
+    let mut registration = child_of(state, now, job, free, eval, RegisteredBy::Caller)?;
     registration.enforce_index = Some(0);
     Ok((job.periodic_child_key(free), Command::RegisterJob(Box::new(registration))))
 }
@@ -134,9 +134,6 @@ pub fn force_launch(
 /// # Errors
 /// The job cannot be dispatched, or not in this way.
 pub fn dispatch_job(state: &State, now: Timestamp, request: DispatchJob) -> Result<Dispatch, RequestError> {
-    if state.config.reject_job_registration && !request.management {
-        return Err(RequestError::RegistrationRejected);
-    }
     let parent = state.job(&request.key).ok_or(LaunchError::NoParameterizedJob)?;
     let rules = parent.parameterized.as_ref().filter(|_| parent.is_parameterized());
     let rules = rules.ok_or_else(|| LaunchError::NotParameterized(parent.id.clone()))?;
@@ -144,21 +141,18 @@ pub fn dispatch_job(state: &State, now: Timestamp, request: DispatchJob) -> Resu
         return Err(LaunchError::Stopped(parent.id.clone()).into());
     }
     check_dispatch(rules, &request)?;
-    let token = &request.idempotency_token;
-    if let Some(first) = state.dispatched_with(&request.key, token).filter(|_| !token.is_empty()) {
+
+    let (eval, management) = (request.eval, request.management);
+    let child = admit(state, dispatched_child(now, parent, request), Operation::Dispatch { management })?;
+    let token = &child.dispatch_idempotency_token;
+    if let Some(first) = state.dispatched_with(&parent.key(), token).filter(|_| !token.is_empty()) {
         return Ok(Dispatch::Existing(first.clone()));
     }
-    let eval = request.eval;
-    let child = dispatched_child(now, parent, request);
+
     let eval = (!child.is_parent()).then(|| eval_of(now, eval, &child, EvalTrigger::JobRegister));
     let key = child.key();
-    let registration = JobRegistration {
-        job: child,
-        submission: None,
-        enforce_index: Some(0),
-        eval,
-        by: RegisteredBy::Dispatch,
-    };
+    let registration =
+        JobRegistration { enforce_index: Some(0), ..child.into_registration(RegisteredBy::Dispatch, eval) };
     Ok(Dispatch::New(key, Box::new(Command::RegisterJob(Box::new(registration)))))
 }
 

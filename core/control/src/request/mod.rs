@@ -4,6 +4,7 @@
 //! command is carried out is checked by `apply` again. One noun a file.
 
 pub mod acl;
+mod admission;
 mod adopt;
 mod alloc;
 mod deployment;
@@ -16,13 +17,12 @@ mod plan;
 mod scale;
 mod volume;
 
+pub use admission::{AdmittedJob, Operation, Submitter, admit, apply_namespace_defaults};
 pub use adopt::{AdoptError, ForeignJob};
 pub use alloc::{StopAlloc, stop_alloc, update_allocs};
 pub use deployment::{fail_deployment, pause_deployment, promote_deployment, set_alloc_health};
 pub use error::RequestError;
-pub use job::{
-    DeregisterJob, EvaluateJob, RegisterJob, check_job, deregister_job, evaluate_job, register_job,
-};
+pub use job::{DeregisterJob, EvaluateJob, RegisterJob, deregister_job, evaluate_job, register_job};
 pub use job_version::{RevertJob, revert_job, set_stability};
 pub use launch::{Dispatch, DispatchJob, LaunchError, MAX_PAYLOAD, dispatch_job, force_launch};
 pub use node::{

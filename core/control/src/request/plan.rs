@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::{AllocMetric, Eval, EvalId, EvalTrigger, Job, Name, PlanAnnotations, Timestamp};
-use state::apply::JobRegistration;
+use model::{AllocMetric, Eval, EvalId, EvalTrigger, Name, PlanAnnotations, Timestamp};
+use state::apply::RegisteredBy;
 use state::{Command, Entry, Snapshot, State};
 
-use super::RequestError;
-use super::job::{check_against_state, new_eval, priority_of};
+use super::job::{new_eval, priority_of};
+use super::{AdmittedJob, RequestError};
 
 /// The result of a dry run.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -24,18 +24,17 @@ pub struct PlanReport {
 /// Runs the production scheduler on a copy of the state in which `job` is registered. Nothing else changes.
 ///
 /// # Errors
-/// The job does not belong here, or the scheduler refuses it.
+/// The state or the scheduler refuses the job.
 pub fn plan_job(
     state: &State,
     now: Timestamp,
-    region: &str,
-    job: Job,
+    job: AdmittedJob,
     seed: u128,
 ) -> Result<PlanReport, RequestError> {
     let key = job.key();
     let id = EvalId::derive(&[seed]);
     let mut eval = new_eval(now, id, key.clone(), job.kind(), priority_of(&job), EvalTrigger::JobRegister);
-    let copy = planned_state(state, now, region, job)?;
+    let copy = planned_state(state, now, job)?;
     if let Some(job) = copy.job(&key) {
         eval.job_modify_index = job.job_modify_index;
     }
@@ -52,21 +51,9 @@ pub fn plan_job(
 /// A copy of the state in which `job` is registered and nothing of it is placed yet.
 ///
 /// # Errors
-/// The job does not belong here, or is refused.
-pub fn planned_state(
-    state: &State,
-    now: Timestamp,
-    region: &str,
-    mut job: Job,
-) -> Result<Snapshot, RequestError> {
-    check_against_state(state, region, &mut job)?;
-    let registration = JobRegistration {
-        job,
-        submission: None,
-        enforce_index: None,
-        eval: None,
-        by: state::apply::RegisteredBy::Caller,
-    };
+/// The state refuses the job.
+pub fn planned_state(state: &State, now: Timestamp, job: AdmittedJob) -> Result<Snapshot, RequestError> {
+    let registration = job.into_registration(RegisteredBy::Caller, None);
     let mut copy = state.clone();
     let entry = Entry { now, command: Command::RegisterJob(Box::new(registration)) };
     let index = copy.index.saturating_sub(copy.base) + 1;

@@ -6,8 +6,8 @@ use state::apply::{JobRegistration, RegisteredBy};
 use state::tables::ScalingEvent;
 use state::{Command, State};
 
-use super::RequestError;
 use super::job::{check_index, eval_of};
+use super::{Operation, RequestError, admit};
 
 /// The reason for refusing to scale a group.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -89,20 +89,18 @@ pub struct ScaleJob {
 /// # Errors
 /// The group is not there, its policy or a deployment forbids the count, or the request contradicts itself.
 pub fn scale_job(state: &State, now: Timestamp, request: ScaleJob) -> Result<Command, RequestError> {
-    if state.config.reject_job_registration && !request.management {
-        return Err(RequestError::RegistrationRejected);
-    }
     if request.group.is_empty() {
         return Err(ScaleError::NoGroup.into());
     }
     let job = state.job(&request.key).ok_or_else(|| RequestError::JobNotFound(request.key.clone()))?;
+    let job = admit(state, Job::clone(job), Operation::Scale { management: request.management })?;
     // What is shown beside the counts of a job is the index of its record.
     if let Some(wanted) = request.enforce_index.filter(|wanted| *wanted != job.modify_index) {
         check_index(wanted, Some(job.job_modify_index))?;
     }
-    check_scale(state, job, &request)?;
+    check_scale(state, &job, &request)?;
     let registration = request.count.map(|count| {
-        let mut job = Job::clone(job);
+        let mut job = job.into_job();
         job.task_groups.iter_mut().filter(|group| group.name == request.group).for_each(|group| {
             group.count = count;
         });

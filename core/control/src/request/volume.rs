@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use governance::AllowList;
 use model::{DynamicVolume, Name, Node};
 use state::State;
 
@@ -14,6 +15,14 @@ pub enum PlaceVolumeError {
     /// The caller changes a volume that is not there.
     #[error("cannot change volume {0:?}: it does not exist")]
     VolumeNotFound(String),
+    /// The volume's namespace may not use the pool that the caller names.
+    #[error("node pool {pool:?} is not allowed in namespace {namespace:?}")]
+    PoolNotAllowed {
+        /// The pool.
+        pool: String,
+        /// The namespace.
+        namespace: String,
+    },
     /// The node does not do.
     #[error("node {node} cannot have volume {volume:?}: {reason}")]
     Node {
@@ -45,7 +54,19 @@ pub fn place_volume(state: &State, volume: &DynamicVolume) -> Result<Arc<Node>, 
         return Err(PlaceVolumeError::VolumeNotFound(volume.id.clone()));
     }
     let named = known.map(|known| known.node_id.as_str()).unwrap_or(&volume.node_id);
-    let reason = |node: &Node| in_the_way(volume, node);
+
+    let pools =
+        state.namespace(&volume.namespace).map(|namespace| namespace.node_pools()).unwrap_or_default();
+    let pool =
+        if volume.node_pool.is_empty() && named.is_empty() { &pools.default } else { &volume.node_pool };
+    if !pool.is_empty() {
+        check_pool(&pools, volume, pool)?;
+    }
+
+    let reason = |node: &Node| {
+        let forbidden = || check_pool(&pools, volume, &node.pool).err().map(|error| error.to_string());
+        in_the_way(volume, pool, node).or_else(forbidden)
+    };
     if !named.is_empty() {
         let node = named.parse().ok().and_then(|id| state.node(id));
         let node = node.ok_or_else(|| PlaceVolumeError::NodeNotFound(named.to_owned()))?;
@@ -68,12 +89,20 @@ pub fn place_volume(state: &State, volume: &DynamicVolume) -> Result<Arc<Node>, 
     })
 }
 
+/// A namespace whose jobs may run in the pool `all` may have volumes in every pool that it is not denied.
+fn check_pool(pools: &AllowList, volume: &DynamicVolume, pool: &str) -> Result<(), PlaceVolumeError> {
+    if pools.allows(pool) || (pools.allows("all") && !pools.denies(pool)) {
+        return Ok(());
+    }
+    Err(PlaceVolumeError::PoolNotAllowed { pool: pool.to_owned(), namespace: volume.namespace.clone() })
+}
+
 /// Returns the obstacle to placing a volume on a node; none if the node may have it.
-fn in_the_way(volume: &DynamicVolume, node: &Node) -> Option<String> {
+fn in_the_way(volume: &DynamicVolume, pool: &str, node: &Node) -> Option<String> {
     if node.status != model::NodeStatus::Ready {
         return Some(format!("the node is {}", node.status));
     }
-    if !volume.node_pool.is_empty() && *node.pool != *volume.node_pool {
+    if !["", "all", &*node.pool].contains(&pool) {
         return Some(format!("the node is in pool {:?}", node.pool));
     }
     let plugin = Name::from(format!("plugins.host_volume.{}.version", volume.plugin_id));

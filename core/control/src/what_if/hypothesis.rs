@@ -7,7 +7,7 @@ use state::{Command, State};
 
 use super::MAX_NODES;
 use super::select::{Selector, find_node};
-use crate::request::{self, DrainNode, RegisterJob, RequestError, ScaleJob};
+use crate::request::{self, DrainNode, Operation, RegisterJob, RequestError, ScaleJob};
 use crate::token::EvalIds;
 
 /// A hypothetical change to the cluster.
@@ -123,16 +123,15 @@ impl Hypothesis {
             Self::Add { count, like } => add(state, now, seed, *count, find_node(state, like)?),
             Self::Run(job) => {
                 let request = RegisterJob {
-                    job: Job::clone(job),
+                    job: request::admit(state, Job::clone(job), Operation::Simulate { region })?,
                     submission: None,
                     enforce_index: None,
                     preserve_counts: false,
                     preserve_resources: false,
                     eval_priority: None,
-                    management: true,
                     eval: EvalId::derive(&[seed, 1, 0x1f]),
                 };
-                Ok(vec![request::register_job(state, now, region, request)?.into()])
+                Ok(vec![request::register_job(state, now, request)?.into()])
             }
             Self::Scale { job, group, count } => scale(state, now, seed, job, group, *count),
         }

@@ -1,8 +1,11 @@
 //! Cluster-wide scheduling settings: pausing, and refusing registrations.
 
-use control::request::{self, RegisterJob, ScaleJob};
+use std::borrow::Cow;
+
+use acl::Permit;
+use control::request::{self, Operation, ScaleJob, Submitter};
 use expect_test::expect;
-use model::{JobKey, SchedulerConfig};
+use model::{JobKey, JobLimits, SchedulerConfig};
 use state::Command;
 use testkit::eval_id;
 
@@ -54,17 +57,10 @@ fn registrations_are_refused_without_a_management_token_where_operators_say_so()
     configure(&mut cluster, |config| config.reject_job_registration = true);
     let refused = "job registration, dispatch, and scale are disabled by the scheduler configuration";
     for management in [false, true] {
-        let registration = RegisterJob {
-            job: counted("web", 2),
-            submission: None,
-            enforce_index: None,
-            preserve_counts: false,
-            preserve_resources: false,
-            eval_priority: None,
-            management,
-            eval: eval_id(2),
-        };
-        let answer = request::register_job(&cluster.state, cluster.now, "global", registration);
+        let permit = Cow::Owned(if management { Permit::management() } else { Permit::default() });
+        let submitter = Submitter { permit, accessor: "", region: "global", limits: JobLimits::default() };
+        let answer =
+            request::admit(&cluster.state, testkit::batch_job("sum"), Operation::Register(&submitter));
         assert_eq!(answer.err().map(|error| error.to_string()), (!management).then(|| refused.to_owned()));
         let scale = ScaleJob {
             key: JobKey::new("default", "web"),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use control::EvalIds;
-use control::request::{self, EvaluateJob, RegisterJob, RequestError};
+use control::request::{self, AdmittedJob, EvaluateJob, Operation, RegisterJob, RequestError};
 use governance::{Namespace, NamespaceCapabilities, NamespaceNodePool};
 use model::{ClientStatus, EvalTrigger, Job, JobKey, Nanos, NodeStatus, Timestamp};
 use state::{Builder, Command, State};
@@ -14,22 +14,25 @@ use crate::servers::add_node;
 
 const NOW: Timestamp = Timestamp(1_000_000_000_000);
 
-fn registration(job: Job) -> RegisterJob {
-    RegisterJob {
-        job,
+fn admit(state: &State, job: Job) -> Result<AdmittedJob, RequestError> {
+    request::admit(state, job, Operation::Simulate { region: "global" })
+}
+
+fn register(state: &State, job: Job, enforce_index: Option<u64>) -> Result<Command, RequestError> {
+    let request = RegisterJob {
+        job: admit(state, job)?,
         submission: None,
-        enforce_index: None,
+        enforce_index,
         preserve_counts: false,
         preserve_resources: false,
         eval_priority: None,
-        management: false,
         eval: eval_id(1),
-    }
+    };
+    request::register_job(state, NOW, request)
 }
 
-fn refuse(state: &State, request: RegisterJob, expected: &str) {
-    let error = request::register_job(state, NOW, "global", request).expect_err("refused");
-    assert_eq!(error.to_string(), expected);
+fn refuse(state: &State, job: Job, expected: &str) {
+    assert_eq!(admit(state, job).expect_err("refused").to_string(), expected);
 }
 
 #[test]
@@ -50,10 +53,31 @@ fn a_namespace_allows_some_drivers_and_node_pools() {
     job.task_groups[0].tasks[0].driver = text("mock_driver");
     refuse(
         &state,
-        registration(job),
+        job,
         "2 errors occurred:\n\t* node pool \"default\" is not allowed in namespace \"team\"\n\t* driver \
          \"mock_driver\" of task \"web\" is not allowed in namespace \"team\"\n\n",
     );
+}
+
+#[test]
+fn a_namespace_can_deny_vault() {
+    let rules = model::document::Any(serde_json::json!({ "Default": "default", "Denied": ["default"] }));
+    let namespace = Namespace { name: "default".to_owned(), vault: Some(rules), ..Namespace::default() };
+    let state = Builder::new().namespace(namespace).build();
+
+    let mut job = testkit::job("web");
+    assert!(admit(&state, job.clone()).is_ok());
+    job.task_groups[0].tasks[0].vault =
+        Some(model::Vault { cluster: "default".to_owned(), ..model::Vault::default() });
+    let refusal = admit(&state, job).unwrap_err().to_string();
+    assert!(refusal.contains(r#"Vault cluster "default" of task "web" is not allowed"#), "{refusal}");
+}
+
+#[test]
+fn a_forged_parent_that_is_stored_ends_with_the_next_registration() {
+    let forged = Job { parent_id: "trusted".to_owned(), ..testkit::job("kid") };
+    let state = Builder::new().job(forged.clone()).build();
+    assert_eq!(admit(&state, forged).unwrap().parent_id, "");
 }
 
 #[test]
@@ -80,7 +104,7 @@ fn a_job_that_cannot_live_here_is_refused() {
     let with = |change: fn(&mut Job)| {
         let mut job = testkit::job("web");
         change(&mut job);
-        registration(job)
+        job
     };
     refuse(&state, with(|job| job.id.clear()), "Job ID hasn't been provided");
     refuse(
@@ -105,23 +129,20 @@ fn a_registration_checks_the_index_it_is_told() {
     let mut known = testkit::job("web");
     known.job_modify_index = 286;
     let state = Builder::new().job(known).build();
-    let check = |index| RegisterJob { enforce_index: Some(index), ..registration(testkit::job("web")) };
-    refuse(
-        &state,
-        check(2),
-        "Enforcing job modify index 2: job exists with conflicting job modify index: 286",
+    let refusal = |id, index| register(&state, testkit::job(id), Some(index)).unwrap_err().to_string();
+    assert_eq!(
+        refusal("web", 2),
+        "Enforcing job modify index 2: job exists with conflicting job modify index: 286"
     );
-    refuse(&state, check(0), "Enforcing job modify index 0: job already exists");
-    let check = |index| RegisterJob { enforce_index: Some(index), ..registration(testkit::job("api")) };
-    refuse(&state, check(2), "Enforcing job modify index 2: job does not exist");
+    assert_eq!(refusal("web", 0), "Enforcing job modify index 0: job already exists");
+    assert_eq!(refusal("api", 2), "Enforcing job modify index 2: job does not exist");
 }
 
 #[test]
 fn a_periodic_job_is_registered_without_an_evaluation() {
     let mut job = testkit::batch_job("nightly");
     job.periodic = Some(model::Periodic::default());
-    let command =
-        request::register_job(&State::new(), NOW, "global", registration(job)).expect("valid in a test");
+    let command = register(&State::new(), job, None).expect("valid in a test");
     let Command::RegisterJob(registration) = command else { panic!() };
     assert!(registration.eval.is_none());
     let state = Builder::new().job(registration.job).build();
@@ -253,7 +274,7 @@ fn a_dry_run_says_what_a_registration_would_do_and_changes_nothing() {
     let state = Builder::new().index(10).node(node(1)).build();
     let mut job = testkit::job("web");
     job.task_groups[0].count = 10;
-    let report = request::plan_job(&state, NOW, "global", job, 1).expect("a valid job");
+    let report = request::plan_job(&state, NOW, admit(&state, job).unwrap(), 1).expect("a valid job");
     let updates = report.annotations.expect("annotations").groups["web"];
     assert_eq!((updates.place, updates.stop), (10, 0));
     assert_eq!(report.failed["web"].coalesced_failures, 1);
@@ -265,7 +286,7 @@ fn a_job_that_is_read_and_written_back_is_the_same_one() {
     let job = Job { reschedule: Some(model::Reschedule::default()), ..testkit::job("web") };
     let state = Builder::new().job(job).build();
     // The API does not show what the groups say as well.
-    let command = request::register_job(&state, NOW, "global", registration(testkit::job("web"))).unwrap();
+    let command = register(&state, testkit::job("web"), None).unwrap();
     let Command::RegisterJob(registration) = command else { panic!("{command:?}") };
     let known = state.job(&JobKey::new("default", "web")).unwrap();
     assert!(state::apply::is_same_specification(&registration.job, known));

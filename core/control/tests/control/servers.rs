@@ -1,6 +1,6 @@
 //! A whole server: registration, placement, silence of nodes, leadership.
 
-use control::request::{self, DeregisterJob, RegisterJob};
+use control::request::{self, DeregisterJob, Operation, RegisterJob};
 use control::{EvalIds, Event, LeaderCall};
 use expect_test::expect;
 use model::{ClientStatus, Job, JobKey, Nanos, Node, NodeStatus};
@@ -11,6 +11,8 @@ use testkit::{eval_id, node, node_id};
 use crate::cluster::Cluster;
 
 pub(crate) fn register(cluster: &mut Cluster, job: Job, eval: u64) {
+    let job =
+        request::admit(&cluster.state, job, Operation::Simulate { region: "global" }).expect("admitted");
     let request = RegisterJob {
         job,
         submission: None,
@@ -18,11 +20,9 @@ pub(crate) fn register(cluster: &mut Cluster, job: Job, eval: u64) {
         preserve_counts: false,
         preserve_resources: false,
         eval_priority: None,
-        management: false,
         eval: eval_id(eval),
     };
-    let command =
-        request::register_job(&cluster.state, cluster.now, "global", request).expect("valid in a test");
+    let command = request::register_job(&cluster.state, cluster.now, request).expect("valid in a test");
     cluster.commit(command);
 }
 

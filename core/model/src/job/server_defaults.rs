@@ -43,7 +43,22 @@ impl JobDraft {
         for group in &mut job.task_groups {
             admit_group(group, &names);
         }
+        job.assign_scaling_ids();
         job
+    }
+}
+
+impl Job {
+    /// Gives each scaling policy that has no id one that follows from its target.
+    pub fn assign_scaling_ids(&mut self) {
+        for policy in self.scaling_policies_mut().filter(|policy| policy.id.is_empty()) {
+            let target = |key: &str| policy.target.get(key).map(String::as_str);
+            let mut parts: Vec<&str> = ["Namespace", "Job", "Group"].into_iter().filter_map(target).collect();
+            if let Some(task) = target("Task") {
+                parts.extend([task, policy.scaling_type.as_str()]);
+            }
+            policy.id = crate::EvalId::derive(&text_parts(&parts)).to_string();
+        }
     }
 }
 
@@ -62,9 +77,6 @@ fn admit_group(group: &mut TaskGroup, names: &Names) {
             ("Job".to_owned(), job.to_owned()),
             ("Group".to_owned(), group.name.clone()),
         ]);
-        if scaling.id.is_empty() {
-            scaling.id = crate::EvalId::derive(&text_parts(&[namespace, job, &group.name])).to_string();
-        }
     }
     for network in &mut group.networks {
         for port in network.reserved_ports.iter_mut().chain(&mut network.dynamic_ports) {
@@ -89,10 +101,6 @@ fn admit_group(group: &mut TaskGroup, names: &Names) {
                 ("Group".to_owned(), group.name.clone()),
                 ("Task".to_owned(), task.name.clone()),
             ]);
-            if policy.id.is_empty() {
-                let parts = [namespace, job, &group.name, &task.name, &policy.scaling_type];
-                policy.id = crate::EvalId::derive(&text_parts(&parts)).to_string();
-            }
         }
         let base = format!("{base}-{}", task.name);
         let known = [

@@ -14,7 +14,11 @@ pub(crate) fn refused(error: RequestError) -> ApiError {
         | RequestError::NodeNotFound(_)
         | RequestError::AllocNotFound(_)
         | RequestError::DeploymentNotFound(_) => ApiError::not_found(text),
-        RequestError::EvalPriority | RequestError::NoJobId => ApiError::bad_request(text),
+        RequestError::EvalPriority
+        | RequestError::NoJobId
+        | RequestError::Volume(_)
+        | RequestError::ChildChanged { .. } => ApiError::bad_request(text),
+        RequestError::PermissionDenied => ApiError::permission_denied(),
         RequestError::RegistrationRejected | RequestError::NodeSecret(_) => {
             ApiError::new(StatusCode::FORBIDDEN, text)
         }

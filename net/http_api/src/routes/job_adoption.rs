@@ -15,6 +15,7 @@ use serde_json::Value;
 use state::codec;
 
 use super::forward_agent::answered_elsewhere;
+use super::job_writes::{boolean, submitter};
 use super::node_volumes::answer_of_node;
 use crate::answer::ReplyBody;
 use crate::authorize::{Capability, Scope};
@@ -40,16 +41,15 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 /// `PUT /v1/jobs/adopt?job=…&dry_run=true`: one job of the namespace, or without `job` those of all namespaces
 async fn adopt<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let backend = &*call.backend;
-    let (wanted, dry_run) = (call.query.raw.text("job"), super::job_writes::boolean(&call, "dry_run")?);
+    let (wanted, dry_run) = (call.query.raw.text("job"), boolean(&call, "dry_run")?);
     let mut jobs = foreign_jobs(backend).await?;
     jobs.retain(|key, _| {
         wanted.is_empty() || (*key.id == *wanted && *key.namespace == *call.query.namespace)
     });
     let mut rows = Vec::new();
     for (key, job) in jobs {
-        let (allocs, limits) = (job.allocs(), backend.job_limits());
-        let command =
-            job.adopt(&backend.snapshot(), backend.now(), backend.region(), &limits, backend.eval_id());
+        let allocs = job.allocs();
+        let command = job.adopt(&backend.snapshot(), backend.now(), &submitter(&call), backend.eval_id());
         let refusal = match command {
             Err(error) => Some(error.to_string()),
             Ok(_) if dry_run => None,

@@ -8,7 +8,7 @@ use state::Command;
 
 use super::body::field;
 use super::errors::{not_applied, refused};
-use super::job_writes::commit;
+use super::job_writes::{commit, submitter};
 use super::reading::job_key;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
@@ -52,11 +52,10 @@ async fn revert<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
         key: key.clone(),
         version,
         enforce_prior_version: number(&body, "EnforcePriorVersion")?,
-        management: call.authorized.is_management(),
         eval,
     };
     let state = call.backend.snapshot();
-    let command = request::revert_job(&state, call.backend.now(), call.backend.region(), &request);
+    let command = request::revert_job(&state, call.backend.now(), &submitter(&call), &request);
     let answer = commit(&call, command.map_err(refused)?, &key, eval).await?;
     let mut body = answer.body();
     body["Warnings"] = "".into();

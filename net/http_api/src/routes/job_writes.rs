@@ -1,16 +1,19 @@
 //! Changing one job: register, stop, plan, evaluate.
 
-use control::request::{self, DeregisterJob, EvaluateJob, RegisterJob};
+use std::borrow::Cow;
+
+use acl::Permit;
+use control::request::{self, DeregisterJob, EvaluateJob, Operation, RegisterJob, Submitter};
 use http::StatusCode;
 use lean_serde::json;
-use model::{EvalId, Job, JobDraft, JobKey, JobLimits, JobSubmission, JobSubmissionDraft, MAX_JOB_BYTES};
+use model::{EvalId, Job, JobDraft, JobKey, JobSubmission, JobSubmissionDraft, MAX_JOB_BYTES};
 use serde_json::Value;
-use state::{Command, Entry, State, codec};
+use state::{Command, Entry, codec};
 
 use super::body::field;
 use super::errors::{not_applied, refused};
 use super::reading::job_key;
-use super::{explain, job_region, job_rights};
+use super::{explain, job_region};
 use crate::authorize::On;
 use crate::cluster::Cluster;
 use crate::query::parse_bool;
@@ -35,13 +38,12 @@ pub(super) async fn register<C: Cluster>(
     if let Some(reply) = job_region::elsewhere(call, &mut draft, body).await? {
         return Ok(reply);
     }
-    let (mut job, warnings) = prepare(call, draft)?;
+    let state = call.backend.snapshot();
+    let job = with_defaults(call, draft)?;
     call.authorized.require(On::Namespace(&job.namespace))?;
-    job_rights::check(&call.authorized, &job)?;
-    control::csi::check_canaries(&job).map_err(|error| ApiError::bad_request(error.to_string()))?;
-    if let Some(access) = call.authorized.access() {
-        job.nomad_token_id.clone_from(&access.accessor);
-    }
+    let job = request::admit(&state, job, Operation::Register(&submitter(call))).map_err(refused)?;
+
+    let warnings = job.warnings().to_vec();
     let key = job.key();
     let eval = call.backend.eval_id();
     let (submission, source_warning) = submission(body, &job, call.backend.job_limits().max_source_bytes)?;
@@ -51,14 +53,12 @@ pub(super) async fn register<C: Cluster>(
         preserve_counts: field(body, "PreserveCounts").and_then(Value::as_bool).unwrap_or(false),
         preserve_resources: field(body, "PreserveResources").and_then(Value::as_bool).unwrap_or(false),
         eval_priority: eval_priority(call, field(body, "EvalPriority").and_then(Value::as_i64))?,
-        management: call.authorized.is_management(),
         job,
         submission,
         eval,
     };
-    let state = call.backend.snapshot();
     let now = call.backend.now();
-    let command = request::register_job(&state, now, call.backend.region(), request).map_err(refused)?;
+    let command = request::register_job(&state, now, request).map_err(refused)?;
     let (command, too_large) = fit(Entry { now, command }, call.backend.feature_level());
     let warnings = [warnings, source_warning, too_large].concat();
     let answer = commit(call, command, &key, eval).await?;
@@ -133,22 +133,22 @@ pub(super) async fn plan<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiErro
     }
     let with_diff = field(&body, "Diff").and_then(Value::as_bool).unwrap_or(false);
     let with_nodes = field(&body, "Explain").and_then(Value::as_bool).unwrap_or(false);
-    let (job, warnings) = prepare(&call, draft)?;
-    call.authorized.require(On::Namespace(&job.namespace))?;
-    job_rights::check(&call.authorized, &job)?;
-    control::csi::check_canaries(&job).map_err(|error| ApiError::bad_request(error.to_string()))?;
+
     let state = call.backend.snapshot();
+    let job = with_defaults(&call, draft)?;
+    call.authorized.require(On::Namespace(&job.namespace))?;
+    let job = request::admit(&state, job, Operation::Plan(&submitter(&call))).map_err(refused)?;
+
     let seed = call.backend.random_id();
     let old = state.job(&job.key()).cloned();
-    let report = request::plan_job(&state, call.backend.now(), call.backend.region(), job.clone(), seed)
-        .map_err(refused)?;
+    let report = request::plan_job(&state, call.backend.now(), job.clone(), seed).map_err(refused)?;
     let annotations = report.annotations.as_ref();
     let launch = job.periodic.as_ref().filter(|periodic| periodic.enabled).and_then(|periodic| {
         // Times of day without a zone of their own are those of UTC, on every server alike.
         let schedule = periodic.schedule("").ok()?;
         schedule.show(schedule.next_after(call.backend.now())?)
     });
-    let diff = with_diff.then(|| model::diff::job_diff(old.as_deref(), Some(&job), annotations));
+    let diff = with_diff.then(|| model::diff::job_diff(old.as_deref(), Some(&*job), annotations));
     let failed: serde_json::Map<String, Value> = report
         .failed
         .iter()
@@ -163,10 +163,10 @@ pub(super) async fn plan<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiErro
         "Index": state.index,
         "JobModifyIndex": old.map_or(0, |old| old.job_modify_index),
         "NextPeriodicLaunch": launch,
-        "Warnings": join_warnings(&warnings),
+        "Warnings": join_warnings(job.warnings()),
     });
     if with_nodes {
-        let planned = request::planned_state(&state, call.backend.now(), call.backend.region(), job.clone());
+        let planned = request::planned_state(&state, call.backend.now(), job.clone());
         answer["Explained"] = explain::planned(&call, &planned.map_err(refused)?, &job.key()).await?;
     }
     Ok(Reply::json(&answer)?.with_meta(Meta::write(state.index)))
@@ -234,39 +234,26 @@ pub(crate) fn job_draft(body: &Value) -> Result<JobDraft, ApiError> {
     Ok(draft)
 }
 
-/// Fills in defaults and checks; returns the canonical job with its warnings.
-pub(super) fn prepare<C: Cluster>(call: &Call<C>, draft: JobDraft) -> Result<(Job, Vec<String>), ApiError> {
-    let (job, limits) = with_defaults(call, draft)?;
-    let report = job.validate_within(&limits);
-    if let Some(text) = report.error_text() {
-        // Nomad answers an invalid job with 500, and clients expect that.
-        return Err(ApiError::internal(text));
-    }
-    let warnings = with_unsupported(&job, report.warnings);
-    Ok((job, warnings))
+/// Describes the caller to admission control.
+pub(super) fn submitter<C: Cluster>(call: &Call<C>) -> Submitter<'_> {
+    let (permit, accessor) = match call.authorized.access() {
+        Some(access) => (Cow::Borrowed(&access.permit), access.accessor.as_str()),
+        None if call.authorized.is_management() => (Cow::Owned(Permit::management()), ""),
+        None => (Cow::Owned(Permit::default()), ""),
+    };
+    Submitter { permit, accessor, region: call.backend.region(), limits: call.backend.job_limits() }
 }
 
-/// Adds to warnings what a job asks for that clients cannot do: people check their files before they move them.
-pub(super) fn with_unsupported(job: &Job, mut warnings: Vec<String>) -> Vec<String> {
-    warnings.extend(job.unsupported().iter().map(ToString::to_string));
-    warnings
-}
-
-/// Fills in the defaults that this server has; returns the canonical job, and the limits that it has to keep.
-pub(super) fn with_defaults<C: Cluster>(
-    call: &Call<C>,
-    mut draft: JobDraft,
-) -> Result<(Job, JobLimits), ApiError> {
+/// Fills in the defaults of this server and of the namespace; returns the canonical job.
+pub(super) fn with_defaults<C: Cluster>(call: &Call<C>, mut draft: JobDraft) -> Result<Job, ApiError> {
     if call.query.namespace_given || draft.namespace.as_deref().unwrap_or("").is_empty() {
         draft.namespace = Some(call.query.namespace.clone());
     }
-    let mut limits = call.backend.job_limits();
+    let limits = call.backend.job_limits();
     draft.priority = draft.priority.filter(|priority| *priority != 0).or(Some(limits.default_priority));
-    if draft.node_pool.as_deref().unwrap_or("").is_empty() {
-        let state = call.backend.snapshot();
-        let namespace = draft.namespace.as_deref().and_then(|name| state.namespace(name));
-        let pools = namespace.and_then(|namespace| namespace.node_pool.as_ref());
-        draft.node_pool = pools.map(|pools| pools.default.clone());
+    let state = call.backend.snapshot();
+    if let Some(namespace) = draft.namespace.as_deref().and_then(|name| state.namespace(name)) {
+        request::apply_namespace_defaults(&mut draft, namespace);
     }
     let mut job = draft.into_job(call.backend.region());
     job.integrate(&limits.integrations);
@@ -274,15 +261,7 @@ pub(super) fn with_defaults<C: Cluster>(
     if bytes > MAX_JOB_BYTES {
         return Err(too_large(Some(bytes)));
     }
-    limits.memory_oversubscription = oversubscribes(&call.backend.snapshot(), &job);
-    Ok((job, limits))
-}
-
-/// Whether tasks may use more memory than they reserve where a job runs.
-fn oversubscribes(state: &State, job: &Job) -> bool {
-    let pool = state.node_pool(&job.node_pool).and_then(|pool| pool.scheduler.as_ref());
-    let of_pool = pool.and_then(|scheduler| scheduler.memory_oversubscription);
-    of_pool.unwrap_or(state.config.memory_oversubscription)
+    Ok(job)
 }
 
 /// `1 warning:` and what follows; empty without any.

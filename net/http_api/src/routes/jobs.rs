@@ -1,6 +1,6 @@
 //! `/v1/jobs` and what concerns jobs that are not registered: parse, validate.
 
-use control::request::{self, RequestError};
+use control::request::{self, Operation, RequestError};
 use lean_serde::json;
 use model::errors_occurred;
 use serde_json::Value;
@@ -101,26 +101,28 @@ async fn register<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
 /// `PUT /v1/validate/job`
 async fn validate<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let body = job_writes::take_job(&mut call).await?;
-    let (job, limits) = job_writes::with_defaults(&call, any_job_draft(&body)?)?;
-    let report = job.validate_within(&limits);
+    let state = call.backend.snapshot();
+    let job = job_writes::with_defaults(&call, any_job_draft(&body)?)?;
+    let mut report = job_writes::submitter(&call).validate(&state, &job);
     let mut errors = (!report.is_valid()).then(|| report.flat_errors());
     let mut text = report.error_text();
     // Only whoever may see the namespace is told what it allows.
-    if errors.is_none()
-        && call.authorized.require(On::Namespace(&job.namespace)).is_ok()
-        && let Err(refusal) = request::check_job(&call.backend.snapshot(), &job)
-    {
-        let reasons = match refusal {
+    if errors.is_none() && call.authorized.require(On::Namespace(&job.namespace)).is_ok() {
+        let region = job.region.clone();
+        match request::admit(&state, job, Operation::Simulate { region: &region }) {
+            Ok(job) => report.warnings.extend_from_slice(job.warnings()),
             // It is a list already.
-            RequestError::InvalidJob(text) => (text.clone(), text),
-            other => (errors_occurred(&[other.to_string()]), other.to_string()),
-        };
-        (text, errors) = (Some(reasons.0), Some(vec![reasons.1]));
+            Err(RequestError::InvalidJob(list)) => (text, errors) = (Some(list.clone()), Some(vec![list])),
+            Err(refusal) => {
+                let reasons = vec![refusal.to_string()];
+                (text, errors) = (Some(errors_occurred(&reasons)), Some(reasons));
+            }
+        }
     }
     Reply::json(&json!({
         "DriverConfigValidated": true,
         "Error": text.unwrap_or_default(),
         "ValidationErrors": errors,
-        "Warnings": join_warnings(&job_writes::with_unsupported(&job, report.warnings)),
+        "Warnings": join_warnings(&report.warnings),
     }))
 }

@@ -36,7 +36,6 @@ mod job_parse;
 mod job_queue;
 mod job_reads;
 mod job_region;
-mod job_rights;
 mod job_scale;
 mod job_statuses;
 mod job_versions;

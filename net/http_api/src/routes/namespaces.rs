@@ -89,7 +89,8 @@ async fn upsert_named<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> 
 async fn read<C: Cluster>(call: &mut Call<C>) -> Result<Namespace, ApiError> {
     let body = call.take_json().await?;
     let draft = NamespaceDraft::from_json(&body).map_err(|error| ApiError::bad_request(error.to_string()))?;
-    let namespace = draft.resolve();
+    let namespace = draft.into_namespace();
+    namespace.check_cluster_rules().map_err(|error| ApiError::bad_request(error.to_string()))?;
     let fits = |c: char| c.is_ascii_alphanumeric() || c == '-';
     if namespace.name.is_empty() || namespace.name.len() > 128 || !namespace.name.chars().all(fits) {
         return Err(ApiError::internal(format!(

@@ -41,7 +41,8 @@ fn allocated_task(alloc: &Alloc, task: &Task) -> Value {
     let shares = assigned.filter(|assigned| !assigned.cores.is_empty()).map(|assigned| assigned.cpu_shares);
     // The secrets are memory, too; -1 stays what it is, no limit.
     let most = memory_max_of(alloc, &asked);
-    let most = if most > 0 { most + asked.secrets_mb } else { most };
+    let with_secrets = |memory_mb: i64| memory_mb.saturating_add(asked.secrets_mb.max(0));
+    let most = if most > 0 { with_secrets(most) } else { most };
     json!({
         "Cpu": {
             "CpuShares": shares.map_or_else(|| Value::from(asked.cpu), Value::from),
@@ -50,7 +51,7 @@ fn allocated_task(alloc: &Alloc, task: &Task) -> Value {
             }),
         },
         "Devices": list(devices),
-        "Memory": { "MemoryMB": asked.memory_mb + asked.secrets_mb, "MemoryMaxMB": most },
+        "Memory": { "MemoryMB": with_secrets(asked.memory_mb), "MemoryMaxMB": most },
         "Networks": list(task_network(alloc, task).into_iter().collect()),
     })
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use control::request::{DeregisterJob, DispatchJob, RegisterJob, ScaleJob};
+use control::request::{DeregisterJob, DispatchJob, Operation, RegisterJob, ScaleJob, admit};
 use model::{EvalId, Job, JobKey};
 use openraft::AsyncRuntime;
 use openraft_rt_sim::SimRuntime;
@@ -106,14 +106,14 @@ impl Person {
     }
 
     fn register(&self, job: Job) -> Ask {
+        let job = admit(&state::State::new(), job, Operation::Simulate { region: "global" });
         Ask::RegisterJob(Box::new(RegisterJob {
-            job,
+            job: job.expect("the default namespace has no rules"),
             submission: None,
             enforce_index: None,
             preserve_counts: false,
             preserve_resources: false,
             eval_priority: None,
-            management: false,
             eval: self.eval(),
         }))
     }

@@ -335,7 +335,7 @@ fn command(boot: &Boot<ControlPlane>, now: Timestamp, ask: Ask) -> Result<Comman
         Ask::Eligibility { node, eligible } => {
             request::set_eligibility(&snapshot, now, &mut ids, node, eligible)
         }
-        Ask::RegisterJob(job) => request::register_job(&snapshot, now, "global", *job),
+        Ask::RegisterJob(job) => request::register_job(&snapshot, now, *job),
         Ask::DeregisterJob(job) => request::deregister_job(&snapshot, now, *job),
         Ask::ScaleJob(job) => request::scale_job(&snapshot, now, *job),
         Ask::DispatchJob(job) => match request::dispatch_job(&snapshot, now, *job)? {

@@ -3,7 +3,7 @@
 //! Limits: tokens have rules of their own, see `tokens`.
 
 use api::{ApiError, Query, Request, segment};
-use governance::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, Namespace, NodePool};
+use governance::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, Namespace, NamespaceDraft, NodePool};
 use model::document::{DecodeError, Field, JsonPath};
 use model::{Nanos, QuotaSpec};
 use serde_json::Value;
@@ -62,7 +62,9 @@ const RULES: [Rule; 7] = [
         list: "/v1/namespaces",
         whole: None,
         identity: &["Name"],
-        content: |namespace, _| content::<Namespace>(namespace),
+        content: |namespace, _| {
+            content::<Namespace>(&NamespaceDraft::from_json(namespace)?.into_namespace().to_json())
+        },
         path: |_, _| "/v1/namespace".to_owned(),
     },
     Rule {

@@ -20,6 +20,17 @@ const MAX_PATTERNS: usize = 200;
 const MAX_RULE_BYTES: usize = 16 << 10;
 /// Most targets of a spread.
 const MAX_TARGETS: usize = 1_000;
+/// Largest amount of a resource, in its own unit: sums over a job, and megabytes as bytes, still fit into 64 bits.
+pub(super) const MAX_AMOUNT: i64 = 1 << 40;
+/// Most cores, or devices of one kind, for a task: sums over a group still fit into 32 bits.
+pub(super) const MAX_UNITS: i64 = 400_000;
+
+/// Reports an amount of a resource that is negative or above `max`.
+pub(super) fn check_amount(name: &str, amount: impl Into<i128>, max: i64, problems: &mut Problems) {
+    let amount = amount.into();
+    problems.add_if(amount < 0, || format!("{name} value ({amount}) cannot be negative"));
+    problems.add_if(amount > i128::from(max), || format!("{name} value ({amount}) cannot exceed {max}"));
+}
 
 /// Reports the size limits that a job exceeds.
 pub(super) fn check(job: &Job, problems: &mut Problems) {

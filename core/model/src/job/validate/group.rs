@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use super::bounds::{MAX_AMOUNT, check_amount};
 use super::{Problems, constraint, network, policy, service, task, volume};
 use crate::{JobKind, Nanos, TaskGroup};
 
@@ -30,6 +31,7 @@ pub(super) fn check(group: &TaskGroup, kind: JobKind) -> Problems {
     policy::check(group, kind, &mut problems);
     if let Some(disk) = &group.ephemeral_disk {
         problems.add_if(disk.size_mb < 10, || format!("minimum DiskMB value is 10; got {}", disk.size_mb));
+        check_amount("DiskMB", disk.size_mb.max(0), MAX_AMOUNT, &mut problems);
     }
     problems.add_if(group.shutdown_delay.is_some_and(|delay| delay < Nanos::ZERO), || {
         "ShutdownDelay must be a positive value".to_owned()

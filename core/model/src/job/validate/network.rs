@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Problems;
+use super::bounds::{MAX_AMOUNT, check_amount};
 use crate::{NetworkAsk, PortAsk, TaskGroup};
 
 /// Checks the networks of a group.
@@ -11,6 +12,7 @@ pub(super) fn check(group: &TaskGroup, problems: &mut Problems) {
     let mut labels = BTreeSet::new();
     for network in &group.networks {
         ports(network, &mut labels, &mut inner);
+        check_amount("MBits", network.mbits, MAX_AMOUNT, &mut inner);
         let mode = network.mode.as_str();
         let known = ["", "host", "bridge", "none"].contains(&mode) || mode.starts_with("cni/");
         inner.add_if(!known, || {

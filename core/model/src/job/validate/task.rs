@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::bounds::{MAX_AMOUNT, MAX_UNITS, check_amount};
 use super::constraint::{self, Level};
 use super::{Problems, files, identity, policy, service, volume};
 use crate::{CsiPlugin, DeviceAsk, JobKind, LogConfig, Nanos, Numa, Resources, Task, TaskGroup};
@@ -55,7 +56,7 @@ fn check_resources(resources: &Resources) -> Problems {
     problems.add_if(resources.cores > 0 && resources.cpu > 0, || {
         "Task can only ask for 'cpu' or 'cores' resource, not both.".to_owned()
     });
-    problems.add_if(resources.cores == 0 && resources.cpu < 1, || {
+    problems.add_if(resources.cpu < 0 || (resources.cores == 0 && resources.cpu == 0), || {
         format!("minimum CPU value is 1; got {}", resources.cpu)
     });
     problems.add_if(resources.memory_mb < 10, || {
@@ -71,6 +72,7 @@ fn check_resources(resources: &Resources) -> Problems {
             resources.secrets_mb, resources.memory_mb
         )
     });
+    check_amounts(resources, &mut problems);
     if let Some(numa) = &resources.numa {
         check_numa(numa, resources, &mut problems);
     }
@@ -78,6 +80,23 @@ fn check_resources(resources: &Resources) -> Problems {
         problems.nest_as("failed validation", &format!("device {at}"), &check_device(device));
     }
     problems
+}
+
+fn check_amounts(resources: &Resources, problems: &mut Problems) {
+    let amounts = [
+        // These three have lower bounds of their own.
+        ("CPU", resources.cpu.max(0)),
+        ("MemoryMB", resources.memory_mb.max(0)),
+        ("MemoryMaxMB", resources.memory_max_mb.max(0)),
+        ("SecretsMB", resources.secrets_mb),
+        ("DiskMB", resources.disk_mb),
+        ("IOPS", resources.iops),
+    ];
+    let bandwidths = resources.networks.iter().map(|network| ("MBits", network.mbits));
+    for (name, amount) in amounts.into_iter().chain(bandwidths) {
+        check_amount(name, amount, MAX_AMOUNT, problems);
+    }
+    check_amount("Cores", resources.cores, MAX_UNITS, problems);
 }
 
 fn check_numa(numa: &Numa, resources: &Resources, problems: &mut Problems) {
@@ -100,6 +119,7 @@ fn check_device(device: &DeviceAsk) -> Problems {
     problems.add_if(parts.iter().any(|part| part.is_empty()), || {
         "device name must be given as one of the following: type, vendor/type, or vendor/type/name".to_owned()
     });
+    check_amount("Count", device.count, MAX_UNITS, &mut problems);
     constraint::check_all(&device.constraints, Level::Device, &mut problems);
     constraint::check_affinities(&device.affinities, &mut problems);
     problems

@@ -4,6 +4,7 @@
 //! [`replay`] sends a recorded request and compares the answer with the recorded one.
 
 mod acl;
+mod admission;
 mod clients;
 mod diagnostics;
 mod errors;

@@ -1,0 +1,165 @@
+//! The operations that write a job, and the rules that hold for each.
+
+use std::ops::Deref;
+
+use model::{Eval, Job};
+use state::State;
+use state::apply::{JobRegistration, RegisteredBy};
+
+use super::{Submitter, namespace_rules, server_fields};
+use crate::csi::check_canaries;
+use crate::request::RequestError;
+
+/// The way in which a job is about to be written.
+#[derive(Debug, Clone, Copy)]
+pub enum Operation<'a> {
+    /// A caller submits the job: `job run`, `job start`, `import`.
+    Register(&'a Submitter<'a>),
+    /// A caller asks what registering the job would do.
+    Plan(&'a Submitter<'a>),
+    /// A caller makes a stored version the newest.
+    Revert(&'a Submitter<'a>),
+    /// An operator takes over a job that clients run for a lost cluster.
+    Adopt(&'a Submitter<'a>),
+    /// A validated job is tried against the state without anybody's rights. The result is never proposed to a cluster.
+    Simulate {
+        /// Region of the state.
+        region: &'a str,
+    },
+    /// A stored job gets another count.
+    Scale {
+        /// Whether the caller has a management token.
+        management: bool,
+    },
+    /// A stored parameterized job gets a child.
+    Dispatch {
+        /// Whether the caller has a management token.
+        management: bool,
+    },
+    /// A stored periodic job gets a child, on schedule or forced.
+    Launch,
+    /// A failed deployment restores the last stable version.
+    AutoRevert,
+}
+
+/// A job that has passed [`admit`].
+#[derive(Debug, Clone)]
+pub struct AdmittedJob {
+    job: Job,
+    warnings: Vec<String>,
+}
+
+impl AdmittedJob {
+    /// Returns what its submitter should be told.
+    #[must_use]
+    pub fn warnings(&self) -> &[String] {
+        &self.warnings
+    }
+
+    pub(crate) fn into_job(self) -> Job {
+        self.job
+    }
+
+    pub(crate) fn into_registration(self, by: RegisteredBy, eval: Option<Eval>) -> JobRegistration {
+        JobRegistration { job: self.job, submission: None, enforce_index: None, eval, by }
+    }
+}
+
+impl Deref for AdmittedJob {
+    type Target = Job;
+
+    fn deref(&self) -> &Job {
+        &self.job
+    }
+}
+
+/// Applies the rules of `operation` to a canonical job, and resets the fields that only servers set.
+///
+/// # Errors
+/// The first rule that refuses the job.
+pub fn admit(state: &State, mut job: Job, operation: Operation<'_>) -> Result<AdmittedJob, RequestError> {
+    if state.config.reject_job_registration && operation.needs_open_registration() {
+        return Err(RequestError::RegistrationRejected);
+    }
+
+    let stored = state.job(&job.key()).map(|stored| &**stored);
+    let warnings = match operation {
+        Operation::Register(submitter) | Operation::Plan(submitter) => {
+            let warnings = check(state, &mut job, submitter)?;
+            check_canaries(&job)?;
+            server_fields::check_child(&job, stored, &submitter.limits.integrations)?;
+            server_fields::reset(&mut job, stored, submitter.accessor);
+            warnings
+        }
+        Operation::Revert(submitter) => {
+            let warnings = check(state, &mut job, submitter)?;
+            check_canaries(&job)?;
+            server_fields::reset(&mut job, stored, submitter.accessor);
+            warnings
+        }
+        Operation::Adopt(submitter) => {
+            server_fields::inherit(&mut job, stored);
+            check(state, &mut job, submitter)?
+        }
+        Operation::Simulate { region } => {
+            check_canaries(&job)?;
+            server_fields::reset(&mut job, stored, "");
+            check_destination(state, &mut job, region)?
+        }
+        // These repeat a specification that was admitted before. A rule made since then must not stop what runs.
+        Operation::Scale { .. } | Operation::Dispatch { .. } | Operation::Launch | Operation::AutoRevert => {
+            Vec::new()
+        }
+    };
+    Ok(AdmittedJob { job, warnings })
+}
+
+impl Operation<'_> {
+    /// Returns whether the scheduler's setting `reject_job_registration` forbids it.
+    fn needs_open_registration(self) -> bool {
+        match self {
+            Self::Register(submitter) | Self::Revert(submitter) | Self::Adopt(submitter) => {
+                !submitter.permit.is_management()
+            }
+            Self::Scale { management } | Self::Dispatch { management } => !management,
+            Self::Plan(_) | Self::Simulate { .. } | Self::Launch | Self::AutoRevert => false,
+        }
+    }
+}
+
+/// Checks a specification that a caller chose, and returns its warnings.
+fn check(state: &State, job: &mut Job, submitter: &Submitter<'_>) -> Result<Vec<String>, RequestError> {
+    if !submitter.may_use_storage(job) {
+        return Err(RequestError::PermissionDenied);
+    }
+
+    let mut report = submitter.validate(state, job);
+    if let Some(text) = report.error_text() {
+        return Err(RequestError::InvalidJob(text));
+    }
+
+    report.warnings.extend(check_destination(state, job, submitter.region)?);
+    Ok(report.warnings)
+}
+
+/// Checks the job's region, namespace and node pool, and returns warnings about them.
+fn check_destination(state: &State, job: &mut Job, region: &str) -> Result<Vec<String>, RequestError> {
+    if job.id.is_empty() {
+        return Err(RequestError::NoJobId);
+    }
+
+    if job.region.is_empty() || job.region == "global" {
+        job.region = region.to_owned();
+    }
+    if job.region != region {
+        return Err(RequestError::OtherRegion { wanted: job.region.clone(), here: region.to_owned() });
+    }
+
+    let Some(namespace) = state.namespace(&job.namespace) else {
+        return Err(RequestError::NoNamespace { job: job.id.clone(), namespace: job.namespace.clone() });
+    };
+    if state.node_pool(&job.node_pool).is_none() {
+        return Err(RequestError::NoNodePool { job: job.id.clone(), pool: job.node_pool.clone() });
+    }
+    namespace_rules::check(namespace, job)
+}

@@ -1,0 +1,15 @@
+//! Admission control: the one path by which a job gets into the state.
+//!
+//! Requests build their commands from an [`AdmittedJob`], which only [`admit`] can make.
+//!
+//! Limits: whether the caller may use an endpoint in a namespace is checked by its route. Quotas are enforced by the scheduler.
+
+mod admit;
+mod namespace_defaults;
+mod namespace_rules;
+mod server_fields;
+mod submitter;
+
+pub use admit::{AdmittedJob, Operation, admit};
+pub use namespace_defaults::apply_namespace_defaults;
+pub use submitter::Submitter;

@@ -1,0 +1,41 @@
+//! The defaults that a namespace gives its jobs.
+
+use governance::Namespace;
+use model::{JobDraft, ServiceDraft};
+
+/// Fills in the namespace's node pool, Vault cluster and Consul cluster wherever the draft names none.
+pub fn apply_namespace_defaults(draft: &mut JobDraft, namespace: &Namespace) {
+    fill(&mut draft.node_pool, &namespace.node_pools().default);
+
+    let (vault, consul) = (namespace.vault_clusters().default, namespace.consul_clusters().default);
+    for group in draft.task_groups.iter_mut().flatten() {
+        if let Some(block) = &mut group.consul {
+            fill(&mut block.cluster, &consul);
+        }
+        fill_services(&mut group.services, &consul);
+
+        for task in group.tasks.iter_mut().flatten() {
+            if let Some(block) = &mut task.vault {
+                fill(&mut block.cluster, &vault);
+            }
+            if let Some(block) = &mut task.consul {
+                fill(&mut block.cluster, &consul);
+            }
+            fill_services(&mut task.services, &consul);
+        }
+    }
+}
+
+fn fill_services(services: &mut Option<Vec<ServiceDraft>>, cluster: &str) {
+    for service in
+        services.iter_mut().flatten().filter(|service| service.provider.as_deref() != Some("nomad"))
+    {
+        fill(&mut service.cluster, cluster);
+    }
+}
+
+fn fill(field: &mut Option<String>, default: &str) {
+    if !default.is_empty() && field.as_deref().is_none_or(str::is_empty) {
+        *field = Some(default.to_owned());
+    }
+}

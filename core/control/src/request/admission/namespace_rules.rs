@@ -1,0 +1,105 @@
+//! The limits that a namespace sets for its jobs: node pools, drivers, network modes, Vault and Consul clusters.
+//!
+//! Limits: as in Nomad, a group without any `network` block has no mode, and a driver's `config` is not looked at.
+
+use std::collections::BTreeSet;
+
+use governance::{Namespace, NamespaceCapabilities};
+use model::{Job, Task, TaskGroup, errors_occurred};
+
+use crate::request::RequestError;
+
+/// The name of the one Vault and the one Consul that an agent can be configured with.
+const DEFAULT_CLUSTER: &str = "default";
+
+/// Checks a job against its namespace, and returns warnings.
+pub(super) fn check(namespace: &Namespace, job: &Job) -> Result<Vec<String>, RequestError> {
+    let name = &namespace.name;
+    let (pools, vault, consul) =
+        (namespace.node_pools(), namespace.vault_clusters(), namespace.consul_clusters());
+    let forbidden = |what: String| format!("{what} is not allowed in namespace {name:?}");
+
+    let mut problems = Vec::new();
+    if !pools.allows(&job.node_pool) {
+        problems.push(forbidden(format!("node pool {:?}", job.node_pool)));
+    }
+    for group in &job.task_groups {
+        if let Some(capabilities) = &namespace.capabilities {
+            problems.extend(missing_capabilities(capabilities, group).into_iter().map(forbidden));
+        }
+        for task in &group.tasks {
+            if let Some(cluster) = vault_cluster(task).filter(|cluster| !vault.allows(cluster)) {
+                problems.push(forbidden(format!("Vault cluster {cluster:?} of task {:?}", task.name)));
+            }
+        }
+        for cluster in consul_clusters(group) {
+            if !consul.allows(cluster) {
+                problems.push(forbidden(format!("Consul cluster {cluster:?} of group {:?}", group.name)));
+            } else if cluster == consul.default && cluster != DEFAULT_CLUSTER {
+                // No client could run the group, and nothing in the job's file would say why.
+                problems.push(format!(
+                    "group {:?} uses Consul cluster {cluster:?}, the default of namespace {name:?}, but only \
+                     {DEFAULT_CLUSTER:?} is supported",
+                    group.name
+                ));
+            }
+        }
+    }
+    if !problems.is_empty() {
+        return Err(RequestError::InvalidJob(errors_occurred(&problems)));
+    }
+
+    let mut warnings = Vec::new();
+    if job.node_pool == "all" && !pools.denied.is_empty() {
+        let denied = pools.denied.join(", ");
+        warnings
+            .push(format!("node pool \"all\" includes the pools that namespace {name:?} denies: {denied}"));
+    }
+    Ok(warnings)
+}
+
+/// Describes the drivers and network modes of a group that the namespace does not grant.
+fn missing_capabilities(rules: &NamespaceCapabilities, group: &TaskGroup) -> Vec<String> {
+    let is_refused = |enabled: &[String], disabled: &[String], name: &str| {
+        let is_in = |list: &[String]| list.iter().any(|entry| entry == name);
+        (!enabled.is_empty() && !is_in(enabled)) || is_in(disabled)
+    };
+
+    let drivers = group
+        .tasks
+        .iter()
+        .filter(|task| is_refused(&rules.enabled_task_drivers, &rules.disabled_task_drivers, &task.driver))
+        .map(|task| format!("driver {:?} of task {:?}", task.driver, task.name));
+    let modes = network_modes(group)
+        .into_iter()
+        .filter(|mode| is_refused(&rules.enabled_network_modes, &rules.disabled_network_modes, mode))
+        .map(|mode| format!("network mode {mode:?} of group {:?}", group.name));
+    drivers.chain(modes).collect()
+}
+
+fn network_modes(group: &TaskGroup) -> Vec<&str> {
+    // Clients ignore the mode of a task's own network: it runs in the group's network, or else in the host's.
+    if group.networks.is_empty() && group.tasks.iter().any(|task| task.own_network().is_some()) {
+        return vec!["host"];
+    }
+    group
+        .networks
+        .iter()
+        .map(|network| if network.mode.is_empty() { "host" } else { &network.mode })
+        .collect()
+}
+
+fn vault_cluster(task: &Task) -> Option<&str> {
+    match &task.vault {
+        Some(vault) => Some(&vault.cluster),
+        None => task.secrets.iter().any(|secret| secret.provider == "vault").then_some(DEFAULT_CLUSTER),
+    }
+}
+
+fn consul_clusters(group: &TaskGroup) -> BTreeSet<&str> {
+    let blocks = group.consul.iter().chain(group.tasks.iter().flat_map(|task| &task.consul));
+    let services = group.services.iter().chain(group.tasks.iter().flat_map(|task| &task.services));
+    let of_services =
+        services.filter(|service| service.provider != "nomad").map(|service| service.cluster.as_str());
+    blocks.map(|block| block.cluster.as_str()).chain(of_services).collect()
+}
