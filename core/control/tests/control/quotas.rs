@@ -1,9 +1,8 @@
 //! Quotas: what exceeds one waits, and goes on when something was given back or more is allowed.
 
-use control::{EvalIds, request};
 use expect_test::expect;
 use governance::Namespace;
-use model::{ClientStatus, Job, NodeStatus, Quota, QuotaLimit, QuotaResources, QuotaSpec};
+use model::{ClientStatus, Job, Nanos, Quota, QuotaLimit, QuotaResources, QuotaSpec};
 use state::Command;
 use state::apply::QuotaCommand;
 
@@ -84,9 +83,8 @@ fn an_allocation_whose_node_dies_while_it_stops_gives_its_quota_back() {
         register(&mut cluster, job, 2);
         assert_eq!(cluster.state.quota_use("team").memory_mb, 256, "{kind}");
 
-        let (mut ids, node) = (EvalIds::new(7), testkit::node_id(1));
-        let down = request::set_status(&cluster.state, cluster.now, &mut ids, node, NodeStatus::Down);
-        cluster.commit(down.unwrap());
+        // The client is never heard again.
+        cluster.pass(Nanos::from_mins(10));
         assert_eq!(cluster.state.quota_use("team").memory_mb, 0, "{kind}");
     }
 }

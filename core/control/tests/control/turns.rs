@@ -85,7 +85,10 @@ fn dispatched_jobs_wait_in_order_for_the_slots_of_their_parent() {
     set_limit(&mut cluster, 2);
     let submitted = [("a", 50), ("b", 50), ("c", 50), ("d", 50), ("e", 50), ("urgent", 90)];
     for (number, (name, priority)) in (1..).zip(submitted) {
-        register(&mut cluster, child(name, priority), number);
+        let job = child(name, priority);
+        let eval = Some(testkit::eval(number, &job));
+        let dispatch = JobRegistration { job, eval, ..registration(number, 1) };
+        cluster.commit(Command::RegisterJob(Box::new(dispatch)));
     }
     let names = |cluster: &Cluster| jobs(&running(cluster)).into_iter().collect::<Vec<_>>().join(" ");
     assert_eq!(names(&cluster), "a b");
