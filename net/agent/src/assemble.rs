@@ -403,6 +403,7 @@ fn server_config(
         autopilot: config.autopilot.clone(),
         oidc_issuer: Some(config.server.oidc_issuer.clone()).filter(|url| !url.is_empty()),
         integrations: config.integrations(),
+        acl_enabled: config.acl.enabled,
         introductions: if parts.dev {
             IntroductionRules { enforcement: Enforcement::None, ..config.server.introductions }
         } else {

@@ -54,6 +54,8 @@ pub struct ServerConfig {
     pub oidc_issuer: Option<String>,
     /// Settings for the identities with which workloads log in to Vault and Consul.
     pub integrations: model::Integrations,
+    /// Whether ACLs are enforced.
+    pub acl_enabled: bool,
     /// The rules for introducing new clients.
     pub introductions: IntroductionRules,
     /// Stretches heartbeats and elections; 1 leaves them as they are.

@@ -3,7 +3,7 @@
 //! A name may end in the namespace that is meant, as templates write it: `web?ns=prod`, `?ns=prod` for all services,
 //! and `nomad/jobs@prod` for variables.
 //!
-//! Limits: a task sees the services of its own namespace; once there are ACL tokens, it sees variables, and the services of
+//! Limits: a task sees the services of its own namespace; with ACLs enabled, it sees variables, and the services of
 //! other namespaces, as its identity allows. An answer waits at most [`LONGEST_WAIT`].
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,19 +42,24 @@ pub(crate) async fn look_up(
         let _ = tokio::time::timeout(LONGEST_WAIT, changed).await;
         snapshot = context.store.snapshot();
     }
-    answer(&snapshot, &context.calls.local.keyring, node, asked)
+    answer(&snapshot, &context.calls.local.keyring, context.acl_enabled, node, asked)
 }
 
 fn index_of(state: &State) -> u64 {
     TABLES.iter().map(|table| state.indexes.of(*table)).max().unwrap_or(0).max(1)
 }
 
-fn answer(state: &State, keyring: &Keyring, node: NodeId, asked: &LookUp) -> Result<Findings, Refusal> {
+fn answer(
+    state: &State,
+    keyring: &Keyring,
+    acl_enabled: bool,
+    node: NodeId,
+    asked: &LookUp,
+) -> Result<Findings, Refusal> {
     let alloc = state.alloc(asked.alloc).filter(|alloc| alloc.node == node);
     let alloc = alloc.ok_or_else(|| Refusal::new(404, "the allocation is not on this node"))?;
     let namespace = &alloc.job.namespace;
-    let restricted = state.acl_tokens().next().is_some();
-    let permit = restricted.then(|| permit_of_task(state, alloc, &asked.task));
+    let permit = acl_enabled.then(|| permit_of_task(state, alloc, &asked.task));
     let allows = |namespace: &str, path: &str, what: &str| {
         permit.as_ref().is_none_or(|permit| permit.on_variable(namespace, path, what))
     };
@@ -148,12 +153,29 @@ fn service(state: &State, namespace: &str, name: &str) -> Finding {
 mod tests {
     use std::sync::Arc;
 
-    use model::lookup::Finding;
+    use model::lookup::{Finding, LookUp, Question};
     use model::{ClientStatus, Name, ServiceInstance, Timestamp};
     use state::{Builder, Command, Entry, State};
     use testkit::{alloc, job, node, update};
 
-    use super::{Permit, one_or_all, permit_of_task, sees_services};
+    use super::{Keyring, Permit, answer, one_or_all, permit_of_task, sees_services};
+
+    #[test]
+    fn acls_apply_even_while_no_token_exists() {
+        let web = Arc::new(job("web"));
+        let alloc = alloc(&web, 1, &node(1));
+        let question = Question::VariableOf { namespace: "other".into(), path: "secret".into() };
+        let request =
+            LookUp { alloc: alloc.id, task: "main".into(), questions: vec![question], newer_than: 0 };
+        let state = Builder::new().node(node(1)).job(web).allocs([alloc]).build();
+        let dir = tempfile::tempdir().unwrap();
+        let keyring = Keyring::open(dir.path()).unwrap();
+
+        for (acl_enabled, expected) in [(true, Finding::Denied), (false, Finding::Variable(None))] {
+            let findings = answer(&state, &keyring, acl_enabled, node(1).id, &request).unwrap();
+            assert_eq!(findings.answers, [expected]);
+        }
+    }
 
     #[test]
     fn services_are_found_in_the_namespace_that_is_named() {

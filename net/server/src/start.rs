@@ -172,6 +172,7 @@ fn client_context(config: &ServerConfig, calls: &Calls, watchers: &Arc<Watchers>
     ClientContext {
         clients: Arc::clone(&calls.local.clients),
         store: Arc::clone(&calls.local.store),
+        acl_enabled: config.acl_enabled,
         calls: calls.clone(),
         grace: config.heartbeat.grace,
         watchers: Arc::clone(watchers),

@@ -29,6 +29,7 @@ use crate::watchers::Watchers;
 pub(crate) struct ClientContext {
     pub(crate) clients: Arc<Clients>,
     pub(crate) store: Arc<Store>,
+    pub(crate) acl_enabled: bool,
     pub(crate) calls: Calls,
     pub(crate) grace: model::Nanos,
     pub(crate) watchers: Arc<Watchers>,
