@@ -25,6 +25,8 @@ use agent_host::reset_file::ResetFile;
 const MAX_KNOWN: usize = 1_024;
 /// Longest answer of a server, in bytes.
 const MAX_ANSWER: usize = 4 << 20;
+/// Shortest pause between two checks of the token behind a stream.
+const MIN_RECHECK: Duration = Duration::from_millis(100);
 
 /// The resolver of ACL tokens on this agent.
 #[derive(Default)]
@@ -53,6 +55,11 @@ impl Tokens {
 
     /// Asks a server what a caller may do, unless it said so a short while ago.
     pub(crate) async fn ask(&self, agent: &AgentBackend, caller: &Caller) -> Result<Access, ApiError> {
+        self.resolve(agent, caller).await.map(|(_, access)| access)
+    }
+
+    /// Returns a caller's rights, and the time until which they can be relied on.
+    async fn resolve(&self, agent: &AgentBackend, caller: &Caller) -> Result<(Instant, Access), ApiError> {
         let secret = caller.token.as_ref().map_or("", |token| token.secret());
         let key = SecretHash::of(secret);
         let known = self.known.lock().get(&key).cloned();
@@ -60,28 +67,39 @@ impl Tokens {
             && until > Instant::now()
             && access.ends.is_none_or(|ends| ends > http_api::cluster::Cluster::now(agent))
         {
-            return Ok(access);
+            return Ok((until, access));
         }
         let access = fetch(agent, secret).await?;
         let now = Instant::now();
+        let lifetime =
+            access.ends.map(|ends| ends.since(http_api::cluster::Cluster::now(agent)).to_duration());
+        let until = now + lifetime.unwrap_or(Duration::MAX).min(self.remembered_for);
+
         let mut known = self.known.lock();
         known.retain(|_, (until, _)| *until > now);
         if known.len() < MAX_KNOWN {
-            known.insert(key, (now + self.remembered_for, access.clone()));
+            known.insert(key, (until, access.clone()));
         }
-        Ok(access)
+        Ok((until, access))
     }
 
     /// Completes when a server says something else about a caller than `permit`.
     pub(crate) async fn revoked(&self, agent: &AgentBackend, caller: &Caller, permit: &dyn Permit) {
         let Some(before) = permit.access() else { return std::future::pending().await };
-        loop {
-            let now = http_api::cluster::Cluster::now(agent);
-            let left = before.ends.map_or(self.remembered_for, |ends| ends.since(now).to_duration());
-            tokio::time::sleep(left.min(self.remembered_for).max(Duration::from_millis(100))).await;
-            if self.ask(agent, caller).await.as_ref() != Ok(before) {
-                return;
-            }
+        until_changed(before, || self.resolve(agent, caller)).await;
+    }
+}
+
+/// Resolves a token again whenever the last answer expires, until the result differs from `before`.
+async fn until_changed<F>(before: &Access, resolve: impl Fn() -> F)
+where
+    F: Future<Output = Result<(Instant, Access), ApiError>>,
+{
+    loop {
+        tokio::time::sleep(MIN_RECHECK).await;
+        match resolve().await {
+            Ok((until, access)) if access == *before => tokio::time::sleep_until(until).await,
+            Ok(_) | Err(_) => return,
         }
     }
 }
@@ -119,4 +137,22 @@ async fn fetch(agent: &AgentBackend, secret: &str) -> Result<Access, ApiError> {
     let body = axum::body::to_bytes(response.into_body(), MAX_ANSWER).await.map_err(|_| unreadable())?;
     let description = serde_json::from_slice(&body).map_err(|_| unreadable())?;
     http_api::access::from_description(&description).ok_or_else(unreadable)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_stream_ends_when_the_cached_answer_for_its_deleted_token_expires() {
+        let access = Access { permit: acl::Permit::default(), accessor: String::new(), ends: None };
+        let expiry = Instant::now() + Duration::from_secs(5);
+        let resolve = || {
+            let cached = (Instant::now() < expiry).then(|| (expiry, access.clone()));
+            std::future::ready(cached.ok_or_else(ApiError::permission_denied))
+        };
+
+        until_changed(&access, resolve).await;
+        assert!((expiry..expiry + 2 * MIN_RECHECK).contains(&Instant::now()));
+    }
 }

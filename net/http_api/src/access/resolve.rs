@@ -24,6 +24,8 @@ use crate::cluster::Cluster;
 pub(crate) const ANONYMOUS: &str = "anonymous";
 /// A permit is looked at again this often at least, so that no clock that jumps keeps a token alive.
 const LOOK_AGAIN: Duration = Duration::from_secs(60);
+/// The same for a workload identity, which ends with its allocation. Watching allocations would wake it far more often.
+const IDENTITY_RECHECK: Duration = Duration::from_secs(1);
 
 /// The permit of every request while ACLs are off.
 static WITHOUT_ACLS: LazyLock<Arc<dyn Permit>> = LazyLock::new(|| Arc::new(Management) as Arc<dyn Permit>);
@@ -119,15 +121,16 @@ pub fn authenticate<C: Cluster + ?Sized>(cluster: &C, caller: &Caller) -> Result
 pub async fn revoked<C: Cluster + ?Sized>(cluster: &C, caller: &Caller, permit: &dyn Permit) {
     let topics = [Table::AclTokens, Table::AclPolicies, Table::AclRoles].map(WatchKey::Table);
     let Some(before) = permit.access() else { return std::future::pending().await };
+    let interval = if before.permit.workload().is_some() { IDENTITY_RECHECK } else { LOOK_AGAIN };
     loop {
         let state = cluster.snapshot();
         if resolve(cluster, &state, caller.token.as_ref()).as_ref() != Ok(before) {
             return;
         }
-        let left = before.ends.map_or(LOOK_AGAIN, |ends| ends.since(cluster.now()).to_duration());
+        let left = before.ends.map_or(interval, |ends| ends.since(cluster.now()).to_duration());
         tokio::select! {
             () = cluster.changed(&state, &topics) => {}
-            () = tokio::time::sleep(left.min(LOOK_AGAIN)) => {}
+            () = tokio::time::sleep(left.min(interval)) => {}
         }
     }
 }
