@@ -1,5 +1,7 @@
 //! Commands of operators on the servers' own group and on saved states.
 
+use std::os::unix::fs::MetadataExt as _;
+
 use expect_test::expect;
 
 use crate::agent::Agent;
@@ -127,6 +129,7 @@ fn a_debug_archive_has_the_chosen_agents_and_topics() {
         ran.err
     );
     let archive = std::fs::File::open(&output).unwrap();
+    assert_eq!(archive.metadata().unwrap().mode() & 0o777, 0o600, "it holds the agent's environment");
     let mut archive = tar::Archive::new(flate2::read::GzDecoder::new(archive));
     let paths = archive.entries().unwrap().map(|entry| entry.unwrap().path().unwrap().display().to_string());
     let names: Vec<String> = paths.map(|path| path.split_once('/').unwrap().1.to_owned()).collect();

@@ -111,6 +111,17 @@ mod tests {
     }
 
     #[test]
+    fn unnamed_tokens_are_listed_by_accessor() {
+        let token = |name: &str| json!({ "Name": name, "AccessorID": "3b540e77", "Type": "client" });
+        let mut facts = good();
+        facts.retain(|fact| fact.0 != "tokens");
+        facts.push(("tokens", json!([token("ann"), token("")])));
+
+        let report = report(&check(&Facts::of(&facts)));
+        assert!(report.contains("without an end: ann, 3b540e77\n"), "{report}");
+    }
+
+    #[test]
     fn every_rule_can_be_broken() {
         let config = json!({
             "ACL": { "Enabled": true }, "Addresses": { "HTTP": "10.0.0.1" }, "DataDir": "/tmp/x",

@@ -79,7 +79,7 @@ pub(super) const RULES: [Rule; 12] = [
         reason: "a management token can do everything, and nobody keeps track of many",
         fix: "give people tokens with policies or roles: nomadctl acl token create -policy …",
         check: |facts| {
-            let many = names(tokens(facts)?, "Name", |token| token["Type"] == "management");
+            let many = token_labels(tokens(facts)?, |token| token["Type"] == "management");
             Ok(if many.len() > FEW { unless_any(&many, "management tokens") } else { Vec::new() })
         },
     },
@@ -88,7 +88,7 @@ pub(super) const RULES: [Rule; 12] = [
         reason: "a token that never ends is still good when its owner has left",
         fix: "create tokens with -ttl, or have people log in: nomadctl acl auth-method create",
         check: |facts| {
-            let endless = names(tokens(facts)?, "Name", |token| {
+            let endless = token_labels(tokens(facts)?, |token| {
                 token["Type"] == "client"
                     && matches!(text(token, "ExpirationTime"), "" | "0001-01-01T00:00:00Z")
             });
@@ -146,4 +146,13 @@ fn days_since(nanos: i64) -> i64 {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
     let now = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
     (now - nanos / 1_000_000_000) / 86_400
+}
+
+/// Returns the name of each matching token, or its accessor ID if it has no name.
+fn token_labels(tokens: &[Value], matches: impl Fn(&Value) -> bool) -> Vec<String> {
+    let label = |token: &Value| match text(token, "Name").trim() {
+        "" => text(token, "AccessorID").to_owned(),
+        name => name.to_owned(),
+    };
+    tokens.iter().filter(|token| matches(token)).map(label).collect()
 }

@@ -2,6 +2,7 @@
 
 use std::fs::File;
 use std::io;
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
 use flate2::Compression;
@@ -16,9 +17,9 @@ pub(super) struct Bundle {
 }
 
 impl Bundle {
-    /// Begins a file; one that is there already stays as it is.
+    /// Begins a file that only its owner can read; one that is there already stays as it is.
     pub(super) fn create(path: &Path, folder: &str) -> io::Result<Self> {
-        let file = File::create_new(path)?;
+        let file = File::options().write(true).create_new(true).mode(0o600).open(path)?;
         let tar = tar::Builder::new(GzEncoder::new(file, Compression::default()));
         Ok(Self { folder: folder.to_owned(), tar, names: Vec::new() })
     }
