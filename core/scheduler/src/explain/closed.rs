@@ -22,8 +22,8 @@ pub(super) struct Closed {
     pub(super) missing: BTreeMap<Missing, NodeId>,
     /// Nodes that are short of nothing but devices.
     pub(super) without_devices: u32,
-    /// Ports, with the job that has them and the node.
-    pub(super) ports: BTreeMap<u16, (Name, NodeId)>,
+    /// Ports, with the nodes on which they are taken.
+    pub(super) ports: BTreeMap<u16, Vec<NodeId>>,
 }
 
 /// Something that a node could be given.
@@ -57,6 +57,9 @@ impl Closed {
         if resource_of(reason) == Some(Resource::Devices) {
             self.without_devices += 1;
         }
+        if let Reason::PortTaken { port, .. } = reason {
+            self.ports.entry(*port).or_default().push(node.node);
+        }
         match lack {
             Lack::Short { by, asked, .. } => {
                 let Some(resource) = resource_of(reason) else { return };
@@ -79,11 +82,7 @@ impl Closed {
                 };
                 self.missing.entry(missing).or_insert(node.node);
             }
-            Lack::HeldBy(job) => {
-                if let Reason::PortTaken { port, .. } = reason {
-                    self.ports.entry(*port).or_insert_with(|| (job.clone(), node.node));
-                }
-            }
+            Lack::HeldBy(_) => {}
             Lack::Plain => {
                 if matches!(
                     reason,

@@ -92,8 +92,8 @@ fn candidates(trial: &Trial<'_>, closed: &Closed) -> Vec<Candidate> {
     for (&resource, short) in &closed.taken {
         all.extend(free(trial, resource, *short));
     }
-    for (&port, (job, node)) in &closed.ports {
-        all.extend(free_port(trial, port, job, *node));
+    for (&port, nodes) in &closed.ports {
+        all.extend(nodes.iter().find_map(|node| free_port(trial, port, *node)));
     }
     if closed.without_devices > 0 {
         let asks =
@@ -192,10 +192,9 @@ fn free(trial: &Trial<'_>, resource: Resource, short: Short) -> Option<Candidate
     Some(Candidate { change, cost: part(short) + 1e-9, nodes: 1 })
 }
 
-fn free_port(trial: &Trial<'_>, port: u16, job: &Name, node: NodeId) -> Option<Candidate> {
-    let holder = others(trial, node).find(|alloc| {
-        *alloc.job.id == **job && alloc.assigned.ports.iter().any(|assigned| assigned.value == port)
-    })?;
+fn free_port(trial: &Trial<'_>, port: u16, node: NodeId) -> Option<Candidate> {
+    let holder = others(trial, node)
+        .find(|alloc| alloc.assigned.ports.iter().any(|assigned| assigned.value == port))?;
     let resource = Resource::Port(port);
     Some(whole(Change::Free { resource, by: 1, node, stopping: vec![holder.id] }, 1))
 }

@@ -252,6 +252,8 @@ impl GroupPass {
             let asks = group.all_networks().flat_map(|(_, network)| &network.reserved_ports);
             let mut ports = asks.filter_map(|ask| u16::try_from(ask.value).ok());
             let holder = ports.find_map(|port| cluster.snapshot().alloc(used.holder_of(port)?));
+            // Everybody who may read this job sees the result, so jobs of other namespaces stay unnamed.
+            let holder = holder.filter(|holder| holder.job.namespace == self.job().namespace);
             holder.map_or(Lack::Plain, |holder| Lack::HeldBy(Name::from(holder.job.id.as_str())))
         } else {
             Lack::Plain
