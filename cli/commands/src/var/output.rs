@@ -79,7 +79,10 @@ fn table(context: &Context<'_>, variable: &VariableView) -> String {
         .add("Create Time", time(variable.create_time))
         .add_some("Modify Time", changed)
         .add("Check Index", variable.modify_index)
-        .add_some("Lock ID", variable.lock.as_ref().map(|lock| &lock.id))
+        .add_some(
+            "Lock ID",
+            variable.lock.as_ref().map(|lock| if lock.id.is_empty() { "<hidden>" } else { &lock.id }),
+        )
         .render();
     let items = variable.items.iter().fold(KeyValue::new(), |block, (name, value)| block.add(name, value));
     // Writing to a string cannot fail.

@@ -3,8 +3,12 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use model::NodeId;
 use state::tables::CsiKey;
 use tokio::sync::{Mutex, OwnedMutexGuard};
+
+/// Marks the keys of locks that are not for a single volume.
+const NO_NAMESPACE: &str = "";
 
 /// A lock for each volume that somebody works on or waits for.
 #[derive(Debug, Default)]
@@ -18,5 +22,15 @@ impl VolumeLocks {
         let lock = Arc::clone(locks.entry(volume.clone()).or_default());
         drop(locks);
         lock.lock_owned().await
+    }
+
+    /// Serializes claims to CSI storage, so that two namespaces cannot both find it unowned.
+    pub(crate) async fn lock_claims(&self) -> OwnedMutexGuard<()> {
+        self.lock(&(NO_NAMESPACE.into(), "claims".into())).await
+    }
+
+    /// Serializes claims to the directories of a node, for the same reason.
+    pub(crate) async fn lock_node(&self, node: NodeId) -> OwnedMutexGuard<()> {
+        self.lock(&(NO_NAMESPACE.into(), node.to_string().into())).await
     }
 }

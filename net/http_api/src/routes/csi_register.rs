@@ -17,8 +17,9 @@ use state::{ApplyError, State};
 
 use super::body::field;
 use super::csi::{commit, shared_storage};
+use super::csi_access::{check_claims, check_content_source, require_plugin_right};
 use super::errors::not_applied;
-use crate::authorize::On;
+use crate::authorize::{Authorized, On};
 use crate::cluster::Cluster;
 use crate::csi::Plugin;
 use crate::{ApiError, Call, Meta, Reply, views};
@@ -28,14 +29,17 @@ const MAX_VOLUMES: usize = 10_000;
 
 /// `PUT /v1/volume/csi/:id`: all volumes or none.
 pub(super) async fn register<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+    require_plugin_right(&call.authorized)?;
     let body = call.take_json().await?;
     let volumes = wanted(&call, &body)?;
+    check_claims(&call.backend.snapshot(), &volumes)?;
     let index = store(&call, &volumes, false).await?;
     answer(&call, &volumes, index)
 }
 
 /// `PUT /v1/volume/csi/:id/create`: each volume is stored as soon as it exists, so that a later failure loses none.
 pub(super) async fn create<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+    require_plugin_right(&call.authorized)?;
     let body = call.take_json().await?;
     let volumes = wanted(&call, &body)?;
     let mut index = 0;
@@ -108,8 +112,13 @@ async fn store<C: Cluster>(call: &Call<C>, volumes: &[CsiVolume], create: bool) 
     let state = backend.snapshot();
     let mut upserts = Vec::new();
     for volume in volumes {
-        upserts.push(prepare(backend, &state, volume.clone(), create).await?);
+        upserts.push(prepare(call, &state, volume.clone(), create).await?);
     }
+
+    // Another namespace may have claimed the storage while the plugin was working.
+    let claims_lock = backend.volume_locks().lock_claims().await;
+    check_claims(&backend.snapshot(), upserts.iter().map(|upsert| &upsert.volume))?;
+
     let is_plain = |one: &CsiUpsert| {
         one.secrets.is_none()
             && one.attaches.is_none()
@@ -122,6 +131,8 @@ async fn store<C: Cluster>(call: &Call<C>, volumes: &[CsiVolume], create: bool) 
         CsiCommand::Upsert(upserts)
     };
     let index = commit(call, command).await?;
+    drop(claims_lock);
+
     for volume in volumes {
         expand_on_nodes(backend, volume).await?;
     }
@@ -129,11 +140,12 @@ async fn store<C: Cluster>(call: &Call<C>, volumes: &[CsiVolume], create: bool) 
 }
 
 async fn prepare<C: Cluster>(
-    backend: &C,
+    call: &Call<C>,
     state: &State,
     mut volume: CsiVolume,
     create: bool,
 ) -> Result<CsiUpsert, ApiError> {
+    let backend = &*call.backend;
     let secrets = std::mem::take(&mut volume.secrets);
     let known = state.csi().volume(&volume.namespace, &volume.id);
     if let Some(known) = known {
@@ -152,7 +164,7 @@ async fn prepare<C: Cluster>(
         plugin.require(ControllerCapability::CreateDelete, "creating volumes")?;
     }
     if create && known.is_none() {
-        upsert.volume = create_storage(state, &plugin).await?;
+        upsert.volume = create_storage(&call.authorized, state, &plugin).await?;
     } else if attaches.is_some()
         && known.is_none_or(|known| known.capabilities != volume.capabilities)
         && let Err(error) = plugin.call(ControllerCall::Validate).await
@@ -166,7 +178,11 @@ async fn prepare<C: Cluster>(
     Ok(upsert)
 }
 
-async fn create_storage<C: Cluster>(state: &State, plugin: &Plugin<'_, C>) -> Result<CsiVolume, ApiError> {
+async fn create_storage<C: Cluster>(
+    caller: &Authorized,
+    state: &State,
+    plugin: &Plugin<'_, C>,
+) -> Result<CsiVolume, ApiError> {
     let volume = plugin.volume;
     if !volume.external_id.is_empty() || !volume.context.is_empty() {
         return Err(invalid(
@@ -186,6 +202,8 @@ async fn create_storage<C: Cluster>(state: &State, plugin: &Plugin<'_, C>) -> Re
     if !volume.snapshot_id.is_empty() {
         plugin.require(ControllerCapability::CreateDeleteSnapshot, "snapshots")?;
     }
+    check_content_source(caller, state, plugin).await?;
+
     let made = plugin.call(ControllerCall::Create).await?.volumes.pop().filter(|made| !made.id.is_empty());
     let made = made.ok_or_else(|| ApiError::internal("CreateVolume: the plugin returned no volume"))?;
     let made = CsiVolume {

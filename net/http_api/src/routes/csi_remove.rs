@@ -9,6 +9,7 @@ use state::{ApplyError, Table};
 use tokio::sync::OwnedMutexGuard;
 
 use super::csi::{commit, header_secrets, shared_storage};
+use super::csi_access::require_plugin_right;
 use super::errors::not_applied;
 use super::reading::found;
 use crate::cluster::Cluster;
@@ -27,6 +28,7 @@ pub(super) async fn deregister<C: Cluster>(call: Call<C>) -> Result<Reply, ApiEr
 
 /// `DELETE /v1/volume/csi/:id/delete`
 pub(super) async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+    require_plugin_right(&call.authorized)?;
     let (volume, _lock) = locked(&call).await?;
     let mut plugin = Plugin::of(&*call.backend, &volume)?;
     plugin.secrets.extend(header_secrets(&call)?);
@@ -46,6 +48,7 @@ pub(super) async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError>
 
 /// `DELETE /v1/volume/csi/:id/detach`: unpublishes the volume even if the node cannot confirm that it is unmounted.
 pub(super) async fn detach<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
+    require_plugin_right(&call.authorized)?;
     let node = call.query.raw.text("node");
     if node.is_empty() {
         return Err(ApiError::bad_request("detach requires node ID"));

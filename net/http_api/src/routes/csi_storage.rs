@@ -11,6 +11,7 @@ use tokio::time::Instant;
 
 use super::body::field;
 use super::csi::header_secrets;
+use super::csi_access::{StorageOwners, foreign, require_plugin_right, require_snapshot_owner};
 use crate::cluster::Cluster;
 use crate::csi::{PATIENCE, Plugin};
 use crate::{ApiError, Call, Reply, views};
@@ -19,7 +20,7 @@ use crate::{ApiError, Call, Reply, views};
 pub(super) async fn external_volumes<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let (limit, token) = page(&call);
     let request = ControllerCall::ListVolumes { limit, token };
-    let found = ask(&call, ControllerCapability::ListVolumes, "listing volumes", request).await?;
+    let found = list_visible(&call, ControllerCapability::ListVolumes, "listing volumes", request).await?;
     let show = |volume: &ExternalVolume| {
         json!({
             "ExternalID": volume.id, "CapacityBytes": volume.capacity, "VolumeContext": volume.context,
@@ -34,7 +35,8 @@ pub(super) async fn external_volumes<C: Cluster>(call: Call<C>) -> Result<Reply,
 pub(super) async fn snapshots<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let (limit, token) = page(&call);
     let request = ControllerCall::ListSnapshots { limit, token };
-    let found = ask(&call, ControllerCapability::ListSnapshots, "listing snapshots", request).await?;
+    let found =
+        list_visible(&call, ControllerCapability::ListSnapshots, "listing snapshots", request).await?;
     let shown: Value =
         found.snapshots.iter().map(|one| show_snapshot(one, call.query.raw.text("plugin_id"))).collect();
     listed(&call, json!({ "Snapshots": shown }), &found)
@@ -42,13 +44,20 @@ pub(super) async fn snapshots<C: Cluster>(call: Call<C>) -> Result<Reply, ApiErr
 
 /// `DELETE /v1/volumes/snapshot`
 pub(super) async fn delete_snapshot<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let request = ControllerCall::DeleteSnapshot(call.query.raw.text("snapshot_id").to_owned());
-    ask(&call, ControllerCapability::CreateDeleteSnapshot, "snapshots", request).await?;
+    require_plugin_right(&call.authorized)?;
+    let volume = placeholder_volume(&call)?;
+    let plugin = Plugin { backend: &*call.backend, volume: &volume, secrets: header_secrets(&call)? };
+    plugin.require(ControllerCapability::CreateDeleteSnapshot, "snapshots")?;
+
+    let id = call.query.raw.text("snapshot_id");
+    require_snapshot_owner(&call.authorized, &plugin, id).await?;
+    plugin.call(ControllerCall::DeleteSnapshot(id.to_owned())).await?;
     Ok(Reply::empty())
 }
 
 /// `PUT /v1/volumes/snapshot`
 pub(super) async fn create_snapshots<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
+    require_plugin_right(&call.authorized)?;
     let wanted: Vec<Value> = read(&call.take_json().await?, "Snapshots")?;
     if wanted.is_empty() {
         return Err(ApiError::internal("missing snapshot definition"));
@@ -77,6 +86,10 @@ async fn create_snapshot<C: Cluster>(call: &Call<C>, wanted: &Value) -> Result<V
         let made = plugin.call(request.clone()).await?.snapshots.pop();
         let made =
             made.ok_or_else(|| ApiError::internal("CreateSnapshot: the plugin returned no snapshot"))?;
+        // A plugin may answer a name that is taken with the snapshot that has it.
+        if StorageOwners::new(&call.backend.snapshot()).is_foreign(&volume, &made.source) {
+            return Err(foreign("snapshot", &name));
+        }
         if made.ready || started.elapsed() >= PATIENCE {
             let mut shown = show_snapshot(&made, &volume.plugin_id);
             (shown["SourceVolumeID"], shown["Name"]) = (id.into(), name.into());
@@ -87,23 +100,34 @@ async fn create_snapshot<C: Cluster>(call: &Call<C>, wanted: &Value) -> Result<V
     }
 }
 
-/// Calls the controller of the plugin that the query names.
-async fn ask<C: Cluster>(
+/// Fetches a page from the plugin that the query names, less what belongs to namespaces that the caller may not list.
+async fn list_visible<C: Cluster>(
     call: &Call<C>,
     capability: ControllerCapability,
     doing: &str,
     request: ControllerCall,
 ) -> Result<CsiResponse, ApiError> {
+    let volume = placeholder_volume(call)?;
+    let plugin = Plugin { backend: &*call.backend, volume: &volume, secrets: header_secrets(call)? };
+    plugin.require(capability, doing)?;
+    // A list is not retried: plugins answer a bad page token with the status that otherwise means "busy".
+    let mut page = plugin.try_call(request).await?;
+
+    let state = call.backend.snapshot();
+    let owners = StorageOwners::new(&state);
+    let is_visible = |storage: &str| owners.admits(&call.authorized, &volume.plugin_id, storage);
+    page.volumes.retain(|external| is_visible(&external.id));
+    page.snapshots.retain(|snapshot| is_visible(&snapshot.source));
+    Ok(page)
+}
+
+/// A volume that only names the query's plugin, for calls that are not about a volume.
+fn placeholder_volume<C: Cluster>(call: &Call<C>) -> Result<CsiVolume, ApiError> {
     let id = call.query.raw.text("plugin_id");
     if !views::csi_plugins(&call.backend.snapshot()).contains_key(id) {
         return Err(ApiError::internal("no such plugin"));
     }
-    let volume = CsiVolume { plugin_id: id.to_owned(), ..CsiVolume::default() };
-    let plugin = Plugin { backend: &*call.backend, volume: &volume, secrets: header_secrets(call)? };
-    plugin.require(capability, doing)?;
-    // A list is not retried: plugins answer a bad page token with the status that otherwise means "busy".
-    let is_write = matches!(request, ControllerCall::DeleteSnapshot(_));
-    Ok(if is_write { plugin.call(request).await? } else { plugin.try_call(request).await? })
+    Ok(CsiVolume { plugin_id: id.to_owned(), ..CsiVolume::default() })
 }
 
 fn page<C: Cluster>(call: &Call<C>) -> (i32, String) {

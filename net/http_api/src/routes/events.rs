@@ -24,6 +24,7 @@ use crate::authorize::{Authorized, Capability, On, Scope};
 use crate::cluster::{Cluster, Events};
 use crate::query::parse_int;
 use crate::route::{Filter, Method, Reach, handler};
+use crate::views::LockIds;
 use crate::{ApiError, Call, EVENT_STREAM, Reply, Route, views};
 
 /// The interval between heartbeats of an idle stream.
@@ -187,7 +188,9 @@ impl Feed {
     fn events(&self, logged: &LoggedEvent) -> Vec<Value> {
         let shown = |event: &Event| self.is_wanted(event) && self.may_see(event);
         let applied = &logged.applied;
-        let events = applied.changes.iter().filter_map(|change| Event::of(applied.cause, change, logged));
+        let lock_ids = LockIds::for_reader(&self.authorized);
+        let events =
+            applied.changes.iter().filter_map(|change| Event::of(applied.cause, change, logged, lock_ids));
         events.filter(shown).map(|event| event.to_json(applied.index)).collect()
     }
 
@@ -202,7 +205,9 @@ impl Feed {
     }
 
     fn may_see(&self, event: &Event) -> bool {
-        if matches!(event.topic, "Node" | "NodePool") {
+        if event.topic == "NodePool" {
+            self.authorized.allows(Capability::NodePool("read"), On::NodePool(&event.key))
+        } else if event.topic == "Node" {
             self.authorized.allows(Capability::NodeRead, On::Cluster)
         } else if TOPICS.contains(&event.topic) {
             self.authorized.is_management()
@@ -228,8 +233,8 @@ struct Event {
 
 impl Event {
     /// The event of a change. Events of one entry are of one type, where the entry has a name for all that it did.
-    fn of(cause: Cause, change: &Change, logged: &LoggedEvent) -> Option<Self> {
-        let event = Self::of_change(change, &logged.records, logged.removed.as_ref())?;
+    fn of(cause: Cause, change: &Change, logged: &LoggedEvent, lock_ids: LockIds) -> Option<Self> {
+        let event = Self::of_change(change, &logged.records, logged.removed.as_ref(), lock_ids)?;
         let kind = match (cause, event.topic) {
             (_, "Service") => event.kind,
             (Cause::Plan, _) => "PlanResult",
@@ -249,7 +254,12 @@ impl Event {
     }
 
     /// `state` has what the change made, `removed` what it removed, as it last was.
-    fn of_change(change: &Change, state: &Snapshot, removed: Option<&Snapshot>) -> Option<Self> {
+    fn of_change(
+        change: &Change,
+        state: &Snapshot,
+        removed: Option<&Snapshot>,
+        lock_ids: LockIds,
+    ) -> Option<Self> {
         match change {
             Change::Job(key) => {
                 let job = state.job(key)?;
@@ -291,7 +301,7 @@ impl Event {
                 Some(Self::new("Node", "NodeDeregistration", &id.to_string(), "", payload))
             }
             Change::NodePool(name) => Some(Self::of_node_pool(name, state, removed)),
-            Change::Variable(key) => Some(Self::of_variable(key, state)),
+            Change::Variable(key) => Some(Self::of_variable(key, state, lock_ids)),
             Change::Volume(id) => Some(Self::of_volume(id, state, removed)),
             Change::CsiVolume((namespace, id)) => Some(Self::of_csi_volume(namespace, id, state, removed)),
             Change::Acl(change) => {
@@ -358,9 +368,9 @@ impl Event {
         Self::new("CSIVolume", kind, id, namespace, json!({ "Volume": volume }))
     }
 
-    fn of_variable(key: &VariableKey, state: &Snapshot) -> Self {
+    fn of_variable(key: &VariableKey, state: &Snapshot, lock_ids: LockIds) -> Self {
         let view = match state.variable(key) {
-            Some(variable) => views::variable_metadata(variable),
+            Some(variable) => views::variable_metadata(variable, lock_ids),
             None => views::no_variable(key),
         };
         let payload = json!({ "Variable": view });

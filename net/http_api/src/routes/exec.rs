@@ -99,6 +99,7 @@ fn action<C: Cluster>(call: &Call<C>) -> Result<SessionRequest, ApiError> {
     let alloc = match raw.text("allocID") {
         "" => {
             let key = job_key(call);
+            call.authorized.require(On::Namespace(&key.namespace))?;
             let mut running = state.allocs_of_job(&key).filter(|alloc| {
                 alloc.client == ClientStatus::Running && (group.is_empty() || *alloc.group == *group)
             });
@@ -110,6 +111,8 @@ fn action<C: Cluster>(call: &Call<C>) -> Result<SessionRequest, ApiError> {
             state.alloc(id).ok_or_else(|| unknown_alloc(id))?
         }
     };
+    // Before the errors below tell which tasks and actions exist.
+    call.authorized.require(On::Namespace(&alloc.job.namespace))?;
     let command = command_of(alloc, task, name)?;
     wanted(call, alloc.id, command)
 }

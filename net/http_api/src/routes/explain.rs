@@ -84,6 +84,11 @@ async fn answer<C: Cluster>(call: Call<C>, subject: Subject) -> Result<Reply, Ap
     let asked = Arc::clone(&state);
     let explained = beside(move || explain(&asked, &subject, group.as_deref())).await?;
     let explained = explained.map_err(|error| match error {
+        ExplainError::GroupNotFound { ref job, .. }
+            if !call.authorized.allows(READ[0], On::Namespace(&job.namespace)) =>
+        {
+            ApiError::permission_denied()
+        }
         ExplainError::GroupNotFound { .. } => ApiError::bad_request(error.to_string()),
         ExplainError::JobNotFound | ExplainError::AllocNotFound | ExplainError::EvalNotFound => {
             ApiError::not_found(error.to_string()).with_meta(call.read_meta(state.index))

@@ -17,6 +17,7 @@ mod body;
 mod client;
 mod client_allocs;
 mod csi;
+mod csi_access;
 mod csi_register;
 mod csi_remove;
 mod csi_storage;
@@ -66,6 +67,7 @@ mod trust;
 mod ui;
 mod unlicensed;
 mod variables;
+mod volume_paths;
 mod volumes;
 
 pub(crate) use body::field;

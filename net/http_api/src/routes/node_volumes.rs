@@ -12,6 +12,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::forward_agent::answered_elsewhere;
+use super::volume_paths::ForeignPaths;
+use crate::aside::aside;
 use crate::authorize::Scope;
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
@@ -19,6 +21,8 @@ use crate::{ApiError, Call, Reply, Route, body};
 
 /// Longest answer of a client, in bytes: a plugin may list thousands of volumes.
 const MAX_ANSWER: usize = 16 << 20;
+/// The key of a registration that lists the paths to avoid. Older clients ignore it.
+const FOREIGN_PATHS: &str = "ForeignPaths";
 
 /// An operation on a volume on its node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,6 +79,35 @@ pub(super) async fn ask<C: Cluster>(
     ask_node(&*call.backend, volume.node(), action.word(), volume.to_json().to_string()).await
 }
 
+/// Creates or registers a volume on its node, unless its directory belongs to another namespace.
+pub(super) async fn provision<C: Cluster>(
+    call: &Call<C>,
+    action: Action,
+    volume: &DynamicVolume,
+) -> Result<MadeVolume, ApiError> {
+    let state = call.backend.snapshot();
+    if action == Action::Register {
+        let foreign = ForeignPaths::new(&state, volume, &volume.host_path);
+        foreign.check(&volume.host_path)?;
+
+        let mut request = volume.to_json();
+        request[FOREIGN_PATHS] = foreign.0.into();
+        return ask_node(&*call.backend, volume.node(), action.word(), request.to_string()).await;
+    }
+
+    let made = ask(call, action, volume).await?;
+    if let Err(error) = ForeignPaths::new(&state, volume, &made.path).check_created(&made.path) {
+        // Only the node's record is undone: the plugin would delete the other namespace's data.
+        let without_plugin = DynamicVolume { plugin_id: String::new(), ..volume.clone() };
+        ask(call, Action::Delete, &without_plugin).await?;
+        if let Some(stored) = state.volume(&volume.id) {
+            ask(call, Action::Register, stored).await?;
+        }
+        return Err(error);
+    }
+    Ok(made)
+}
+
 /// Sends JSON to the client of a node, through whichever server it is connected to.
 pub(crate) async fn ask_node<C: Cluster, T: DeserializeOwned>(
     backend: &C,
@@ -123,8 +156,18 @@ async fn carry_out<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     }
     let action = Action::ALL.into_iter().find(|action| action.word() == call.param("action"));
     let action = action.ok_or_else(ApiError::resource_not_found)?;
-    let draft = DynamicVolumeDraft::from_json(&call.take_json().await?);
+    let request = call.take_json().await?;
+    let draft = DynamicVolumeDraft::from_json(&request);
     let volume = draft.map_err(|error| ApiError::bad_request(error.to_string()))?.resolve();
+
+    if let Some(paths) = request[FOREIGN_PATHS].as_array() {
+        let foreign =
+            ForeignPaths(paths.iter().filter_map(|path| path.as_str().map(str::to_owned)).collect());
+        let path = volume.host_path.clone();
+        let checked = aside(move || foreign.check_on_disk(&path)).await;
+        checked.map_err(|_| ApiError::internal("cannot resolve the host path"))??;
+    }
+
     let made = match action {
         Action::Create => client.create_volume(volume).await,
         Action::Register => client.register_volume(volume).await,

@@ -29,8 +29,8 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     let get = |path, filter, handler: Handler<C>| Route {
         method: Method::Get,
         path,
-        capability: &[Capability::QuotaRead],
-        scope: Scope::Cluster,
+        capability: &[Capability::AnyToken],
+        scope: Scope::Open,
         filter,
         reach: Reach::Region,
         handler,
@@ -49,10 +49,20 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     ]
 }
 
-/// Whether the caller sees every namespace that is held to a quota.
-fn is_seen<C: Cluster>(call: &Call<C>, state: &State, quota: &Quota) -> bool {
-    let mut held = state.namespaces_of_quota(&quota.spec.name);
-    held.all(|namespace| call.authorized.allows(Capability::AnyToken, On::Namespace(namespace)))
+/// Whether the caller has access to a namespace with this quota. One that no namespace has needs `quota:read`.
+pub(super) fn is_visible<C: Cluster>(call: &Call<C>, state: &State, quota: &Quota) -> bool {
+    let mut namespaces = state.namespaces_of_quota(&quota.spec.name).peekable();
+    if namespaces.peek().is_none() {
+        return call.authorized.allows(Capability::QuotaRead, On::Cluster);
+    }
+    namespaces.any(|namespace| call.authorized.allows(Capability::AnyToken, On::Namespace(namespace)))
+}
+
+/// Whether the caller has `quota:read` or a quota of its own.
+pub(super) fn may_list<C: Cluster>(call: &Call<C>) -> bool {
+    let state = call.backend.snapshot();
+    call.authorized.allows(Capability::QuotaRead, On::Cluster)
+        || state.quotas().any(|quota| is_visible(call, &state, quota))
 }
 
 /// Answers with the quotas that the caller may see.
@@ -61,11 +71,15 @@ async fn answer<C: Cluster>(
     tables: &[Table],
     show: fn(&State, &Quota) -> Value,
 ) -> Result<Reply, ApiError> {
+    if !may_list(call) {
+        return Err(ApiError::permission_denied());
+    }
+
     let listing = Listing { call, tables, order: Order::of(&call.query) };
     listing
         .answer(&|state| {
             let wanted = state.quotas().filter(|one| one.spec.name.starts_with(&call.query.prefix));
-            let seen = wanted.filter(|one| is_seen(call, state, one));
+            let seen = wanted.filter(|one| is_visible(call, state, one));
             let entry = |one: &Arc<Quota>| {
                 let document = show(state, one);
                 let key = PageKey::Id(one.spec.name.clone());
@@ -94,10 +108,16 @@ async fn answer_one<C: Cluster>(
 ) -> Result<Reply, ApiError> {
     object(call, tables, &mut |state| {
         let index = state.indexes.newest(tables).max(1);
-        let quota = found(call, state.quota(call.param("name")), index, "quota not found")?;
-        if !is_seen(call, state, quota) {
+        let quota = state.quota(call.param("name"));
+        let is_allowed = match quota {
+            Some(quota) => is_visible(call, state, quota),
+            None => call.authorized.allows(Capability::QuotaRead, On::Cluster),
+        };
+        if !is_allowed {
             return Err(ApiError::permission_denied());
         }
+
+        let quota = found(call, quota, index, "quota not found")?;
         Ok(Read { index, value: show(state, quota) })
     })
     .await

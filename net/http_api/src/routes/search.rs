@@ -5,6 +5,7 @@ use serde_json::{Map, Value};
 use state::{Snapshot, Table};
 
 use super::body::field;
+use super::quotas;
 use super::reading::{as_id, in_namespace};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
@@ -138,7 +139,7 @@ pub(super) fn may_search<C: Cluster>(call: &Call<C>, context: &str) -> bool {
             let (namespace, path) = (&*variable.key.namespace, &*variable.key.path);
             authorized.allows(Capability::Variables("list"), On::Variables { namespace, path })
         }),
-        "quotas" => authorized.allows(Capability::QuotaRead, On::Cluster),
+        "quotas" => quotas::may_list(call),
         "volumes" => authorized.allows(Capability::Namespace("csi-list-volume"), on),
         "host_volumes" => authorized.allows(Capability::Namespace("host-volume-read"), on),
         "plugins" => authorized.allows(Capability::Plugin("list"), On::Cluster),
@@ -195,7 +196,10 @@ fn find<C: Cluster>(call: &Call<C>, state: &Snapshot, context: &str, prefix: &st
             let seen = |name: &String| call.authorized.allows(Capability::AnyToken, On::Namespace(name));
             wanted.take(state.namespaces().map(|one| one.name.clone()).filter(seen))
         }
-        "quotas" => wanted.take(state.quotas().map(|one| one.spec.name.clone())),
+        "quotas" => {
+            let visible = state.quotas().filter(|quota| quotas::is_visible(call, state, quota));
+            wanted.take(visible.map(|quota| quota.spec.name.clone()))
+        }
         "volumes" => {
             let list = Capability::Namespace("csi-list-volume");
             let may_see = |namespace: &str| {

@@ -23,6 +23,7 @@ use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::query::parse_uint;
 use crate::route::{Filter, Handler, Method, Reach, handler};
+use crate::views::LockIds;
 use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, paginate, views};
 
 /// The endpoints of variables.
@@ -87,24 +88,26 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         namespace: variable.key.namespace.to_string(),
         id: variable.key.path.to_string(),
     };
+    let lock_ids = LockIds::for_reader(&call.authorized);
     // Filters see the record as Nomad keeps it, where these fields lie one level deeper.
-    let document =
-        |variable: &Arc<Variable>| json!({ "VariableMetadata": views::variable_metadata(variable) });
+    let document = |variable: &Arc<Variable>| json!({ "VariableMetadata": views::variable_metadata(variable, lock_ids) });
     let page = paginate(seen, &call.query, order, place, document)?;
     let meta = call.read_meta(found.index).with_next_token(page.next_token);
-    Ok(Reply::list(&page.entries.map(|variable| views::variable_metadata(&variable)))?.with_meta(meta))
+    Ok(Reply::list(&page.entries.map(|variable| views::variable_metadata(&variable, lock_ids)))?
+        .with_meta(meta))
 }
 
 /// `GET /v1/var/:path`
 async fn read<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = key_of(&call);
     call.authorized.require(on(&key))?;
+    let lock_ids = LockIds::for_reader(&call.authorized);
     object(&call, &[WatchKey::Variable(key.clone())], &mut |state| {
         let table = state.indexes.of(Table::Variables).max(1);
         let missing = || ApiError::not_found("variable not found").with_meta(call.read_meta(table));
         let variable = state.variable(&key).ok_or_else(missing)?;
         let items = call.backend.open_items(variable)?;
-        Ok(Read { index: variable.modify_index, value: views::variable(variable, &items) })
+        Ok(Read { index: variable.modify_index, value: views::variable(variable, &items, lock_ids) })
     })
     .await
 }
@@ -185,12 +188,13 @@ async fn write<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     };
     let (applied, variable) = commit(&call, &key, command).await?;
     let variable = variable.ok_or_else(|| ApiError::internal("the servers answered without the variable"))?;
+    // Only the holder can write to a locked variable.
     let reply = match operation {
         None | Some(LockOperation::Acquire) => {
-            Reply::json(&views::variable(&variable, &call.backend.open_items(&variable)?))?
+            Reply::json(&views::variable(&variable, &call.backend.open_items(&variable)?, LockIds::Shown))?
         }
         Some(LockOperation::Renew | LockOperation::Release) => {
-            Reply::json(&views::variable_metadata(&variable))?
+            Reply::json(&views::variable_metadata(&variable, LockIds::Shown))?
         }
     };
     // A renewal changes nothing that could be waited for.
@@ -219,10 +223,11 @@ async fn commit<C: Cluster>(
         Err(ApplyError::VariableConflict(None)) => Err(conflict(&views::no_variable(key), 0)),
         Err(ApplyError::VariableConflict(Some(variable))) => {
             let readable = call.authorized.allows(Capability::Variables("read"), on(key));
+            let lock_ids = LockIds::for_reader(&call.authorized);
             let view = if readable {
-                views::variable(variable, &call.backend.open_items(variable)?)
+                views::variable(variable, &call.backend.open_items(variable)?, lock_ids)
             } else {
-                views::variable_metadata(variable)
+                views::variable_metadata(variable, lock_ids)
             };
             Err(conflict(&view, variable.modify_index))
         }

@@ -16,7 +16,7 @@ use state::{ApplyError, Command, Snapshot, Table};
 use super::body::field;
 use super::csi;
 use super::errors::not_applied;
-use super::node_volumes::{Action, ask};
+use super::node_volumes::{Action, ask, provision};
 use super::reading::{Entry, Listing, as_id, found, in_namespace, object};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
@@ -126,6 +126,8 @@ fn stub(volume: &DynamicVolume) -> Value {
 async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     object(&call, &[Table::Volumes], &mut |state| {
         let volume = state.volume(call.param("id")).filter(|volume| in_namespace(&call, &volume.namespace));
+        let volume =
+            volume.filter(|volume| call.authorized.allows(READ[0], On::Namespace(&volume.namespace)));
         let volume = found(&call, volume, state.indexes.of(Table::Volumes), "volume not found")?;
         let allocs = state.allocs_of_volume(volume).map(|alloc| views::alloc_stub(alloc, false, true));
         let mut value = volume.to_json();
@@ -162,7 +164,8 @@ async fn make<C: Cluster>(mut call: Call<C>, action: Action) -> Result<Reply, Ap
     volume.state = DynamicVolume::PENDING.to_owned();
     volume.node_id = node.id.to_string();
     volume.node_pool = node.pool.to_string();
-    let made = ask(&call, action, &volume).await?;
+    let _node_lock = call.backend.volume_locks().lock_node(node.id).await;
+    let made = provision(&call, action, &volume).await?;
     volume.host_path = made.path;
     volume.capacity_bytes = made.bytes;
     let stored = call.backend.propose(Command::Volume(VolumeCommand::Upsert(Box::new(volume.clone())))).await;

@@ -39,7 +39,7 @@ pub use node::{node, node_stub};
 pub(crate) use placing::Placing;
 pub use service::service;
 pub use task_event::event_words;
-pub use variable::{no_variable, root_key, variable, variable_metadata};
+pub use variable::{LockIds, no_variable, root_key, variable, variable_metadata};
 pub use what_if::{MAX_MOVES, what_if};
 pub use whole::whole;
 

@@ -5,7 +5,7 @@
 use serde_json::{Map, Value};
 use state::State;
 
-use super::{alloc, deployment, eval, namespace, node, node_pool, root_key, variable_metadata};
+use super::{LockIds, alloc, deployment, eval, namespace, node, node_pool, root_key, variable_metadata};
 use crate::filter::Filter;
 
 /// Every record by the name of its kind; with a filter only those that it fits. A kind without records is left out.
@@ -41,6 +41,6 @@ pub fn whole(state: &State, filter: Option<&Filter>) -> Value {
     add("NodePools", state.node_pools().map(|one| node_pool(one)).collect());
     add("Nodes", state.nodes().map(|one| node(one)).collect());
     add("RootKeys", state.root_keys().map(|one| root_key(one)).collect());
-    add("Variables", state.variables().map(|one| variable_metadata(one)).collect());
+    add("Variables", state.variables().map(|one| variable_metadata(one, LockIds::Shown)).collect());
     Value::Object(kinds)
 }

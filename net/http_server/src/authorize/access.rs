@@ -54,7 +54,7 @@ impl Permit for Access {
             (Capability::QuotaRead, _) => permit.on_quota(Level::Read),
             (Capability::QuotaWrite, _) => permit.on_quota(Level::Write),
             (Capability::Operator(name), _) => permit.as_operator(name),
-            (Capability::Plugin("plugin-list"), _) => permit.on_plugin(Level::List),
+            (Capability::Plugin("list"), _) => permit.on_plugin(Level::List),
             (Capability::Plugin(_), _) => permit.on_plugin(Level::Read),
             (Capability::NodePool(name), On::NodePool(pool)) => permit.on_node_pool(pool, name),
             (Capability::Variables(name), On::Variables { namespace, path }) => {

@@ -21,9 +21,10 @@ use super::populate::World;
 const CANARY: &str = "canary-7f3a";
 
 /// Kinds of tokens with the rules of their policy.
-const KINDS: [(&str, &str); 16] = [
+const KINDS: [(&str, &str); 17] = [
     ("reader", r#"namespace "secret" { policy = "read" }"#),
-    ("writer", r#"namespace "secret" { policy = "write" }"#),
+    ("writer", r#"namespace "secret" { policy = "write" } plugin { policy = "read" }"#),
+    ("plugin lister", r#"plugin { policy = "list" }"#),
     ("other writer", r#"namespace "default" { policy = "write" }"#),
     ("glob writer", r#"namespace "sec*" { policy = "write" }"#),
     ("denied", r#"namespace "*" { policy = "write" } namespace "secret" { policy = "deny" }"#),
@@ -101,7 +102,8 @@ fn holds(kind: &str, capability: Capability) -> bool {
         Capability::Variables(name) => {
             kind == "secret variables" || (kind == "own workload" && matches!(name, "read" | "list"))
         }
-        Capability::Management | Capability::Plugin(_) | Capability::HostVolume(_) => false,
+        Capability::Plugin(name) => kind == "writer" || (kind == "plugin lister" && name == "list"),
+        Capability::Management | Capability::HostVolume(_) => false,
     }
 }
 
@@ -218,7 +220,7 @@ fn is_about_own_things(path: &str, capability: &[Capability]) -> bool {
 }
 
 /// The methods that a route takes.
-fn methods(method: Method) -> &'static [&'static str] {
+pub(super) fn methods(method: Method) -> &'static [&'static str] {
     match method {
         Method::Get => &["GET"],
         Method::GetOrWrite => &["GET", "PUT", "POST"],
@@ -251,6 +253,19 @@ fn checks_later(path: &str) -> bool {
         || matches!(path, "/v1/tls/renewal" | "/v1/client/foreign/report")
         || path == "/v1/acl/token/onetime/exchange"
         || path.starts_with("/v1/client/volume/")
+}
+
+/// The right that a handler requires in addition to that of the table.
+fn second_right(method: &str, path: &str) -> Option<Capability> {
+    let is_csi =
+        path.starts_with("/v1/volume/csi/") || matches!(path, "/v1/volumes" | "/v1/volumes/snapshot");
+    match (method, path) {
+        _ if path.starts_with("/v1/node/pool/:name/") => Some(Capability::NodePool("read")),
+        // None of the tokens here has a quota of its own.
+        ("GET", _) if path.starts_with("/v1/quota") => Some(Capability::QuotaRead),
+        ("GET", _) | ("DELETE", "/v1/volume/csi/*id") => None,
+        _ => is_csi.then_some(Capability::Plugin("read")),
+    }
 }
 
 /// Returns whether a route must refuse a kind of token.
@@ -286,14 +301,12 @@ async fn every_route_refuses_every_token_that_the_table_does_not_allow() {
             let refused = status == 403
                 || text.starts_with("Unknown allocation")
                 || (route.path == "/v1/event/stream" && text.is_empty());
-            // What is below a node pool needs a right on the pool besides that of the table.
-            let below_pool = route.path.starts_with("/v1/node/pool/:name/");
             // A list whose entries are checked one by one is empty instead of refused.
             let is_list = route.scope == Scope::Object && route.filter == Filter::Entries;
             let scope = if is_list { Scope::Open } else { route.scope };
             let capability = if is_list { &[Capability::AnyToken] } else { route.capability };
             let expected = is_refused(kind, capability, scope)
-                || (below_pool && !holds(kind, Capability::NodePool("read")));
+                || second_right(method, route.path).is_some_and(|right| !holds(kind, right));
             let own = is_about_own_things(route.path, route.capability) && !WORTHLESS.contains(kind);
             if refused != expected && !own && route.path != "/v1/event/stream" {
                 wrong.push(format!("{case}: {status} {}", text.chars().take(80).collect::<String>()));
@@ -331,7 +344,7 @@ fn body(path: &str) -> Value {
 }
 
 /// Reads the start of an answer: all of it, or the part that a stream sends at once.
-async fn first_of(answer: axum::response::Response) -> String {
+pub(super) async fn first_of(answer: axum::response::Response) -> String {
     let mut body = answer.into_body().into_data_stream();
     let mut text = String::new();
     while let Ok(Some(Ok(bytes))) = tokio::time::timeout(Duration::from_millis(20), body.next()).await {

@@ -28,6 +28,7 @@ mod shape;
 mod shapes;
 mod stream;
 mod table;
+mod teams;
 mod variables;
 mod versions;
 mod volumes;

@@ -42,7 +42,7 @@ async fn a_quota_is_read_with_what_is_used_of_it() {
 }
 
 #[tokio::test]
-async fn a_quota_is_seen_by_those_who_see_all_of_its_namespaces() {
+async fn a_quota_is_seen_by_those_who_see_one_of_its_namespaces() {
     let world = secured();
     let root = world.ask_as("", "POST", "/v1/acl/bootstrap", None).await.json();
     let root = root["SecretID"].as_str().unwrap().to_owned();
@@ -61,6 +61,8 @@ async fn a_quota_is_seen_by_those_who_see_all_of_its_namespaces() {
     put("/v1/namespace", json!({ "Name": "open", "Quota": "team" })).await;
     assert_eq!(seen().await, 1);
     put("/v1/namespace", json!({ "Name": "hidden", "Quota": "team" })).await;
+    assert_eq!(seen().await, 1);
+    put("/v1/namespace", json!({ "Name": "open" })).await;
     assert_eq!(seen().await, 0);
     assert_eq!(world.ask_as(token, "GET", "/v1/quota/team", None).await.status, 403);
 }

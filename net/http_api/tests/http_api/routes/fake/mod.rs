@@ -1,6 +1,7 @@
 //! A server of one: what it is asked to agree on is applied at once.
 
 mod operations;
+mod storage;
 
 use std::sync::Arc;
 
@@ -51,6 +52,8 @@ pub(super) struct Fake {
     /// The directory of the keyring.
     _dir: tempfile::TempDir,
     gossip_keys: Mutex<gossip::Keyring>,
+    /// The URI and body of each request to the node.
+    node_calls: Mutex<String>,
 }
 
 impl Fake {
@@ -67,12 +70,18 @@ impl Fake {
             log: Arc::new(Mutex::new(EventRing::new(KEPT_EVENTS))),
             ids: Mutex::new(0),
             gossip_keys: Mutex::default(),
+            node_calls: Mutex::default(),
         }
     }
 
     /// Seals gossip with a key, as `server.encrypt` does.
     pub(super) fn encrypt(&self, key: &str) {
         *self.gossip_keys.lock() = gossip::Keyring::new(key).unwrap();
+    }
+
+    /// Returns what the node was asked since the last call.
+    pub(super) fn take_node_calls(&self) -> String {
+        std::mem::take(&mut self.node_calls.lock())
     }
 
     /// Takes back everything since a state; the log of events stays.
@@ -178,9 +187,12 @@ impl Cluster for Fake {
         &self.logins
     }
 
-    /// An identity of this test: `workload.NAMESPACE.JOB`.
+    /// An identity of this test: `workload.NAMESPACE.JOB`. It ends when that job is stopped.
     fn identify(&self, token: &str) -> Option<Identity> {
         let (namespace, job) = token.strip_prefix("workload.")?.split_once('.')?;
+        if self.snapshot().job(&model::JobKey::new(namespace, job)).is_some_and(|job| job.stop) {
+            return None;
+        }
         let (group, task) = ("g".to_owned(), "t".to_owned());
         let workload = acl::Workload { namespace: namespace.to_owned(), job: job.to_owned(), group, task };
         Some(Identity { workload, ends: None })
@@ -243,14 +255,18 @@ impl Cluster for Fake {
     }
 
     fn to_node(&self, _: NodeId, request: Request) -> BoxFuture<'_, Result<Response, ApiError>> {
-        // The node's client makes every volume.
-        let made = request.uri().path().starts_with("/v1/client/volume/");
         Box::pin(async move {
-            if made {
-                Ok(Response::new(r#"{"path":"/v/1","bytes":0}"#.into()))
-            } else {
-                Err(ApiError::not_found("No path to node"))
-            }
+            let uri = request.uri().clone();
+            self.node_calls.lock().push_str(&uri.to_string());
+            let action = uri.path().strip_prefix("/v1/client/volume/");
+            let action = action.ok_or_else(|| ApiError::not_found("No path to node"))?;
+
+            let body = axum::body::to_bytes(request.into_body(), usize::MAX).await.unwrap();
+            let body = std::str::from_utf8(&body).unwrap();
+            self.node_calls.lock().push_str(body);
+            // Other requests proceed while a node works.
+            tokio::task::yield_now().await;
+            Ok(Response::new(storage::answer(action, body).to_string().into()))
         })
     }
 

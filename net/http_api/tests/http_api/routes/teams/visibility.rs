@@ -1,0 +1,86 @@
+//! The visibility of locks, ports and quotas to a team, and the end of its streams.
+
+use std::time::Duration;
+
+use http_body_util::BodyExt;
+use tokio::time::timeout;
+
+use super::cluster::Cluster;
+use crate::routes::matrix::first_of;
+
+#[tokio::test]
+async fn readers_of_a_variable_do_not_learn_the_id_of_its_lock() {
+    let cluster = Cluster::new().await;
+    let lock = cluster.alpha.fill("$lock");
+    for uri in [
+        "/v1/var/lock-$team?namespace=$team",
+        "/v1/vars?namespace=$team",
+        "/v1/event/stream?namespace=$team&topic=Variable",
+    ] {
+        let uri = cluster.alpha.fill(uri);
+        for (token, sees_id) in [(&cluster.alpha.token, false), (&cluster.root, true)] {
+            let text = first_of(cluster.world.open_as(token, "GET", &uri, None).await).await;
+            assert!(text.contains("LockDelay"), "{uri}: {text}");
+            assert_eq!(text.contains(&lock), sees_id, "{uri}: {text}");
+        }
+    }
+
+    let guess =
+        format!("GET /v1/vars?namespace=alpha&prefix=lock&filter=VariableMetadata.Lock.ID==%22{lock}%22");
+    assert!(cluster.manage(&guess).await.text.contains("lock-alpha"));
+    assert!(!cluster.send(&cluster.alpha.token, &guess).await.text.contains("lock-alpha"));
+
+    let acquired =
+        cluster.send(&cluster.alpha.token, "PUT /v1/var/new?namespace=alpha&lock-acquire {}").await;
+    assert_eq!(acquired.json()["Lock"]["ID"].as_str().map(str::len), Some(36));
+}
+
+#[tokio::test]
+async fn the_holder_of_a_port_is_named_only_to_those_who_may_read_it() {
+    let cluster = Cluster::new().await;
+    let request = "GET /v1/job/port-alpha/explain?namespace=alpha";
+
+    let text = cluster.send(&cluster.alpha.token, request).await.text;
+    assert!(text.contains("port collision"), "{text}");
+    assert!(!text.contains("port-bravo"), "{text}");
+    assert!(cluster.manage(request).await.text.contains("port-bravo"));
+}
+
+#[tokio::test]
+async fn errors_do_not_tell_which_jobs_and_actions_another_team_has() {
+    let cluster = Cluster::new().await;
+    for request in [
+        "PUT /v1/job/missing/action?namespace=bravo&task=t&action=a",
+        "PUT /v1/job/web-alpha/action?namespace=alpha&task=t&action=missing&allocID=$alloc",
+    ] {
+        assert_eq!(cluster.send(&cluster.alpha.token, &cluster.bravo.fill(request)).await.status, 403);
+    }
+}
+
+#[tokio::test]
+async fn a_team_reads_its_own_quota_without_a_quota_rule() {
+    let cluster = Cluster::new().await;
+    let token = cluster.add_token("plain", r#"namespace "alpha" { policy = "read" }"#).await;
+
+    for path in ["quotas", "quota-usages", "quota/quota-alpha", "quota/usage/quota-alpha"] {
+        let text = cluster.send(&token, &format!("GET /v1/{path}")).await.text;
+        assert!(text.contains("quota-alpha"), "{path}: {text}");
+        assert!(!text.contains("quota-bravo"), "{path}: {text}");
+    }
+    for name in ["quota-bravo", "missing"] {
+        assert_eq!(cluster.send(&token, &format!("GET /v1/quota/{name}")).await.status, 403);
+    }
+}
+
+#[tokio::test]
+async fn the_stream_of_a_task_ends_with_its_job() {
+    let cluster = Cluster::new().await;
+    let uri = "/v1/event/stream?namespace=alpha&topic=Variable";
+    let response = cluster.world.open_as("workload.alpha.web-alpha", "GET", uri, None).await;
+    let mut stream = std::pin::pin!(response.into_body().collect());
+    tokio::time::pause();
+    assert!(timeout(Duration::from_secs(3), &mut stream).await.is_err());
+
+    cluster.manage("DELETE /v1/job/web-alpha?namespace=alpha").await;
+    assert!(timeout(Duration::from_secs(3), stream).await.is_ok());
+}
