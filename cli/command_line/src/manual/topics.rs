@@ -14,7 +14,7 @@ pub(crate) struct Topic {
 }
 
 /// Every page, in the order in which somebody new needs them.
-pub(crate) const TOPICS: [Topic; 14] = [
+pub(crate) const TOPICS: [Topic; 15] = [
     Topic {
         name: "getting-started",
         about: "A cluster on this machine, a first job, and the commands of every day",
@@ -49,6 +49,11 @@ pub(crate) const TOPICS: [Topic; 14] = [
         name: "storage",
         about: "Volumes that follow their jobs: CSI plugins, snapshots, failures",
         text: include_str!("../../../docs/storage.md"),
+    },
+    Topic {
+        name: "sharing",
+        about: "Several teams on one cluster: namespaces, quotas, policies and logins",
+        text: include_str!("../../../docs/sharing.md"),
     },
     Topic {
         name: "explaining",
