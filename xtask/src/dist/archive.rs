@@ -27,7 +27,7 @@ pub(super) fn tar_gz(files: &[Packed], folder: &str, time: u64) -> Result<Vec<u8
             let mut header = header(0, 0o777, time);
             header.set_entry_type(tar::EntryType::Symlink);
             tar.append_link(&mut header, path, String::from_utf8_lossy(&file.bytes).as_ref())?;
-        } else {
+        } else if !path.ends_with('/') {
             let mut header = header(file.bytes.len() as u64, file.mode, time);
             tar.append_data(&mut header, path, file.bytes.as_slice())?;
         }

@@ -3,7 +3,7 @@
 use anyhow::Result;
 
 use super::archive::tar_gz;
-use super::files::Packed;
+use super::files::{Packed, SETTINGS};
 use super::{needs, nomad, scripts};
 
 /// Debian's word for an architecture.
@@ -29,13 +29,16 @@ pub(super) fn package(files: &[Packed], version: &str, machine: &str, time: u64)
     );
     let script = |path: &str, text: &str| Packed { mode: 0o755, ..member(path, text) };
     let control = [
-        member("conffiles", "/etc/nomadctl.d/nomadctl.hcl\n"),
         member("control", &control),
         script("postinst", scripts::INSTALLED),
         script("postrm", scripts::REMOVED),
         script("prerm", scripts::REMOVING),
     ];
-    archive(&control, files, time)
+
+    // The configuration is written by `postinst`, once. As a conffile, dpkg would replace it at an upgrade, or ask about it.
+    let mut contents = vec![member(SETTINGS, "")];
+    contents.extend(files.iter().filter(|file| !file.path.starts_with(SETTINGS)).cloned());
+    archive(&control, &contents, time)
 }
 
 /// Builds the package of the command name `nomad`. Who asks for a version of Nomad is told `speaks`.
@@ -84,6 +87,10 @@ fn archive(control: &[Packed], files: &[Packed], time: u64) -> Result<Vec<u8>> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+    use std::path::{Path, PathBuf};
+    use std::process::{Command, Stdio};
+
     use super::*;
 
     #[test]
@@ -100,5 +107,82 @@ mod tests {
         let control = &package(&[], "1", "x86_64", 0).unwrap()[8 + 2 * 60 + 4..];
         let text = std::io::read_to_string(flate2::read::GzDecoder::new(control)).unwrap();
         assert!(text.contains("\nRecommends: nftables\n"), "{text}");
+    }
+
+    const CONFIG: &str = "etc/nomadctl.d/nomadctl.hcl";
+
+    /// A scratch directory that dpkg installs into.
+    struct Root(PathBuf);
+
+    impl Root {
+        fn new(name: &str) -> Self {
+            let path = std::env::temp_dir().join(format!("nomadctl-dpkg-{name}-{}", std::process::id()));
+            fs::create_dir_all(path.join("var/lib/dpkg")).unwrap();
+            Self(path)
+        }
+
+        fn dpkg(&self, args: &[&str]) {
+            let mut dpkg = Command::new("dpkg");
+            dpkg.arg("--root")
+                .arg(&self.0)
+                .args(["--log=/dev/null", "--force-script-chrootless,not-root,bad-path,depends"]);
+            let output = dpkg.args(args).current_dir(&self.0).stdin(Stdio::null()).output().unwrap();
+            assert!(output.status.success(), "{output:?}");
+        }
+
+        fn install(&self, package: &[u8]) {
+            fs::write(self.0.join("package.deb"), package).unwrap();
+            self.dpkg(&["--install", "package.deb"]);
+        }
+
+        fn config(&self) -> Option<String> {
+            fs::read_to_string(self.0.join(CONFIG)).ok()
+        }
+    }
+
+    impl Drop for Root {
+        fn drop(&mut self) {
+            let _ = fs::remove_dir_all(&self.0);
+        }
+    }
+
+    fn current_package() -> Vec<u8> {
+        let files = crate::dist::files::all(Path::new("/bin/true"), &[]).unwrap();
+        package(&files, "2", "all", 0).unwrap()
+    }
+
+    /// Builds a package as releases up to 0.2.0 did.
+    fn package_with_conffile(config: &str) -> Vec<u8> {
+        let control = format!("Package: nomadctl\nArchitecture: all\n{}Description: old\n", common(&[], "1"));
+        let control = [member("conffiles", &format!("/{CONFIG}\n")), member("control", &control)];
+        archive(&control, &[member(CONFIG, config)], 0).unwrap()
+    }
+
+    #[test]
+    fn a_new_installation_listens_on_loopback_and_keeps_its_configuration_until_purged() {
+        let root = Root::new("new");
+        root.install(&current_package());
+        root.dpkg(&["--remove", "nomadctl"]);
+        assert!(root.config().unwrap().contains("\nbind_addr = \"127.0.0.1\"\n"));
+
+        root.dpkg(&["--purge", "nomadctl"]);
+        assert_eq!(root.config(), None);
+    }
+
+    #[test]
+    fn an_upgrade_leaves_the_configuration_alone_and_asks_nothing() {
+        for config in [Some("as shipped"), Some("edited"), None] {
+            let root = Root::new("upgrade");
+            root.install(&package_with_conffile("as shipped"));
+            match config {
+                Some(text) => fs::write(root.0.join(CONFIG), text).unwrap(),
+                None => fs::remove_file(root.0.join(CONFIG)).unwrap(),
+            }
+
+            for _ in 0..2 {
+                root.install(&current_package());
+                assert_eq!(root.config().as_deref(), config);
+            }
+        }
     }
 }

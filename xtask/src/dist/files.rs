@@ -9,8 +9,9 @@ use super::{complete, man};
 use crate::run::root;
 
 /// A file of a package.
+#[derive(Clone)]
 pub(super) struct Packed {
-    /// Its installation path, without the leading slash.
+    /// Its installation path, without the leading slash. That of an empty folder ends with one.
     pub(super) path: String,
     /// Its mode, or [`LINK`].
     pub(super) mode: u32,
@@ -22,7 +23,7 @@ pub(super) struct Packed {
 pub(super) const LINK: u32 = 0o120_777;
 
 /// Settings hold secrets, and people who edit them rarely think of that.
-const SETTINGS: &str = "etc/nomadctl.d/";
+pub(super) const SETTINGS: &str = "etc/nomadctl.d/";
 
 /// Mode of a folder, whose path ends with a slash.
 pub(super) fn folder_mode(path: &str) -> u32 {
@@ -41,6 +42,7 @@ pub(super) fn all(binary: &Path, pages: &[Page]) -> Result<Vec<Packed>> {
             ..file(&format!("{SETTINGS}nomadctl.hcl"), source("xtask/dist/nomadctl.hcl")?)
         },
         file("usr/lib/systemd/system/nomadctl.service", source("xtask/dist/nomadctl.service")?),
+        file("usr/share/nomadctl/nomadctl.hcl", source("xtask/dist/nomadctl.hcl")?),
         file("usr/share/doc/nomadctl/README.md", source("README.md")?),
         file("usr/share/doc/nomadctl/copyright", source("LICENSE")?),
         file("usr/share/bash-completion/completions/nomadctl", complete::bash(pages).into_bytes()),

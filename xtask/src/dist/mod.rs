@@ -126,7 +126,7 @@ esac
         assert!(package.0.starts_with("nomadctl_1.2.3_") && package.1.len() > tarball.1.len() / 2);
         let file = |path: &str| read(&tarball.1, &format!("nomadctl-1.2.3/{path}")).unwrap();
         assert_eq!(file("usr/bin/nomadctl"), PROGRAM);
-        assert!(file("etc/nomadctl.d/nomadctl.hcl").contains("data_dir"));
+        assert!(file("etc/nomadctl.d/nomadctl.hcl").contains("\nbind_addr = \"127.0.0.1\"\n"));
         assert!(
             file("usr/lib/systemd/system/nomadctl.service").contains("\nExecStart=/usr/bin/nomadctl agent ")
         );

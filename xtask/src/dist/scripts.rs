@@ -8,11 +8,15 @@ pub(super) const INSTALLED: &str = r#"#!/bin/sh
 set -e
 if [ "$1" = configure ]; then
     running=
-    if [ -d /run/systemd/system ]; then
+    if [ -d "$DPKG_ROOT/run/systemd/system" ]; then
         systemctl daemon-reload || true
         if systemctl --quiet is-active nomadctl.service; then running=yes; fi
     fi
     if [ -z "$2" ]; then
+        config="$DPKG_ROOT/etc/nomadctl.d/nomadctl.hcl"
+        if [ ! -e "$config" ] && [ ! -L "$config" ]; then
+            install -m 600 "$DPKG_ROOT/usr/share/nomadctl/nomadctl.hcl" "$config"
+        fi
         echo "nomadctl: edit /etc/nomadctl.d/nomadctl.hcl, then start the agent: systemctl enable --now nomadctl"
     elif [ -n "$running" ]; then
         echo "nomadctl: the agent still runs version $2. Tasks go on while it is restarted: systemctl restart nomadctl"
@@ -24,7 +28,7 @@ fi
 /// Runs before the files go, or are replaced.
 pub(super) const REMOVING: &str = r#"#!/bin/sh
 set -e
-if [ "$1" = remove ] && [ -d /run/systemd/system ]; then
+if [ "$1" = remove ] && [ -d "$DPKG_ROOT/run/systemd/system" ]; then
     if systemctl --quiet is-active nomadctl.service; then
         echo "nomadctl: the agent is stopped, but its tasks go on until the host is restarted, unless the node was drained"
     fi
@@ -35,10 +39,13 @@ fi
 /// Runs after the files are gone.
 pub(super) const REMOVED: &str = r#"#!/bin/sh
 set -e
-if [ "$1" = remove ] && [ -d /run/systemd/system ]; then
+if [ "$1" = remove ] && [ -d "$DPKG_ROOT/run/systemd/system" ]; then
     systemctl daemon-reload || true
 fi
-if [ "$1" = purge ] && [ -d /var/lib/nomadctl ]; then
+if [ "$1" = purge ]; then
+    rm -f "$DPKG_ROOT/etc/nomadctl.d/nomadctl.hcl"
+fi
+if [ "$1" = purge ] && [ -d "$DPKG_ROOT/var/lib/nomadctl" ]; then
     echo "nomadctl: /var/lib/nomadctl is kept: it may hold the state of a cluster"
 fi
 "#;
