@@ -68,7 +68,7 @@ impl Diagnostics for AgentBackend {
     }
 
     fn reload(&self) -> BoxFuture<'_, Result<(), ApiError>> {
-        async move { self.reload.run().map_err(|error| ApiError::internal(wire::with_causes(&error))) }
+        async move { self.reload.run(&self.config).map_err(|error| ApiError::internal(wire::with_causes(&error))) }
             .boxed()
     }
 

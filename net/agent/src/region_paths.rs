@@ -11,7 +11,8 @@ use axum::extract::Request;
 use axum::response::Response;
 use gossip::{Gossip, Status};
 use http_api::{ApiError, forward};
-use wire::{Connection, Expect, Http, Region, Target, with_causes};
+use tokio::time::{Instant, timeout_at};
+use wire::{Connection, DialError, Expect, Http, Region, Target, with_causes};
 
 use crate::backend::AgentBackend;
 
@@ -83,15 +84,10 @@ impl AgentBackend {
     ) -> Result<Response, ApiError> {
         let mut problems = Vec::new();
         for address in addresses.iter().take(TRIES) {
-            let connected = tokio::time::timeout(DIAL, self.connect(region, address)).await;
-            let (target, connection) = match connected {
-                Ok(Ok(connected)) => connected,
-                Ok(Err(error)) => {
+            let (target, connection) = match self.connect(region, address).await {
+                Ok(connected) => connected,
+                Err(error) => {
                     problems.push(error);
-                    continue;
-                }
-                Err(_) => {
-                    problems.push(format!("no answer from {address} within {} s", DIAL.as_secs()));
                     continue;
                 }
             };
@@ -105,9 +101,17 @@ impl AgentBackend {
     }
 
     async fn connect(&self, region: &Region, address: &str) -> Result<(Target, Connection<Http>), String> {
-        let addr = wire::resolve(address).await.map_err(|error| with_causes(&error))?;
+        let deadline = Instant::now() + DIAL;
+        let addr = timeout_at(deadline, wire::resolve(address))
+            .await
+            .map_err(|_| format!("cannot resolve {address} within {} s", DIAL.as_secs()))?
+            .map_err(|error| with_causes(&error))?;
+
         let target = Target { addr, expect: Expect::server(region.clone()) };
-        let connection = self.pool.get(&target).await.map_err(|error| with_causes(&error))?;
+        let connection = timeout_at(deadline, self.pool.get(&target))
+            .await
+            .map_err(|_| self.pool.endpoint().with_obstacle(DialError::NoAnswer { addr }).to_string())?
+            .map_err(|error| with_causes(&error))?;
         Ok((target, connection))
     }
 }

@@ -1,7 +1,7 @@
 //! Reading the configuration again while the agent runs.
 //!
 //! Three things change without a restart: the level of the log, the contents of the files of the `tls` block, and how a client
-//! reaches Vault. Everything else is said to need one.
+//! reaches Vault. The log names every other key that has changed since the start.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
@@ -117,11 +117,12 @@ impl Reload {
         self.attempts.load(Ordering::Relaxed)
     }
 
-    /// Reads the configuration and applies what can change. A configuration that is wrong changes nothing.
+    /// Reads the configuration and applies what can differ from `first`, which the agent started with. A configuration that is
+    /// wrong changes nothing.
     ///
     /// # Errors
     /// What is wrong with the configuration.
-    pub(crate) fn run(&self) -> Result<(), AgentError> {
+    pub(crate) fn run(&self, first: &AgentConfig) -> Result<(), AgentError> {
         let Some(source) = &self.source else { return Ok(()) };
         let reload = self.attempts.fetch_add(1, Ordering::Relaxed) + 1;
         let config = source()?;
@@ -146,11 +147,15 @@ impl Reload {
             client.configure_vault(vault);
         }
         drop(in_force);
-        tracing::info!(
-            level = config.log_level,
-            reload,
-            "the configuration was read again: log level, certificates and the way to Vault count now, all else after a restart"
-        );
+
+        tracing::info!(level = config.log_level, reload, "the configuration was read again");
+        let keys = first.keys_needing_restart(&config).join(", ");
+        if !keys.is_empty() {
+            tracing::warn!(
+                reload,
+                "these changed keys take effect only after a restart of the agent: {keys}"
+            );
+        }
         Ok(())
     }
 }
@@ -170,7 +175,7 @@ mod tests {
         let reload = Reload::new(move || Ok(next.clone()));
         let in_backend = reload.clone();
         assert_eq!(in_backend.in_force(&first).tls.cert_file, "old/cert");
-        reload.run().unwrap();
+        reload.run(&first).unwrap();
         assert_eq!(in_backend.in_force(&first).tls.cert_file, "new/cert");
         assert!(
             Arc::ptr_eq(&in_backend.in_force(&first), &reload.in_force(&first)),
@@ -185,7 +190,7 @@ mod tests {
         next.vault.enabled = true;
         next.vault.settings.cert_file = Some("client.pem".into());
         let reload = Reload::new(move || Ok(next.clone()));
-        let refused = reload.run().unwrap_err().to_string();
+        let refused = reload.run(&first).unwrap_err().to_string();
         assert_eq!(refused, "vault.cert_file and vault.key_file belong together");
         assert_eq!(reload.in_force(&first).log_level, first.log_level);
     }
@@ -197,7 +202,7 @@ mod tests {
             AgentConfig { log_level: "WARN".to_owned(), datacenter: "east".to_owned(), ..first.clone() };
         let reload = Reload::new(move || Ok(next.clone()));
         assert_eq!(reload.shown(&first, false)["LogLevel"], "INFO");
-        reload.run().unwrap();
+        reload.run(&first).unwrap();
         let shown = reload.shown(&first, false);
         assert_eq!((shown["LogLevel"].as_str(), shown["Datacenter"].as_str()), (Some("WARN"), Some("dc1")));
     }

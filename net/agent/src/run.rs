@@ -87,7 +87,7 @@ async fn run(
         }
     };
     tokio::select! {
-        () = reload_on_hangup(hangups, &reload) => unreachable!("it waits for signals for ever"),
+        () = reload_on_hangup(hangups, &reload, &config) => unreachable!("it waits for signals for ever"),
         signal = stop_requested() => {
             let leave = match signal {
                 StopSignal::Interrupt => config.leave_on_interrupt,
@@ -127,11 +127,11 @@ async fn stop(agent: Agent, config: &AgentConfig, leave: bool) {
 }
 
 /// Reads the configuration again whenever the agent is told to.
-async fn reload_on_hangup(mut hangups: Hangups, reload: &Reload) {
+async fn reload_on_hangup(mut hangups: Hangups, reload: &Reload, config: &AgentConfig) {
     loop {
         hangups.next().await;
         notify::tell("RELOADING=1");
-        if let Err(error) = reload.run() {
+        if let Err(error) = reload.run(config) {
             tracing::error!(
                 error = wire::with_causes(&error),
                 reload = reload.attempts(),
@@ -153,7 +153,7 @@ async fn start(config: &AgentConfig, reload: Reload) -> Result<Agent, AgentError
     }
     let (credentials, trust) = config.first_credentials()?;
     let mut http = Vec::new();
-    for address in addresses::bind(config, "http", config.ports.http)? {
+    for address in addresses::bind_on_host(config, "http", config.ports.http)? {
         http.push(ports::listen(&address.to_string()).await?);
     }
     let server = config.server.enabled.then(|| ServerParts {
@@ -171,10 +171,10 @@ async fn start(config: &AgentConfig, reload: Reload) -> Result<Agent, AgentError
         http,
         http_tls: http_tls(config)?,
         socket: data_dir.join("http.sock"),
-        rpc: addresses::bind(config, "rpc", config.ports.rpc)?[0],
+        rpc: addresses::bind_on_host(config, "rpc", config.ports.rpc)?[0],
         serf: match config.ports {
             PortsSection { serf, rpc, .. } if config.server.enabled && serf != rpc => {
-                Some(addresses::bind(config, "serf", serf)?[0])
+                Some(addresses::bind_on_host(config, "serf", serf)?[0])
             }
             _ => None,
         },

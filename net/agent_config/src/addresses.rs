@@ -1,9 +1,9 @@
 //! Addresses that an agent binds and those that it tells others.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
-use crate::address_template::{expand, is_here};
+use crate::address_template::{expand, host_addresses, is_here};
 use crate::{AgentConfig, ConfigError};
 
 /// Time between two looks whether the host still has its address.
@@ -27,18 +27,34 @@ pub fn bind(config: &AgentConfig, listener: &str, port: u16) -> Result<Vec<Socke
     }
 }
 
+/// Like [`bind`], but a lone `0.0.0.0` becomes the dual-stack `::` where this host needs IPv6.
+pub fn bind_on_host(config: &AgentConfig, listener: &str, port: u16) -> Result<Vec<SocketAddr>, ConfigError> {
+    let mut addresses = bind(config, listener, port)?;
+    if let [address] = addresses.as_mut_slice()
+        && address.ip() == Ipv4Addr::UNSPECIFIED
+        && needs_ipv6(config, listener, &host_addresses())
+    {
+        address.set_ip(Ipv6Addr::UNSPECIFIED.into());
+    }
+    Ok(addresses)
+}
+
+/// Ports that check certificates use IPv6 whenever the host has it. Others do so only if they could not be reached otherwise:
+/// their only guard may be a firewall that was written for IPv4.
+fn needs_ipv6(config: &AgentConfig, listener: &str, host: &[IpAddr]) -> bool {
+    let checks_certificates = listener != "http" && !config.tls.insecure;
+    let advertises_ipv6 = || {
+        advertise(config, listener, (Ipv4Addr::UNSPECIFIED, 0).into())
+            .is_ok_and(|address| address.starts_with('['))
+    };
+    host.iter().any(IpAddr::is_ipv6)
+        && (checks_certificates || host.iter().all(IpAddr::is_ipv6) || advertises_ipv6())
+}
+
 /// Address that others are told for a listener that is bound to `bound`.
 pub fn advertise(config: &AgentConfig, listener: &str, bound: SocketAddr) -> Result<String, ConfigError> {
     if let Some(given) = config.advertise.get(listener) {
-        let given = expand(given)?;
-        let has_port = given.parse::<SocketAddr>().is_ok()
-            || given.split_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
-        if has_port {
-            return Ok(given);
-        }
-        let is_bare_v6 = given.contains(':') && !given.starts_with('[');
-        let host = if is_bare_v6 { format!("[{given}]") } else { given };
-        return Ok(format!("{host}:{}", bound.port()));
+        return Ok(wire::with_default_port(&expand(given)?, bound.port()));
     }
     if !bound.ip().is_unspecified() {
         return Ok(bound.to_string());
@@ -104,5 +120,20 @@ mod tests {
         ] {
             assert_eq!(told(given), address);
         }
+    }
+
+    #[test]
+    fn the_api_opens_to_ipv6_only_where_it_is_reached_that_way() {
+        let [v4, v6] = ["10.0.0.1", "fd00::1"].map(|address| address.parse::<IpAddr>().unwrap());
+        let api_and_rpc = |advertised: &str, host: &[IpAddr]| {
+            let mut config = AgentConfig::default();
+            config.advertise.insert("http".to_owned(), advertised.to_owned());
+            ["http", "rpc"].map(|listener| needs_ipv6(&config, listener, host))
+        };
+
+        assert_eq!(api_and_rpc("10.0.0.1", &[v4]), [false, false]);
+        assert_eq!(api_and_rpc("10.0.0.1", &[v4, v6]), [false, true]);
+        assert_eq!(api_and_rpc("fd00::1", &[v4, v6]), [true, true]);
+        assert_eq!(api_and_rpc("host.example", &[v6]), [true, true]);
     }
 }

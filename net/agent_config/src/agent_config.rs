@@ -10,7 +10,7 @@ use settings::{AutopilotConfig, ClientGcOptions, Enforcement, IntroductionRules}
 
 use super::{
     AuditSection, ConsulSection, JoinSection, LogSection, ServerLimits, TelemetrySection, UiSection,
-    VaultSection,
+    VaultSection, WrittenKeys,
 };
 
 /// The settings of an agent.
@@ -50,6 +50,8 @@ pub struct AgentConfig {
     pub files: Vec<PathBuf>,
     /// Those of them that hold secrets and that every user of the host can read.
     pub open_files: Vec<PathBuf>,
+    /// The keys that the files set.
+    pub written: WrittenKeys,
     /// Notes on settings that were given but have no effect, with the reason.
     pub notes: Vec<String>,
     /// Ports.
@@ -110,6 +112,7 @@ impl Default for AgentConfig {
             http_api_response_headers: BTreeMap::new(),
             files: Vec::new(),
             open_files: Vec::new(),
+            written: WrittenKeys::default(),
             notes: Vec::new(),
             ports: PortsSection::default(),
             advertise: BTreeMap::new(),
@@ -167,7 +170,7 @@ pub struct ServerSection {
     pub heartbeat_grace: Nanos,
     /// Silence after which a node is noticed, and on top of which the grace comes; 0 means the default.
     pub min_heartbeat_ttl: Nanos,
-    /// The time that a new leader waits for a node's first heartbeat; 0 means the grace.
+    /// The time that a new leader waits for a node's first heartbeat; 0 means five minutes, or the grace if that is longer.
     pub failover_heartbeat_ttl: Nanos,
     /// Evaluations scheduled at a time; 0 means one for each core.
     pub num_schedulers: usize,

@@ -137,9 +137,7 @@ impl ConsulSection {
             return (format!("/{}", address.trim_start_matches('/')), self.ssl);
         }
         let address = if address.is_empty() { "127.0.0.1" } else { address.trim_end_matches('/') };
-        let has_port = address.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
-        let address = if has_port { address.to_owned() } else { format!("{address}:{PORT}") };
-        (address, self.ssl || scheme == "https")
+        (wire::with_default_port(address, PORT), self.ssl || scheme == "https")
     }
 }
 

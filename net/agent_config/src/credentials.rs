@@ -4,11 +4,11 @@ use std::fs;
 use std::path::Path;
 use std::time::SystemTime;
 
+use trust::CertificateError;
 use trust::certificates::{self, everybodys_ca, issue};
-use trust::{CertificateError, certificate_error};
-use wire::{Credentials, Region, Role};
+use wire::{Credentials, CredentialsPart, Region, Role, with_causes};
 
-use crate::{AgentConfig, ConfigError};
+use crate::{AgentConfig, ConfigError, TlsSection};
 
 /// The reason that an agent has no certificates to begin with.
 #[derive(Debug, thiserror::Error)]
@@ -72,7 +72,7 @@ fn of_agent(
         };
         let tls = &config.tls;
         let (ca, cert, key) = (read(&tls.ca_file)?, read(&tls.cert_file)?, read(&tls.key_file)?);
-        let credentials = Credentials::from_pem(&ca, &cert, &key).map_err(certificate_error)?;
+        let credentials = Credentials::from_pem(&ca, &cert, &key).map_err(|error| in_file(tls, &error))?;
         if credentials.have_foreign_key() {
             let (key, cert) = (&tls.key_file, &tls.cert_file);
             return Err(CertificateError::Unusable(format!("{key} is not the key of {cert}")));
@@ -97,4 +97,19 @@ fn of_agent(
         return Ok(Some(credentials));
     }
     if config.tls.insecure { issue(&everybodys_ca()?, role, region).map(Some) } else { Ok(None) }
+}
+
+/// Adds the name of the file that an error is about.
+fn in_file(tls: &TlsSection, error: &wire::CredentialsError) -> CertificateError {
+    let part = if let wire::CredentialsError::Pem { what, .. } = error {
+        *what
+    } else {
+        CredentialsPart::Certificate
+    };
+    let file = match part {
+        CredentialsPart::Authorities => &tls.ca_file,
+        CredentialsPart::Certificate => &tls.cert_file,
+        CredentialsPart::Key => &tls.key_file,
+    };
+    CertificateError::Unusable(format!("{file}: {}", with_causes(error)))
 }

@@ -45,7 +45,8 @@ impl AgentConfig {
     #[must_use]
     pub fn rpc_address_of(&self, address: &str) -> String {
         let PortsSection { rpc, serf, .. } = self.ports;
-        let host = address.strip_suffix(&format!(":{serf}")).filter(|_| rpc != serf);
+        let is_bare_ipv6 = address.parse::<std::net::Ipv6Addr>().is_ok();
+        let host = address.strip_suffix(&format!(":{serf}")).filter(|_| rpc != serf && !is_bare_ipv6);
         host.map_or_else(|| address.to_owned(), |host| format!("{host}:{rpc}"))
     }
 }

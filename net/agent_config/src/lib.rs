@@ -11,6 +11,7 @@ mod address_template;
 pub mod addresses;
 mod agent_config;
 mod audit_section;
+mod changes;
 mod check;
 mod client_options;
 pub mod client_settings;
@@ -40,6 +41,7 @@ pub use agent_config::{
     NetworkSection, PortsSection, ReservedSection, ServerSection, TlsSection,
 };
 pub use audit_section::{AuditSection, AuditSink};
+pub use changes::WrittenKeys;
 pub use consul_section::{ConsulSection, DiscoverySection};
 pub use credentials::CredentialsError;
 pub use error::ConfigError;

@@ -102,6 +102,7 @@ pub fn apply(path: &Path, text: &str, config: &mut AgentConfig) -> Result<(), Co
         ConfigError::Syntax { file: file.clone(), line, problem }
     };
     let items = hcl1::parse(text).map_err(syntax)?;
+    config.written.record("", &items);
     decode::apply(Section::new(&file, "", items), config)
 }
 

@@ -23,7 +23,6 @@ pub mod simulated;
 mod tests;
 
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::net::SocketAddr;
 use std::os::fd::OwnedFd;
 use std::path::Path;
 use std::sync::{Arc, OnceLock, Weak};
@@ -120,18 +119,12 @@ impl State {
     fn connect(&mut self, connection: Connection<Client>, reason: &str) {
         self.traffic.dialled += 1;
         self.next = self.next.wrapping_add(1);
-        self.last = Some(server_address(&connection));
+        self.last = Some(connection.remote_address().to_string());
         self.version = OLDEST_LINK_VERSION;
         if let Some(before) = self.connection.replace(connection).filter(|before| !before.is_closed()) {
             before.close(reason);
         }
     }
-}
-
-/// Returns the address of a connection's server as servers name it: an IPv6 socket sees IPv4 addresses mapped.
-fn server_address(connection: &Connection<Client>) -> String {
-    let address = connection.remote_address();
-    SocketAddr::new(address.ip().to_canonical(), address.port()).to_string()
 }
 
 impl QuicLink {

@@ -14,7 +14,7 @@ use model::link::{ClientMessage, SLOW_PING, ServerMessage};
 use server::{CLIENT_FRAME, FromServer, ToServer};
 use wire::{Client, Connection};
 
-use super::{QuicLink, server_address};
+use super::QuicLink;
 
 /// The time that other servers have to report that they have a leader.
 const SEARCH: Duration = Duration::from_secs(2);
@@ -49,7 +49,7 @@ impl QuicLink {
 
     /// Leaves `present` for the first other server that has a leader; returns whether there is one.
     async fn turn_to_leader(&self, present: &Connection<Client>, candidates: &mut Candidates) -> bool {
-        let here = server_address(present);
+        let here = present.remote_address().to_string();
         // The servers that it was told of are those of the time of its registration, which may have been the first one alone.
         let others = self.state().in_turn().into_iter().filter(|server| *server != here);
         let mut kept = std::mem::take(&mut candidates.0);

@@ -24,7 +24,9 @@ pub fn with_regions(
         let text = fs::read_to_string(file);
         let text = text.map_err(|source| CertificateError::File { path: file.into(), source })?;
         let region = Region::new(region).map_err(|error| CertificateError::Unusable(error.to_string()))?;
-        credentials = credentials.trusting(region, &text).map_err(certificate_error)?;
+        credentials = credentials
+            .trusting(region, &text)
+            .map_err(|error| CertificateError::Unusable(format!("{file}: {}", with_causes(&error))))?;
     }
     Ok(credentials)
 }

@@ -134,7 +134,7 @@ impl<P: Protocol> Connection<P> {
     /// Returns the peer's present address.
     #[must_use]
     pub fn remote_address(&self) -> SocketAddr {
-        self.quic.remote_address()
+        crate::path::canonical(self.quic.remote_address())
     }
 
     /// Returns the present estimate of the round trip time.
@@ -201,6 +201,15 @@ impl Connection<Client> {
                 self.close("the server does not answer");
             }
         }
+    }
+
+    /// Tests whether the peer still holds its end of the connection, by having it acknowledge an empty stream.
+    pub async fn answers_within(&self, limit: Duration) -> bool {
+        let acknowledged = async {
+            let Ok((mut send, _receive)) = self.quic.open_bi().await else { return false };
+            send.finish().is_ok() && send.stopped().await.is_ok()
+        };
+        tokio::time::timeout(limit, acknowledged).await.unwrap_or(false)
     }
 
     /// Tells whether [`Self::signs_of_life`] may have changed since the last call, at a fraction of its cost. One caller only.

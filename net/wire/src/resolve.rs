@@ -2,7 +2,7 @@
 //!
 //! Limits: [`MAX_ADDRESSES`] of a name; [`LIMIT`] for the lookup, which runs beside the runtime's threads.
 
-use std::net::SocketAddr;
+use std::net::{Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
 /// The port that servers listen on (UDP) unless told otherwise.
@@ -57,8 +57,19 @@ pub async fn resolve_all(name: &str) -> Result<Vec<SocketAddr>, ResolveError> {
 /// Adds the port that servers listen on to a name that has none.
 #[must_use]
 pub fn with_port(name: &str) -> String {
+    with_default_port(name, DEFAULT_PORT)
+}
+
+/// Adds a port to a host name or IP address that has none. An IPv6 address has a port only if it is in brackets.
+#[must_use]
+pub fn with_default_port(name: &str, port: u16) -> String {
+    let without_zone = name.split_once('%').map_or(name, |(address, _)| address);
+    if without_zone.parse::<Ipv6Addr>().is_ok() {
+        return format!("[{name}]:{port}");
+    }
+
     let has_port = name.rsplit_once(':').is_some_and(|(_, port)| port.parse::<u16>().is_ok());
-    if has_port { name.to_owned() } else { format!("{name}:{DEFAULT_PORT}") }
+    if has_port { name.to_owned() } else { format!("{name}:{port}") }
 }
 
 #[cfg(test)]
@@ -76,5 +87,17 @@ mod tests {
     async fn a_name_that_cannot_be_one_is_named_in_the_error() {
         let error = resolve("no such host:1").await.unwrap_err();
         assert_eq!(error.to_string(), "cannot resolve no such host:1");
+    }
+
+    #[tokio::test]
+    async fn the_last_group_of_an_ipv6_address_is_not_a_port() {
+        for (name, address) in [
+            ("fd00:7::11", "[fd00:7::11]:4647"),
+            ("fd00:7::ab", "[fd00:7::ab]:4647"),
+            ("[fd00:7::11]", "[fd00:7::11]:4647"),
+            ("fe80::1%2", "[fe80::1%2]:4647"),
+        ] {
+            assert_eq!(resolve(name).await.unwrap().to_string(), address);
+        }
     }
 }

@@ -23,7 +23,7 @@ use crate::ca::{CaError, ClusterCa, LeafRequest};
 use crate::chain_only::{ChainOnly, verify_chain};
 use crate::endpoint::ADMISSION;
 use crate::regions::Regions;
-use crate::{Alpn, IdentityError, PeerIdentity, Region, signature_cache};
+use crate::{Alpn, IdentityError, PeerIdentity, Region, describe_pem_error, signature_cache};
 
 /// This agent's identity, the certificate and key that prove it, and the authorities that it trusts.
 pub struct Credentials {
@@ -37,14 +37,35 @@ pub struct Credentials {
     pub(crate) is_provisional: bool,
 }
 
+/// One of the three PEM texts that make up [`Credentials`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CredentialsPart {
+    /// The trusted CAs.
+    Authorities,
+    /// The agent's own chain.
+    Certificate,
+    /// Its private key.
+    Key,
+}
+
+impl CredentialsPart {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Authorities => "the CA certificate",
+            Self::Certificate => "the certificate",
+            Self::Key => "the private key",
+        }
+    }
+}
+
 /// An error that makes credentials unusable.
 #[derive(Debug, thiserror::Error)]
 pub enum CredentialsError {
     /// A PEM text holds nothing usable.
-    #[error("cannot read {what}: {reason}")]
+    #[error("cannot read {}: {reason}", what.name())]
     Pem {
-        /// The name of the faulty one of the three texts.
-        what: &'static str,
+        /// The faulty text.
+        what: CredentialsPart,
         /// The parser's complaint.
         reason: String,
     },
@@ -77,9 +98,10 @@ impl Credentials {
     /// Reads credentials from PEM texts: trusted CAs, own chain (own certificate first) and key.
     pub fn from_pem(ca_pem: &str, cert_pem: &str, key_pem: &str) -> Result<Credentials, CredentialsError> {
         let roots = authorities(ca_pem)?;
-        let chain = certificates("the certificate", cert_pem)?;
-        let key = PrivateKeyDer::from_pem_slice(key_pem.as_bytes())
-            .map_err(|error| CredentialsError::Pem { what: "the private key", reason: error.to_string() })?;
+        let chain = certificates(CredentialsPart::Certificate, cert_pem)?;
+        let key = PrivateKeyDer::from_pem_slice(key_pem.as_bytes()).map_err(|error| {
+            CredentialsError::Pem { what: CredentialsPart::Key, reason: describe_pem_error(&error) }
+        })?;
         let identity = PeerIdentity::from_chain(&chain)?;
         let regions = Regions { home: roots.clone(), others: BTreeMap::new() };
         Ok(Credentials { chain, key, roots, regions, identity, is_provisional: false })
@@ -234,15 +256,18 @@ pub(crate) fn provider() -> Arc<CryptoProvider> {
 
 fn authorities(pem: &str) -> Result<Arc<RootCertStore>, CredentialsError> {
     let mut roots = RootCertStore::empty();
-    for ca in certificates("the CA certificate", pem)? {
-        roots.add(ca)?;
+    let what = CredentialsPart::Authorities;
+    for ca in certificates(what, pem)? {
+        roots
+            .add(ca)
+            .map_err(|_| CredentialsError::Pem { what, reason: "it is not valid X.509".to_owned() })?;
     }
     Ok(Arc::new(roots))
 }
 
-fn certificates(what: &'static str, pem: &str) -> Result<Vec<CertificateDer<'static>>, CredentialsError> {
+fn certificates(what: CredentialsPart, pem: &str) -> Result<Vec<CertificateDer<'static>>, CredentialsError> {
     let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
-    let found = found.map_err(|error| CredentialsError::Pem { what, reason: error.to_string() })?;
+    let found = found.map_err(|error| CredentialsError::Pem { what, reason: describe_pem_error(&error) })?;
     if found.is_empty() {
         return Err(CredentialsError::Pem { what, reason: "no certificate in it".to_owned() });
     }

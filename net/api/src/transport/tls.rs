@@ -10,7 +10,7 @@ use rustls::crypto::CryptoProvider;
 use rustls::{ClientConfig, RootCertStore};
 use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
-use wire::ChainOnly;
+use wire::{ChainOnly, describe_pem_error};
 
 /// Most files read from a directory of CAs.
 const MAX_CA_FILES: usize = 1024;
@@ -91,7 +91,11 @@ impl TlsFiles {
             (Some(cert), Some(key)) => {
                 let chain = certificates("client certificate", cert)?;
                 let key_der = PrivateKeyDer::from_pem_slice(&read("client key", key)?).map_err(|error| {
-                    TlsSetupError::Pem { what: "client key", path: key.clone(), reason: error.to_string() }
+                    TlsSetupError::Pem {
+                        what: "client key",
+                        path: key.clone(),
+                        reason: describe_pem_error(&error),
+                    }
                 })?;
                 builder
                     .with_client_auth_cert(chain, key_der)
@@ -104,7 +108,7 @@ impl TlsFiles {
     }
 
     /// Reads the three PEM texts that QUIC needs.
-    pub(super) fn quic(&self) -> Result<wire::Credentials, TlsSetupError> {
+    pub fn quic(&self) -> Result<wire::Credentials, TlsSetupError> {
         if self.skip_verify {
             return Err(TlsSetupError::QuicVerifies);
         }
@@ -152,7 +156,7 @@ fn certificates(what: &'static str, path: &Path) -> Result<Vec<CertificateDer<'s
     let unusable = |reason: String| TlsSetupError::Pem { what, path: path.to_owned(), reason };
     let pem = read(what, path)?;
     let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&pem).collect();
-    let found = found.map_err(|error| unusable(error.to_string()))?;
+    let found = found.map_err(|error| unusable(describe_pem_error(&error)))?;
     if found.is_empty() { Err(unusable("no certificate in it".to_owned())) } else { Ok(found) }
 }
 

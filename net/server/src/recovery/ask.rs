@@ -101,7 +101,9 @@ impl Recovery {
         let dialled = endpoint.dial(addr, &Expect::server(region.clone())).await;
         let connection: Connection<wire::Peer> = match dialled {
             Ok(connection) => connection,
-            Err(DialError::NoAnswer { .. } | DialError::Address { .. }) => return ProbeResult::Nothing,
+            Err(DialError::NoAnswer { .. } | DialError::Unreachable { .. } | DialError::Address { .. }) => {
+                return ProbeResult::Nothing;
+            }
             Err(error) => return ProbeResult::Unknown(with_causes(&error)),
         };
         let hello = PeerRequest::Hello(Introduction::of_member(&self.this));

@@ -46,7 +46,7 @@ impl CertInfo {
     /// Reads the first certificate of a PEM text.
     pub fn from_pem(pem: &str) -> Result<CertInfo, CaError> {
         let der = CertificateDer::from_pem_slice(pem.as_bytes())
-            .map_err(|error| CaError::Read { reason: error.to_string() })?;
+            .map_err(|error| CaError::Read { reason: crate::describe_pem_error(&error) })?;
         CertInfo::from_der(&der)
     }
 

@@ -85,7 +85,7 @@ impl Listener {
 
     fn start(&mut self, turn: Option<Turn>, incoming: quinn::Incoming) {
         let Some(turn) = turn else { return incoming.refuse() };
-        let addr = incoming.remote_address();
+        let addr = crate::path::canonical(incoming.remote_address());
         let Some(permit) = self.counter.admit(addr.ip(), self.endpoint.config.limits) else {
             if incoming.remote_address_validated() {
                 tracing::warn!(%addr, "an address has too many connections (limits.rpc_max_conns_per_client): a further one is refused");

@@ -10,6 +10,7 @@ use quinn::ConnectionError;
 use super::hello::{self, HelloError};
 use super::{ConnectionTask, Endpoint};
 use crate::connection::CLOSE_REFUSED;
+use crate::path::Obstacle;
 use crate::{AdmissionError, Connection, Gossip, IdentityError, PeerIdentity, Protocol, Region, Role, admit};
 
 /// TLS alert codes (RFC 8446, section 6), as QUIC carries them: 0x100 + alert.
@@ -68,10 +69,21 @@ pub enum DialError {
         addr: SocketAddr,
     },
     /// Nobody answered in time.
-    #[error("no answer from {addr} within 5 s")]
+    #[error(
+        "no answer from {addr} over UDP: its agent is down, or a firewall or a small MTU is in the way (see 'nomadctl operator \
+         diagnose')"
+    )]
     NoAnswer {
         /// The peer's address.
         addr: SocketAddr,
+    },
+    /// Packets from this host cannot get there.
+    #[error("no answer from {addr} over UDP: {obstacle}")]
+    Unreachable {
+        /// The peer's address.
+        addr: SocketAddr,
+        /// The cause.
+        obstacle: Obstacle,
     },
     /// The peer requires a certificate and got none.
     #[error("{addr} requires a client certificate, and none was presented")]
@@ -161,6 +173,14 @@ impl Endpoint {
         .await
     }
 
+    /// Replaces a failure to get through by its cause, if this host can see one.
+    #[must_use]
+    pub fn with_obstacle(&self, error: DialError) -> DialError {
+        let (DialError::NoAnswer { addr } | DialError::Address { addr, .. }) = error else { return error };
+        Obstacle::find(Some(self.config.addr.ip()), addr)
+            .map_or(error, |obstacle| DialError::Unreachable { addr, obstacle })
+    }
+
     /// Dials and returns once the peer has admitted us and `check` has accepted the peer.
     async fn connect<P: Protocol>(
         &self,
@@ -173,11 +193,11 @@ impl Endpoint {
         let task = ConnectionTask::default();
         let connecting = task
             .within(|| self.quic.connect_with(config, addr, expected))
-            .map_err(|error| DialError::Address { addr, reason: error.to_string() })?;
+            .map_err(|error| self.with_obstacle(DialError::Address { addr, reason: error.to_string() }))?;
         let connection = tokio::time::timeout(hello::LIMIT, connecting)
             .await
-            .map_err(|_| DialError::NoAnswer { addr })?
-            .map_err(|error| explain(addr, P::ALPN.name(), expected, error))?;
+            .map_err(|_| self.with_obstacle(DialError::NoAnswer { addr }))?
+            .map_err(|error| self.with_obstacle(explain(addr, P::ALPN.name(), expected, error)))?;
         let secrets = self.secrets();
         let own = &secrets.identity.region;
         let wrong = |reason| DialError::WrongPeer { addr, expected: expected.to_owned(), reason };

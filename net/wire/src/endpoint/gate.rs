@@ -9,7 +9,7 @@
 
 use std::collections::BTreeSet;
 use std::io::IoSliceMut;
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -18,6 +18,7 @@ use quinn::udp::RecvMeta;
 
 use super::reset::ID_BYTES;
 use crate::Alpn;
+use crate::path::canonical;
 
 /// Addresses of servers that are remembered; with one more, all are learned anew.
 const MAX_SERVERS: usize = 1_024;
@@ -30,7 +31,7 @@ pub(super) struct Gate(Arc<Mutex<State>>);
 
 #[derive(Debug, Default)]
 struct State {
-    servers: BTreeSet<(IpAddr, u16)>,
+    servers: BTreeSet<SocketAddr>,
     /// The time since which the socket was never found empty.
     behind_since: Option<Instant>,
     is_crowded: bool,
@@ -88,11 +89,6 @@ impl Gate {
         state.behind_since = if is_empty { None } else { state.behind_since.or(Some(now)) };
         state.is_crowded || state.behind(now) > LATE
     }
-}
-
-/// A socket for both families shows addresses of IPv4 as addresses of IPv6.
-fn canonical(addr: SocketAddr) -> (IpAddr, u16) {
-    (addr.ip().to_canonical(), addr.port())
 }
 
 /// Whether a datagram begins a connection: an Initial packet (RFC 9000, section 17.2.2) to an id that was not made here.

@@ -103,10 +103,11 @@ impl Endpoint {
         let connecting = self
             .quic
             .connect_with(self.secrets().asking.clone(), addr, ANY_SERVER)
-            .map_err(|error| DialError::Address { addr, reason: error.to_string() })?;
+            .map_err(|error| self.with_obstacle(DialError::Address { addr, reason: error.to_string() }))?;
         let exchange = async {
             let connected = connecting.await;
-            let quic = connected.map_err(|error| explain(addr, ADMISSION, ANY_SERVER, error))?;
+            let quic =
+                connected.map_err(|error| self.with_obstacle(explain(addr, ADMISSION, ANY_SERVER, error)))?;
             let answer = once::ask(&quic, question, CAP).await;
             let identity = quic.peer_identity().and_then(|identity| identity.downcast().ok());
             quic.close(CLOSE_DONE.into(), b"asked");

@@ -35,6 +35,10 @@ pub(super) fn bind(addr: SocketAddr) -> io::Result<UdpSocket> {
     {
         tracing::debug!(%addr, size, "the kernel grants a small UDP receive buffer (net.core.rmem_max)");
     }
+    if addr.is_ipv6() {
+        // `::` includes IPv4, whatever net.ipv6.bindv6only says.
+        socket.set_only_v6(false)?;
+    }
     socket.bind(&addr.into())?;
     Ok(socket.into())
 }

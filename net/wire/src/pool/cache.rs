@@ -110,6 +110,12 @@ impl<P: Protocol> Pool<P> {
         }
     }
 
+    /// Returns the endpoint that it dials from.
+    #[must_use]
+    pub fn endpoint(&self) -> &Endpoint {
+        &self.endpoint
+    }
+
     /// Forgets a peer; its connection ends when the last user drops it.
     pub fn forget(&self, target: &Target) {
         self.slots.lock().remove(target);
