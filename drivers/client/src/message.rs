@@ -9,6 +9,8 @@ use tokio::sync::oneshot;
 pub(crate) enum Message {
     /// The servers assigned, changed or removed allocations.
     Push(AllocPush),
+    /// The servers listed all allocations of the node, whose ID another host uses.
+    PushWhileRefused(AllocPush),
     /// Something happened to an allocation.
     Alloc {
         /// The allocation.

@@ -34,7 +34,9 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
     let node = || shared.node.current().id;
     loop {
         let began = Instant::now();
-        let wait = match register(&shared).await {
+        let outcome = register(&shared).await;
+        let is_refused = matches!(outcome, Err(LinkError::Refused(_)));
+        let wait = match outcome {
             Ok(registered) => {
                 if outage.end() {
                     tracing::info!("this client is registered with a server again");
@@ -70,8 +72,21 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
             () = tokio::time::sleep(wait) => {}
             // Another node may be welcome.
             () = shared.node.changed.notified() => {}
+            () = watch_while_refused(&*shared.link, &engine), if is_refused => {}
         }
     }
+}
+
+/// Keeps a host that has lost its node ID to another from running stopped jobs for ever. Never returns; after any other refusal
+/// the servers send nothing.
+async fn watch_while_refused(link: &dyn ServerLink, engine: &mpsc::Sender<Message>) {
+    let mut pushes = link.watch();
+    while let Some(push) = pushes.recv().await {
+        if push.complete && engine.send(Message::PushWhileRefused(push)).await.is_err() {
+            break;
+        }
+    }
+    std::future::pending().await
 }
 
 /// Registers the node, and asks again for the drain that this has ended.

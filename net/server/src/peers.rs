@@ -26,7 +26,6 @@ use crate::levels::Levels;
 use crate::log_throttle::LogThrottle;
 use crate::membership::ANSWERS_WITHIN;
 use crate::protocol::{Introduction, PEER_FRAME, PeerRequest, PeerResponse, RemoteDelivery};
-use crate::quorum::trouble;
 use crate::seed::{now, random};
 use crate::shell::{Input, Inputs, Waiting};
 use crate::store::Store;
@@ -54,6 +53,7 @@ pub(crate) struct Local {
     pub(crate) signs_as: Arc<SignsAs>,
     pub(crate) introductions: Arc<IntroductionRules>,
     pub(crate) this: Introduction,
+    pub(crate) started: Instant,
     /// The addresses of the other servers.
     pub(crate) book: Arc<AddressBook>,
     pub(crate) gossip_keys: SharedKeys,
@@ -108,6 +108,7 @@ impl Local {
         match request {
             PeerRequest::Hello(other) => self.greet(&other),
             PeerRequest::HasNode(node) => PeerResponse::Is(self.clients.connection(node).is_some()),
+            PeerRequest::NodeHolder(node) => PeerResponse::NodeHolder(self.clients.live_holder(node).await),
             PeerRequest::Join(other) => self.join(other).await,
             PeerRequest::RootKeyDoor => PeerResponse::RootKeyDoor(self.keyring.public_sealing_key()),
             PeerRequest::KeepRootKey { id, sealed } => match self.keyring.take(id, &sealed) {
@@ -179,6 +180,7 @@ impl Local {
             },
             PeerRequest::Hello(_)
             | PeerRequest::HasNode(_)
+            | PeerRequest::NodeHolder(_)
             | PeerRequest::Join(_)
             | PeerRequest::RootKeyDoor
             | PeerRequest::KeepRootKey { .. }
@@ -272,7 +274,7 @@ impl Local {
             founded,
             used: self.store.snapshot().level,
             last_log: status.last_log.unwrap_or(0),
-            trouble: if founded { trouble(&status) } else { None },
+            trouble: if founded { self.trouble(&status) } else { None },
             now: Some(SystemTime::now().into()),
             ..self.this.clone()
         }

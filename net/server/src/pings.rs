@@ -21,6 +21,8 @@ use crate::store::Store;
 
 /// Time between two looks at the connections: the longest time that a sign of life waits here.
 const LOOK: Duration = Duration::from_millis(250);
+/// Time between two checks that the connected hosts are the registered ones.
+const HOST_CHECK: Duration = Duration::from_secs(5);
 /// The time after which the sign of a slow client is passed on again.
 const REPEAT_AFTER: Duration = Duration::from_millis(1_500);
 /// How often that is done: until the next sign is as near as that of a quick client would be.
@@ -106,8 +108,14 @@ impl Signs {
 
 /// Passes batches on until the server stops.
 pub(crate) async fn run(clients: Arc<Clients>, store: Arc<Store>, calls: Calls) {
+    let mut hosts_checked = Instant::now();
     loop {
         tokio::time::sleep(LOOK).await;
+        if hosts_checked.elapsed() >= HOST_CHECK {
+            hosts_checked = Instant::now();
+            clients.disconnect_displaced(&store.snapshot());
+        }
+
         let alive = clients.alive(&store.snapshot());
         if !alive.is_empty()
             && let Err(error) = calls.leader(PeerRequest::Pings(alive)).await

@@ -63,6 +63,9 @@ pub(crate) struct Introduction {
     /// Whether its version knows that clusters can be recovered.
     #[serde(default)]
     pub(crate) knows_recovery: bool,
+    /// Whether its version answers [`PeerRequest::NodeHolder`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) knows_node_holder: bool,
     /// The number of recoveries of the cluster that it belonged to at startup; none if it belonged to no cluster.
     #[serde(default)]
     pub(crate) generation: Option<u64>,
@@ -92,6 +95,7 @@ impl Introduction {
             level: 0,
             used: 0,
             knows_recovery: true,
+            knows_node_holder: false,
             generation: None,
             last_log: 0,
             trouble: None,
@@ -153,6 +157,8 @@ pub(crate) enum PeerRequest {
     KeepAuthority { sealed: Blob },
     /// Wants to know how far this server and its clients have followed the authority of the region.
     Standing,
+    /// Asks which host is connected to this server as a node and answers right now.
+    NodeHolder(NodeId),
 }
 
 /// The answer to a [`PeerRequest`].
@@ -182,6 +188,17 @@ pub(crate) enum PeerResponse {
     Busy,
     /// Refused: trying again is of no use.
     Refused(String),
+    /// The host that is connected as the node, if any answers.
+    NodeHolder(Option<Claimant>),
+}
+
+/// A host that uses a node ID, or wants to.
+#[derive(Debug, Clone, Serialize, LeanDeserialize)]
+pub(crate) struct Claimant {
+    /// The name and addresses that it registers.
+    pub(crate) host: String,
+    /// The address that its packets come from.
+    pub(crate) source: String,
 }
 
 /// The progress of a server and its connected clients in adopting their region's certificate authority.

@@ -22,7 +22,6 @@ use crate::event_log::EventLog;
 use crate::leader_call::Calls;
 use crate::peers::{self, Local, ProposeFailure};
 use crate::protocol::{PeerRequest, PeerResponse};
-use crate::quorum::why_no_leader;
 use crate::shell::{Input, Inputs};
 use crate::store::Store;
 use crate::transport::RAFT_FRAME;
@@ -178,7 +177,7 @@ impl Server {
     /// Says why nobody leads: how many voters answer, and what helps.
     #[must_use]
     pub fn why_no_leader(&self) -> String {
-        why_no_leader(&self.inner.consensus.status())
+        self.inner.calls.local.why_no_leader(&self.inner.consensus.status())
     }
 
     /// Has the region agree on a command; only on the leader.

@@ -101,6 +101,7 @@ impl Server {
             signs_as: signs_as(&config),
             introductions: Arc::new(config.introductions),
             this: introduction(&config, &consensus),
+            started: std::time::Instant::now(),
             book,
             gossip_keys: config.gossip_keys.clone(),
             refused: Arc::default(),
@@ -127,8 +128,8 @@ impl Server {
         tasks.spawn(autopilot::run(local, health).boxed());
         tasks.spawn(authority::run(calls.clone()).boxed());
         let joining = start_joining(&mut tasks, &config, &calls);
-        let pool = start_workers(&mut tasks, &config, &calls);
         let inner = Inner {
+            pool: start_workers(&mut tasks, &config, &calls),
             context: Arc::new(client_context(&config, &calls, &watchers)),
             consensus,
             store,
@@ -137,7 +138,6 @@ impl Server {
             inputs,
             events,
             watchers,
-            pool,
             started: now(),
             leading: is_leading,
             health: seen_health,
@@ -201,6 +201,7 @@ fn introduction(config: &ServerConfig, consensus: &Consensus) -> Introduction {
         level: FEATURE_LEVEL,
         used: 0,
         knows_recovery: true,
+        knows_node_holder: true,
         generation: (!status.members.is_empty()).then_some(status.generation),
         last_log: 0,
         trouble: None,

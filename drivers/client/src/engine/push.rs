@@ -69,6 +69,20 @@ impl Engine {
         }
     }
 
+    /// Stops the allocations that a complete push does not want to run. Starts and deletes nothing.
+    pub(super) fn stop_unwanted(&mut self, push: &AllocPush) {
+        let wanted = push.allocs.iter().filter(|assignment| !assignment.desired.is_terminal());
+        let wanted: BTreeSet<AllocId> = wanted.map(|assignment| assignment.id).collect();
+
+        let running = self.runners.iter().filter(|(_, runner)| {
+            runner.cluster == push.cluster && runner.stop_told.is_none() && !runner.local().is_over
+        });
+        let unwanted: Vec<AllocId> = running.map(|(id, _)| *id).filter(|id| !wanted.contains(id)).collect();
+        for id in unwanted {
+            self.stop(id, false);
+        }
+    }
+
     /// Tells the servers once more how an allocation is.
     fn report_again(&self, id: AllocId) {
         if let Some(runner) = self.runners.get(&id)

@@ -90,6 +90,7 @@ impl Engine {
     async fn handle(&mut self, message: Message) {
         match message {
             Message::Push(push) => self.push(push).await,
+            Message::PushWhileRefused(push) => self.stop_unwanted(&push),
             Message::Alloc { id, event } => {
                 if matches!(event, Event::Prepared { network: Some(_) }) {
                     self.renew_offers(id);

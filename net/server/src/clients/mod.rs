@@ -2,6 +2,7 @@
 //!
 //! Limits: at most [`MAX_CLIENTS`] connections.
 
+mod duplicates;
 mod push_window;
 mod pusher;
 mod session;
@@ -22,6 +23,7 @@ use wire::Connection;
 use crate::authority::ConnectedClient;
 use crate::forgotten::{NodePresence, Removals};
 use crate::pings::{Signs, quick_places};
+use duplicates::Host;
 pub(crate) use push_window::PushWindow;
 pub(crate) use session::{ClientContext, serve};
 
@@ -33,6 +35,9 @@ const HURRIED_AT_ONCE: usize = 8;
 
 /// The reason given for closing the connection of a node that was purged or garbage-collected.
 const FORGOTTEN: &str = "the node was forgotten: register again";
+
+/// The reason given for closing a connection whose node has registered over another one.
+const DISPLACED: &str = "another connection has registered this node";
 
 /// Wakes the push of one client, which finds here what it has to look at.
 struct Wake {
@@ -58,6 +63,9 @@ struct Connected {
     wake: Arc<Wake>,
     signs: Signs,
     standing: NodePresence,
+    host: Host,
+    /// Whether the state named another host for this node at the last check.
+    seems_displaced: bool,
     /// Tells this connection from a later one of the same node.
     number: u64,
 }
@@ -175,6 +183,7 @@ impl Clients {
     fn add(
         &self,
         node: NodeId,
+        host: Host,
         connection: Connection<wire::Client>,
         version: u16,
         restored: u64,
@@ -200,10 +209,23 @@ impl Clients {
             wake: Arc::clone(&wake),
             signs,
             standing: NodePresence { known: false, restored },
+            host,
+            seems_displaced: false,
             number,
         };
-        table.by_node.insert(node, one);
+        if let Some(displaced) = table.by_node.insert(node, one) {
+            displaced.connection.close(DISPLACED);
+        }
         Some(Registered { node, number, wake, version })
+    }
+
+    /// Notes that a connected client has registered again, perhaps with another address.
+    fn update_host(&self, registered: &Registered, host: Host) {
+        if let Some(client) = self.table.lock().by_node.get_mut(&registered.node)
+            && client.number == registered.number
+        {
+            client.host = host;
+        }
     }
 
     fn ping_every(&self, node: NodeId) -> Option<Nanos> {
@@ -259,7 +281,9 @@ mod tests {
     #[tokio::test]
     async fn one_client_too_many_has_an_early_one_told_to_slow_down_once_whatever_else_it_is_told() {
         let (clients, connection) = (Clients::default(), client_connection().await.0);
-        let add = |node| clients.add(NodeId(node), connection.clone(), LINK_VERSION, 0).unwrap();
+        let host = Host::of(&testkit::node(1));
+        let add =
+            |node| clients.add(NodeId(node), host.clone(), connection.clone(), LINK_VERSION, 0).unwrap();
         let all: Vec<Registered> = (0..).take(QUICK_CLIENTS + 1).map(add).collect();
         let told_after_a_look = || -> Vec<NodeId> {
             clients.alive(&State::default());

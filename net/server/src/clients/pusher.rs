@@ -149,7 +149,8 @@ mod tests {
         let (dialled, accepted) = client_connection().await;
         let answers = frame::call_stream(&dialled, &ToServer(ClientMessage::Watch), CLIENT_FRAME).await;
         let (store, clients, pushes) = (Store::default(), Clients::default(), PushWindow::default());
-        let client = clients.add(NodeId(1), accepted.clone(), LINK_VERSION, 0).unwrap();
+        let host = crate::clients::Host::of(&testkit::node(1));
+        let client = clients.add(NodeId(1), host, accepted.clone(), LINK_VERSION, 0).unwrap();
         let server = Arc::new(FakeServer { store, clients, pushes, client });
         server.restore(1);
         tokio::spawn(frame::serve::<ToServer, FakeServer>(accepted, CLIENT_FRAME, Arc::clone(&server)));

@@ -4,9 +4,9 @@
 
 use std::ops::RangeInclusive;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
-use control::alloc_watch::AllocWatch;
+use control::alloc_watch::{AllocWatch, Dirty};
 use futures::future::BoxFuture;
 use model::NodeId;
 use model::link::{ClientMessage, LINK_VERSION, MAX_UPDATES, OLDEST_LINK_VERSION, ServerMessage};
@@ -15,15 +15,18 @@ use telemetry::metrics;
 use wire::frame::{Handler, Refusal, ResponseSender};
 use wire::{Connection, with_causes};
 
+use super::duplicates::{self, Host};
 use super::pusher::Pusher;
-use super::{Clients, PushWindow, Registered};
+use super::{Clients, DISPLACED, PushWindow, Registered};
 use crate::identities::{self, SignError};
 use crate::leader_call::Calls;
 use crate::look_up::look_up;
 use crate::protocol::{CLIENT_FRAME, FromServer, PeerRequest, PeerResponse, ToServer};
-use crate::quorum::trouble;
 use crate::store::Store;
 use crate::watchers::Watchers;
+
+/// Time between two lists of allocations for a host that is refused as a duplicate.
+const DUPLICATE_PUSH_INTERVAL: Duration = Duration::from_secs(3);
 
 /// The state shared by the handlers of all client connections.
 pub(crate) struct ClientContext {
@@ -38,7 +41,12 @@ pub(crate) struct ClientContext {
 
 /// Serves one client until its connection ends.
 pub(crate) async fn serve(connection: Connection<wire::Client>, context: Arc<ClientContext>) {
-    let session = Arc::new(Session { connection: connection.clone(), context, registered: Mutex::new(None) });
+    let session = Arc::new(Session {
+        connection: connection.clone(),
+        context,
+        registered: Mutex::new(None),
+        duplicate_of: Mutex::new(None),
+    });
     wire::frame::serve::<ToServer, Session>(connection, CLIENT_FRAME, Arc::clone(&session)).await;
     if let Some(registered) = session.registered() {
         session.context.clients.remove(registered.node, registered.number);
@@ -65,6 +73,8 @@ struct Session {
     connection: Connection<wire::Client>,
     context: Arc<ClientContext>,
     registered: Mutex<Option<Registered>>,
+    /// The node whose secret the client has shown, if it was refused because another host uses that ID.
+    duplicate_of: Mutex<Option<NodeId>>,
 }
 
 impl Handler<ToServer> for Session {
@@ -110,8 +120,7 @@ impl Session {
             }
             ClientMessage::HasLeader => {
                 self.connection.settled();
-                Ok(trouble(&self.context.calls.consensus.status())
-                    .map_or(ServerMessage::Pong, |why| ServerMessage::NoLeader(why.into())))
+                Ok(self.trouble().map_or(ServerMessage::Pong, |why| ServerMessage::NoLeader(why.into())))
             }
             ClientMessage::Watch => Err(Refusal::new(400, "a watch has many answers")),
             // Signs of life are read from the connection; whoever asks learns whether it is registered.
@@ -157,6 +166,11 @@ impl Session {
         }
     }
 
+    fn trouble(&self) -> Option<String> {
+        let calls = &self.context.calls;
+        calls.local.trouble(&calls.consensus.status())
+    }
+
     fn registered(&self) -> Option<Registered> {
         self.registered.lock().clone()
     }
@@ -174,10 +188,17 @@ impl Session {
         if let Some(reason) = no_common_version(&known) {
             return Ok(ServerMessage::Refused { reason: reason.into() });
         }
-        let id = node.id;
+        let (id, host) = (node.id, Host::of(&node));
         if self.registered().is_some_and(|one| one.node != id) {
             return Err(Refusal::new(400, "this connection belongs to another node"));
         }
+        if self.registered().is_none()
+            && let Some(reason) = duplicates::refusal(&self.context.calls, &node, &self.connection).await
+        {
+            *self.duplicate_of.lock() = Some(id);
+            return Ok(ServerMessage::Refused { reason: reason.into() });
+        }
+
         // Before the registration: what is restored after it may have forgotten the node.
         let restored = self.context.store.snapshot().restored;
         match self.context.calls.leader(PeerRequest::RegisterNode(Box::new(node))).await {
@@ -186,16 +207,18 @@ impl Session {
             Ok(other) => return Err(Refusal::new(503, format!("registration failed: {other:?}"))),
             Err(error) => {
                 // That the last leader does not answer is only half of it.
-                let why = trouble(&self.context.calls.consensus.status());
+                let why = self.trouble();
                 let reason = why.map_or(error, |why| format!("the cluster has no leader: {why}"));
                 return Err(Refusal::new(503, reason));
             }
         }
-        let add = || self.context.clients.add(id, self.connection.clone(), *known.end(), restored);
+        let add =
+            || self.context.clients.add(id, host.clone(), self.connection.clone(), *known.end(), restored);
         let registered =
             self.registered().or_else(add).ok_or_else(|| Refusal::new(503, "too many clients"))?;
+        self.context.clients.update_host(&registered, host);
         *self.registered.lock() = Some(registered);
-        let replaced = || Refusal::new(503, "another connection has registered this node");
+        let replaced = || Refusal::new(503, DISPLACED);
         let ping_every = self.context.clients.ping_every(id).ok_or_else(replaced)?;
         // One snapshot: a restore changes both the cluster's id and that index.
         let state = self.context.store.snapshot();
@@ -222,7 +245,9 @@ impl Session {
 
     /// Pushes the node's allocations until the connection ends.
     async fn watch(&self, answer: &mut ResponseSender<FromServer>) -> Result<(), Refusal> {
-        let registered = self.registered().ok_or_else(|| Refusal::new(400, "register first"))?;
+        let Some(registered) = self.registered() else {
+            return Box::pin(self.watch_as_duplicate(answer)).await;
+        };
         // The client ends what the first push does not name. A server that is behind, as after its start, does not know yet
         // of everything that was placed.
         let barrier = Box::pin(self.context.calls.consensus.barrier(raft::Barrier::Lease)).await;
@@ -234,6 +259,24 @@ impl Session {
         let pusher =
             Pusher { store, clients, pushes, client: registered, answer, watch: AllocWatch::default() };
         pusher.run().await.map_err(|error| Refusal::new(500, error.to_string()))
+    }
+
+    /// Lists the node's allocations for a refused duplicate, which may still run some and has to learn when to stop them.
+    async fn watch_as_duplicate(&self, answer: &mut ResponseSender<FromServer>) -> Result<(), Refusal> {
+        let node = (*self.duplicate_of.lock()).ok_or_else(|| Refusal::new(400, "register first"))?;
+        let barrier = self.context.calls.consensus.barrier(raft::Barrier::Lease).await;
+        barrier.map_err(|error| Refusal::new(503, with_causes(&error)))?;
+
+        let list = || AllocWatch::default().next(&self.context.store.snapshot(), node, &Dirty::Anything);
+        while let Some(mut push) = list() {
+            // It starts nothing, so it needs no jobs.
+            push.jobs.clear();
+            if answer.send(&FromServer(ServerMessage::Allocs(push))).await.is_err() {
+                break;
+            }
+            tokio::time::sleep(DUPLICATE_PUSH_INTERVAL).await;
+        }
+        Ok(())
     }
 }
 
