@@ -289,7 +289,7 @@ fn execute(invocation: &Invocation, ui: &Ui, agents: &dyn Agents, cli: Cli) -> i
         ui.warn(&format!(
             "Warning: the server that answered had no leader, so this may be out of date.{heard}"
         ));
-        ui.warn("Ask another server. If most are gone for good, see 'nomadctl operator raft recover -help'.");
+        ui.warn("Ask another server. If this lasts, see 'nomadctl help troubleshooting'.");
     }
     match outcome {
         Ok(exit) => exit.0,

@@ -21,6 +21,7 @@ mod bridges;
 mod budgets;
 mod chance;
 mod churn;
+mod clones;
 mod cluster;
 mod compatibility;
 mod crash;
@@ -39,6 +40,7 @@ mod large_plans;
 mod launches;
 mod main_job;
 mod moving;
+mod network_paths;
 mod open;
 mod peers;
 mod plugins;
@@ -170,6 +172,11 @@ const DRILLS: &[Test] = &[
     ("a_dev_cluster_of_two_regions_suffers_on_demand", dev::regions_suffer_on_demand),
     ("certificates_are_renewed_while_everything_runs", trust::certificates_are_renewed),
     ("every_reload_is_logged", reload::every_reload_is_logged),
+    ("a_reload_names_changed_keys_and_broken_files", reload::changed_keys_and_broken_files_are_named),
+    ("copies_of_a_client_are_named_and_refused", clones::copies_are_refused),
+    ("a_host_that_lost_its_node_id_stops_its_tasks", clones::a_refused_host_stops_its_tasks),
+    ("ipv6_only_hosts_form_a_cluster", network_paths::ipv6_only_hosts_form_a_cluster),
+    ("obstacles_in_the_network_are_named", network_paths::obstacles_are_named),
     ("a_signal_during_a_reload_is_not_lost", reload::a_signal_during_a_reload_is_not_lost),
     ("a_first_cluster_gets_acls_and_new_keys", drills::first_cluster_and_its_keys),
     ("an_expired_certificate_is_told_and_healed", drills::expired_certificate),

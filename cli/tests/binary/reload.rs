@@ -57,3 +57,30 @@ pub(crate) fn a_signal_during_a_reload_is_not_lost() {
     std::thread::spawn(move || std::fs::write(pipe, "log_level = \"DEBUG\""));
     assert!(agent.await_line(RELOADED, SETTLE).contains("DEBUG"));
 }
+
+pub(crate) fn changed_keys_and_broken_files_are_named() {
+    let dir = WorkDir::new("changed-keys");
+    let settings = server(&dir) + &crate::trust::init(&dir, "own", &[]);
+    let file = dir.write("agent.hcl", &settings);
+    let mut agent = Running::start(dir.path(), &["agent", "-config", file.to_str().unwrap()]);
+    agent.await_line("agent started", SETTLE);
+
+    let changes = "log_level = \"WARN\"\ndatacenter = \"east\"\nacl { replication_token = \"hunter2\" }";
+    dir.write("agent.hcl", &format!("{settings}\n{changes}"));
+    for _ in 0..2 {
+        agent.signal("HUP");
+        let line =
+            agent.await_line("after a restart of the agent: acl.replication_token, datacenter", SETTLE);
+        assert!(!line.contains("log_level") && !line.contains("hunter2"), "{line}");
+    }
+
+    for key in ["key_file", "cert_file", "ca_file"] {
+        let line = settings.lines().find(|line| line.trim_start().starts_with(key)).unwrap();
+        let path = line.split('"').nth(1).unwrap();
+        File::options().write(true).open(path).unwrap().set_len(100).unwrap();
+
+        agent.signal("HUP");
+        let line = agent.await_line("the configuration is wrong", SETTLE);
+        assert!(line.contains(path) && line.contains("truncated"), "{line}");
+    }
+}

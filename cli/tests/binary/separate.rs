@@ -87,7 +87,15 @@ impl Hosts {
         hosts
     }
 
-    fn config(&self, name: &str, kind: &str, ports: (u16, u16), region: &str, part: &str) -> String {
+    /// Writes the configuration of an agent and returns its path.
+    pub(crate) fn config(
+        &self,
+        name: &str,
+        kind: &str,
+        ports: (u16, u16),
+        region: &str,
+        part: &str,
+    ) -> String {
         let dir = self.dir.path().display();
         let (http, rpc) = ports;
         let text = format!(

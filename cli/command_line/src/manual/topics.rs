@@ -76,6 +76,11 @@ pub(crate) const TOPICS: [Topic; 15] = [
         text: include_str!("../../../docs/production.md"),
     },
     Topic {
+        name: "troubleshooting",
+        about: "From a symptom to its cause: network, leader, certificates, clients, damaged data",
+        text: include_str!("../../../docs/troubleshooting.md"),
+    },
+    Topic {
         name: "performance",
         about: "Figures, how to measure your own, and the settings that matter",
         text: include_str!("../../../docs/performance.md"),

@@ -4,6 +4,7 @@ mod api;
 mod audit;
 mod autopilot;
 mod debug;
+mod diagnose;
 mod gossip;
 mod metrics;
 mod root;
@@ -28,6 +29,7 @@ subcommands! {
         #[command(subcommand)]
         Gossip(gossip::GossipCommand),
         Debug(Box<DebugArgs>),
+        Diagnose(diagnose::DiagnoseArgs),
         Metrics(metrics::MetricsArgs),
         /// Work with the root keys, which encrypt variables and sign identities
         #[command(subcommand)]

@@ -1,0 +1,81 @@
+//! Results of the checks, as text and as JSON.
+
+use std::net::SocketAddr;
+
+use serde_json::{Value, json};
+
+/// The result of one check, with its explanation.
+#[derive(Clone, Debug)]
+pub(super) enum Outcome {
+    Pass(String),
+    Fail(String),
+    Skip(String),
+}
+
+impl Outcome {
+    pub(super) const fn has_failed(&self) -> bool {
+        matches!(self, Self::Fail(_))
+    }
+
+    fn status_and_detail(&self) -> (&'static str, &str) {
+        match self {
+            Self::Pass(detail) => ("pass", detail),
+            Self::Fail(detail) => ("fail", detail),
+            Self::Skip(detail) => ("skip", detail),
+        }
+    }
+}
+
+/// The results for one address of a server.
+pub(super) struct Report {
+    server: String,
+    address: Option<SocketAddr>,
+    name: Outcome,
+    pub(super) udp: Outcome,
+    pub(super) packet_size: Outcome,
+    pub(super) certificate: Outcome,
+}
+
+impl Report {
+    /// Begins a report with the outcome of name resolution.
+    pub(super) fn new(server: &str, address: Option<SocketAddr>, name: Outcome) -> Self {
+        let skipped = || Outcome::Skip("an earlier check failed".to_owned());
+        Self {
+            server: server.to_owned(),
+            address,
+            name,
+            udp: skipped(),
+            packet_size: skipped(),
+            certificate: skipped(),
+        }
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        self.checks().iter().any(|(_, outcome)| outcome.has_failed())
+    }
+
+    pub(super) fn to_text(&self) -> String {
+        let lines = self.checks().map(|(name, outcome)| {
+            let (status, detail) = outcome.status_and_detail();
+            format!("  {status}  {name:<11}  {detail}\n")
+        });
+        format!("{}\n{}\n", self.server, lines.concat())
+    }
+
+    pub(super) fn to_json(&self) -> Value {
+        let checks = self.checks().map(|(name, outcome)| {
+            let (status, detail) = outcome.status_and_detail();
+            json!({ "Name": name, "Status": status, "Detail": detail })
+        });
+        json!({ "Server": self.server, "Address": self.address, "Failed": self.has_failed(), "Checks": checks })
+    }
+
+    fn checks(&self) -> [(&'static str, &Outcome); 4] {
+        [
+            ("name", &self.name),
+            ("udp", &self.udp),
+            ("packet-size", &self.packet_size),
+            ("certificate", &self.certificate),
+        ]
+    }
+}

@@ -1,0 +1,142 @@
+//! The command: it finds the servers and this host's certificates, and prints the reports.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use agent_config::{AgentConfig, addresses};
+use api::{Address, ClientConfig, Query, TlsFiles, TlsSetupError};
+use frontend::format::OutputArgs;
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use futures::future::join_all;
+use wire::{with_causes, with_port};
+
+use super::checks::Origin;
+use super::report::{Outcome, Report};
+
+/// The configuration of an agent that was installed from a package.
+const DEFAULT_CONFIG: &str = "/etc/nomadctl.d";
+/// The time that an agent has to list its servers.
+const AGENT_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Test the network path from this host to each server
+///
+/// Checks that a server's name resolves, that its UDP port answers, that packets are allowed to be large enough, and
+/// that both sides accept each other's certificate. It needs neither a leader nor a running agent on this host.
+///
+/// Without arguments it tests the servers in the agent's configuration and those that the running agent knows. It uses
+/// the agent's address and certificates; without a configuration, the certificates of the command line.
+///
+/// The exit code is 1 if a check fails.
+#[derive(clap::Args, Debug)]
+pub(crate) struct DiagnoseArgs {
+    #[command(flatten)]
+    global: GlobalArgs,
+
+    #[command(flatten)]
+    output: OutputArgs,
+
+    /// Configuration file or folder of this host's agent; may be repeated. The default is /etc/nomadctl.d, if it can be read
+    #[arg(long, value_name = "path")]
+    config: Vec<PathBuf>,
+
+    /// Servers to test, as host or host:port
+    #[arg(value_name = "server")]
+    servers: Vec<String>,
+}
+
+impl DiagnoseArgs {
+    pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
+        self.output.check()?;
+        let api = self.global.client_config(context.env)?;
+        let config = self.agent_config()?;
+        let origin = match &config {
+            Some(config) => origin_of_agent(config)?,
+            None => origin_of_command_line(&api.tls),
+        };
+
+        let servers = self.servers(config.as_ref(), api).await;
+        let servers: BTreeSet<String> = servers.iter().map(|server| with_port(server)).collect();
+        if servers.is_empty() {
+            return Err(CommandError::failed("Found no servers to test")
+                .hint("Name them as arguments, or give the agent's configuration with -config."));
+        }
+
+        let reports = join_all(servers.iter().map(|server| origin.check(server))).await;
+        let reports: Vec<Report> = reports.into_iter().flatten().collect();
+        let failed = reports.iter().filter(|report| report.has_failed()).count();
+
+        let text = self.output.render(&reports.iter().map(Report::to_json).collect())?.unwrap_or_else(|| {
+            let details: String = reports.iter().map(Report::to_text).collect();
+            format!("{details}{} of {} passed", reports.len() - failed, reports.len())
+        });
+        context.ui.print(&text);
+        Ok(if failed == 0 { Exit::OK } else { Exit::FAILED })
+    }
+
+    fn agent_config(&self) -> Result<Option<AgentConfig>, CommandError> {
+        let use_default = self.config.is_empty() && Path::new(DEFAULT_CONFIG).read_dir().is_ok();
+        let paths = if use_default { vec![DEFAULT_CONFIG.into()] } else { self.config.clone() };
+
+        let mut config = AgentConfig::default();
+        agent_config::load(&paths, &mut config).map_err(CommandError::caused_by)?;
+        config.settle_address();
+        Ok((!config.files.is_empty()).then_some(config))
+    }
+
+    async fn servers(&self, config: Option<&AgentConfig>, mut api: ClientConfig) -> Vec<String> {
+        if !self.servers.is_empty() {
+            return self.servers.clone();
+        }
+        let Some(config) = config else { return known_to_agent(api).await };
+
+        if let Some(data_dir) = config.data_dir.as_ref().filter(|_| self.global.address.is_none()) {
+            api.address = Address::Unix { path: data_dir.join("http.sock") };
+        }
+        let mut servers = [config.to_join(), config.client.all_servers(), known_to_agent(api).await].concat();
+        if servers.is_empty() && config.server.enabled {
+            let bound = addresses::bind(config, "rpc", config.ports.rpc);
+            servers.extend(bound.and_then(|bound| addresses::advertise(config, "rpc", bound[0])));
+        }
+        servers
+    }
+}
+
+/// Asks an agent for its servers. One that is down or cut off is no error: that is when this command is needed.
+async fn known_to_agent(api: ClientConfig) -> Vec<String> {
+    let Ok(client) = GlobalArgs::connect(api) else { return Vec::new() };
+
+    let requests = ["/v1/agent/servers", "/v1/status/peers"].map(|path| {
+        let query = Query { stale: true, ..Query::default() };
+        tokio::time::timeout(AGENT_TIMEOUT, client.get::<Vec<String>>(path, query))
+    });
+    let replies = join_all(requests).await.into_iter().filter_map(|reply| reply.ok()?.ok());
+    replies.flat_map(|reply| reply.value).collect()
+}
+
+fn origin_of_agent(config: &AgentConfig) -> Result<Origin, CommandError> {
+    let bound = addresses::bind_on_host(config, "rpc", 0).map_err(CommandError::caused_by)?;
+    let credentials = match config.first_credentials() {
+        Ok((_, Some(start))) if !start.is_complete() => Err(Outcome::Skip(
+            "this agent has no tls block and has not been given a certificate; if it runs, its log says why"
+                .to_owned(),
+        )),
+        Ok((credentials, _)) => Ok(credentials),
+        Err(error) => Err(Outcome::Fail(with_causes(&error))),
+    };
+    Ok(Origin { ip: Some(bound[0].ip()), credentials })
+}
+
+fn origin_of_command_line(files: &TlsFiles) -> Origin {
+    let credentials = files.quic().map_err(|error| {
+        if matches!(error, TlsSetupError::QuicNeeds { .. } | TlsSetupError::QuicVerifies) {
+            Outcome::Skip(
+                "no certificate to test with: give -config, or -ca-cert, -client-cert and -client-key"
+                    .to_owned(),
+            )
+        } else {
+            Outcome::Fail(error.to_string())
+        }
+    });
+    Origin { ip: None, credentials }
+}
