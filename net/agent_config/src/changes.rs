@@ -8,7 +8,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use hcl1::{Item, Value};
 
-use crate::{AgentConfig, ignored_keys};
+use crate::AgentConfig;
 
 /// The keys that configuration files set, as paths such as `client.meta.rack`, each with a hash of its values.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -57,7 +57,7 @@ impl AgentConfig {
     #[must_use]
     pub fn keys_needing_restart<'a>(&'a self, reloaded: &'a Self) -> Vec<&'a str> {
         let mut keys = self.written.changed(&reloaded.written);
-        keys.retain(|key| ignored_keys::effect(key).is_none() && !self.can_reload(key, reloaded));
+        keys.retain(|key| !self.can_reload(key, reloaded));
         keys
     }
 
@@ -104,9 +104,9 @@ mod tests {
     }
 
     #[test]
-    fn keys_that_are_reloaded_or_ignored_need_no_restart() {
+    fn keys_that_are_reloaded_need_no_restart() {
         let vault = r#"vault { enabled = true address = "http://vault" }"#;
-        check("", r#"log_level = "WARN" disable_update_check = true"#, &[]);
+        check("", r#"log_level = "WARN""#, &[]);
         check("vault { enabled = true }", vault, &[]);
         check("", vault, &["vault.address", "vault.enabled"]);
     }
