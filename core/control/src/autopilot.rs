@@ -7,6 +7,9 @@
 //! configured number of voters: taking servers out must not be what costs the group its quorum. A server that was
 //! rebuilt at the same address has its predecessor taken out as soon as it is ready to vote, or the host would count twice.
 //!
+//! A voter whose log went back is unhealthy until it has caught up, and loses its vote meanwhile if the others can decide without it.
+//! Silence counts only while a majority answers: an outage gives everybody a full time again.
+//!
 //! Limits: one action a look; only the leader looks, and a new leader begins with nothing, so that everybody has a
 //! full time to be heard of.
 
@@ -36,6 +39,8 @@ pub struct ServerReport {
     pub silent: Option<Nanos>,
     /// The number of entries by which its log trails.
     pub trailing: u64,
+    /// Whether it has lost entries that it had acknowledged, and has not caught up yet.
+    pub log_reverted: bool,
     /// The last entry that it is known to have: its term and index.
     pub last: (u64, u64),
 }
@@ -45,6 +50,8 @@ pub struct ServerReport {
 pub enum AutopilotAction {
     /// Give the server a vote.
     Promote(u64),
+    /// Take the server's vote away.
+    Demote(u64),
     /// Take the server out.
     Remove(u64),
     /// Take a server out whose address another one has now.
@@ -81,7 +88,8 @@ pub struct GroupHealth {
 /// The state kept for a server between checks.
 #[derive(Debug, Clone, Copy)]
 struct ServerRecord {
-    first_seen: Timestamp,
+    /// The time from which its silence counts.
+    watched_since: Timestamp,
     healthy: bool,
     since: Timestamp,
 }
@@ -118,7 +126,13 @@ impl AutopilotMachine {
             failure_tolerance: healthy.saturating_sub(majority(voters)),
             servers,
         };
-        self.replacement(now, config)
+
+        if !self.has_majority() {
+            self.known.values_mut().for_each(|known| known.watched_since = now);
+            return None;
+        }
+        self.demotion()
+            .or_else(|| self.replacement(now, config))
             .or_else(|| self.promotion(now, config))
             .or_else(|| self.removal(now, config))
     }
@@ -127,14 +141,30 @@ impl AutopilotMachine {
         let silent = if report.leads { Some(Nanos::ZERO) } else { report.silent };
         let answers = silent.is_some_and(|silent| silent <= ANSWERS_WITHIN);
         let healthy = silent.is_some_and(|silent| silent <= config.last_contact_threshold)
-            && report.trailing <= config.max_trailing_logs;
+            && report.trailing <= config.max_trailing_logs
+            && !report.log_reverted;
         let known =
-            self.known.entry(report.id).or_insert(ServerRecord { first_seen: now, healthy, since: now });
+            self.known.entry(report.id).or_insert(ServerRecord { watched_since: now, healthy, since: now });
         if known.healthy != healthy {
             known.healthy = healthy;
             known.since = now;
         }
         ServerHealth { report: report.clone(), answers, healthy, stable_since: known.since }
+    }
+
+    fn voters(&self) -> impl Iterator<Item = &ServerHealth> {
+        self.health.servers.iter().filter(|server| server.report.voter)
+    }
+
+    fn has_majority(&self) -> bool {
+        self.voters().filter(|voter| voter.answers).count() >= majority(self.voters().count())
+    }
+
+    /// A voter whose log went back. If the healthy ones are no majority, the group needs it as soon as it has caught up.
+    fn demotion(&self) -> Option<AutopilotAction> {
+        let reverted = self.voters().find(|voter| voter.report.log_reverted)?;
+        let healthy = self.voters().filter(|voter| voter.healthy).count();
+        (healthy >= majority(self.voters().count())).then_some(AutopilotAction::Demote(reverted.report.id))
     }
 
     /// The first server without a vote that was healthy for long enough.
@@ -157,7 +187,7 @@ impl AutopilotMachine {
     /// A server that is dead, those without a vote first, if the group can do without it.
     fn removal(&self, now: Timestamp, config: &AutopilotConfig) -> Option<AutopilotAction> {
         let dead = |one: &&ServerHealth| {
-            let seen = self.known.get(&one.report.id).map_or(now, |known| known.first_seen);
+            let seen = self.known.get(&one.report.id).map_or(now, |known| known.watched_since);
             let silent = one.report.silent.unwrap_or_else(|| now.since(seen));
             // A new leader gives everybody a full time, whatever it was told before.
             !one.report.leads && silent.min(now.since(seen)) > DEAD_AFTER
@@ -167,12 +197,10 @@ impl AutopilotMachine {
         self.may_remove(config, found).then_some(AutopilotAction::Remove(found.report.id))
     }
 
-    /// Whether the configuration and the quorum allow taking a server out.
+    /// Whether the configuration allows taking a server out.
     fn may_remove(&self, config: &AutopilotConfig, server: &ServerHealth) -> bool {
-        let voters = || self.health.servers.iter().filter(|one| one.report.voter);
-        let (all, answering) = (voters().count(), voters().filter(|one| one.answers).count());
         let wanted = usize::try_from(config.min_quorum).unwrap_or(usize::MAX);
-        config.cleanup_dead_servers && (!server.report.voter || (all > wanted && answering >= majority(all)))
+        config.cleanup_dead_servers && (!server.report.voter || self.voters().count() > wanted)
     }
 }
 

@@ -64,6 +64,15 @@ pub enum OpenError {
         /// The last entry that was known to be committed.
         committed: u64,
     },
+    /// There is a snapshot but no log, which also holds the server's vote.
+    #[error("there is a snapshot, but the log (wal-*.log) is missing")]
+    MissingLog,
+    /// The log begins after entries that no snapshot has.
+    #[error("the snapshot (snapshot-*.snap) with the entries up to {purged} is missing")]
+    MissingSnapshot {
+        /// The last entry that was removed from the log.
+        purged: u64,
+    },
     /// The server never was part of a group.
     #[error("this server belongs to no cluster yet: there is nothing to recover")]
     NoGroup,
@@ -80,6 +89,15 @@ pub enum OpenError {
 }
 
 impl OpenError {
+    /// Whether stored data was lost or changed, so that no other setting or second attempt would help.
+    #[must_use]
+    pub const fn is_damage(&self) -> bool {
+        matches!(
+            self,
+            Self::Corrupt { .. } | Self::Lost { .. } | Self::MissingLog | Self::MissingSnapshot { .. }
+        )
+    }
+
     pub(crate) fn io(action: &'static str, file: impl Into<String>) -> impl FnOnce(io::Error) -> Self {
         let file = file.into();
         move |source| Self::Io { action, file, source }

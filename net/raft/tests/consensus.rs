@@ -2,6 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+#[path = "consensus/damage.rs"]
+mod damage;
 #[path = "consensus/full_disk.rs"]
 mod full_disk;
 #[path = "consensus/long_commands.rs"]

@@ -74,6 +74,7 @@ fn reports(status: &Status) -> Vec<ServerReport> {
             leads,
             silent: one.last_contact.map(Nanos::from),
             trailing: last_log.saturating_sub(matched),
+            log_reverted: one.log_reverted,
             last: (term, matched),
         }
     };
@@ -81,14 +82,19 @@ fn reports(status: &Status) -> Vec<ServerReport> {
 }
 
 async fn act(local: &Local, action: AutopilotAction) {
-    let (AutopilotAction::Promote(id) | AutopilotAction::Remove(id) | AutopilotAction::Replace { old: id }) =
-        action;
+    let (AutopilotAction::Promote(id)
+    | AutopilotAction::Demote(id)
+    | AutopilotAction::Remove(id)
+    | AutopilotAction::Replace { old: id }) = action;
     let server = ServerId(id);
     let members = local.consensus.status().members;
     let known = members.into_iter().find(|one| one.member.id == server);
     let name = known.map_or_else(|| server.to_string(), |one| one.member.info.name);
     let (done, result) = match action {
         AutopilotAction::Promote(_) => ("has got a vote", local.consensus.promote_server(server).await),
+        AutopilotAction::Demote(_) => {
+            ("has no vote until it has caught up", local.consensus.demote_server(server).await)
+        }
         AutopilotAction::Remove(_) => {
             ("was gone for too long and is no member any more", local.consensus.remove_server(server).await)
         }

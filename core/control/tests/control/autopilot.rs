@@ -4,7 +4,7 @@ use control::autopilot::{AutopilotAction, AutopilotMachine, ServerReport};
 use model::{AutopilotConfig, Nanos, Timestamp};
 
 /// A cluster described in words: `1*` leads, `2` answers, `3-40s` was silent for 40 s, `4?` has no vote, `5+300` is
-/// 300 entries behind, `6@3` has the address of server 3.
+/// 300 entries behind, `6@3` has the address of server 3, the log of `7<` went back.
 fn reports(text: &str) -> Vec<ServerReport> {
     text.split_whitespace()
         .map(|word| {
@@ -23,6 +23,7 @@ fn reports(text: &str) -> Vec<ServerReport> {
                 leads: word.contains('*'),
                 silent: Some(Nanos::from_secs(number('-').unwrap_or(0).cast_signed())),
                 trailing: number('+').unwrap_or(0),
+                log_reverted: word.contains('<'),
                 last: (1, 1),
             }
         })
@@ -79,7 +80,6 @@ fn a_dead_server_is_taken_out_while_the_others_are_a_majority() {
     let mut pilot = Pilot::new();
     assert_eq!(pilot.look(100, "1* 2 3-40"), None, "a new leader gives everybody a full time");
     assert_eq!(pilot.look(131, "1* 2 3-71"), Some(AutopilotAction::Remove(3)));
-    assert_eq!(pilot.look(132, "1* 2-40 3-72"), None, "one of three is no majority");
     assert_eq!(pilot.look(133, "1* 2 3-20"), None, "it was heard of again");
     pilot.config.min_quorum = 3;
     assert_eq!(pilot.look(134, "1* 2 3-72"), None);
@@ -120,4 +120,24 @@ fn a_server_that_was_never_heard_of_is_dead_in_the_end() {
     assert_eq!(never(1, &mut pilot), None);
     assert_eq!(never(31, &mut pilot), None);
     assert_eq!(never(32, &mut pilot), Some(AutopilotAction::Remove(3)));
+}
+
+#[test]
+fn silence_counts_only_while_a_majority_answers() {
+    let mut pilot = Pilot::new();
+    assert_eq!(pilot.look(100, "1* 2 3 4?"), None);
+    assert_eq!(pilot.look(160, "1* 2-60 3-60 4?-60"), None);
+    assert_eq!(pilot.look(161, "1* 2 3-61 4?"), None, "the network has only just returned");
+    assert_eq!(pilot.look(191, "1* 2 3-91"), Some(AutopilotAction::Remove(3)));
+}
+
+#[test]
+fn a_server_whose_log_went_back_is_an_unhealthy_non_voter_until_it_has_caught_up() {
+    let mut pilot = Pilot::new();
+    assert_eq!(pilot.look(99, "1* 2-5 3<"), None, "the others could not decide without it");
+    assert_eq!(pilot.look(100, "1* 2 3<"), Some(AutopilotAction::Demote(3)));
+    assert_eq!(pilot.health(), "hhu false 0");
+    assert_eq!(pilot.look(200, "1* 2 3?<"), None);
+    assert_eq!(pilot.look(201, "1* 2 3?"), None);
+    assert_eq!(pilot.look(211, "1* 2 3?"), Some(AutopilotAction::Promote(3)));
 }

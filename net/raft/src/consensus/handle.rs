@@ -121,6 +121,14 @@ impl Consensus {
         self.core.change(Change::Promote(id)).await
     }
 
+    /// Takes a server's vote away; it still gets the log.
+    ///
+    /// # Errors
+    /// Fails when this server does not lead or no voter would be left.
+    pub async fn demote_server(&self, id: ServerId) -> Result<(), MembershipError> {
+        self.core.change(Change::Demote(id)).await
+    }
+
     /// Takes a server out of the group.
     ///
     /// # Errors

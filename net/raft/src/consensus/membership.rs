@@ -28,6 +28,8 @@ pub(super) enum Change {
     Add(Member),
     /// Gives a server a vote.
     Promote(ServerId),
+    /// Takes a server's vote away.
+    Demote(ServerId),
     /// Takes a server out.
     Remove(ServerId),
     /// Corrects name and addresses of a server.
@@ -135,6 +137,12 @@ impl<Rt: AsyncRuntime> Node<Rt> {
             Change::Update(member) => {
                 find(member.id)?;
                 (ChangeMembers::SetNodes(BTreeMap::from([(member.id, self.stored(member))])), true)
+            }
+            Change::Demote(id) => (ChangeMembers::RemoveVoters(BTreeSet::from([id])), true),
+            Change::Promote(id) if find(id)?.log_reverted => {
+                return Err(MembershipError::Refused(format!(
+                    "server {id} has lost entries and has not caught up yet"
+                )));
             }
             Change::Promote(id) => {
                 let behind = status.last_log.unwrap_or(0).saturating_sub(find(id)?.matched.unwrap_or(0));

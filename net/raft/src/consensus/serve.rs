@@ -42,7 +42,7 @@ impl<Rt: AsyncRuntime> Node<Rt> {
             Kind::Vote => encode_answer(self.serve_vote(Round::Real, &content).await),
             Kind::PreVote => encode_answer(self.serve_vote(Round::Trial, &content).await),
             Kind::TransferLeader => encode_answer(self.serve_transfer(&content).await),
-            Kind::Snapshot => encode_answer(self.serve_piece(&content).await),
+            Kind::Snapshot => encode_answer(self.serve_piece(envelope.from, &content).await),
             Kind::ReadIndex => encode_answer(self.serve_read(&content).await),
         }
     }
@@ -117,7 +117,7 @@ impl<Rt: AsyncRuntime> Node<Rt> {
         self.raft.handle_transfer_leader(request).await.map_err(|_| Refusal::Stopped)
     }
 
-    async fn serve_piece(&self, content: &Bytes) -> Result<PieceAnswer, Refusal> {
+    async fn serve_piece(&self, from: ServerId, content: &Bytes) -> Result<PieceAnswer, Refusal> {
         let (piece, bytes): (Piece, Bytes) = split_body(content)?;
         let Piece { vote, meta, total, offset } = piece;
         let current = self.wal.vote();
@@ -134,8 +134,8 @@ impl<Rt: AsyncRuntime> Node<Rt> {
         };
         let stored = match self.snapshots.accept(name.clone()).await {
             Ok(stored) if stored.meta == meta => stored,
-            Ok(_) => return Ok(self.start_over(&name, "it is not the announced one")),
-            Err(error) => return Ok(self.start_over(&name, &error.to_string())),
+            Ok(_) => return Ok(self.start_over(from, &name, "it is not the announced one")),
+            Err(error) => return Ok(self.start_over(from, &name, &error.to_string())),
         };
         let snapshot = Snapshot { meta, snapshot: stored };
         let answer = self.raft.install_full_snapshot(vote, snapshot).await.map_err(|_| Refusal::Stopped)?;
@@ -150,8 +150,11 @@ impl<Rt: AsyncRuntime> Node<Rt> {
         })
     }
 
-    fn start_over(&self, name: &str, reason: &str) -> PieceAnswer {
-        tracing::warn!(reason, "received a damaged snapshot, asking for it again");
+    fn start_over(&self, from: ServerId, name: &str, reason: &str) -> PieceAnswer {
+        tracing::warn!(
+            reason,
+            "the snapshot from the leader (server {from}) arrived damaged, asking for it again"
+        );
         self.snapshots.discard(name);
         PieceAnswer::Next(0)
     }

@@ -16,7 +16,7 @@ use crate::disk::{Disk, run_on};
 use crate::engine::{LogStore, Network, Raft, StateMachine, settings};
 use crate::group::Group;
 use crate::snapshot::{Incoming, Snapshots, Stored};
-use crate::wal::{Limits, SnapshotMeta, Wal, generation_of};
+use crate::wal::{Limits, LogId, SnapshotMeta, Wal, generation_of};
 use crate::{Config, Identity, Machine, OpenError, StartError, Transport};
 
 /// The contents of an opened data directory.
@@ -56,8 +56,15 @@ pub(super) async fn start<Rt: AsyncRuntime>(
     let saved =
         snapshots.newest().map_or(0, |stored| generation_of(stored.meta.last_membership.membership()));
     let group = Arc::new(Group::new(&config.region, &config.cluster, wal.generation().max(saved)));
-    let network = Network::<Rt>::new(transport, group.clone(), id, config.timing, config.chunk_bytes);
-    let known = wal.last().is_some() || wal.vote().is_some();
+    let network = Network::<Rt>::new(
+        transport,
+        group.clone(),
+        id,
+        config.timing,
+        config.chunk_bytes,
+        snapshots.clone(),
+    );
+    let known = !is_blank(&wal);
 
     let halted = Arc::new(OnceLock::new());
     let mut applying = StateMachine::new(machine, halted.clone(), snapshots.clone(), wal.clone());
@@ -123,12 +130,36 @@ async fn open(
             "cut off an unfinished write at the end of the log"
         );
     }
+
+    check_complete(&wal, snapshot)?;
+    if is_blank(&wal) && identity.incarnation != fresh {
+        tracing::warn!(
+            "this server has run before, but has no log (wal-*.log): if it was a member of a cluster, it has lost its data \
+             and needs the other servers to get it back"
+        );
+    }
+    Ok(Opened { identity, wal, writer, snapshots, restored })
+}
+
+fn is_blank(wal: &Wal) -> bool {
+    wal.last().is_none() && wal.vote().is_none()
+}
+
+/// Checks that the log and the snapshot together have everything that either says was there.
+fn check_complete(wal: &Wal, snapshot: Option<LogId>) -> Result<(), OpenError> {
+    if snapshot.is_some() && is_blank(wal) {
+        return Err(OpenError::MissingLog);
+    }
+    if let Some(purged) = wal.purged().filter(|purged| Some(*purged) > snapshot) {
+        return Err(OpenError::MissingSnapshot { purged: purged.index });
+    }
+
     let last = wal.last().max(snapshot).map(|id| id.index);
     let committed = wal.committed().map(|id| id.index);
     if committed > last {
         return Err(OpenError::Lost { last: last.unwrap_or(0), committed: committed.unwrap_or(0) });
     }
-    Ok(Opened { identity, wal, writer, snapshots, restored })
+    Ok(())
 }
 
 /// Gives the machine the state of a snapshot, and returns what that covers.

@@ -94,6 +94,12 @@ impl Status {
         }
     }
 
+    /// Returns the age of the newest message of this leader that a majority has answered; none on other servers.
+    #[must_use]
+    pub fn majority_contact(&self) -> Option<Duration> {
+        self.leader_contact().filter(|_| self.role == Role::Leader)
+    }
+
     /// Returns the leader, unless there was no sign of it for `patience`. Consensus itself names a lost one until there is
     /// another, which without a quorum is for ever.
     #[must_use]
@@ -113,6 +119,8 @@ pub struct MemberStatus {
     pub matched: Option<u64>,
     /// The term of that entry.
     pub matched_term: Option<u64>,
+    /// Whether it has lost entries that it had acknowledged, and has not caught up yet; only the leader knows.
+    pub log_reverted: bool,
     /// The time since its last answer; only the leader knows it.
     pub last_contact: Option<Duration>,
     /// Whether it gave this server a sign of life lately; voters that have no leader ask each other all the time.
@@ -140,6 +148,7 @@ impl<Rt: AsyncRuntime> Node<Rt> {
             voter: voters.contains(id),
             matched: replication.get(id).and_then(|id| id.map(|id| id.index)),
             matched_term: replication.get(id).and_then(|id| id.map(|id| id.leader_id.term)),
+            log_reverted: self.network.reversions.lock().is_reverted(metrics.current_term, *id),
             last_contact: heartbeat.get(id).and_then(|at| at.as_ref().map(|at| at.elapsed())),
         });
         let members: Vec<MemberStatus> = members.collect();

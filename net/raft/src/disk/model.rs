@@ -81,6 +81,7 @@ pub struct ModelDisk<Rt> {
     runtime: PhantomData<fn() -> Rt>,
 }
 
+#[derive(Clone)]
 struct Platter {
     boot: u64,
     files: BTreeMap<u64, Content>,
@@ -140,6 +141,14 @@ impl<Rt: AsyncRuntime> ModelDisk<Rt> {
         let mut platter = self.shared.lock();
         platter.fail_at = None;
         Self { shared: self.shared.clone(), boot: platter.boot, runtime: PhantomData }
+    }
+
+    /// Returns an independent copy of everything that was written so far, like a snapshot of a virtual machine's disk.
+    #[must_use]
+    pub fn image(&self) -> Self {
+        let mut platter = self.shared.lock().clone();
+        platter.cut(PowerCut::KeepAll);
+        Self { boot: platter.boot, shared: Arc::new(Mutex::new(platter)), runtime: PhantomData }
     }
 
     /// Lets every operation after the next `operations` changing ones fail, as if the disk were unplugged.

@@ -85,6 +85,8 @@ pub(crate) fn settings(config: &Config) -> Result<openraft::Config, openraft::Co
         // A restarted leader must be elected anew: it may have replicated entries that it lost itself, and would
         // give their ids to other commands.
         enable_leader_restore: Some(config.plant_leader_restore),
+        // A follower that has lost entries gets them again; `reversions` reports it meanwhile.
+        allow_log_reversion: Some(true),
         backoff: "5ms 10ms 20ms 40ms ..1s".to_owned(),
         ..openraft::Config::default()
     };

@@ -4,6 +4,8 @@ mod declare;
 mod log_store;
 mod network;
 mod read_ahead;
+mod reversions;
+mod send_snapshot;
 mod state_machine;
 
 pub(crate) use declare::{Raft, Types, settings};

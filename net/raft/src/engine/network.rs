@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use openraft::async_runtime::Instant;
-use openraft::errors::{ErrorSource, RPCError, ReplicationClosed, StreamingError};
+use openraft::errors::{RPCError, ReplicationClosed, StreamingError};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
@@ -21,12 +21,13 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::Types;
+use super::reversions::Reversions;
 use crate::group::Group;
 use crate::member::StoredNode;
-use crate::rpc::{Envelope, Kind, Piece, PieceAnswer, Refusal, VoteAnswer, VoteAsk, decode_answer};
-use crate::rpc::{encode, encode_append, encode_with_body};
-use crate::snapshot::Stored;
-use crate::wal::{LeaderId, Vote};
+use crate::rpc::{Envelope, Kind, Refusal, VoteAnswer, VoteAsk, decode_answer};
+use crate::rpc::{encode, encode_append};
+use crate::snapshot::{Snapshots, Stored};
+use crate::wal::{LeaderId, LogId, Vote};
 use crate::{FatalError, Member, ServerId, Timing, Transport, Unreachable};
 
 /// Servers whose last sign of life is remembered.
@@ -37,22 +38,25 @@ pub(crate) struct Network<Rt: AsyncRuntime> {
     transport: Arc<dyn Transport>,
     group: Arc<Group>,
     id: ServerId,
-    timing: Timing,
-    chunk_bytes: usize,
+    pub(super) timing: Timing,
+    pub(super) chunk_bytes: usize,
+    pub(super) snapshots: Arc<Snapshots>,
+    pub(crate) reversions: Arc<Mutex<Reversions>>,
     /// The time of the last response or request from each other server.
     heard: Arc<Mutex<BTreeMap<ServerId, Rt::Instant>>>,
 }
 
 /// Speaks with one other server.
 pub(crate) struct Client<Rt: AsyncRuntime> {
-    network: Network<Rt>,
-    target: Member,
+    pub(super) network: Network<Rt>,
+    pub(super) target: Member,
 }
 
 impl<Rt: AsyncRuntime> Clone for Network<Rt> {
     fn clone(&self) -> Self {
         let (transport, group, heard) = (self.transport.clone(), self.group.clone(), self.heard.clone());
-        Self { transport, group, heard, ..*self }
+        let (snapshots, reversions) = (self.snapshots.clone(), self.reversions.clone());
+        Self { transport, group, snapshots, reversions, heard, ..*self }
     }
 }
 
@@ -63,8 +67,18 @@ impl<Rt: AsyncRuntime> Network<Rt> {
         id: ServerId,
         timing: Timing,
         chunk_bytes: usize,
+        snapshots: Arc<Snapshots>,
     ) -> Self {
-        Self { transport, group, id, timing, chunk_bytes, heard: Arc::default() }
+        Self {
+            transport,
+            group,
+            id,
+            timing,
+            chunk_bytes,
+            snapshots,
+            reversions: Arc::default(),
+            heard: Arc::default(),
+        }
     }
 
     pub(crate) fn envelope(&self, kind: Kind, to: ServerId) -> Envelope {
@@ -123,7 +137,11 @@ impl<Rt: AsyncRuntime> RaftNetworkFactory<Types<Rt>> for Network<Rt> {
 
 impl<Rt: AsyncRuntime> Client<Rt> {
     /// Sends a request that only a member sends. One that is told that the group went on without it has to end.
-    async fn call<T: DeserializeOwned>(&self, request: Bytes, deadline: Duration) -> Result<T, Unreachable> {
+    pub(super) async fn call<T: DeserializeOwned>(
+        &self,
+        request: Bytes,
+        deadline: Duration,
+    ) -> Result<T, Unreachable> {
         let answer = self.network.exchange(&self.target, request, deadline).await?;
         answer.map_err(|refusal| {
             let by = || self.target.clone();
@@ -164,36 +182,22 @@ impl<Rt: AsyncRuntime> Client<Rt> {
         Ok(VoteResponse { vote: answer.vote, vote_granted: answer.granted, last_log_id: answer.last })
     }
 
-    async fn send_snapshot(
-        &self,
-        vote: Vote,
-        stored: &Stored,
-    ) -> Result<SnapshotResponse<Types<Rt>>, StreamingError<Types<Rt>>> {
-        let total = stored.file_len();
-        let mut offset = 0;
-        let mut stuck = 0;
-        loop {
-            let bytes = stored.read_part(offset, self.network.chunk_bytes).map_err(|error| {
-                StreamingError::StorageError(openraft::StorageError::read_snapshot(
-                    Some(stored.meta.signature()),
-                    openraft::impls::BoxedErrorSource::from_error(&error),
-                ))
-            })?;
-            let piece = Piece { vote, meta: stored.meta.clone(), total, offset };
-            let envelope = self.network.envelope(Kind::Snapshot, self.target.id);
-            let request = encode_with_body(envelope, &piece, &bytes);
-            let answer = self.call(request, self.network.timing.snapshot).await;
-            match answer.map_err(unreachable_stream)? {
-                PieceAnswer::Done(vote) => return Ok(SnapshotResponse { vote }),
-                PieceAnswer::Next(next) => {
-                    // Being sent back a few times is a restart of the receiver; more is no progress.
-                    stuck = if next > offset { 0 } else { stuck + 1 };
-                    if stuck > 3 || next > total {
-                        return Err(unreachable_stream(Unreachable::new("the snapshot makes no progress")));
-                    }
-                    offset = next;
-                }
-            }
+    /// Records that the other server has stored the log up to `last`.
+    fn note_stored(&self, term: u64, last: Option<LogId>) {
+        let Some(last) = last else { return };
+        if self.network.reversions.lock().acknowledge(term, self.target.id, last.index) {
+            tracing::info!("server {} has caught up", self.target);
+        }
+    }
+
+    /// Records that the other server lacks an entry that it had acknowledged.
+    fn note_reverted(&self, term: u64, committed: Option<LogId>) {
+        let committed = committed.map_or(0, |id| id.index);
+        if self.network.reversions.lock().revert(term, self.target.id, committed) {
+            tracing::warn!(
+                "the log of server {} went back, as after a restored or damaged disk: it is unhealthy until it has caught up",
+                self.target
+            );
         }
     }
 }
@@ -210,9 +214,27 @@ impl<Rt: AsyncRuntime> RaftNetworkV2<Types<Rt>> for Client<Rt> {
         // A heartbeat is worth nothing when it is late; entries may wait for a slow disk.
         let deadline =
             if request.entries.is_empty() { option.soft_ttl() } else { self.network.timing.request };
-        let request = encode_append(envelope, &request)
+        let encoded = encode_append(envelope, &request)
             .map_err(|error| unreachable_rpc(Unreachable::new(error.to_string())))?;
-        self.call(request, deadline).await.map_err(unreachable_rpc)
+
+        // Read before the request leaves: what is acknowledged meanwhile may be newer than the answer.
+        let term = request.vote.leader_id.term;
+        let acknowledged = self.network.reversions.lock().acknowledged(term, self.target.id);
+        let follows_acknowledged = request.prev_log_id.is_some_and(|id| Some(id.index) <= acknowledged);
+
+        let response = self.call(encoded, deadline).await.map_err(unreachable_rpc)?;
+        match &response {
+            AppendEntriesResponse::Success => {
+                let last = request.entries.last().map(|entry| entry.log_id);
+                // An empty request does not wait for the disk, so it confirms only what was stored before.
+                self.note_stored(term, last.or(request.prev_log_id.filter(|_| follows_acknowledged)));
+            }
+            AppendEntriesResponse::Conflict if follows_acknowledged => {
+                self.note_reverted(term, request.leader_commit)
+            }
+            _ => {}
+        }
+        Ok(response)
     }
 
     async fn vote(
@@ -241,7 +263,13 @@ impl<Rt: AsyncRuntime> RaftNetworkV2<Types<Rt>> for Client<Rt> {
         let stored = snapshot.snapshot;
         match Rt::select2(cancel, self.send_snapshot(vote, &stored)).await {
             openraft::async_runtime::Select2::First(closed) => Err(StreamingError::Closed(closed)),
-            openraft::async_runtime::Select2::Second(result) => result,
+            openraft::async_runtime::Select2::Second(result) => {
+                let their_vote = result.map_err(unreachable_stream)?;
+                if their_vote == vote {
+                    self.note_stored(vote.leader_id.term, stored.meta.last_log_id);
+                }
+                Ok(SnapshotResponse { vote: their_vote })
+            }
         }
     }
 

@@ -8,6 +8,7 @@
 
 use std::io;
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use futures::{Stream, TryStreamExt};
 use openraft::storage::{ApplyResponder, EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
@@ -33,6 +34,8 @@ const RUN_BYTES: usize = 256 << 10;
 const SHOWN_BYTES: usize = 1 << 20;
 /// Bytes of commands that are worth a thread of their own to decode them.
 const MANY_BYTES: usize = 64 << 10;
+/// The pause after an attempt to replace a damaged snapshot: a bad disk may spoil each new one as well.
+const REPAIR_PAUSE: Duration = Duration::from_secs(10);
 
 /// Committed entries, and who waits for them.
 type Run<Rt> = Vec<EntryResponder<Types<Rt>>>;
@@ -53,6 +56,8 @@ pub(crate) struct StateMachine {
     applied: Option<LogId>,
     membership: StoredMembership,
     unfinished: Unfinished,
+    /// Held while a damaged snapshot is replaced.
+    repairing: Arc<futures::lock::Mutex<()>>,
 }
 
 impl StateMachine {
@@ -70,6 +75,7 @@ impl StateMachine {
             applied: None,
             membership: StoredMembership::default(),
             unfinished: Unfinished::default(),
+            repairing: Arc::default(),
         }
     }
 
@@ -94,6 +100,32 @@ impl StateMachine {
             self.machine.publish();
         }
         Ok(())
+    }
+
+    fn builder(&self) -> Builder {
+        Builder {
+            meta: SnapshotMeta { last_log_id: self.settled(), last_membership: self.membership.clone() },
+            state: Mutex::new(Some(self.machine.freeze())),
+            log_written: self.wal.written_bytes(),
+            snapshots: self.snapshots.clone(),
+        }
+    }
+
+    /// Starts writing a snapshot in place of a damaged one. openraft need not be told: it asks for the newest before each transfer.
+    fn repair_snapshot<Rt: AsyncRuntime>(&self) {
+        let Some(repairing) = self.repairing.try_lock_owned() else { return };
+        let mut builder = self.builder();
+        // Ends by itself, and cannot write once the directory is released.
+        drop(Rt::spawn(async move {
+            let built = RaftSnapshotBuilder::<Types<Rt>>::build_snapshot(&mut builder).await;
+            if built.is_ok_and(|built| !built.snapshot.is_damaged()) {
+                tracing::info!("the damaged snapshot was replaced");
+            }
+            drop(builder);
+
+            Rt::sleep(REPAIR_PAUSE).await;
+            drop(repairing);
+        }));
     }
 
     /// Remembers why the machine goes on no more.
@@ -262,12 +294,7 @@ impl<Rt: AsyncRuntime> RaftStateMachine<Types<Rt>> for StateMachine {
     }
 
     async fn get_snapshot_builder(&mut self) -> Builder {
-        Builder {
-            meta: SnapshotMeta { last_log_id: self.settled(), last_membership: self.membership.clone() },
-            state: Mutex::new(Some(self.machine.freeze())),
-            log_written: self.wal.written_bytes(),
-            snapshots: self.snapshots.clone(),
-        }
+        self.builder()
     }
 
     async fn install_snapshot(&mut self, meta: &SnapshotMeta, snapshot: Stored) -> io::Result<()> {
@@ -285,7 +312,11 @@ impl<Rt: AsyncRuntime> RaftStateMachine<Types<Rt>> for StateMachine {
     }
 
     async fn get_current_snapshot(&mut self) -> io::Result<Option<StoredSnapshot>> {
-        Ok(self.snapshots.newest().map(|stored| Snapshot { meta: stored.meta.clone(), snapshot: stored }))
+        let newest = self.snapshots.newest();
+        if newest.as_ref().is_some_and(Stored::is_damaged) {
+            self.repair_snapshot::<Rt>();
+        }
+        Ok(newest.map(|stored| Snapshot { meta: stored.meta.clone(), snapshot: stored }))
     }
 }
 

@@ -8,7 +8,7 @@
 
 use std::io::{self, Read};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 
@@ -27,13 +27,20 @@ pub(crate) struct Stored {
     file: Arc<dyn DiskFile>,
     body: u64,
     len: u64,
+    /// Set when a later check fails; shared by all clones.
+    damaged: Arc<AtomicBool>,
 }
 
 impl Stored {
     /// Returns the placeholder used before the first snapshot: it is empty and covers no entry.
     pub(crate) fn none() -> Self {
         let meta = SnapshotMeta { last_log_id: None, last_membership: StoredMembership::default() };
-        Self { meta, name: String::new(), file: Arc::new(Nothing), body: 0, len: 0 }
+        Self { meta, name: String::new(), file: Arc::new(Nothing), body: 0, len: 0, damaged: Arc::default() }
+    }
+
+    /// Whether [`Snapshots::verify`] has found its file damaged.
+    pub(crate) fn is_damaged(&self) -> bool {
+        self.damaged.load(Ordering::Relaxed)
     }
 
     /// Returns the length of the whole file, in bytes.
@@ -112,11 +119,11 @@ impl Snapshots {
         Ok((name, file))
     }
 
-    /// Gives up a file that [`Snapshots::create`] made.
+    /// Removes a file that is unfinished or outdated.
     pub(crate) fn discard(&self, name: &str) {
         match self.disk.remove(name) {
             Err(error) if error.kind() != io::ErrorKind::NotFound && !is_released(&error) => {
-                tracing::warn!(%error, name, "cannot remove an unfinished snapshot");
+                tracing::warn!(%error, name, "cannot remove an unused snapshot");
             }
             _ => {}
         }
@@ -134,7 +141,7 @@ impl Snapshots {
             let (name, file) = this.create()?;
             let written = write(&meta, file.as_ref(), state);
             let (body, len) = written.inspect_err(|_| this.discard(&name))?;
-            this.publish(Stored { meta, name, file, body, len }).await
+            this.publish(Stored { meta, name, file, body, len, damaged: Arc::default() }).await
         })
         .await?
     }
@@ -147,13 +154,24 @@ impl Snapshots {
         result.map_err(OpenError::io("read", name))?
     }
 
+    /// Checks the file of a snapshot again, and marks the snapshot as damaged if that fails.
+    pub(crate) async fn verify(&self, stored: &Stored) -> Result<(), OpenError> {
+        let (name, file) = (stored.name.clone(), Arc::clone(&stored.file));
+        let check = async move { format::check(&name, file.as_ref()).map(drop) };
+        let result =
+            run_on(&self.disk, "raft-snapshot", check).await.map_err(OpenError::io("read", &stored.name))?;
+        result.inspect_err(|_| stored.damaged.store(true, Ordering::Relaxed))
+    }
+
     /// Makes `stored` durable under its own name, unless a newer one is there, and removes what is older.
     pub(crate) async fn publish(self: &Arc<Self>, stored: Stored) -> io::Result<Stored> {
         let _one = self.publishing.lock().await;
         let newest = self.newest();
-        if let Some(newest) =
-            newest.as_ref().filter(|newest| newest.meta.last_log_id >= stored.meta.last_log_id)
-        {
+        let stays = |newest: &&Stored| {
+            let (present, new) = (newest.meta.last_log_id, stored.meta.last_log_id);
+            present > new || (present == new && !newest.is_damaged())
+        };
+        if let Some(newest) = newest.as_ref().filter(stays) {
             if newest.name != stored.name {
                 self.discard(&stored.name);
             }
@@ -164,8 +182,8 @@ impl Snapshots {
         self.settle(&stored, &name).await.inspect_err(|_| self.discard(&stored.name))?;
         let stored = Stored { name, ..stored };
         *self.newest.lock() = Some(stored.clone());
-        if let Some(older) = newest {
-            self.disk.remove(&older.name)?;
+        if let Some(older) = newest.filter(|older| older.name != stored.name) {
+            self.discard(&older.name);
         }
         Ok(stored)
     }
@@ -231,7 +249,7 @@ pub(crate) fn newest_on(disk: &dyn Disk) -> Result<Option<Stored>, OpenError> {
 fn load(disk: &dyn Disk, name: &str) -> Result<Stored, OpenError> {
     let file = disk.open(name).map_err(OpenError::io("open", name))?;
     let format::Checked { meta, body, len } = format::check(name, file.as_ref())?;
-    Ok(Stored { meta, name: name.to_owned(), file, body, len })
+    Ok(Stored { meta, name: name.to_owned(), file, body, len, damaged: Arc::default() })
 }
 
 fn write(meta: &SnapshotMeta, file: &dyn DiskFile, state: Box<dyn Frozen>) -> io::Result<(u64, u64)> {

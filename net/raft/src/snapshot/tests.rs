@@ -144,3 +144,19 @@ fn a_piece_of_another_transfer_starts_over() {
         assert_eq!(other, Progress::Next(0), "the new leader has to begin at the beginning");
     });
 }
+
+#[test]
+fn a_damaged_snapshot_is_replaced_by_one_of_the_same_index() {
+    simulate(0, async {
+        let disk = SimDisk::new(0, Latency::flash());
+        let snapshots = open(&disk).unwrap();
+        let stored = save(&snapshots, 10).await.unwrap();
+        snapshots.verify(&stored).await.unwrap();
+
+        disk.flip(&disk.list().unwrap()[0], 1_000);
+        assert!(snapshots.verify(&stored).await.is_err());
+
+        assert!(!save(&snapshots, 10).await.unwrap().is_damaged());
+        assert_eq!(content_of(&open(&disk).unwrap().newest().unwrap()), text(10));
+    });
+}

@@ -110,6 +110,8 @@ impl Frozen for FrozenLedger {
 #[derive(Default)]
 pub(crate) struct Switch {
     servers: Mutex<BTreeMap<ServerId, Consensus>>,
+    /// A server that gets only requests of up to so many bytes.
+    pub(crate) narrow_link: Mutex<Option<(ServerId, usize)>>,
 }
 
 impl Switch {
@@ -130,6 +132,14 @@ pub(crate) struct Port {
 impl Transport for Port {
     fn call<'a>(&'a self, target: &'a Member, request: Bytes) -> BoxFuture<'a, Result<Bytes, Unreachable>> {
         async move {
+            if self
+                .switch
+                .narrow_link
+                .lock()
+                .is_some_and(|(id, limit)| id == target.id && request.len() > limit)
+            {
+                return Err(Unreachable::new("too large"));
+            }
             let server = {
                 let servers = self.switch.servers.lock();
                 let from = *self.from.lock();

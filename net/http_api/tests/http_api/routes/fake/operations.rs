@@ -57,6 +57,7 @@ impl Operations for Fake {
             leads: true,
             silent: None,
             trailing: 0,
+            log_reverted: false,
             last: (2, 261),
         };
         let mut machine = AutopilotMachine::default();
