@@ -18,7 +18,7 @@ const SEEDS: &str = "1..20";
 /// A part with its name.
 type Part = (&'static str, fn() -> Result<()>);
 
-const PARTS: [Part; 22] = [
+const PARTS: [Part; 23] = [
     ("scheduler", || properties("scheduler")),
     ("jobspec", || properties("jobspec")),
     ("lives", || lives("lives_of", "NOMADCTL_LIVES", "2000")),
@@ -39,6 +39,9 @@ const PARTS: [Part; 22] = [
     ("drills-1", || drills(&SERVERS)),
     ("drills-2", || drills(&CLIENTS)),
     ("drills-3", || drills(&CARE)),
+    ("outages", || {
+        stage("network outages", tests("binary", "network_outages").env("NOMADCTL_OUTAGES", "20"))
+    }),
     ("crash", || crash::crash(&[])),
     ("churn", || churn::churn(&["--for", "40m"])),
 ];

@@ -83,8 +83,11 @@ fn start_servers() -> Hosts {
         let config = std::fs::read_to_string(hosts.server_config(server)).unwrap();
         // All nodes connect from one address.
         let config = format!("{config}limits {{ rpc_max_conns_per_client = 0 }}\n");
-        std::fs::write(hosts.server_config(server), config.replace(r#"heartbeat_grace = "2s""#, settings))
-            .unwrap();
+        std::fs::write(
+            hosts.server_config(server),
+            config.replace(r#"heartbeat_grace = "2s" failover_heartbeat_ttl = "10s""#, settings),
+        )
+        .unwrap();
         hosts.replace_server(server);
         hosts.await_leader();
     }

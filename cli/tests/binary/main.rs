@@ -154,6 +154,7 @@ const DRILLS: &[Test] = &[
     ("an_agent_is_killed_in_every_state_of_an_allocation", states::killed_in_every_state),
     ("no_acknowledged_write_is_lost_when_servers_are_killed", separate::servers_are_killed),
     ("servers_lose_power_and_no_task_notices", drills::lost_power),
+    ("network_outages_restart_no_task", drills::network_outages),
     ("a_server_with_a_full_disk_goes_on_once_there_is_room", drills::full_disk_of_a_server),
     ("a_service_manager_is_told_and_upgrades_its_agent", drills::service_manager),
     ("a_saved_state_comes_up_on_a_fresh_cluster", servers::snapshot_moves_to_a_fresh_cluster),

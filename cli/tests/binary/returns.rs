@@ -71,7 +71,7 @@ impl World {
             run(Command::new(binary()).arg("tls").args(args).current_dir(dir.path())).expect(0);
         }
         let mut world = Self { wires: Wires::new(), dir, agents: BTreeMap::new() };
-        let server = r#"server { enabled = true bootstrap_expect = 1 heartbeat_grace = "2s" }"#;
+        let server = r#"server { enabled = true bootstrap_expect = 1 heartbeat_grace = "2s" failover_heartbeat_ttl = "10s" }"#;
         let client = format!(
             "client {{ enabled = true servers = [\"{SERVER}\"] network_interface = \"eth0\" }}\n\
              plugin \"raw_exec\" {{ config {{ enabled = true }} }}"

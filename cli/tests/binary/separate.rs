@@ -66,7 +66,7 @@ impl Hosts {
             let (kind, number) = if is_server { ("server", at) } else { ("client", at - servers) };
             let part = if is_server {
                 format!(
-                    "server {{ enabled = true bootstrap_expect = {servers} heartbeat_grace = \"2s\" raft_snapshot_threshold = {SNAPSHOT_ENTRIES} raft_trailing_logs = 20 server_join {{ retry_join = [{addresses}] }} }}"
+                    "server {{ enabled = true bootstrap_expect = {servers} heartbeat_grace = \"2s\" failover_heartbeat_ttl = \"10s\" raft_snapshot_threshold = {SNAPSHOT_ENTRIES} raft_trailing_logs = 20 server_join {{ retry_join = [{addresses}] }} }}"
                 )
             } else {
                 format!(

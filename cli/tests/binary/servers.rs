@@ -248,6 +248,8 @@ pub(crate) fn damage_is_named() {
         let printed = hosts.start_and_fail(0);
         let name = file.file_name().unwrap().to_string_lossy().into_owned();
         assert!(printed.contains(&name) && printed.contains("corrupt at byte"), "{name} at {at}: {printed}");
+        assert!(printed.contains(&format!("the data in {} is damaged", folder.display())), "{printed}");
+        assert!(printed.contains("move that directory away"), "{printed}");
         std::fs::write(file, &whole).unwrap();
     }
     hosts.start_server(0);

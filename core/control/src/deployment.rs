@@ -41,16 +41,41 @@ struct DeploymentProgress {
 }
 
 /// The machine.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct DeploymentWatcher {
     seen: BTreeMap<DeploymentId, DeploymentProgress>,
     deadlines: BTreeSet<(Timestamp, DeploymentId)>,
     marked: BTreeSet<AllocId>,
     /// Whether the schedulers of all servers stop an unhealthy allocation that runs on when they replace it.
     pub replaces_running: bool,
+    /// Progress deadlines after this time have not expired yet, whatever the clock says.
+    pub confirmed_until: Timestamp,
+    /// The start of this leadership, or the end of its last outage.
+    listening_since: Timestamp,
+    /// The longest wait from then on for reports that clients could not deliver before.
+    grace: Nanos,
 }
 
 impl DeploymentWatcher {
+    /// Returns the watcher of a new leader, which gives clients `grace` to report their progress.
+    #[must_use]
+    pub const fn new(now: Timestamp, grace: Nanos) -> Self {
+        Self {
+            seen: BTreeMap::new(),
+            deadlines: BTreeSet::new(),
+            marked: BTreeSet::new(),
+            replaces_running: false,
+            confirmed_until: now,
+            listening_since: now,
+            grace,
+        }
+    }
+
+    /// Gives clients that grace again, after a time in which they could not report.
+    pub const fn restart_grace(&mut self, now: Timestamp) {
+        self.listening_since = now;
+    }
+
     /// Looks at a deployment that changed, or whose allocations did; returns what to propose.
     pub fn look(
         &mut self,
@@ -63,11 +88,12 @@ impl DeploymentWatcher {
             self.forget(id);
             return Vec::new();
         };
-        self.set_deadline(state, deployment);
+        let deadline = self.progress_deadline(state, deployment);
+        self.look_again_at(id, deadline);
         if deployment.status != DeploymentStatus::Running {
             return Vec::new();
         }
-        if let Some(reason) = failure(state, deployment, now) {
+        if let Some(reason) = self.failure(state, deployment, deadline) {
             self.forget(id);
             return vec![fail(state, now, deployment, reason, ids.next_id())];
         }
@@ -130,14 +156,29 @@ impl DeploymentWatcher {
     }
 
     /// Only a deployment that runs has a deadline, and of its groups those that nobody has to promote first.
-    fn set_deadline(&mut self, state: &State, deployment: &Deployment) {
+    fn progress_deadline(&self, state: &State, deployment: &Deployment) -> Option<Timestamp> {
         let groups = deployment.groups.values().filter(|_| deployment.status == DeploymentStatus::Running);
-        let next = groups
+        groups
             .filter(|group| !complete(group) && !awaits_promotion(state, group))
             .filter(|group| !group.require_progress_by.is_never())
-            .map(|group| group.require_progress_by)
-            .min();
-        self.look_again_at(deployment.id, next);
+            .map(|group| {
+                let end_of_grace = self.listening_since + self.grace.min(group.progress_deadline);
+                group.require_progress_by.max(end_of_grace)
+            })
+            .min()
+    }
+
+    /// Returns the cause of a deployment's failure, if any.
+    fn failure(
+        &self,
+        state: &State,
+        deployment: &Deployment,
+        deadline: Option<Timestamp>,
+    ) -> Option<&'static str> {
+        if stays_unhealthy(state, deployment) {
+            return Some("Failed due to unhealthy allocations");
+        }
+        deadline.is_some_and(|at| at <= self.confirmed_until).then_some("Failed due to progress deadline")
     }
 
     fn look_again_at(&mut self, id: DeploymentId, next: Option<Timestamp>) {
@@ -232,29 +273,20 @@ fn is_unhealthy(alloc: &Alloc) -> bool {
     alloc.desired == DesiredStatus::Run && alloc.health.is_some_and(|health| health.healthy == Some(false))
 }
 
-/// Returns the cause of a deployment's failure, if any: an unhealthy allocation will not be replaced, or nothing became
-/// healthy in time.
-fn failure(state: &State, deployment: &Deployment, now: Timestamp) -> Option<&'static str> {
+/// Whether a deployment has an unhealthy allocation that will not be replaced.
+fn stays_unhealthy(state: &State, deployment: &Deployment) -> bool {
     let gives_up = |alloc: &Alloc| {
         let group = deployment.groups.get(&alloc.group);
         group.is_some_and(|group| group.progress_deadline == Nanos::ZERO) || !may_move(alloc)
     };
     let failing = || state.failing_allocs_of_deployment(deployment.id);
-    let is_hopeless = if state.job(&deployment.job).is_some_and(|job| job.kind().is_system()) {
+    if state.job(&deployment.job).is_some_and(|job| job.kind().is_system()) {
         // A system job has no other node to try, and no reschedule policy that would pace attempts on the same one.
         failing().any(|alloc| alloc.failed_before_healthy() || (is_unhealthy(alloc) && alloc.next.is_none()))
     } else {
         let has_unhealthy = deployment.groups.values().any(|group| group.unhealthy > 0);
         has_unhealthy && failing().any(|alloc| is_unhealthy(alloc) && gives_up(alloc))
-    };
-    if is_hopeless {
-        return Some("Failed due to unhealthy allocations");
     }
-    let late = |group: &DeploymentGroup| {
-        let by = group.require_progress_by;
-        !by.is_never() && by <= now && !complete(group) && !awaits_promotion(state, group)
-    };
-    deployment.groups.values().any(late).then_some("Failed due to progress deadline")
 }
 
 /// Whether every group with canaries promotes them by itself and all of them are healthy.

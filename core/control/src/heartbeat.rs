@@ -9,7 +9,8 @@
 //! ```
 //!
 //! Pings stay in memory: only a change of status enters the log. A new leader knows nothing of earlier pings
-//! and gives every node a full grace. A client that announces how long it will be away is noticed as silent
+//! and gives every node a long grace, as hosts boot minutes apart after a power cut; so does one that has regained its majority.
+//! A client that announces how long it will be away is noticed as silent
 //! all the same (nothing new is placed on it), but its grace lasts until it should be back. Pings that were on their way
 //! when it said so change nothing about that.
 //!
@@ -33,6 +34,9 @@ use model::{Nanos, NodeId, Timestamp};
 /// Silence after which a node is noticed: with a quarter of a second for the batch that brings its last ping, a dead
 /// node is noticed within three seconds.
 const NOTICE_AFTER: Nanos = Nanos::from_millis(2_700);
+
+/// The least silence after which a new leader notices a node: clients that found no server retry only after some seconds.
+const RECONNECT_TIME: Nanos = Nanos::from_secs(10);
 
 /// A tick that is later than this was held up, with whatever else this server should have heard.
 const HELD_UP: Nanos = Nanos::from_secs(1);
@@ -69,7 +73,7 @@ impl Default for HeartbeatOptions {
         Self {
             notice_after: NOTICE_AFTER,
             grace: Nanos::from_secs(10),
-            failover: Nanos::from_secs(10),
+            failover: Nanos::from_mins(5),
             longest_absence: Nanos::from_mins(10),
         }
     }
@@ -100,7 +104,7 @@ struct Beat {
     heard: bool,
     /// The time it was last heard from, or the time of its announcement if it announced an absence.
     last: Timestamp,
-    /// End of an announced absence.
+    /// End of an announced absence, or of the wait for its first ping.
     back_at: Option<Timestamp>,
     deadline: Timestamp,
 }
@@ -150,12 +154,27 @@ impl Heartbeats {
         self.expect_ping(now, node, alive, self.options.grace);
     }
 
+    /// Gives every node that is not given up a new leader's grace, or the rest of its announced absence if that is longer.
+    pub fn restart_graces(&mut self, now: Timestamp) {
+        for (node, beat) in std::mem::replace(self, Self::new(self.options)).nodes {
+            if beat.phase == Phase::GivenUp {
+                self.set(node, beat);
+            } else {
+                let announced = beat.back_at.map_or(Nanos::ZERO, |back_at| back_at.since(now));
+                self.expect_ping(now, node, beat.phase == Phase::Alive, self.options.failover.max(announced));
+            }
+        }
+    }
+
     fn expect_ping(&mut self, now: Timestamp, node: NodeId, alive: bool, within: Nanos) {
         if self.nodes.contains_key(&node) {
             return;
         }
         let phase = if alive { Phase::Alive } else { Phase::Silent };
-        self.set(node, Beat { phase, heard: false, last: now, back_at: None, deadline: now + within });
+        // Nothing new should be placed on a dead node during a long wait.
+        let notice_after = self.options.grace.max(RECONNECT_TIME);
+        let deadline = now + if alive { within.min(notice_after) } else { within };
+        self.set(node, Beat { phase, heard: false, last: now, back_at: Some(now + within), deadline });
     }
 
     /// Takes the ping of a node that is alive and has announced nothing, as nearly all are, with one look-up. Returns whether
@@ -172,7 +191,9 @@ impl Heartbeats {
     /// A node pinged.
     pub fn ping(&mut self, now: Timestamp, node: NodeId) -> Option<Pulse> {
         let deadline = now + self.options.notice_after;
-        let goodbye = |beat: &&Beat| beat.back_at.is_some() && now < beat.last + self.options.notice_after;
+        let goodbye = |beat: &&Beat| {
+            beat.heard && beat.back_at.is_some() && now < beat.last + self.options.notice_after
+        };
         match self.nodes.get(&node).filter(goodbye).copied() {
             // Sent before it left, as far as anybody can tell; or it is back already, then more will come.
             Some(beat) if beat.phase == Phase::Alive => {

@@ -48,6 +48,13 @@ impl Locks {
         }
     }
 
+    /// Gives every holder a full TTL, after a time in which none could renew.
+    pub fn restart_ttls(&mut self, now: Timestamp, state: &State) {
+        for key in std::mem::take(self).held.keys() {
+            self.note(now, state, key);
+        }
+    }
+
     /// Ends the locks whose time is over.
     pub fn tick(&mut self, now: Timestamp) -> Vec<Command> {
         let mut ended = Vec::new();

@@ -35,6 +35,8 @@ pub struct ServerOptions {
     pub broker: BrokerOptions,
     /// The options of the heartbeats.
     pub heartbeat: HeartbeatOptions,
+    /// The time without an answer from a majority of the servers that counts as an outage.
+    pub majority_timeout: Nanos,
     /// The options of the garbage collection.
     pub gc: GcOptions,
     /// Workers of other servers get evaluations when more than this many are ready.
@@ -50,6 +52,7 @@ impl Default for ServerOptions {
         Self {
             broker: BrokerOptions::default(),
             heartbeat: HeartbeatOptions::default(),
+            majority_timeout: Nanos::from_secs(2),
             gc: GcOptions::default(),
             remote_threshold: 16,
             known: FEATURE_LEVEL,
@@ -99,6 +102,11 @@ pub enum Event {
         id: CallId,
         /// The call.
         call: LeaderCall,
+    },
+    /// The leader's last contact with a majority of the servers. Shells send it before each [`Event::Tick`].
+    MajorityContact {
+        /// The age of the newest message that a majority has answered; none if consensus does not know it.
+        age: Option<Nanos>,
     },
     /// Nodes are alive.
     Pings(Vec<NodeId>),
@@ -294,6 +302,11 @@ impl Server {
     /// Takes one event and says what to do.
     #[must_use]
     pub fn handle(&mut self, now: Timestamp, event: Event) -> Vec<Action> {
+        if matches!(event, Event::Tick) {
+            // The shell's timer is spent, even if it fired early by this clock.
+            self.wake_at = None;
+        }
+
         let mut actions = Vec::new();
         match event {
             Event::Watched { term, leading } => {
@@ -313,6 +326,7 @@ impl Server {
             event @ (Event::Applied { .. }
             | Event::Proposed { .. }
             | Event::Call { .. }
+            | Event::MajorityContact { .. }
             | Event::Pings(_)
             | Event::Leaving { .. }
             | Event::ForceGc
@@ -335,7 +349,7 @@ impl Server {
                 TermAction::Begin { term } => {
                     self.end(actions);
                     let Some(start) = start.take() else { continue };
-                    let mut leader = Box::new(Leader::new(&self.options, start));
+                    let mut leader = Box::new(Leader::new(now, &self.options, start));
                     leader.restore(now, actions);
                     self.leader = Some(leader);
                     actions.push(Action::Leads { term, leads: true });
@@ -391,6 +405,7 @@ fn refuse(event: Event, actions: &mut Vec<Action>) {
         | Event::Pings(_)
         | Event::Leaving { .. }
         | Event::AllKnow { .. }
+        | Event::MajorityContact { .. }
         | Event::ForceGc
         | Event::Tick => {}
     }

@@ -425,7 +425,7 @@ fn audit(config: &AgentConfig) -> Result<Option<Arc<Audit>>, AgentError> {
 }
 
 /// Returns the limits on the silence of nodes. As in Nomad, a configured TTL is a time without a heartbeat, and the grace is
-/// added to it. A new leader waits longer than a short grace: clients that found no server retry only after some seconds.
+/// added to it. By default a new leader waits five minutes, as in Nomad, or the grace if that is longer.
 fn heartbeat(server: &ServerSection) -> HeartbeatOptions {
     let default = HeartbeatOptions::default();
     let (ttl, grace) = (server.min_heartbeat_ttl, server.heartbeat_grace);
@@ -450,8 +450,8 @@ mod tests {
             failover_heartbeat_ttl: Nanos::from_secs(failover),
             ..ServerSection::default()
         };
-        assert_eq!(heartbeat(&server(2, 0)).failover, Nanos::from_secs(10));
-        assert_eq!(heartbeat(&server(30, 0)).failover, Nanos::from_secs(30));
+        assert_eq!(heartbeat(&server(2, 0)).failover, Nanos::from_mins(5));
+        assert_eq!(heartbeat(&server(600, 0)).failover, Nanos::from_mins(10));
         assert_eq!(heartbeat(&server(2, 3)).failover, Nanos::from_secs(3));
     }
 }

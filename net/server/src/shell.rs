@@ -150,6 +150,7 @@ impl Shell {
                 Some(report) = reported.recv() => running.report(report),
                 () = timer.as_mut(), if wake_at.is_some() => {
                     running.wake_at = None;
+                    running.check_majority();
                     running.handle(Event::Tick);
                 }
             }
@@ -254,6 +255,11 @@ impl Running {
             Input::ForceGc => Event::ForceGc,
         };
         self.handle(event);
+    }
+
+    fn check_majority(&mut self) {
+        let age = self.shell.consensus.status().majority_contact().map(Nanos::from);
+        self.handle(Event::MajorityContact { age });
     }
 
     fn led(&mut self, change: Leadership) {

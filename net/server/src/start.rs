@@ -1,6 +1,6 @@
 //! Starting a server: consensus, the control loop, workers, pings, joining.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use control::autopilot::GroupHealth;
@@ -8,7 +8,7 @@ use control::{BrokerOptions, ServerOptions};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use keyring::Keyring;
-use raft::{Config, Consensus, NodeInfo, RealDisk};
+use raft::{Config, Consensus, NodeInfo, RealDisk, Timing};
 use state::{FEATURE_LEVEL, codec};
 use tokio::sync::watch;
 use tokio::task::{AbortHandle, JoinSet};
@@ -50,6 +50,18 @@ pub enum StartError {
     /// The data directory cannot be used.
     #[error(transparent)]
     Disk(#[from] raft::OpenError),
+    /// The log or the snapshot is damaged.
+    #[error(
+        "the data in {} is damaged: {damage}. If the other servers have a leader, move that directory away and start this \
+         server again: it joins as a new one. Otherwise see 'nomadctl help troubleshooting'",
+        directory.display()
+    )]
+    Damaged {
+        /// The directory of both.
+        directory: PathBuf,
+        /// The damage that was found.
+        damage: Box<raft::OpenError>,
+    },
     /// A `peers.json` cannot take effect.
     #[error(transparent)]
     PeersFile(#[from] PeersFileError),
@@ -61,9 +73,12 @@ pub enum StartError {
     Raft(raft::StartError),
 }
 
-impl From<raft::StartError> for StartError {
-    fn from(error: raft::StartError) -> Self {
+impl StartError {
+    fn of_consensus(error: raft::StartError, directory: &Path) -> Self {
         match error {
+            raft::StartError::Open(error) if error.is_damage() => {
+                Self::Damaged { directory: directory.to_owned(), damage: Box::new(error) }
+            }
             raft::StartError::Open(error) => Self::Disk(error),
             other => Self::Raft(other),
         }
@@ -237,13 +252,16 @@ async fn consensus(
     let book = Arc::new(AddressBook::default());
     let transport = Arc::new(QuicTransport::new(endpoint.clone(), region.clone(), Arc::clone(&book)));
     let machine: Arc<Store> = Arc::clone(store);
-    Ok((Consensus::start(raft_config, disk, machine, transport).await?, book))
+    let started = Consensus::start(raft_config, disk, machine, transport).await;
+    Ok((started.map_err(|error| StartError::of_consensus(error, &config.data_dir))?, book))
 }
 
 fn options(config: &ServerConfig) -> ServerOptions {
+    let lease = Timing::production().stretched(config.raft_multiplier).election_max;
     ServerOptions {
         broker: BrokerOptions::default(),
         heartbeat: config.heartbeat,
+        majority_timeout: ServerOptions::default().majority_timeout.max(lease.into()),
         gc: config.gc,
         remote_threshold: REMOTE_THRESHOLD,
         known: 0,

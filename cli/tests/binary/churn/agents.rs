@@ -64,7 +64,7 @@ impl Agent {
         let part = if is_server {
             format!(
                 "server {{ enabled = true bootstrap_expect = {SERVERS} heartbeat_grace = \"5s\" \
-                 server_join {{ retry_join = [{addresses}] }} }}"
+                 failover_heartbeat_ttl = \"10s\" server_join {{ retry_join = [{addresses}] }} }}"
             )
         } else {
             format!(

@@ -3,6 +3,7 @@
 mod disk;
 mod expiry;
 mod keys;
+mod outage;
 mod power;
 mod unit;
 
@@ -13,6 +14,7 @@ use std::time::Duration;
 pub(crate) use self::disk::full_disk_of_a_server;
 pub(crate) use self::expiry::expired_certificate;
 pub(crate) use self::keys::first_cluster_and_its_keys;
+pub(crate) use self::outage::network_outages;
 pub(crate) use self::power::lost_power;
 pub(crate) use self::unit::service_manager;
 use crate::cluster::{SETTLE, get, sleep_job, task_processes};

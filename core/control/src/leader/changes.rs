@@ -65,7 +65,7 @@ impl Leader {
             self.note(&mut touched, change);
         }
         if touched.config {
-            self.broker.pause(snapshot.config.pause_eval_broker);
+            self.pause_or_resume_broker();
         }
         for &node in &touched.removed_nodes {
             self.heartbeats.forget(node);

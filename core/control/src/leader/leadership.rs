@@ -6,6 +6,7 @@ use std::sync::Arc;
 use model::{DeploymentId, Eval, EvalStatus, GcOptions, JobKind, Name, NodeId, NodeStatus, Timestamp};
 use state::{Command, Snapshot, Table};
 
+use super::majority::Majority;
 use super::proposals::{Proposals, Purpose};
 use super::retries::Retries;
 use super::updates::Report;
@@ -50,6 +51,7 @@ pub(crate) struct Leader {
     pub(super) waiters: BTreeMap<CallId, Waiter>,
     pub(super) blocked: BlockedEvals,
     pub(super) applier: PlanApplier,
+    pub(super) majority: Majority,
     pub(super) heartbeats: Heartbeats,
     pub(super) watcher: DeploymentWatcher,
     pub(super) drainer: Drainer,
@@ -75,7 +77,7 @@ pub(crate) struct Leader {
 
 impl Leader {
     /// The machines of a new leader, empty.
-    pub(crate) fn new(options: &ServerOptions, start: Start) -> Self {
+    pub(crate) fn new(now: Timestamp, options: &ServerOptions, start: Start) -> Self {
         let Start { snapshot, seed } = start;
         let [low, high] = halves(seed);
         Self {
@@ -91,8 +93,9 @@ impl Leader {
             waiters: BTreeMap::new(),
             blocked: BlockedEvals::default(),
             applier: PlanApplier::default(),
+            majority: Majority::new(now, options.majority_timeout),
             heartbeats: Heartbeats::new(options.heartbeat),
-            watcher: DeploymentWatcher::default(),
+            watcher: DeploymentWatcher::new(now, options.heartbeat.failover),
             drainer: Drainer::default(),
             launcher: Launcher::new(Name::clone(&options.local_zone)),
             locks: Locks::default(),
@@ -121,7 +124,7 @@ impl Leader {
             let id = model::cluster_id(now, model::EvalId::derive(&[self.seed, 0x1d]).0);
             self.insist(now, Command::InitCluster { id }, actions);
         }
-        self.broker.pause(snapshot.config.pause_eval_broker);
+        self.pause_or_resume_broker();
         // What made room before this term is not known: wake what was planned on an older state than that.
         let room_index = snapshot.indexes.newest(&[Table::Nodes, Table::Allocs]);
         for eval in snapshot.evals() {
@@ -185,6 +188,7 @@ impl Leader {
             Event::Applied { snapshot, applied } => self.applied(now, snapshot, &applied, actions),
             Event::Proposed { id, outcome } => self.proposed(now, id, outcome, actions),
             Event::Call { id, call } => self.take_call(now, id, call, actions),
+            Event::MajorityContact { age } => self.check_majority(now, age),
             Event::Pings(nodes) => {
                 for node in nodes {
                     self.ping(now, node, actions);
@@ -216,15 +220,15 @@ impl Leader {
     /// Returns the next deadline, which is no later than the next slow check.
     pub(crate) fn next_deadline(&self, now: Timestamp) -> Timestamp {
         let waiters = self.waiters.values().map(|waiter| waiter.until).min();
+        let verdicts =
+            [self.heartbeats.next_deadline(), self.watcher.next_deadline(), self.locks.next_deadline()];
         [
             waiters,
             self.broker.next_deadline(),
             self.blocked.next_deadline(),
-            self.heartbeats.next_deadline(),
-            self.watcher.next_deadline(),
+            self.majority.next_check(now, verdicts.into_iter().flatten().min()),
             self.drainer.next_deadline(now),
             self.launcher.next_deadline(),
-            self.locks.next_deadline(),
             self.retries.next_deadline(),
             self.applier.next_deadline(),
             Some(self.next_gc),

@@ -4,6 +4,7 @@
 mod changes;
 mod evals;
 mod leadership;
+mod majority;
 mod nodes;
 mod plans;
 mod proposals;

@@ -85,6 +85,7 @@ impl Leader {
         }
         let snapshot = Arc::clone(&self.snapshot);
         self.watcher.replaces_running = self.known.max(snapshot.level) >= REPLACES_RUNNING;
+        self.watcher.confirmed_until = self.majority.confirmed_until(now);
         let commands = self.watcher.look(&snapshot, now, &mut self.ids, id);
         for command in commands {
             self.deployments_open.insert(id);

@@ -15,20 +15,37 @@ use crate::server::Action;
 pub(super) const INTERVAL: Nanos = Nanos::from_secs(30);
 
 impl Leader {
+    /// Takes note of the last contact with a majority. After an outage, everybody gets the time that a new leader would give.
+    pub(super) fn check_majority(&mut self, now: Timestamp, age: Option<Nanos>) {
+        if self.majority.check(now, age) {
+            self.heartbeats.restart_graces(now);
+            self.locks.restart_ttls(now, &self.snapshot);
+            self.watcher.restart_grace(now);
+        }
+        self.pause_or_resume_broker();
+    }
+
+    /// Without a majority no plan commits, and evaluations would only use up their deliveries.
+    pub(super) fn pause_or_resume_broker(&mut self) {
+        self.broker.pause(self.snapshot.config.pause_eval_broker || self.majority.is_lost());
+    }
+
     pub(super) fn run_timers(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
+        let confirmed = self.majority.confirmed_until(now);
+
         self.retry_due(now, actions);
         self.broker.tick(now);
         self.blocked.tick(now);
         self.clean_broker(now, actions);
-        for pulse in self.heartbeats.tick(now) {
+        for pulse in self.heartbeats.tick(confirmed) {
             self.pulse(now, pulse, actions);
         }
-        for deployment in self.watcher.due(now) {
+        for deployment in self.watcher.due(confirmed) {
             self.look_at_deployment(now, deployment, actions);
         }
         self.look_at_drains(now, actions);
         self.launch_jobs(now, actions);
-        for command in self.locks.tick(now) {
+        for command in self.locks.tick(confirmed) {
             self.insist(now, command, actions);
         }
         if self.next_slow_check <= now {

@@ -31,6 +31,13 @@ pub(crate) enum Consensus {
     Holds,
 }
 
+/// Whether a majority answers the leader.
+#[derive(Clone, Copy)]
+pub(crate) enum Majority {
+    Answers,
+    SilentSince(Timestamp),
+}
+
 /// Plans that were answered.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Plans {
@@ -52,6 +59,8 @@ pub(crate) struct Cluster {
     /// Whether the end of a proposal is known before its effect is seen.
     pub(crate) committed_first: bool,
     pub(crate) consensus: Consensus,
+    /// The server's contact with a majority; none if it is not told.
+    pub(crate) majority: Option<Majority>,
     /// Bytes of the largest entry so far; none unless that is asked for.
     pub(crate) largest_entry: Option<usize>,
     /// Proposals that were made.
@@ -91,6 +100,7 @@ impl Cluster {
             lazy: false,
             committed_first: false,
             consensus: Consensus::Commits,
+            majority: None,
             held: Vec::new(),
             largest_entry: None,
             proposed: 0,
@@ -148,6 +158,13 @@ impl Cluster {
         while let Some(at) = self.wake_at.filter(|at| *at <= until) {
             self.wake_at = None;
             self.now = self.now.max(at);
+            if let Some(majority) = self.majority {
+                let age = match majority {
+                    Majority::Answers => Nanos::from_millis(100),
+                    Majority::SilentSince(since) => self.now.since(since),
+                };
+                self.steps.push_back(Step::Server(Event::MajorityContact { age: Some(age) }));
+            }
             self.send(Event::Tick);
         }
         self.now = until;

@@ -107,6 +107,8 @@ fn a_new_leader_waits_as_long_as_it_is_told_for_the_first_ping_only() {
          59s ping
          70s look",
         expect![[r#"
+            10s silent
+            59s ping: alive
             1m2s silent
             1m9s grace over
         "#]],
@@ -115,8 +117,8 @@ fn a_new_leader_waits_as_long_as_it_is_told_for_the_first_ping_only() {
         "0s take_over
          61s look",
         expect![[r#"
-            1m0s silent
-            1m0.000000001s grace over
+            10s silent
+            1m0s grace over
         "#]],
     );
 }
@@ -136,14 +138,15 @@ fn a_new_leader_waits_while_clients_are_still_coming_back() {
             assert_eq!(machine.ping(at(second), node_id(node.into())), None, "{node} was given up");
         }
     }
-    assert_eq!(pulses, [Pulse::Silent(node_id(31)), Pulse::GraceOver(node_id(31))]);
+    assert_eq!(pulses, [Pulse::Silent(node_id(31))]);
 }
 
 #[test]
 fn a_new_leader_waits_longer_than_a_minute_for_a_crowd_that_is_coming_back() {
     let at = |second: u32| Timestamp(1_000_000_000_000) + Nanos::from_secs(second.into());
     for (nodes, waits) in [(1_000, 60..65), (10_000, 100..105)] {
-        let mut machine = Heartbeats::new(HeartbeatOptions::default());
+        let options = HeartbeatOptions { failover: Nanos::from_secs(10), ..HeartbeatOptions::default() };
+        let mut machine = Heartbeats::new(options);
         (1..=nodes).for_each(|node| machine.take_over(at(0), node_id(node), true));
         // One more is back every second.
         let first_given_up = (1..200).find(|second| {
@@ -352,7 +355,7 @@ fn the_grace_is_longer_where_clients_may_ping_slowly() {
 #[test]
 fn a_new_leader_waits_for_clients_that_may_ping_slowly() {
     let begin = Timestamp(1_000_000_000_000);
-    let options = HeartbeatOptions::default();
+    let options = HeartbeatOptions { failover: Nanos::from_secs(10), ..HeartbeatOptions::default() };
     let mut machine = Heartbeats::new(options);
     (0..=QUICK_CLIENTS as u64).for_each(|node| machine.take_over(begin, node_id(node), true));
     let first_pulse = loop {

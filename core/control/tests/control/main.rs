@@ -19,6 +19,7 @@ mod launches;
 mod locks;
 mod losses;
 mod notices;
+mod outages;
 mod plans;
 mod publications;
 mod quotas;
