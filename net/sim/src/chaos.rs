@@ -1,6 +1,6 @@
 //! Faults of the simulation, and their times.
 //!
-//! Limits: one fault begins every 0.2 to 5 s and lasts at most 5 s; several may overlap, all servers may be down at
+//! Limits: one fault begins every 0.2 to 5 s and lasts at most 5 s, an outage 20 s; several may overlap, all servers may be down at
 //! once.
 
 use std::sync::Arc;
@@ -18,32 +18,61 @@ use crate::subject::{Site, Subject};
 const FAILS_FOR: Duration = Duration::from_secs(4);
 /// The largest clock jump, in milliseconds.
 const CLOCK_OFF_MS: u64 = 60_000;
+/// The length of a total network outage, in microseconds.
+const OUTAGE: std::ops::Range<u64> = 5_000_000..20_000_000;
+/// The longest wait for the moment that a fault needs, and the time between two checks for it.
+const MAX_WAIT: Duration = Duration::from_secs(3);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Brings faults on the servers.
 pub(crate) struct Chaos<S: Subject> {
     pub(crate) site: Arc<Site<S>>,
 }
 
-#[derive(Clone, Copy, Debug)]
-enum Fault {
+/// A fault of the servers or their network.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fault {
+    /// A server loses power.
     CrashAny,
+    /// The leader loses power.
     CrashLeader,
+    /// All servers lose power.
     CrashAll,
+    /// A server is cut off.
     Isolate,
+    /// A server can send but not receive.
     OneWay,
+    /// Two servers cannot reach each other.
     OneLink,
+    /// Many messages are lost.
     Lossy,
+    /// Many requests arrive twice.
     Repeating,
+    /// A server is frozen.
     Pause,
+    /// Leadership is transferred.
     HandOver,
+    /// A server writes a snapshot.
     Snapshot,
+    /// A server comes back with an empty disk.
     LoseDisk,
+    /// A server's syncs are slow.
     SlowDisk,
+    /// A server's disk returns errors.
     FailingDisk,
+    /// A server's clock is set forward or back.
     ClockJump,
+    /// A follower comes back with an older image of its disk.
+    RestoreDisk,
+    /// The leader's snapshot is damaged, and a rebuilt follower needs it.
+    DamageSnapshot,
+    /// No host reaches any other, clients included.
+    Outage,
+    /// Servers and clients lose power together, and boot at different times.
+    Blackout,
 }
 
-const FAULTS: [Fault; 18] = [
+const FAULTS: [Fault; 22] = [
     Fault::CrashAny,
     Fault::CrashAny,
     Fault::CrashLeader,
@@ -62,6 +91,10 @@ const FAULTS: [Fault; 18] = [
     Fault::SlowDisk,
     Fault::FailingDisk,
     Fault::ClockJump,
+    Fault::RestoreDisk,
+    Fault::DamageSnapshot,
+    Fault::Outage,
+    Fault::Blackout,
 ];
 
 impl<S: Subject> Chaos<S> {
@@ -69,10 +102,10 @@ impl<S: Subject> Chaos<S> {
     pub(crate) async fn run(self, faults: Faults, until: Duration) {
         match faults {
             Faults::Any => self.bring_many(until).await,
-            Faults::LeaderCrash => {
+            Faults::Once(fault) => {
                 let rest = until.saturating_sub(self.site.stage.now());
                 SimRuntime::sleep(rest / 2).await;
-                self.bring(Fault::CrashLeader, 0).await;
+                self.bring(fault, 0).await;
                 SimRuntime::sleep(rest / 2).await;
             }
         }
@@ -138,6 +171,17 @@ impl<S: Subject> Chaos<S> {
                 let off = self.site.stage.random(|random| random.pick(0..2 * CLOCK_OFF_MS + 1));
                 self.site.stage.set_clock(server, off as i64 - CLOCK_OFF_MS as i64);
             }
+            Fault::RestoreDisk => self.restore_disk().await,
+            Fault::DamageSnapshot => self.damage_snapshot().await,
+            Fault::Outage => {
+                let length = self.site.stage.random(|random| random.micros(OUTAGE));
+                self.site.stage.begin_outage(length);
+                SimRuntime::sleep(length).await;
+            }
+            Fault::Blackout => {
+                self.site.stage.count(|report| report.blackouts += 1);
+                (0..self.site.hosts.len()).for_each(|server| self.crash(server));
+            }
             Fault::HandOver => self.hand_over(server).await,
             Fault::Snapshot => {
                 if let Some((_, consensus)) = self.site.stage.running(server) {
@@ -145,6 +189,47 @@ impl<S: Subject> Chaos<S> {
                     let _ = consensus.trigger_snapshot().await;
                 }
             }
+        }
+    }
+
+    /// Returns the leader and one of its followers, if the group can afford to lose that one's data.
+    async fn leader_and_follower(&self) -> Option<(usize, usize)> {
+        let Site { stage, hosts, .. } = &*self.site;
+        let is_safe = hosts.len() > 2 && soon(|| is_settled(stage, hosts)).await;
+        let leader = self.site.leader().filter(|_| is_safe)?;
+        Some((leader, (leader + 1) % hosts.len()))
+    }
+
+    /// Rolls a follower's disk back by some seconds. Raft does not survive a forgotten vote, nor the loss of a copy that an entry's
+    /// majority depends on, so in those cases the follower only restarts.
+    async fn restore_disk(&self) {
+        let Site { stage, hosts, .. } = &*self.site;
+        let status = |server| stage.running(server).map(|(_, consensus)| consensus.status());
+        let Some((leader, follower)) = self.leader_and_follower().await else { return };
+        let Some(term) = status(leader).map(|status| status.term) else { return };
+        let image = hosts[follower].disk_image();
+
+        SimRuntime::sleep(stage.random(|random| random.micros(200_000..5_000_000))).await;
+        let Some(stopped) = status(follower).filter(|status| status.term == term) else { return };
+        hosts[follower].crash(PowerCut::Random);
+
+        let others_have_all = || {
+            status(leader).is_some_and(|status| {
+                let mut others = status.members.iter().filter(|other| other.member.id != stopped.id);
+                status.term == term && others.all(|other| other.matched >= stopped.last_log)
+            })
+        };
+        if soon(others_have_all).await && !stage.has_power(follower) {
+            hosts[follower].restore_disk(image);
+        }
+        hosts[follower].boot(&self.site).await;
+    }
+
+    async fn damage_snapshot(&self) {
+        let Some((leader, follower)) = self.leader_and_follower().await else { return };
+        if self.site.hosts[leader].damage_snapshot() {
+            self.crash(follower);
+            self.site.hosts[follower].replace_disk();
         }
     }
 
@@ -204,4 +289,14 @@ impl<S: Subject> Chaos<S> {
         // Refused when leadership was just lost or `to` leads already.
         let _ = leader.transfer_leadership(to.id).await;
     }
+}
+
+/// Waits until `condition` holds, for at most [`MAX_WAIT`], and returns whether it does.
+async fn soon(condition: impl Fn() -> bool + Send) -> bool {
+    let wait = async move {
+        while !condition() {
+            SimRuntime::sleep(POLL_INTERVAL).await;
+        }
+    };
+    SimRuntime::timeout(MAX_WAIT, wait).await.is_ok()
 }

@@ -10,7 +10,7 @@ use futures::future::BoxFuture;
 use openraft::AsyncRuntime;
 use openraft_rt_sim::SimRuntime;
 use parking_lot::Mutex;
-use raft::disk::{Latency, ModelDisk, PowerCut};
+use raft::disk::{Disk, Latency, ModelDisk, PowerCut};
 use raft::{Barrier, Config, Consensus, Member, NodeInfo};
 
 use crate::Plant;
@@ -22,6 +22,8 @@ use crate::world::Stage;
 
 /// The delay before a host whose disk failed is restarted.
 const REPAIR: Duration = Duration::from_millis(500);
+/// The start of a snapshot file after [`Host::damage_snapshot`].
+const DAMAGED_MAGIC: [u8; 8] = *b"oomadSNP";
 
 /// A host that runs `S`.
 pub(crate) struct Host<S> {
@@ -60,6 +62,10 @@ impl<S: Subject> Host<S> {
         *self.machine.lock() = Some(machine.clone());
         let port = Port { stage: self.stage.clone(), server: self.server, boot };
         let disk = Arc::new(self.disk.lock().reopen());
+        // A server rightly refuses to start on a damaged snapshot, so damage that nobody came across ends here.
+        for (name, _) in snapshots(&disk).into_iter().filter(|(_, magic)| *magic == DAMAGED_MAGIC) {
+            disk.flip(&name, 0);
+        }
         let started =
             Consensus::start_on::<SimRuntime>(self.config(), disk, machine.clone(), Arc::new(port)).await;
         match started {
@@ -158,6 +164,30 @@ impl<S: Subject> Host<S> {
         *self.disk.lock() = blank_disk(&self.stage, self.options);
     }
 
+    pub(crate) fn disk_image(&self) -> ModelDisk<SimRuntime> {
+        self.disk.lock().image()
+    }
+
+    /// Puts an older image in place of the disk of a server that is switched off.
+    pub(crate) fn restore_disk(&self, image: ModelDisk<SimRuntime>) {
+        self.stage.trace("restore disk", &[self.server as u64]);
+        self.stage.count(|report| report.rollbacks += 1);
+        *self.disk.lock() = image;
+    }
+
+    /// Flips a bit of the newest snapshot; returns whether there was an intact one.
+    pub(crate) fn damage_snapshot(&self) -> bool {
+        let disk = self.disk.lock().reopen();
+        let Some((name, _)) = snapshots(&disk).pop().filter(|(_, magic)| *magic != DAMAGED_MAGIC) else {
+            return false;
+        };
+
+        self.stage.trace("damage snapshot", &[self.server as u64]);
+        self.stage.count(|report| report.damaged_snapshots += 1);
+        disk.flip(&name, 0);
+        true
+    }
+
     /// Returns the last index whose effect readers of this server see.
     pub(crate) fn shown(&self) -> u64 {
         self.machine().map_or(0, |machine| machine.shown())
@@ -207,6 +237,21 @@ async fn finish_change(consensus: Consensus, term: u64) {
         }
         SimRuntime::sleep(PAUSE).await;
     }
+}
+
+/// Returns the names and the first bytes of the snapshots on a disk, oldest first.
+fn snapshots(disk: &ModelDisk<SimRuntime>) -> Vec<(String, [u8; 8])> {
+    let with_magic = |name: String| {
+        let mut magic = [0; 8];
+        let read = disk.open(&name).ok()?.read_at(&mut magic, 0).ok()?;
+        (read == magic.len()).then_some((name, magic))
+    };
+    disk.list()
+        .unwrap_or_default()
+        .into_iter()
+        .filter(|name| name.ends_with(".snap"))
+        .filter_map(with_magic)
+        .collect()
 }
 
 fn blank_disk(stage: &Stage, options: Options) -> ModelDisk<SimRuntime> {

@@ -30,6 +30,7 @@ mod trace;
 mod workload;
 mod world;
 
+pub use chaos::Fault;
 pub use control_plane::{ControlPlane, Ledger};
 pub use counter::Counter;
 pub use plant::Plant;

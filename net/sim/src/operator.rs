@@ -1,7 +1,8 @@
 //! The operator: keeps the group what it should be, one voter on every host.
 //!
 //! A server that lost its disk comes back with a new id: the old one is removed, the new one added and, once it has
-//! caught up, promoted. Limits: one change per half second, from this one task only.
+//! caught up, promoted. One whose log went back has no vote until it has caught up.
+//! Limits: one change per half second, from this one task only.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -55,6 +56,12 @@ impl<S: Subject> Operator<S> {
             match status.members.iter().find(|known| known.member.id == member.id) {
                 None => return leader.add_server(member).await,
                 Some(known) if !known.voter => return leader.promote_server(member.id).await,
+                Some(known)
+                    if known.log_reverted
+                        && status.members.iter().all(|other| other.voter && other.answers) =>
+                {
+                    return leader.demote_server(member.id).await;
+                }
                 Some(_) => {}
             }
         }
@@ -66,7 +73,10 @@ impl<S: Subject> Operator<S> {
 pub(crate) fn is_settled<S: Subject>(stage: &Stage, hosts: &[Arc<Host<S>>]) -> bool {
     let Some((_, status)) = leader(stage, hosts) else { return false };
     let present: Vec<Member> = hosts.iter().filter_map(|host| host.member()).collect();
+    // The leader may not have noticed yet that a log went back.
+    let mut running = hosts.iter().filter_map(|host| stage.running(host.server));
     present.len() == hosts.len()
+        && running.all(|(_, consensus)| consensus.status().last_log >= status.committed)
         && !status.changing
         && status.members.len() == hosts.len()
         && status

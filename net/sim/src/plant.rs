@@ -53,11 +53,13 @@ pub enum Plant {
     ReportedOnce,
     /// Servers that are behind tell clients that come back what they are to run.
     EarlyPushes,
+    /// A leader takes its majority for granted.
+    AssumedMajority,
 }
 
 impl Plant {
     /// Every planted bug by its name.
-    pub const ALL: [(&'static str, Self); 22] = [
+    pub const ALL: [(&'static str, Self); 23] = [
         ("leader-restore", Self::LeaderRestore),
         ("lying-disks", Self::LyingDisks),
         ("unsynced-names", Self::UnsyncedNames),
@@ -80,6 +82,7 @@ impl Plant {
         ("lost-is-ended", Self::LostIsEnded),
         ("reported-once", Self::ReportedOnce),
         ("early-pushes", Self::EarlyPushes),
+        ("assumed-majority", Self::AssumedMajority),
     ];
 
     /// Whether the bug is one of consensus, which the simplest machine finds soonest.

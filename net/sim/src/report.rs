@@ -36,6 +36,14 @@ pub struct Report {
     pub partitions: u64,
     /// Servers that lost their disk and came back as new ones.
     pub replaced: u64,
+    /// Followers that came back with an older image of their disk.
+    pub rollbacks: u64,
+    /// Snapshots that were damaged on a leader.
+    pub damaged_snapshots: u64,
+    /// Outages of the whole network.
+    pub outages: u64,
+    /// Power cuts of all servers and clients.
+    pub blackouts: u64,
     /// Snapshots that a server began from.
     pub restores: u64,
     /// The violations found; there should be none.
@@ -55,7 +63,8 @@ impl fmt::Display for Report {
         write!(
             f,
             "seed {}: {} ({:?} simulated, trace {:016x} over {} events; {} writes acknowledged, {} unknown, {} reads, \
-             {} entries applied, {} requests, {} elections, {} jobs acknowledged, {} placements, {} crashes, {} partitions, {} replaced, {} restores)",
+             {} entries applied, {} requests, {} elections, {} jobs acknowledged, {} placements, {} crashes, {} partitions, {} replaced, \
+             {} rollbacks, {} damaged snapshots, {} outages, {} blackouts, {} restores)",
             self.seed,
             if self.passed() { "passed" } else { "FAILED" },
             self.duration,
@@ -72,6 +81,10 @@ impl fmt::Display for Report {
             self.crashes,
             self.partitions,
             self.replaced,
+            self.rollbacks,
+            self.damaged_snapshots,
+            self.outages,
+            self.blackouts,
             self.restores,
         )?;
         for violation in &self.violations {

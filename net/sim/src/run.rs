@@ -11,7 +11,7 @@ use std::time::Duration;
 use openraft::AsyncRuntime;
 use openraft_rt_sim::SimRuntime;
 
-use crate::chaos::Chaos;
+use crate::chaos::{Chaos, Fault};
 use crate::host::Host;
 use crate::operator::{Operator, is_settled};
 use crate::subject::{Site, Subject};
@@ -41,8 +41,8 @@ pub enum Faults {
     /// All kinds, all the time.
     #[default]
     Any,
-    /// One crash of the leader, in the middle.
-    LeaderCrash,
+    /// One fault, in the middle.
+    Once(Fault),
 }
 
 impl Default for Options {

@@ -2,6 +2,7 @@
 //!
 //! Limits: shared by all tasks of one simulation, which run one at a time; its locks are never held across an await.
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -36,6 +37,8 @@ struct Inner {
     repeats: u64,
     /// Time that has passed for all clocks and was not simulated.
     skipped: Duration,
+    /// The outages of the whole network so far, in order.
+    outages: Vec<Range<Duration>>,
 }
 
 #[derive(Default)]
@@ -68,6 +71,7 @@ impl Stage {
             loss: USUAL_LOSS,
             repeats: USUAL_REPEATS,
             skipped: Duration::ZERO,
+            outages: Vec::new(),
         };
         Arc::new(Self { start: SimInstant::now(), inner: Mutex::new(inner), oracle: Mutex::default() })
     }
@@ -142,6 +146,15 @@ impl Stage {
         slot.consensus.take()
     }
 
+    pub(crate) fn has_power(&self, server: usize) -> bool {
+        self.inner.lock().servers[server].on
+    }
+
+    /// Returns how often all hosts have lost power.
+    pub(crate) fn blackouts(&self) -> u64 {
+        self.inner.lock().report.blackouts
+    }
+
     pub(crate) fn is_on(&self, server: usize, boot: u64) -> bool {
         let inner = self.inner.lock();
         inner.servers[server].on && inner.servers[server].boot == boot
@@ -155,7 +168,23 @@ impl Stage {
     }
 
     pub(crate) fn is_cut(&self, from: usize, to: usize) -> bool {
-        self.inner.lock().servers[from].cut_from.contains(&to)
+        self.outage().is_some() || self.inner.lock().servers[from].cut_from.contains(&to)
+    }
+
+    /// Takes the whole network down for a while.
+    pub(crate) fn begin_outage(&self, length: Duration) {
+        let mut inner = self.inner.lock();
+        inner.outages.push(self.now()..self.now() + length);
+        inner.report.outages += 1;
+    }
+
+    /// Returns the present outage of the whole network, if there is one.
+    pub(crate) fn outage(&self) -> Option<Range<Duration>> {
+        self.inner.lock().outages.last().filter(|outage| outage.contains(&self.now())).cloned()
+    }
+
+    pub(crate) fn outages(&self) -> Vec<Range<Duration>> {
+        self.inner.lock().outages.clone()
     }
 
     /// Lets nothing from `from` reach `to`.

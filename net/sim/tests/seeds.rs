@@ -4,7 +4,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use sim::hunt::{find, without_plant};
-use sim::{ControlPlane, Faults, Options, Plant, Report, run, run_with};
+use sim::{ControlPlane, Fault, Faults, Options, Plant, Report, run, run_with};
 
 #[test]
 fn a_few_seeds_pass() {
@@ -75,6 +75,26 @@ fn clients_that_come_back_and_report_nothing_are_found() {
     assert!(text.contains("run/unknown"), "{text}");
 }
 
+#[test]
+fn leaders_that_judge_without_a_majority_are_found() {
+    let text = found(Plant::AssumedMajority).violations.join("\n");
+    assert!(text.contains("its grace lasts until"), "{text}");
+}
+
+#[test]
+fn damage_heals_without_another_fault_to_help() {
+    for fault in [Fault::RestoreDisk, Fault::DamageSnapshot] {
+        let options = Options { faults: Faults::Once(fault), ..Options::default() };
+        let mut damaged = 0;
+        for seed in 1..=5 {
+            let report = run(seed, Duration::from_secs(20), options);
+            assert!(report.passed(), "{fault:?}: {report}");
+            damaged += report.rollbacks + report.damaged_snapshots;
+        }
+        assert!(damaged > 0, "{fault:?} never happened");
+    }
+}
+
 /// Every line is a seed that once failed and how long it was simulated.
 #[test]
 fn seeds_that_once_failed_pass() {
@@ -102,7 +122,7 @@ fn control_plane(seed: u64, seconds: u64, faults: Faults) -> Report {
 
 #[test]
 fn a_leader_may_crash_while_jobs_are_registered() {
-    let report = control_plane(1, 20, Faults::LeaderCrash);
+    let report = control_plane(1, 20, Faults::Once(Fault::CrashLeader));
     assert!(report.passed(), "{report}");
     assert_eq!(report.crashes, 1, "{report}");
     assert!(report.elections >= 2, "{report}");

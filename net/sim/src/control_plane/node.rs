@@ -5,6 +5,7 @@
 //!  the link is cut         the agent goes on without servers
 //!  the host sleeps         nothing goes on, and everything does afterwards
 //!  the power fails         only the records are left
+//!  the host is cloned      another one registers and pings under its node id, runs nothing, and is switched off
 //! ```
 //! Limits: it looks every [`PERIOD`] at what its server has to tell.
 
@@ -50,6 +51,8 @@ pub(super) struct SimNode {
     link: Option<Link>,
     /// The start and end times of the link's outage.
     cut: Option<(Duration, Duration)>,
+    /// The power cuts of the whole site that it has been through.
+    blackouts: u64,
 }
 
 /// A fault that hits a host.
@@ -59,9 +62,10 @@ enum Trouble {
     CutLink,
     Sleep,
     PowerCut,
+    Cloned,
 }
 
-const TROUBLES: [Trouble; 8] = [
+const TROUBLES: [Trouble; 9] = [
     Trouble::KilledAgent,
     Trouble::KilledAgent,
     Trouble::KilledAgent,
@@ -70,6 +74,7 @@ const TROUBLES: [Trouble; 8] = [
     Trouble::CutLink,
     Trouble::Sleep,
     Trouble::PowerCut,
+    Trouble::Cloned,
 ];
 
 impl SimNode {
@@ -77,13 +82,18 @@ impl SimNode {
         let node = testkit::node(number);
         let mut records = Records::default();
         let agent = Agent::start(&site, node.id, &mut records, false);
-        Self { site, node, records, agent, link: None, cut: None }
+        Self { site, node, records, agent, link: None, cut: None, blackouts: 0 }
     }
 
     /// Works until the virtual time `end`; nothing happens to it after `until`.
     pub(super) async fn run(mut self, until: Duration, end: Duration) {
         while self.site.stage.now() < end && !self.site.stage.oracle().failed() {
             self.agent.fallible = self.site.stage.now() < until;
+            if self.blackouts < self.site.stage.blackouts() {
+                self.blackouts = self.site.stage.blackouts();
+                let boot_time = self.site.stage.random(|random| random.micros(AWAY_FOR));
+                self.lose_power(boot_time).await;
+            }
             let troubled = self.site.stage.random(|random| random.chance(1, TROUBLE));
             if troubled && self.agent.fallible {
                 self.bring(until).await;
@@ -121,12 +131,18 @@ impl SimNode {
                     self.lose_link();
                 }
             }
-            Trouble::PowerCut => {
-                self.site.ledger.processes().lose_power(self.node.id);
-                SimRuntime::sleep(pause).await;
-                self.start_again(true);
+            Trouble::PowerCut => self.lose_power(pause).await,
+            Trouble::Cloned => {
+                let clone = Node { name: "clone".into(), ..self.node.clone() };
+                drop(SimRuntime::spawn(run_clone(Arc::clone(&self.site), clone, now + pause)));
             }
         }
+    }
+
+    async fn lose_power(&mut self, pause: Duration) {
+        self.site.ledger.processes().lose_power(self.node.id);
+        SimRuntime::sleep(pause).await;
+        self.start_again(true);
     }
 
     /// Has some hours or days pass soon, when the servers have noticed that the node is away.
@@ -165,6 +181,10 @@ impl SimNode {
     /// Whether messages get through.
     fn is_linked(&mut self) -> bool {
         let now = self.site.stage.now();
+        if let Some(outage) = self.site.stage.outage() {
+            let (since, until) = self.cut.unwrap_or((outage.start, outage.end));
+            self.cut = Some((since, until.max(outage.end)));
+        }
         let Some((since, until)) = self.cut else { return true };
         if now >= since + PATIENCE && self.link.is_some() {
             self.lose_link();
@@ -191,5 +211,18 @@ impl SimNode {
         if !self.agent.is_dead() {
             link.report(&mut self.agent.reports).await;
         }
+    }
+}
+
+/// Runs a second host with the id of an existing node, until the virtual time `end` or its first lost connection.
+async fn run_clone(site: Arc<Site<ControlPlane>>, node: Node, end: Duration) {
+    let is_connected = || site.stage.now() < end && site.stage.outage().is_none();
+    if !is_connected() {
+        return;
+    }
+
+    let Some(link) = Link::open(&site, &node).await else { return };
+    while is_connected() && link.ping().await {
+        SimRuntime::sleep(PERIOD).await;
     }
 }

@@ -7,7 +7,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use control::request::{self, Dispatch, RequestError};
-use control::{Action, CallId, EvalIds, Event, LeaderCall, PlanError, Proposal, ProposalOutcome, Start};
+use control::{
+    Action, CallId, EvalIds, Event, HeartbeatOptions, LeaderCall, PlanError, Proposal, ProposalOutcome,
+    ServerOptions, Start,
+};
 use futures::StreamExt;
 use futures::channel::oneshot;
 use model::{Nanos, Outcome, PlanResult, Timestamp};
@@ -21,6 +24,7 @@ use super::call::{Ask, LeaderAnswer};
 use super::machine::ControlPlane;
 use super::start::{clock, seed};
 use crate::Plant;
+use crate::invariants::grace_kept::GraceKept;
 use crate::observed::command_hash;
 use crate::subject::Boot;
 
@@ -28,6 +32,8 @@ use crate::subject::Boot;
 const LATE: std::ops::Range<u64> = 10..5_000;
 /// One of so many news is missed where that is planted.
 const MISSED: u64 = 30;
+/// A new leader's wait for clients. With the default, leaders would change too often here to ever give a node up.
+const FAILOVER: Nanos = Nanos::from_secs(15);
 
 /// An input to the loop.
 #[derive(Debug)]
@@ -64,13 +70,18 @@ pub(super) struct Shell {
     sequencer: Sequencer,
     held: News,
     holding: bool,
+    graces: GraceKept,
 }
 
 impl Shell {
     pub(super) fn new(boot: Boot<ControlPlane>) -> Self {
         Self {
+            graces: GraceKept::new(heartbeat_options(), boot.site.stage.now()),
             boot,
-            machine: control::Server::new(control::ServerOptions::default()),
+            machine: control::Server::new(ServerOptions {
+                heartbeat: heartbeat_options(),
+                ..ServerOptions::default()
+            }),
             calls: BTreeMap::new(),
             next_call: 0,
             wake: 0,
@@ -104,9 +115,19 @@ impl Shell {
             Input::CaughtUp(Some(term)) => self.handle(Event::CaughtUp { term, start: self.start() }),
             Input::CaughtUp(None) => self.handle(Event::NotCaughtUp),
             Input::Proposed { id, outcome } => self.handle(Event::Proposed { id, outcome }),
-            Input::Wake(number) if number == self.wake => self.handle(Event::Tick),
+            Input::Wake(number) if number == self.wake => self.tick(),
             Input::Wake(_) => {}
         }
+    }
+
+    fn tick(&mut self) {
+        let age = if self.planted(Plant::AssumedMajority) {
+            Some(Nanos::ZERO)
+        } else {
+            self.boot.consensus.status().majority_contact().map(Nanos::from)
+        };
+        self.handle(Event::MajorityContact { age });
+        self.handle(Event::Tick);
     }
 
     fn planted(&self, plant: Plant) -> bool {
@@ -134,6 +155,7 @@ impl Shell {
                 let index = self.boot.machine.subject().snapshot().index;
                 let about = [self.boot.server as u64, term, index, u64::from(leads)];
                 self.boot.site.stage.trace("leads", &about);
+                self.graces = GraceKept::new(heartbeat_options(), self.boot.site.stage.now());
             }
             Action::AnswerDequeue { call, result } => {
                 self.answer(call, result.map_or_else(LeaderAnswer::from, LeaderAnswer::Delivery));
@@ -182,6 +204,7 @@ impl Shell {
             }
             Ask::Call(call) => call,
             Ask::Ping(node) => {
+                self.graces.pinged(self.boot.site.stage.now(), node);
                 let _ = answer.send(LeaderAnswer::Done);
                 if self.planted(Plant::DeafLeader) && node.0.is_multiple_of(2) {
                     return;
@@ -192,8 +215,12 @@ impl Shell {
                 let _ = answer.send(LeaderAnswer::Done);
                 return self.handle(Event::ForceGc);
             }
-            ask @ (Ask::RegisterNode(_)
-            | Ask::RegisterJob(_)
+            Ask::RegisterNode(node) => {
+                let stage = &self.boot.site.stage;
+                self.graces.registered(stage.now(), node.id, &stage.outages());
+                return self.commit(Ask::RegisterNode(node), answer);
+            }
+            ask @ (Ask::RegisterJob(_)
             | Ask::DeregisterJob(_)
             | Ask::ScaleJob(_)
             | Ask::DispatchJob(_)
@@ -259,6 +286,14 @@ impl Shell {
 
     /// Proposes a run beside the loop, in its order and after all runs before.
     fn propose(&mut self, run: Vec<Proposal>) {
+        let stage = &self.boot.site.stage;
+        for proposal in &run {
+            if let Some(text) = self.graces.violation(stage.now(), &proposal.entry.command, &stage.outages())
+            {
+                stage.oracle().violation(text);
+            }
+        }
+
         let (boot, turn) = (self.boot.clone(), self.sequencer.take());
         drop(SimRuntime::spawn(async move {
             let (ids, commands): (Vec<u64>, Vec<Encoded>) =
@@ -309,6 +344,10 @@ impl Shell {
             Event::Applied { snapshot, applied: news.applied }
         });
     }
+}
+
+fn heartbeat_options() -> HeartbeatOptions {
+    HeartbeatOptions { failover: FAILOVER, ..HeartbeatOptions::default() }
 }
 
 /// Tells the loop who leads.

@@ -11,6 +11,7 @@
 //! | [`session`] a server never shows an older state than before | after every read without a barrier |
 //! | [`real_time`] reads and writes are linearizable | after every read behind a barrier and every acknowledged write |
 //! | [`wanted_go_on`] no server has a client end what the cluster wants | after every push to a client |
+//! | [`grace_kept`] a client that is back within its grace loses no task | at every proposal of a leader |
 //! | [`accounted`] every index and summary agrees with its table | after every 256th entry, and when healed |
 //! | [`jobs_kept`] no acknowledged job is lost | when healed |
 //! | [`evals_end`] every evaluation ends, or waits for room | when healed |
@@ -25,6 +26,7 @@ pub(crate) mod accounted;
 pub(crate) mod changes_told;
 pub(crate) mod equal_states;
 pub(crate) mod evals_end;
+pub(crate) mod grace_kept;
 pub(crate) mod jobs_kept;
 pub(crate) mod jobs_run;
 pub(crate) mod node_room;
