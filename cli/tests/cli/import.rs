@@ -1,6 +1,7 @@
 //! `import` between two agents of tables: what is shown, asked, sent, and said of what fails.
 
 use frontend::Environment;
+use serde_json::{Value, json};
 
 use crate::agent::Agent;
 use crate::{Ran, run_with};
@@ -151,4 +152,116 @@ fn hints_about_the_other_cluster_name_its_own_flags() {
     let ran = run_with(&["import", "-from", &from, "-address", &new.address], Environment::default(), "");
     assert_eq!(ran.code, 1);
     assert!(ran.err.contains("-from-ca-cert") && !ran.err.contains(" -ca-cert"), "{}", ran.err);
+}
+
+/// A version of a service with rolling updates and a scaling policy. `state` is `stable`, `unproven` or `stopped`.
+fn release(version: u64, image: &str, state: &str) -> Value {
+    json!({
+        "ID": "web", "Namespace": "default", "Type": "service", "Meta": { "image": image },
+        "Version": version, "Stable": state == "stable", "Stop": state == "stopped",
+        "TaskGroups": [{
+            "Name": "g", "Count": 2, "Update": { "MaxParallel": 1 },
+            "Scaling": { "Min": 0, "Max": 5, "Enabled": state != "stopped" },
+            "Tasks": [{ "Name": "t", "Driver": "mock_driver" }],
+        }],
+    })
+}
+
+/// Imports between two version histories, newest first. Returns the plan, and the job that was registered or null.
+fn import_history(there: &[Value], here: &[Value]) -> (String, Value) {
+    let cluster = |history: &[Value]| {
+        Agent::start(&[
+            ("GET /v1/jobs", 200, &json!(Vec::from_iter(history.first())).to_string()),
+            ("GET /v1/job/web", 200, &json!(history.first()).to_string()),
+            ("GET /v1/job/web/versions", 200, &json!({ "Versions": history }).to_string()),
+            ("PUT /v1/jobs", 200, "{}"),
+        ])
+    };
+    let new = cluster(here);
+
+    let ran = import(&cluster(there), &new, &["-yes"], "");
+    assert_eq!(ran.code, 0, "{}{}", ran.out, ran.err);
+    (ran.out, body_sent_to(&new, "/v1/jobs")["Job"].take())
+}
+
+fn body_sent_to(agent: &Agent, path: &str) -> Value {
+    let request = written(agent).into_iter().find(|request| request.starts_with(&format!("PUT {path}?")));
+    request
+        .map_or(Value::Null, |request| serde_json::from_str(request.splitn(3, ' ').last().unwrap()).unwrap())
+}
+
+#[test]
+fn the_stable_version_is_imported_instead_of_an_unfinished_release() {
+    let history = [release(2, "bad", "stopped"), release(1, "bad", "unproven"), release(0, "good", "stable")];
+
+    let (plan, job) = import_history(&history[1..], &[]);
+    assert_eq!(job["Meta"]["image"], "good");
+    assert!(plan.contains("stable version 0, because version 1 has not been deployed"), "{plan}");
+
+    let (plan, _) = import_history(&history, &history[2..]);
+    assert!(plan.contains("Jobs: 1 equal"), "the job has moved: {plan}");
+
+    let (plan, _) = import_history(&history, &history[1..]);
+    assert!(plan.contains("Jobs: 1 left alone"), "the release was repeated here: {plan}");
+}
+
+#[test]
+fn the_newest_version_is_imported_if_it_needs_no_deployment_or_none_is_stable() {
+    let mut scaled_to_zero = release(1, "new", "unproven");
+    scaled_to_zero["TaskGroups"][0]["Count"] = 0.into();
+
+    for history in [
+        [scaled_to_zero, release(0, "old", "stable")],
+        [release(1, "new", "unproven"), release(0, "old", "unproven")],
+    ] {
+        assert_eq!(import_history(&history, &[]).1["Meta"]["image"], "new");
+    }
+}
+
+#[test]
+fn stopping_a_job_there_does_not_disable_its_scaling_policy_here() {
+    let history = [release(1, "good", "stopped"), release(0, "good", "stable")];
+
+    assert_eq!(import_history(&history, &history[1..]).1, Value::Null);
+    assert_eq!(import_history(&history, &[]).1["TaskGroups"][0]["Scaling"]["Enabled"], true);
+}
+
+#[test]
+fn links_to_deleted_policies_are_left_out_with_a_note() {
+    let roles = json!([
+        { "Name": "team", "Policies": [{ "Name": "dev" }, { "Name": "gone" }] },
+        { "Name": "former", "Policies": [{ "Name": "gone" }] },
+    ]);
+    let token = json!({
+        "AccessorID": "a1", "SecretID": "s1", "Type": "client", "Roles": [{ "Name": "team" }, { "Name": "former" }],
+    });
+    let old = Agent::start(&[
+        ("GET /v1/acl/policies", 200, r#"[{"Name":"dev"}]"#),
+        ("GET /v1/acl/roles", 200, &roles.to_string()),
+        ("GET /v1/acl/tokens", 200, &format!("[{token}]")),
+        ("GET /v1/acl/token/a1", 200, &token.to_string()),
+    ]);
+    let new = Agent::start(&[
+        ("GET /v1/acl/roles", 200, "[]"),
+        ("GET /v1/acl/tokens", 200, "[]"),
+        ("PUT /v1/acl/role", 200, "{}"),
+        ("PUT /v1/acl/token", 200, "{}"),
+    ]);
+
+    let plan = import(&old, &new, &["-only", "roles,tokens", "-yes"], "").out;
+
+    assert_eq!(body_sent_to(&new, "/v1/acl/role")["Policies"], json!([{ "Name": "dev" }]));
+    assert_eq!(body_sent_to(&new, "/v1/acl/token")["Roles"], json!([{ "Name": "team" }]));
+    assert!(plan.contains(r#"team (without policy "gone", which was deleted there)"#), "{plan}");
+    assert!(plan.contains("former: all its policies were deleted there"), "{plan}");
+}
+
+#[test]
+fn a_variable_that_only_held_a_lock_is_not_reported() {
+    let lock = r#"{"Namespace":"default","Path":"leader","Items":null}"#;
+    let old = Agent::start(&[("GET /v1/vars", 200, &format!("[{lock}]")), ("GET /v1/var/leader", 200, lock)]);
+
+    let ran = import(&old, &Agent::start(&[("GET /v1/vars", 200, "[]")]), &["-yes"], "");
+
+    assert_eq!(ran.code, 0, "{}", ran.out);
 }

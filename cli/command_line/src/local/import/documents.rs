@@ -8,6 +8,7 @@ use model::document::{DecodeError, Field, JsonPath};
 use model::{Nanos, QuotaSpec};
 use serde_json::Value;
 
+use super::dangling_links::DanglingLinks;
 use super::item::{Item, Kind};
 use super::reader::text;
 use super::survey::{Listing, Pair, Regions, Survey};
@@ -118,7 +119,21 @@ pub(super) async fn documents(survey: &Survey<'_>, kind: Kind) -> Result<Vec<Ite
             },
         })
         .await?;
+    if kind == Kind::Roles {
+        let dangling = DanglingLinks::read(&survey.there).await?;
+        return Ok(pairs.items(|pair| role_item(rule, pair.clone(), &survey.regions, &dangling)));
+    }
     Ok(pairs.items(|pair| item(rule, pair, &survey.regions)))
+}
+
+fn role_item(rule: &Rule, mut pair: Pair, regions: &Regions, dangling: &DanglingLinks) -> Item {
+    if dangling.is_empty_role(&pair.there) {
+        return item(rule, &pair, regions)
+            .refuse("all its policies were deleted there, so it grants nothing");
+    }
+
+    let notes = dangling.prune_role(&mut pair.there);
+    Item { notes, ..item(rule, &pair, regions) }
 }
 
 fn item(rule: &Rule, pair: &Pair, regions: &Regions) -> Item {

@@ -3,7 +3,7 @@
 //! Limits: a job that is here already is neither started nor stopped, since people decide that here. A job that was
 //! changed here since it was taken is left alone, which its older versions tell.
 //!
-//! Limits: children of periodic and parameterized jobs, older versions and allocations stay there.
+//! Limits: children of periodic and parameterized jobs, other versions and allocations stay there.
 
 use api::{ApiError, Query, Request, segment};
 use commands::submission_of;
@@ -15,6 +15,7 @@ use serde_json::Value;
 use super::item::{Item, Kind, Step};
 use super::reader::{Reader, text};
 use super::specification::{Places, difference, registrable, specification};
+use super::stable_version::{copy_scaling_state, needs_history, stable_fallback};
 use super::survey::{ImportOptions, Listing, Pair, Survey, namespace};
 
 /// Jobs that are looked at at the same time.
@@ -49,13 +50,42 @@ pub(super) async fn jobs(survey: &Survey<'_>) -> Result<Vec<Item>, ApiError> {
         })
         .await?;
     let places = Places::read(&survey.here).await?;
-    let judged: Vec<_> = pairs.all.iter().map(|pair| item(survey, &places, pair)).collect();
+    let judged: Vec<_> = pairs.all.into_iter().map(|pair| item(survey, &places, pair)).collect();
     stream::iter(judged).buffered(AT_ONCE).try_collect().await
 }
 
-async fn item(survey: &Survey<'_>, places: &Places, pair: &Pair) -> Result<Item, ApiError> {
+async fn item(survey: &Survey<'_>, places: &Places, mut pair: Pair) -> Result<Item, ApiError> {
+    let mut item = Item::new(Kind::Jobs, namespace(&pair.there), text(&pair.there, "ID"));
+    if needs_history(&pair.there) {
+        let history = versions(&survey.there, &item).await?;
+        item.notes.extend(choose_version(&mut pair, &history));
+    }
+    compare(survey, places, &pair, item).await
+}
+
+/// Replaces the other cluster's job by what last served there. Returns a note if that is not its newest version.
+fn choose_version(Pair { there, here }: &mut Pair, history: &[Value]) -> Option<String> {
+    let before_stop = history.iter().find(|version| version["Stop"] != true).or(here.as_ref());
+    if let Some(before_stop) = before_stop.filter(|_| there["Stop"] == true) {
+        copy_scaling_state(there, before_stop);
+    }
+
+    let stable = stable_fallback(there, history)?;
+    let note = format!(
+        "stable version {}, because version {} has not been deployed successfully",
+        stable["Version"], there["Version"]
+    );
+    *there = stable;
+    Some(note)
+}
+
+async fn compare(
+    survey: &Survey<'_>,
+    places: &Places,
+    pair: &Pair,
+    mut item: Item,
+) -> Result<Item, ApiError> {
     let Pair { there, here } = pair;
-    let mut item = Item::new(Kind::Jobs, namespace(there), text(there, "ID"));
     let known = here.as_ref().map(specification).transpose();
     let (wanted, known) = match specification(there).and_then(|wanted| Ok((wanted, known?))) {
         Ok(both) => both,
@@ -75,8 +105,9 @@ async fn item(survey: &Survey<'_>, places: &Places, pair: &Pair) -> Result<Item,
     }
     if let Some(known) = &known
         && let Some(taken) = version_of(&wanted, &own_versions)
-        // Else the other cluster has gone back to an older version.
-        && version_of(known, &versions(&survey.there, &item).await?).is_none()
+        // Else the other cluster has gone back to an older version. A later one is a release that was finished here.
+        && version_of(known, &versions(&survey.there, &item).await?)
+            .is_none_or(|version| Some(version) > there["Version"].as_u64())
     {
         item.step = Step::Keep(format!("version {taken} is the other cluster's, and was changed here since"));
         return Ok(item);

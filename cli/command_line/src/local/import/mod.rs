@@ -6,6 +6,7 @@
 //! Limits: reads the other cluster only, and changes nothing there.
 
 mod carry_out;
+mod dangling_links;
 mod documents;
 mod item;
 mod jobs;
@@ -15,6 +16,7 @@ mod run;
 mod scheduler;
 mod source;
 mod specification;
+mod stable_version;
 mod survey;
 mod tokens;
 mod variables;

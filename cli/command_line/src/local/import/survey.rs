@@ -63,7 +63,7 @@ pub(super) struct Listing<'a> {
 }
 
 /// Something of the other cluster, and the same here.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Pair {
     pub(super) there: Value,
     pub(super) here: Option<Value>,

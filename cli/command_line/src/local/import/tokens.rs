@@ -5,6 +5,7 @@ use governance::AclTokenDraft;
 use lean_serde::json;
 use serde_json::Value;
 
+use super::dangling_links::DanglingLinks;
 use super::item::{Item, Kind};
 use super::reader::text;
 use super::survey::{Listing, Pair, Survey};
@@ -26,7 +27,12 @@ pub(super) async fn tokens(survey: &Survey<'_>) -> Result<Vec<Item>, ApiError> {
         })
         .await?;
     let own = survey.here.client.config().token.as_deref();
-    Ok(pairs.items(|pair| item(pair, own)))
+    let dangling = DanglingLinks::read(&survey.there).await?;
+    Ok(pairs.items(|pair| {
+        let mut pair = pair.clone();
+        let notes = dangling.prune_token(&mut pair.there);
+        Item { notes, ..item(&pair, own) }
+    }))
 }
 
 fn item(pair: &Pair, own: Option<&str>) -> Item {
@@ -41,6 +47,9 @@ fn item(pair: &Pair, own: Option<&str>) -> Item {
         return item.refuse("its secret cannot be read there");
     }
     let content = content(there);
+    if content["Type"] == "client" && content["Policies"] == json!([]) && content["Roles"] == json!([]) {
+        return item.refuse("it has no policy or role left, so it grants nothing");
+    }
     let mut body = content.clone();
     body["AccessorID"] = accessor.into();
     let request = if here.is_some() {

@@ -10,7 +10,7 @@ use super::survey::{Listing, Pair, Survey, namespace};
 
 /// Compares the variables of the wanted namespaces.
 pub(super) async fn variables(survey: &Survey<'_>) -> Result<Vec<Item>, ApiError> {
-    let pairs = survey
+    let mut pairs = survey
         .pairs(&Listing {
             path: "/v1/vars",
             whole: Some(&|variable| path(text(variable, "Path"))),
@@ -19,6 +19,8 @@ pub(super) async fn variables(survey: &Survey<'_>) -> Result<Vec<Item>, ApiError
             counts: &|_| true,
         })
         .await?;
+    // A variable without items only exists to hold a lock, and is created again by whoever acquires that here.
+    pairs.all.retain(|pair| pair.there["Items"].as_object().is_some_and(|items| !items.is_empty()));
     Ok(pairs.items(item))
 }
 
@@ -26,9 +28,6 @@ fn item(pair: &Pair) -> Item {
     let Pair { there, here } = pair;
     let (namespace, name) = (namespace(there), text(there, "Path"));
     let item = Item::new(Kind::Variables, namespace, name);
-    if there["Items"].as_object().is_none_or(serde_json::Map::is_empty) {
-        return item.refuse("it has no items, as variables do that only hold a lock");
-    }
     // Nobody's change since it was read is lost.
     let index = here.as_ref().map_or(0, |here| here["ModifyIndex"].as_u64().unwrap_or(0));
     let body = json!({ "Namespace": namespace, "Path": name, "Items": there["Items"] });
