@@ -16,6 +16,7 @@ tabs.onmessage = ({ data }) => {
   if (data.ask && token()) tabs.postMessage({ token: token() });
   if (data.out) {
     forget();
+    removeAllDrafts();
     location.reload();
   }
   if (data.token && !token()) {
@@ -33,7 +34,9 @@ async function restoreToken() {
 }
 
 handlers.signOut = () => {
+  if (!confirmLeaving()) return;
   forget();
+  removeAllDrafts();
   localStorage.removeItem(SIGNED_IN);
   tabs.postMessage({ out: true });
   location.assign(address("/ui/settings/tokens"));

@@ -33,6 +33,9 @@ const procedures = {
     if (!job.Stop) return;
     const source = (version) => getIfExists(`${path.replace("?", "/submission?")}&version=${version}`);
     const Submission = (job.Version > 0 && (await source(job.Version - 1))) || (await source(job.Version));
+    // The API returns these decoded, but expects them percent-encoded.
+    const flags = Submission?.VariableFlags ?? {};
+    for (const name of Object.keys(flags)) flags[name] = encodeURIComponent(flags[name]);
     await call("POST", path, { Job: { ...job, Stop: false }, Submission, EnforceIndex: true, JobModifyIndex: job.JobModifyIndex });
   },
   async restart(path, _, form) {
@@ -124,6 +127,7 @@ handlers.change = async (form) => {
     if (row.isConnected === false) countLostTicks(-1);
   }
   form.closest("dialog")?.close();
+  if (then || form.closest(".editor")) markSaved();
   if (then) go(address(fill(then, { ...body, ...response })));
 };
 

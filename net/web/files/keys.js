@@ -18,23 +18,33 @@ handlers.palette = () => {
   return handlers.suggest($("#palette input"));
 };
 
-// Offers the actions and tabs of the page, the sections, and what the server finds.
+// Offers places first: tabs, sections and what the server finds. The actions of the page come last.
 handlers.suggest = async (input) => {
   const text = input.value;
-  const controls = $$("main :is(.actions, td, #selection) > :is(button, .button), .tabs a").filter((control) => control.checkVisibility());
-  const matching = [...controls, ...$$("#sections a")].filter((control) => control.textContent.toLowerCase().includes(text.toLowerCase()));
-  const offer = (control) => {
+  const places = suggestions([...$$(".tabs a"), ...$$("#sections a")], text);
+  const buttons = $$("main :is(.actions, td, #selection) > :is(button, .button)");
+  const actions = suggestions(buttons.filter((button) => button.checkVisibility()), text);
+  $("#palette > div").replaceChildren(places, actions);
+
+  const found = await (input.search = text && excerpt(`/v1/ui/search?stale&q=${encodeURIComponent(text)}`).catch((error) => error.message));
+  if (input.value === text) places.after(found);
+};
+
+// Lists the controls in whose label a word begins with the text.
+function suggestions(controls, text) {
+  const matches = (control) => ` ${control.textContent.toLowerCase()}`.includes(` ${text.toLowerCase()}`);
+  const item = (control) => {
     const onclick = () => {
       $("#palette").close();
-      control.click();
+      // A few letters and Enter must not change the cluster, even where a click on the button would.
+      if (control.dataset.click === "send") handlers.confirm(control);
+      else control.click();
     };
     const about = control.closest("tr, .card")?.querySelector("h2, a")?.textContent ?? "";
     return element("li", {}, element("button", { onclick }, control.textContent), element("span", { className: "muted" }, about));
   };
-  $("#palette > div").replaceChildren(element("ul", {}, ...matching.map(offer)));
-  const found = await (input.search = text && excerpt(`/v1/ui/search?stale&q=${encodeURIComponent(text)}`).catch((error) => error.message));
-  if (input.value === text) $("#palette > div").replaceChildren($("#palette ul"), found);
-};
+  return element("ul", {}, ...controls.filter(matches).map(item));
+}
 
 // Moves the focus through the rows of a list.
 function step(rows, by) {
@@ -67,7 +77,9 @@ addEventListener("keydown", (event) => {
   if (event.defaultPrevented || $("dialog[open]") || settings().keys === "off") return;
   const [typing, modified] = [event.target.matches("input:not([type=checkbox]), select, textarea"), event.ctrlKey || event.metaKey];
   if (typing && event.key === "Escape") $("#main").focus({ preventScroll: true });
-  const bound = (keys) => !typing && !modified && !event.altKey && $$("#settings input").find(({ value }) => value === keys)?.name;
+  // Letters that miss a field of an edited form are still meant as text.
+  const editing = typing || (hasUnsavedWork() && editedForm.contains(event.target));
+  const bound = (keys) => !editing && !modified && !event.altKey && $$("#settings input").find(({ value }) => value === keys)?.name;
   const name = modified && event.key === "k" ? "palette" : bound(`${lastKey} ${event.key}`) || bound(event.key);
   lastKey = name || typing ? "" : event.key;
   if (!name) return;

@@ -142,9 +142,12 @@ function draw(title, html, place) {
   if (isNew) announceStreams();
 }
 
+// Returns false if the reader chose to stay with unsaved work.
 function go(url, replace = url === location.href) {
+  if (url !== location.href && !confirmLeaving()) return false;
   history[replace ? "replaceState" : "pushState"](null, "", url);
   show();
+  return true;
 }
 
 widgets.label = async ({ dataset, style }) => Object.assign(style, { backgroundColor: dataset.ground, color: dataset.ink });

@@ -3,8 +3,20 @@
 widgets.editor = async (editor, signal) => {
   const [source, run, numbers] = [$("#source"), $("#run-job"), $(".numbered pre")];
   if (editor.dataset.template) source.value = (await get(editor.dataset.template, signal)).Items.template ?? "";
+
+  const draft = new Draft(editor);
+  $("#draft").hidden = !draft.restore();
+  $("#draft button").onclick = () => {
+    draft.write(draft.original);
+    $("#draft").hidden = true;
+    editor.oninput();
+  };
+  if ($("#values").value) $("details", editor).open = true;
+  source.onkeydown = indentOnTab;
+
   let edits = 0;
   editor.oninput = () => {
+    draft.save();
     [run.disabled, edits] = [true, edits + 1];
     numbers.textContent = source.value.split("\n").map((_, at) => `${at + 1}\n`).join("") + "\n";
   };
@@ -18,13 +30,40 @@ widgets.editor = async (editor, signal) => {
     $("#plan").replaceChildren(parse(html));
     const register = () => call("POST", `/v1/jobs?namespace=${namespace}`, { Job, Submission, EnforceIndex: true, JobModifyIndex: index });
     const region = Job.Region && Job.Region !== "global" ? `?region=${encodeURIComponent(Job.Region)}` : "";
-    run.onclick = () => register().then(() => go(address(`/ui/jobs/${id}@${namespace}${region}`)), showProblems);
+    const showJob = () => {
+      draft.remove();
+      go(address(`/ui/jobs/${id}@${namespace}${region}`));
+    };
+    run.onclick = () => register().then(showJob, showProblems);
     run.disabled = planned !== edits;
   };
   $("#plan-job").onclick = () => plan().catch(showProblems);
   editor.oninput();
   if ("plan" in editor.dataset) $("#plan-job").click();
 };
+
+// Tab indents, at the cursor or every selected line. Escape moves on to the next control, so the keyboard is not trapped.
+function indentOnTab(event) {
+  if (event.key === "Escape") {
+    event.preventDefault();
+    $("#job-editor summary").focus();
+  }
+  if (event.key !== "Tab" || event.shiftKey || event.ctrlKey || event.altKey || event.metaKey) return;
+  event.preventDefault();
+
+  // Unlike setRangeText, insertText can be undone.
+  const insert = (text) => document.execCommand("insertText", false, text);
+  const field = event.target;
+  if (field.selectionStart === field.selectionEnd) {
+    insert("  ");
+    return;
+  }
+
+  const lineStart = field.value.slice(0, field.selectionStart).lastIndexOf("\n") + 1;
+  field.selectionStart = lineStart;
+  insert(field.value.slice(lineStart, field.selectionEnd).replace(/^(?=.)/gm, "  "));
+  field.selectionStart = lineStart;
+}
 
 // Defaults are not filled in: a job that names no namespace stays in the one that it is edited in.
 async function readJob(Source, Variables, namespace) {

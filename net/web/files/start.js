@@ -40,8 +40,8 @@ handlers.filter = async (form, event) => {
 // What a page is about does not exist in another region or namespace, so this goes to the list of its section.
 handlers.switchPlace = (_, { target }) => {
   const section = $("#sections [aria-current]")?.pathname.slice(PREFIX.length) ?? "/ui/";
-  $("#main").inert = true;
-  go(address(`${section}?${target.name}=${encodeURIComponent(target.value)}`));
+  if (go(address(`${section}?${target.name}=${encodeURIComponent(target.value)}`))) $("#main").inert = true;
+  else for (const option of target.options ?? []) option.selected = option.defaultSelected;
 };
 
 addEventListener("pointermove", ({ target }) => target.closest?.("#rows") && (pointedAt = Date.now()));

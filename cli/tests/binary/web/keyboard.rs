@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::browser::{Browser, ENTER, ESCAPE, TAB};
-use super::site::{Site, TICKING, text};
+use super::site::{Site, TICKING, UPDATE, job, text};
 
 /// The focus is framed and on the screen. A new page starts with it on its content as a whole, which needs no frame.
 const FOCUS_IS_VISIBLE: &str = "[$(':focus')].some((one) => one.id === 'main' || (getComputedStyle(one).outlineStyle !== 'none' \
@@ -96,5 +96,31 @@ pub(super) fn is_enough() {
     tab_to(&browser, "[name=keys]");
     browser.keys(format!("of{ESCAPE}{all}"));
     assert_eq!(browser.eval("!$('dialog[open]') && $(':focus').id + location.pathname"), "main/ui/clients");
+    browser.assert_clean(&[]);
+}
+
+pub(super) fn palette_changes_nothing_unasked() {
+    let site = Site::small();
+    site.run(
+        &job("billing", "true", "", "")
+            .replace(UPDATE, "type = \"batch\"\nperiodic {\n crons = [\"0 0 29 2 *\"]"),
+    );
+    let browser = Browser::start(site.address());
+    let jump = |text: &str, outcome: &str| {
+        browser.open("jobs/billing@default");
+        browser.control('k');
+        press(&browser, format!("{text}\n"), outcome);
+    };
+
+    for (text, place) in [("ch", "checkout"), ("now", "nowcast")] {
+        site.run(&job(place, TICKING, "count = 0", ""));
+        jump(text, &heading(place));
+    }
+
+    jump("launch now", "$('dialog[open] [type=submit]').textContent === 'Launch now'");
+    browser.screenshots("palette-confirmation");
+    assert_eq!(site.get("/v1/jobs?prefix=billing/"), json!([]));
+    browser.submit();
+    site.await_value("/v1/jobs?prefix=billing/", "/0/ParentID", "billing");
     browser.assert_clean(&[]);
 }

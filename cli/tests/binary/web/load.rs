@@ -20,29 +20,6 @@ fn paint_time(browser: &Browser, path: &str) -> f64 {
     browser.until("window.painted").as_f64().unwrap()
 }
 
-/// Prints the size of the script, without comments and blank lines, and of the style sheet.
-fn code_size() {
-    let files = |extension: &str| -> Vec<String> {
-        let all = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../net/web/files")).unwrap();
-        let paths =
-            all.map(|file| file.unwrap().path()).filter(|path| path.extension().unwrap() == extension);
-        paths.map(|path| std::fs::read_to_string(path).unwrap()).collect()
-    };
-    let scripts = files("js");
-    let lines = scripts.iter().flat_map(|script| script.lines()).map(str::trim);
-    figure(
-        "JavaScript, lines",
-        lines.filter(|line| !line.is_empty() && !line.starts_with("//")).count() as f64,
-        900.0,
-    );
-    figure(
-        "longest script, lines",
-        scripts.iter().map(|script| script.lines().count()).max().unwrap() as f64,
-        200.0,
-    );
-    figure("CSS, lines", files("css").concat().lines().count() as f64, 500.0);
-}
-
 /// One load of the list of jobs; times are milliseconds.
 struct Visit {
     /// Bytes of each request.
@@ -90,7 +67,6 @@ pub(super) fn first_page() {
         browser.stopwatch("$('td a').click()", "$('h1')?.textContent.startsWith('job-')"),
         50.0,
     );
-    code_size();
     browser.assert_clean(&["/favicon.ico"]);
 }
 

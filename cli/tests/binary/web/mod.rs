@@ -10,6 +10,7 @@ mod browser;
 mod changes;
 mod chromium;
 mod crowd;
+mod editor;
 mod keyboard;
 mod layout;
 mod live;
@@ -47,6 +48,9 @@ pub(crate) const TESTS: &[crate::Test] = &[
     ("web_token_stays_with_its_origin", access::token_is_private),
     ("web_sign_in_by_oidc_jwt_and_one_time_token", access::other_sign_ins),
     ("web_keyboard_is_enough", keyboard::is_enough),
+    ("web_palette_changes_nothing_unasked", keyboard::palette_changes_nothing_unasked),
+    ("web_editor_keeps_the_values_of_variables", editor::variables_survive),
+    ("web_editor_keeps_unsaved_work", editor::keeps_unsaved_work),
     ("web_access_is_administered", access::administration),
     ("web_works_behind_nginx_below_a_prefix", proxy::below_a_prefix),
     ("web_settings_of_the_agent_take_effect", proxy::settings),

@@ -84,20 +84,20 @@ impl Action {
 
     /// Renders the action as a form in the page. The id keeps what was typed while the page changes around it.
     pub(crate) fn inline(&self, id: &str) -> Markup {
-        html! { div .editor id=(id) { (self.form()) } }
+        html! { div .editor id=(id) { (self.form(self.confirm.as_deref())) } }
     }
 
-    fn form(&self) -> Markup {
+    fn form(&self, question: Option<&str>) -> Markup {
         html! {
             form .fields data-submit="change" data-method=(self.method) data-path=(self.path) data-body=[&self.body]
                 data-then=[&self.then] data-procedure=[self.procedure] data-command=[self.command] {
-                @if let Some(question) = &self.confirm { h2 { (self.label) } p { (question) } }
+                @if let Some(question) = question { h2 { (self.label) } p { (question) } }
                 (self.fields)
                 @if self.command.is_some() { pre .source.command tabindex="0" {} }
                 @if let Some(source) = &self.preview { div data-preview=(source) { p .muted { "Loading …" } } }
                 p .error role="alert" {}
                 div .buttons {
-                    @if self.confirm.is_some() { output {} button type="button" data-click="close" { "Cancel" } }
+                    @if question.is_some() { output {} button type="button" data-click="close" { "Cancel" } }
                     button class=(self.class.unwrap_or("primary")) type="submit" { (self.label) }
                 }
             }
@@ -108,9 +108,11 @@ impl Action {
 impl Render for Action {
     fn render(&self) -> Markup {
         let click = if self.confirm.is_some() { "confirm" } else { "send" };
+        // "Jump to" opens the dialog even of an action whose button does not.
+        let question = self.confirm.as_deref().unwrap_or("This takes effect at once.");
         html! {
             button class=[self.class] type="button" data-click=(click) { (self.label) }
-            dialog aria-label=(self.label) { (self.form()) }
+            dialog aria-label=(self.label) { (self.form(Some(question))) }
         }
     }
 }

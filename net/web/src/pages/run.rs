@@ -68,10 +68,12 @@ pub fn run(state: &State, reader: &Reader<'_>, question: &Question) -> Result<Pa
         div #job-editor .columns data-widget="editor" data-namespace=(job.map_or(reader.home(), |job| &job.namespace))
             data-template=[template] data-plan[tried.is_some()] data-address=(question.with("", "")) {
             div {
+                p #draft .card.wait hidden { "Your unsaved changes were restored. " button type="button" { "Discard changes" } }
                 div .numbered {
                     pre aria-hidden="true" {}
                     textarea #source aria-label="Job file" spellcheck="false" autocapitalize="off" wrap="off" { "\n" (text) }
                 }
+                p .muted { "Tab indents. Esc moves on to the next control." }
                 details open[!values.is_empty()] {
                     summary { "Variable values" }
                     textarea #values rows="4" spellcheck="false" aria-label="Variable values" placeholder="count = 3" { (values) }

@@ -112,7 +112,9 @@ pub(super) fn submission<'a>(state: &'a State, job: &Job) -> Option<&'a Arc<JobS
 /// The values of a submission's variables, as the text of a variables file.
 pub(super) fn variable_values(submission: &JobSubmission) -> String {
     let flags = submission.variable_flags.iter().map(|(name, value)| {
-        let quoted = json!(value).to_string().replace("${", "$${").replace("%{", "%%{");
+        // Command lines send simple values only, percent-encoded. Other clients may send a list or a map as it is.
+        let decoded = text::percent_decode(value, true).unwrap_or_else(|| value.clone());
+        let quoted = json!(decoded).to_string().replace("${", "$${").replace("%{", "%%{");
         format!("{name} = {}\n", if value.starts_with(['[', '{']) { value } else { &quoted })
     });
     flags.chain([submission.variables.clone()]).collect()
