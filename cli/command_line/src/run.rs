@@ -50,8 +50,22 @@ impl Invocation {
     }
 }
 
-/// Runs a command and returns its exit code.
+/// Runs a command and returns its exit code. A command whose output was lost has failed.
 pub fn run(invocation: &Invocation, ui: &Ui, agents: &dyn Agents) -> i32 {
+    let code = find_and_run(invocation, ui, agents);
+    let Some(error) = ui.write_error() else { return code };
+
+    ui.warn(&format!("Error writing output: {error}"));
+    let words: Vec<&str> = invocation.args.iter().map(String::as_str).collect();
+    code.max(error_code(&words))
+}
+
+/// Returns the exit code for an error of the command that `words` begin with. For a plan, 1 means that there are changes.
+fn error_code(words: &[&str]) -> i32 {
+    if matches!(words, ["job", "plan", ..] | ["plan", ..]) { 255 } else { 1 }
+}
+
+fn find_and_run(invocation: &Invocation, ui: &Ui, agents: &dyn Agents) -> i32 {
     let root = command_tree::along(&invocation.args);
     match CommandMatch::in_tree(&root, &invocation.args) {
         CommandMatch::Version => {
@@ -208,7 +222,7 @@ fn leaf(
 ) -> i32 {
     let command = walk(&root, path);
     let name = path.join(" ");
-    let usage_code = if matches!(path, ["job", "plan"] | ["plan"]) { 255 } else { 1 };
+    let usage_code = error_code(path);
     let help_hint = format!("For additional help try '{} {name} -help'", invocation.program);
     let ours = matches!(path, ["explain" | "whatif", ..]);
     let words = if ours { go_flags::flags_first(command, words) } else { words.to_vec() };

@@ -2,15 +2,17 @@
 //!
 //! Purpose: results and notices to stdout, warnings and errors to stderr, questions, and a block that is redrawn in
 //! place on a terminal.
-//! Limits: a reader that has gone away is no error; [`Ui::is_closed`] tells endless commands to stop.
+//! Limits: a reader that has gone away is no error; any other failed write is kept for [`Ui::write_error`]. After either,
+//! [`Ui::is_closed`] tells endless commands to stop.
 
-use std::io::{BufRead, BufReader, IsTerminal, Read, Write};
+use std::io::{BufRead, BufReader, ErrorKind, IsTerminal, Read, Write};
 use std::os::unix::fs::FileTypeExt as _;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use parking_lot::Mutex;
+use rustix::io::Errno;
 use tokio::sync::mpsc;
 
 /// Longest answer to a question in bytes.
@@ -27,6 +29,7 @@ pub struct Ui {
     input_terminal: bool,
     has_input: bool,
     closed: AtomicBool,
+    write_error: OnceLock<std::io::Error>,
 }
 
 /// The captured output of a command.
@@ -48,6 +51,7 @@ impl Ui {
             input_terminal: std::io::stdin().is_terminal(),
             has_input: std::fs::metadata("/dev/stdin").is_ok_and(|input| !input.file_type().is_char_device()),
             closed: AtomicBool::new(false),
+            write_error: OnceLock::new(),
         }
     }
 
@@ -63,6 +67,7 @@ impl Ui {
             input_terminal: false,
             has_input: true,
             closed: AtomicBool::new(false),
+            write_error: OnceLock::new(),
         };
         (ui, captured)
     }
@@ -91,6 +96,12 @@ impl Ui {
     #[must_use]
     pub fn is_closed(&self) -> bool {
         self.closed.load(Ordering::Relaxed)
+    }
+
+    /// Returns the first error by which output was lost, such as a full disk.
+    #[must_use]
+    pub fn write_error(&self) -> Option<&std::io::Error> {
+        self.write_error.get()
     }
 
     /// Tells whether stdout is a terminal.
@@ -167,8 +178,12 @@ impl Ui {
 
     fn write(&self, sink: &Sink, bytes: &[u8]) {
         let mut sink = sink.lock();
-        if sink.write_all(bytes).and_then(|()| sink.flush()).is_err() {
-            self.closed.store(true, Ordering::Relaxed);
+        let Err(error) = sink.write_all(bytes).and_then(|()| sink.flush()) else { return };
+
+        self.closed.store(true, Ordering::Relaxed);
+        let has_hung_up = self.terminal && Errno::from_io_error(&error) == Some(Errno::IO);
+        if error.kind() != ErrorKind::BrokenPipe && !has_hung_up {
+            self.write_error.get_or_init(|| error);
         }
     }
 }

@@ -38,6 +38,7 @@ mod introductions;
 mod large_jobs;
 mod large_plans;
 mod launches;
+mod lost_output;
 mod main_job;
 mod moving;
 mod network_paths;
@@ -97,6 +98,7 @@ const TESTS: &[Test] = &[
     ("csi_a_volume_leaves_a_dead_node", csi::failures::dead_node),
     ("csi_errors_of_a_plugin_are_retried_or_reported", csi::failures::plugin_errors),
     ("csi_postgresql_keeps_its_data_through_drains", csi::postgres::drains),
+    ("lost_output_is_an_error", lost_output::is_an_error_unless_the_reader_left),
     ("a_full_disk_passes", full_disk::a_node_goes_on_once_there_is_room),
     ("a_bridge_beside_dockerd_reaches_others_and_sees_them", bridges::others_are_reached_and_seen),
     ("the_manuals_podman_and_plugin_jobs_outlive_their_agent", plugins::examples_outlive_the_agent),
