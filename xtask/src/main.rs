@@ -50,7 +50,7 @@ Usage: cargo xtask <tool>
   churn [BINARY] [--seed N] [--for DURATION]
                      has 50 client agents and 450 simulated clients vanish and come back beside deployments, for an hour
                      unless it is said, and counts the processes of every job afterwards
-  released           builds the last release, and upgrades a cluster of it under load and back
+  released [VERSION] builds a release, by default the last, and upgrades a cluster of it under load and back
   cgroup2 [TEST-BINARY]
                      the suites of exec and raw_exec on cgroup v2, in a small virtual machine
   bench cluster [--c2m|--tenfold] [--runs N] [--profile NAME] [--built DIR]
@@ -90,7 +90,8 @@ fn dispatch(args: &[&str]) -> Result<ExitCode> {
         ["dist"] => dist::dist()?,
         ["nightly", parts @ ..] => nightly::nightly(parts)?,
         ["sim", rest @ ..] => sim::sim(rest)?,
-        ["released"] => released::released()?,
+        ["released"] => released::released(None)?,
+        ["released", version] => released::released(Some(version))?,
         ["churn", rest @ ..] => churn::churn(rest)?,
         ["crash", rest @ ..] => crash::crash(rest)?,
         ["bench", "client"] => bench::client()?,

@@ -1,25 +1,34 @@
-//! The last release beside this version: its program is built from the repository's history and runs in one cluster with
+//! Releases beside this version: their programs are built from the repository's history and run in one cluster with
 //! the present one.
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 
 use crate::run::{cargo, root, stage, tests};
 
-/// The last release.
-const RELEASED: &str = "c7db3fa";
+/// The version and commit of every release, newest first.
+const RELEASES: [(&str, &str); 2] = [("0.2.0", "f6d9b113"), ("0.1.0", "c7db3fa")];
 
-/// Upgrades a cluster of the last release under load, and takes it back.
-pub(crate) fn released() -> Result<()> {
-    let tree = root().join("target/released").join(RELEASED);
+/// Upgrades a cluster of a release under load, and takes it back. The default is the last release.
+pub(crate) fn released(version: Option<&str>) -> Result<()> {
+    let release = RELEASES.into_iter().find(|(known, _)| version.is_none_or(|version| version == *known));
+    let (version, commit) = release.with_context(|| {
+        format!("no such release; there are {}", RELEASES.map(|(known, _)| known).join(", "))
+    })?;
+
+    let tree = root().join("target/released").join(commit);
     if !tree.join("Cargo.toml").is_file() {
         let mut git = std::process::Command::new("git");
         // One that was deleted by hand is still registered.
-        git.args(["worktree", "add", "--force", "--detach"]).arg(&tree).arg(RELEASED).current_dir(root());
-        stage("source of the last release", &mut git)?;
+        git.args(["worktree", "add", "--force", "--detach"]).arg(&tree).arg(commit).current_dir(root());
+        stage(&format!("source of {version}"), &mut git)?;
     }
+
     let mut build = cargo(&["build", "--release", "--package", "nomadctl", "--quiet"]);
     build.current_dir(&tree).env("CARGO_TARGET_DIR", tree.join("target"));
-    stage("program of the last release", &mut build)?;
+    // Cargo would join the release's flags with those of this checkout, which lies above it.
+    build.env("RUSTFLAGS", "");
+    stage(&format!("program of {version}"), &mut build)?;
+
     let program = tree.join("target/release/nomadctl");
-    stage("upgrade from the last release", tests("binary", "released").env("NOMADCTL_RELEASED", program))
+    stage(&format!("upgrade from {version}"), tests("binary", "released").env("NOMADCTL_RELEASED", program))
 }

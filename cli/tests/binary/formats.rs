@@ -127,9 +127,15 @@ fn differences(old: &Value, new: &Value, at: &str, found: &mut Vec<String>) {
     }
 }
 
-/// An agent of this version goes on with the directory of one of commit c7db3fa, and takes the state that it saved.
+/// An agent of this version goes on with the data directory of each release, and restores its snapshot.
 pub(crate) fn released_data_open() {
-    let stored = format!("{}/../testdata/formats/c7db3fa", env!("CARGO_MANIFEST_DIR"));
+    for release in ["c7db3fa", "f6d9b113"] {
+        open_data_of(release);
+    }
+}
+
+fn open_data_of(release: &str) {
+    let stored = format!("{}/../testdata/formats/{release}", env!("CARGO_MANIFEST_DIR"));
     let dir = WorkDir::new("formats");
     run(Command::new("tar").arg("xzf").arg(format!("{stored}/data.tar.gz")).arg("-C").arg(dir.path()))
         .expect(0);
