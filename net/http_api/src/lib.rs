@@ -10,6 +10,7 @@ pub mod access;
 pub mod cluster;
 pub mod csi;
 mod diagnostics;
+mod job_growth;
 mod job_parser;
 mod operations;
 mod reader;

@@ -117,6 +117,7 @@ fn job(value: &Value, namespace: DraftNamespace<'_>, region: &str) -> Result<mod
     if namespace.given || draft.namespace.as_deref().unwrap_or("").is_empty() {
         draft.namespace = Some(namespace.name.to_owned());
     }
+    crate::job_growth::check_defaults(&draft)?;
     let job = draft.into_job(region);
     // A question may be asked with any priority, and about jobs that use Vault.
     let limits =

@@ -222,6 +222,7 @@ fn too_large(bytes: Option<usize>) -> ApiError {
 pub(super) fn any_job_draft(body: &Value) -> Result<JobDraft, ApiError> {
     let job = field(body, "Job").filter(|job| !job.is_null());
     let job = job.ok_or_else(|| ApiError::bad_request("Job must be specified"))?;
+    crate::job_growth::check_free_form(job)?;
     JobDraft::from_json(job).map_err(|error| ApiError::bad_request(error.to_string()))
 }
 
@@ -255,6 +256,7 @@ pub(super) fn with_defaults<C: Cluster>(call: &Call<C>, mut draft: JobDraft) -> 
     if let Some(namespace) = draft.namespace.as_deref().and_then(|name| state.namespace(name)) {
         request::apply_namespace_defaults(&mut draft, namespace);
     }
+    crate::job_growth::check_defaults(&draft)?;
     let mut job = draft.into_job(call.backend.region());
     job.integrate(&limits.integrations);
     let bytes = codec::size_of(&job);

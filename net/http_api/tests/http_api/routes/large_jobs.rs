@@ -40,3 +40,23 @@ async fn a_larger_job_is_refused_with_the_bound_wherever_it_is_looked_at() {
     }
     assert!(world.fake.snapshot().job(&JobKey::new("default", "large")).is_none());
 }
+
+#[tokio::test]
+async fn a_small_job_that_would_multiply_is_refused_before_it_does() {
+    let world = World::one_node();
+    let (long, many) = ("x".repeat(50_000), vec![json!({}); 1_000]);
+    for mut job in [
+        json!({ "Update": { "HealthCheck": long }, "TaskGroups": many }),
+        json!({ "TaskGroups": [{ "RestartPolicy": { "Mode": long }, "Tasks": many }] }),
+        json!({ "Name": long, "TaskGroups": [{ "Services": many }] }),
+        json!({ "Name": long, "TaskGroups": [{ "Services": [{ "Name": "${JOB}".repeat(1_000) }] }] }),
+        json!({ "TaskGroups": [{ "Services": [{ "Name": long, "Checks": many }] }] }),
+        json!({ "TaskGroups": [{ "Tasks": [{ "Config": { long.as_str(): vec![0; 1_000] } }] }] }),
+    ] {
+        job["ID"] = "small".into();
+        for path in ["/v1/validate/job", "/v1/job/small/plan", "/v1/jobs"] {
+            let answer = world.put(path, &json!({ "Job": job })).await;
+            assert!(answer.text.ends_with("takes more than 32 MiB"), "{path}: {:.200}", answer.text);
+        }
+    }
+}
