@@ -20,9 +20,10 @@ use crate::snapshot_format::level_of_start;
 ///
 /// | level | release |
 /// |---|---|
-/// | 0 | commit c7db3fa, whose servers do not tell a level |
-/// | 1 | the one after it |
-pub const FEATURE_LEVEL: u8 = 1;
+/// | 0 | 0.1.0 (c7db3fa), whose servers do not tell a level |
+/// | 1 | 0.2.0 (f6d9b113) |
+/// | 2 | 0.3.0, in development: the level of everything new |
+pub const FEATURE_LEVEL: u8 = 2;
 
 impl Command {
     /// The feature level that a server needs to carry this command out.
