@@ -94,14 +94,14 @@ fn show_staging(extra: &[PathBuf]) -> Result<(), FetchError> {
 fn restrict(extra: &[PathBuf]) -> Result<(), landlock::RulesetError> {
     let abi = ABI::V5;
     let read = AccessFs::from_read(abi);
-    let here = std::env::current_dir().unwrap_or_else(|_| PathBuf::from("."));
     Ruleset::default()
         .handle_access(AccessFs::from_all(abi))?
         .create()?
         .add_rules(path_beneath_rules(READABLE, read))?
         .add_rules(path_beneath_rules(extra, read))?
         .add_rules(path_beneath_rules(["/dev/null"], read | AccessFs::WriteFile))?
-        .add_rules(path_beneath_rules([here], AccessFs::from_all(abi)))?
+        // Not by its absolute path: the directories above it are closed to this user.
+        .add_rules(path_beneath_rules(["."], AccessFs::from_all(abi)))?
         .restrict_self()
         .map(drop)
 }
