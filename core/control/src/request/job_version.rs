@@ -52,14 +52,25 @@ pub fn revert_job(
 /// The command that marks a version as deployed successfully, or not.
 ///
 /// # Errors
-/// The version is not there.
+/// The version is not there, or `auto_revert` would then restore one whose volumes the caller may not use.
 pub fn set_stability(
     state: &State,
+    submitter: &Submitter<'_>,
     key: JobKey,
     version: u64,
     stable: bool,
 ) -> Result<Command, RequestError> {
-    version_of(state, &key, version)?;
+    let marked = version_of(state, &key, version)?;
+    let revert_target = if stable {
+        Some(marked)
+    } else {
+        let earlier = state.job_versions(&key).filter(|job| job.stable && job.version < version);
+        earlier.max_by_key(|job| job.version).map(|job| &**job)
+    };
+    if revert_target.is_some_and(|job| !submitter.may_use_storage(job)) {
+        return Err(RequestError::PermissionDenied);
+    }
+
     Ok(Command::SetJobStability { key, version, stable })
 }
 

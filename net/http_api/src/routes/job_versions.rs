@@ -70,7 +70,7 @@ async fn stable<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let version = number(&body, "JobVersion")?.unwrap_or(0);
     let stable = field(&body, "Stable").and_then(Value::as_bool).unwrap_or(false);
     let state = call.backend.snapshot();
-    let command = request::set_stability(&state, key, version, stable).map_err(refused)?;
+    let command = request::set_stability(&state, &submitter(&call), key, version, stable).map_err(refused)?;
     let index = propose(&call, command).await?;
     let answer = json!({ "Index": index, "KnownLeader": false, "LastContact": 0, "NextToken": "" });
     Ok(Reply::json(&answer)?.with_meta(call.read_meta(index)))

@@ -34,7 +34,7 @@ impl Submitter<'_> {
     }
 
     /// Returns whether the caller may mount all of the job's volumes and run its storage plugins.
-    pub(super) fn may_use_storage(&self, job: &Job) -> bool {
+    pub(crate) fn may_use_storage(&self, job: &Job) -> bool {
         job.task_groups.iter().all(|group| {
             let has_plugin = group.tasks.iter().any(|task| task.csi_plugin.is_some());
             group.volumes.values().all(|volume| self.may_mount(&job.namespace, volume))

@@ -225,9 +225,16 @@ async fn storage_needs_its_rights_to_register_plan_and_revert() {
         accepted(put_as(&world, &without_right, "/v1/jobs", &job_with(Value::Null)).await);
 
         let revert = json!({ "JobID": "app", "JobVersion": 0 });
-        for (path, body) in
-            [("/v1/job/app/revert", &revert), ("/v1/job/app/plan", &mounting), ("/v1/jobs", &mounting)]
-        {
+        // Either mark would lead `auto_revert` to version 0.
+        let stable = json!({ "JobID": "app", "JobVersion": 0, "Stable": true });
+        let unstable = json!({ "JobID": "app", "JobVersion": 1, "Stable": false });
+        for (path, body) in [
+            ("/v1/job/app/stable", &stable),
+            ("/v1/job/app/stable", &unstable),
+            ("/v1/job/app/revert", &revert),
+            ("/v1/job/app/plan", &mounting),
+            ("/v1/jobs", &mounting),
+        ] {
             assert_eq!(
                 put_as(&world, &without_right, path, body).await.status,
                 403,
