@@ -201,6 +201,8 @@ impl Stage {
         config.server.bootstrap_expect = usize::from(founds);
         // Servers of one process need no probation.
         config.autopilot.server_stabilization_time = Nanos::ZERO;
+        // No host of a dev cluster boots late, so a node that does not reconnect soon is gone.
+        config.server.failover_heartbeat_ttl = Nanos::from_secs(20);
         let dir = self.dir.join(&actor.name);
         make_dir(&dir)?;
         let mut workers = self.workers();
