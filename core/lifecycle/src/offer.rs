@@ -11,8 +11,8 @@ use model::{Name, Nanos, ServiceInstance, Timestamp};
 pub struct Offer {
     /// The task that it belongs to; none for the group.
     pub task: Option<Name>,
-    /// The service instance to register.
-    pub instance: ServiceInstance,
+    /// The service instance to register. Without one, as when its name is invalid, the allocation's checks do not pass.
+    pub instance: Option<ServiceInstance>,
     /// The checks that run while it is offered.
     pub checks: Vec<CheckRules>,
 }

@@ -10,7 +10,7 @@ use crate::task;
 impl AllocMachine {
     /// The services that are offered now.
     pub(super) fn instances(&self) -> Vec<ServiceInstance> {
-        self.offered().map(|offer| offer.instance.clone()).collect()
+        self.offered().filter_map(|offer| offer.instance.clone()).collect()
     }
 
     fn offered(&self) -> impl Iterator<Item = &Offer> {
@@ -37,11 +37,12 @@ impl AllocMachine {
         actions.push(Action::RunChecks(wanted));
     }
 
-    /// Whether every check that counts has passed the last time.
+    /// Whether every service can be registered, and every check that counts has passed the last time.
     pub(super) fn checks_pass(&self) -> bool {
         let mut counting =
             self.rules.offers.iter().flat_map(|offer| &offer.checks).filter(|check| check.counts);
-        counting.all(|check| self.checks.get(&check.id).is_some_and(|track| track.is_passing()))
+        self.rules.offers.iter().all(|offer| offer.instance.is_some())
+            && counting.all(|check| self.checks.get(&check.id).is_some_and(|track| track.is_passing()))
     }
 
     /// Notes the result of a check, and restarts tasks when it failed too often.

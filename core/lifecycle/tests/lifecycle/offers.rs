@@ -14,7 +14,7 @@ fn offer(task: Option<&str>, name: &str, checks: Vec<CheckRules>) -> Offer {
         address: Name::from("127.0.0.1"),
         port: 80,
     };
-    Offer { task: task.map(Name::from), instance, checks }
+    Offer { task: task.map(Name::from), instance: Some(instance), checks }
 }
 
 fn up(restart: Option<CheckRestartRules>) -> CheckRules {

@@ -16,7 +16,7 @@ use sha2::{Digest, Sha256};
 
 use super::check::{CheckKind, CheckSpec};
 use super::digest::digest;
-use super::registration::require_registrations;
+use super::registration::{counts_for_health, require_registrations};
 use super::script::Script;
 use crate::shared::consul::OfConsul;
 use crate::task::{AllocContext, NO_SECRETS, Scope, known_ports, service_environment};
@@ -61,8 +61,8 @@ struct Owned<'a> {
     scope: &'a Scope<'a>,
 }
 
-/// Returns what an allocation offers, and how the checks of it are made. What cannot be offered is left out;
-/// [`notes`] says so.
+/// Returns what an allocation offers, and how the checks of it are made. What cannot be registered has no instance;
+/// [`notes`] says why.
 pub(crate) fn offers(place: &ServiceContext<'_>) -> Offered {
     let mut offered = Offered::default();
     each(place, |owned| {
@@ -78,8 +78,18 @@ pub(crate) fn offers(place: &ServiceContext<'_>) -> Offered {
                 details.revision = digest(&(&instance, &details, &made));
                 offered.of_consul.insert(Name::clone(&instance.id), details);
             }
-            offered.offers.push(Offer { task: owned.task.map(Name::from), instance, checks: rules });
+            offered.offers.push(Offer {
+                task: owned.task.map(Name::from),
+                instance: Some(instance),
+                checks: rules,
+            });
             offered.specs.extend(made);
+        } else if counts_for_health(place.alloc, owned.task) {
+            offered.offers.push(Offer {
+                task: owned.task.map(Name::from),
+                instance: None,
+                checks: Vec::new(),
+            });
         }
     });
     require_registrations(place.alloc, &mut offered.offers, &offered.of_consul);

@@ -24,21 +24,24 @@ pub(super) fn require_registrations(
     of_consul: &BTreeMap<Name, OfConsul>,
 ) {
     for offer in offers {
-        let Some(details) = of_consul.get(&offer.instance.id) else { continue };
-
-        // The service of a task that runs to its end is gone again by the time the allocation is healthy.
-        let task = offer.task.as_ref().and_then(|name| alloc.task(name));
-        if task.is_some_and(|task| Phase::of(task).runs_to_end()) {
+        let Some(instance) = &offer.instance else { continue };
+        let Some(details) = of_consul.get(&instance.id) else { continue };
+        if !counts_for_health(alloc, offer.task.as_deref()) {
             continue;
         }
 
         offer.checks.push(CheckRules {
             id: Name::clone(&details.revision),
-            name: Name::clone(&offer.instance.name),
+            name: Name::clone(&instance.name),
             counts: true,
             restart: None,
         });
     }
+}
+
+/// Whether health waits for the services of a task, or of the group. Those of a task that runs to its end are gone by then.
+pub(super) fn counts_for_health(alloc: &AllocContext, task: Option<&str>) -> bool {
+    task.and_then(|name| alloc.task(name)).is_none_or(|task| !Phase::of(task).runs_to_end())
 }
 
 /// Tells an allocation's machine whenever Consul starts or stops serving a revision of a service.

@@ -274,6 +274,10 @@ fn refused_service() {
         agent.lock().forbidden = None;
         deploy(&host, alloc, 120, |service| service.tags.clear());
         await_health(&host, alloc, true).await;
+
+        // This one never gets as far as Consul.
+        deploy(&host, alloc, 2, |service| service.name = "not a label".to_owned());
+        await_health(&host, alloc, false).await;
     });
 }
 
