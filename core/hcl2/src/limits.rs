@@ -1,7 +1,7 @@
 //! The bounds that make a hostile job file harmless.
 //!
 //! Limits: depth of nesting is bounded by the parsers (64 levels, 128 chained operators), because they recurse first.
-//! What libraries spend is not counted, so agents also limit the process in which they parse.
+//! Resource use inside libraries is not counted, so agents also limit the process in which they parse.
 
 use std::cell::Cell;
 

@@ -1,7 +1,7 @@
 //! Explanations of a missing leader or cluster, in words for operators.
 //!
 //! A short election is told from a lost quorum by how many voters answer. Limits: the log says it once in [`AGAIN`], and
-//! nothing in the first [`PATIENCE`].
+//! nothing in the first [`LEADERLESS_TIMEOUT`].
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -25,7 +25,7 @@ const WAY_OUT: &str = "if they are gone for good, see 'nomadctl operator raft re
 /// The time after its start in which a server expects the others to be starting too, as after a power cut.
 const STARTUP: Duration = Duration::from_secs(300);
 /// The time a server may be without a leader or a cluster before it logs that.
-const PATIENCE: Duration = Duration::from_secs(5);
+const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time between two lines about the same.
 const AGAIN: Duration = Duration::from_secs(60);
 /// Time between two notices to clients: a second one comes before a new leader has given them up.
@@ -57,7 +57,7 @@ impl Local {
 
     /// Says why a member has no leader; none while it has one.
     pub(crate) fn trouble(&self, status: &Status) -> Option<String> {
-        let has_leader = status.leader_contact().is_some_and(|ago| ago < PATIENCE);
+        let has_leader = status.leader_contact().is_some_and(|ago| ago < LEADERLESS_TIMEOUT);
         (!has_leader).then(|| self.why_no_leader(status))
     }
 }
@@ -99,7 +99,7 @@ pub(crate) async fn run(calls: Calls, seeds: Seeds, mut trusted: watch::Receiver
             calls.local.clients.tell(&ServerMessage::NoLeader(why.into()));
             reminded = Some(Instant::now());
         }
-        let waited = since.get_or_insert_with(Instant::now).elapsed() >= PATIENCE;
+        let waited = since.get_or_insert_with(Instant::now).elapsed() >= LEADERLESS_TIMEOUT;
         if !waited || !is_due(told, AGAIN) {
             continue;
         }
@@ -162,7 +162,7 @@ fn explain(outage: &Outage) -> String {
 
     let count = format!("{answering} of {all} voters {}", if answering == 1 { "answers" } else { "answer" });
     if answering >= needed {
-        return if outage.duration < PATIENCE {
+        return if outage.duration < LEADERLESS_TIMEOUT {
             format!("{count}, an election is under way: try again in a moment")
         } else {
             format!(
@@ -195,7 +195,7 @@ mod tests {
 
     #[test]
     fn a_long_wait_beside_a_majority_is_not_called_an_election() {
-        let text = explain(&Outage { duration: PATIENCE, ..outage(2, 3) });
+        let text = explain(&Outage { duration: LEADERLESS_TIMEOUT, ..outage(2, 3) });
         assert!(text.contains("ask another server") && !text.contains("election"), "{text}");
     }
 

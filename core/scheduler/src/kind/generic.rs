@@ -238,7 +238,7 @@ fn request(snapshot: &Snapshot, job: &Job, group: usize, place: &PendingPlacemen
     let Some(previous) = &place.previous else { return request };
     let disk = job.task_groups[group].ephemeral_disk.as_ref();
     let volumes = &job.task_groups[group].volumes;
-    if disk.is_some_and(|disk| disk.migrate) || volumes.values().any(|one| one.sticky) {
+    if disk.is_some_and(|disk| disk.migrate) || volumes.values().any(|volume| volume.sticky) {
         request.preferred = Some(previous.node);
     } else if disk.is_some_and(|disk| disk.sticky) {
         // The disk cannot move, so it is where the group last ran.

@@ -167,7 +167,7 @@ fn consul() {
 async fn every_field_arrives(host: &Host, agent: &parking_lot::Mutex<Agent>, alloc: AllocId, node: &str) {
     let registered = || {
         let agent = agent.lock();
-        agent.services.values().find(|one| one["Name"] == "web").cloned().expect("service")
+        agent.services.values().find(|service| service["Name"] == "web").cloned().expect("service")
     };
     let web = registered();
     let node_of = &web["Meta"]["nomadctl-node"];

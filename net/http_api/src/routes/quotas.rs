@@ -79,7 +79,7 @@ async fn answer<C: Cluster>(
     listing
         .answer(&|state| {
             let wanted = state.quotas().filter(|one| one.spec.name.starts_with(&call.query.prefix));
-            let seen = wanted.filter(|one| is_visible(call, state, one));
+            let seen = wanted.filter(|quota| is_visible(call, state, quota));
             let entry = |one: &Arc<Quota>| {
                 let document = show(state, one);
                 let key = PageKey::Id(one.spec.name.clone());

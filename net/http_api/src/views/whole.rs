@@ -41,6 +41,6 @@ pub fn whole(state: &State, filter: Option<&Filter>) -> Value {
     add("NodePools", state.node_pools().map(|one| node_pool(one)).collect());
     add("Nodes", state.nodes().map(|one| node(one)).collect());
     add("RootKeys", state.root_keys().map(|one| root_key(one)).collect());
-    add("Variables", state.variables().map(|one| variable_metadata(one, LockIds::Shown)).collect());
+    add("Variables", state.variables().map(|variable| variable_metadata(variable, LockIds::Shown)).collect());
     Value::Object(kinds)
 }
