@@ -19,7 +19,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 
 use crate::background::spawn_blocking;
-use crate::lock::Lock;
+use files::DirLock;
 use crate::message::{ControlError, Message};
 use crate::migrate;
 use crate::node::{self, metadata::Metadata};
@@ -84,7 +84,7 @@ pub struct Client {
 /// The background loops of a client.
 pub(crate) struct Loops {
     pub(crate) tasks: JoinSet<()>,
-    pub(crate) _lock: Option<Lock>,
+    pub(crate) _lock: Option<DirLock>,
 }
 
 impl Client {

@@ -7,7 +7,7 @@
 //!
 //! Modules import only from earlier lines of this list, and from their left:
 //!
-//! 1. `background`, `clock`, `identity`, `lock`, `outage`, `progress`, `setup_error`
+//! 1. `background`, `clock`, `identity`, `outage`, `progress`, `setup_error`
 //! 2. `message`, `notes`, `server_link`, `reports`, `foreign`, `node_record`
 //! 3. `drivers`, `devices`
 //! 4. `state_db`, `shared`, `csi`, `task`, `watchers`, `credentials`, `templates`, `services`, `network`
@@ -35,7 +35,6 @@ mod foreign;
 mod gc;
 mod identity;
 mod inspect;
-mod lock;
 mod message;
 mod migrate;
 mod network;
@@ -80,7 +79,7 @@ pub use fingerprint::gpu::{GpuSettings, GpuUsage, Reading};
 pub use identity::IdentityError;
 pub use inspect::kept_state;
 pub use integrations::{ConsulSettings, RemoteError, RetryPolicy, VaultSettings};
-pub use lock::LockError;
+pub use files::LockError;
 pub use message::ControlError;
 pub use node::metadata::Metadata;
 pub use plugin::{DeviceStats, PluginConfig, find_program as find_plugin};

@@ -17,7 +17,7 @@ use crate::devices::Devices;
 use crate::drivers::Drivers;
 use crate::engine::{Engine, INBOX, recover};
 use crate::identity::{Identity, IdentityError};
-use crate::lock::{Lock, LockError};
+use files::{DirLock, LockError};
 use crate::message::Message;
 use crate::network;
 use crate::node;
@@ -47,7 +47,7 @@ pub enum StartError {
     CgroupParent(#[source] sandbox::cgroup::CgroupError),
     /// Another agent uses the state directory.
     #[error(transparent)]
-    Lock(#[from] LockError),
+    DirLock(#[from] LockError),
     /// The identity of the node cannot be read.
     #[error(transparent)]
     Identity(#[from] IdentityError),
@@ -64,7 +64,7 @@ pub enum StartError {
 
 /// A client's state on disk, once opened.
 struct Opened {
-    lock: Option<Lock>,
+    lock: Option<DirLock>,
     identity: Identity,
     db: StateDb,
     rebooted: bool,
@@ -175,7 +175,7 @@ async fn open_and_describe(config: &Config, drivers: &Drivers) -> Result<(Opened
 fn open(config: &Config) -> Result<Opened, StartError> {
     make_dir(&config.state_dir, 0o700)?;
     make_dir(&config.alloc_dir, 0o711)?;
-    let lock = Lock::take(&config.state_dir)?;
+    let lock = DirLock::acquire(&config.state_dir, "lock")?;
     if config.sweep_on_start {
         for left in sweep_leftovers(&Roots::of(config)) {
             tracing::warn!(left, "cannot remove what an earlier agent left");

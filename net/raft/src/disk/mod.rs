@@ -3,7 +3,6 @@
 //! [`RealDisk`] is the file system; [`ModelDisk`] keeps everything in memory, on virtual time, and models what a power
 //! cut takes away. Nothing above this module touches a file or a thread in any other way.
 mod api;
-mod lock;
 mod model;
 mod pages;
 mod real;

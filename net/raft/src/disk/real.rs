@@ -11,12 +11,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use futures::future::BoxFuture;
+use files::{DirLock, LockError};
 use parking_lot::{RwLock, RwLockReadGuard};
 use rustix::fs::{Advice, FallocateFlags, fadvise, fallocate, statvfs};
 
-use super::{Disk, DiskFile, Done, lock};
+use super::{Disk, DiskFile, Done};
 use crate::OpenError;
 
+const LOCK_FILE: &str = "LOCK";
 /// The file that is allocated to test for free space; the next start treats it as an unfinished log file.
 const ROOM: &str = "wal-room.tmp";
 /// What a thread that gives way adds to its nice value. It keeps a third of the weight of others, so on a busy host a
@@ -27,7 +29,7 @@ const NICER: i32 = 5;
 #[derive(Debug)]
 pub struct RealDisk {
     dir: PathBuf,
-    lock: RwLock<Option<File>>,
+    lock: RwLock<Option<DirLock>>,
     notes: Arc<DiskHealth>,
 }
 
@@ -71,7 +73,10 @@ impl RealDisk {
         let dir = dir.as_ref().to_owned();
         let made = DirBuilder::new().recursive(true).mode(0o700).create(&dir);
         made.map_err(OpenError::io("create", dir.display().to_string()))?;
-        let lock = lock::acquire(&dir)?;
+        let lock = DirLock::acquire(&dir, LOCK_FILE).map_err(|error| match error {
+            LockError::Held { dir, pid } => OpenError::Locked { path: dir, pid: pid.unwrap_or(0) },
+            LockError::Io { source, .. } => OpenError::io("lock", LOCK_FILE)(source),
+        })?;
         Ok(Self { dir, lock: RwLock::new(Some(lock)), notes: Arc::default() })
     }
 
@@ -82,7 +87,7 @@ impl RealDisk {
     }
 
     /// Keeps the directory locked for one operation on a name. After the release, its names belong to the next owner.
-    fn hold(&self) -> io::Result<RwLockReadGuard<'_, Option<File>>> {
+    fn hold(&self) -> io::Result<RwLockReadGuard<'_, Option<DirLock>>> {
         let lock = self.lock.read();
         if lock.is_some() { Ok(lock) } else { Err(io::Error::other(Released)) }
     }
@@ -99,7 +104,7 @@ impl Disk for RealDisk {
             let entry = entry?;
             if entry.file_type()?.is_file()
                 && let Ok(name) = entry.file_name().into_string()
-                && name != lock::FILE
+                && name != LOCK_FILE
             {
                 names.push(name);
             }

@@ -1,0 +1,10 @@
+//! File operations that servers, clients and commands all rely on.
+//!
+//! Must never do: depend on another crate of ours, so that both `net` and `drivers` may use it.
+
+#![forbid(unsafe_code)]
+#![warn(missing_docs)]
+
+mod lock;
+
+pub use lock::{DirLock, LockError};
