@@ -36,7 +36,11 @@ pub(super) fn of(config: &Config, allowed: CapabilitySet) -> Result<Rights, Star
     }
     let default = CapabilitySet::of_tasks().intersection(allowed);
     let most = default.union(added).without(config.cap_drop).intersection(held);
-    Ok(Rights { most, ambient: added.intersection(held) })
+
+    // Linux lets a process look into another of its user, as through `/proc/PID/root`, only if it has all of that one's
+    // capabilities. So any capability keeps the host's processes out, and this one grants nothing under `no_new_privs`.
+    let ambient = if added.is_empty() { CapabilitySet::SETPCAP } else { added };
+    Ok(Rights { most, ambient: ambient.intersection(most) })
 }
 
 /// Returns who a task runs as.

@@ -92,7 +92,7 @@ fn rights_are_the_default_plus_what_is_asked_for_and_allowed() {
     let (default, held) = (CapabilitySet::of_tasks(), CapabilitySet::held());
     let rights = of(&[], &["mknod"], default).expect("rights");
     assert_eq!(rights.most, default.without(capabilities(&["mknod"])).intersection(held));
-    assert_eq!(rights.ambient, CapabilitySet::EMPTY);
+    assert_eq!(rights.ambient, capabilities(&["setpcap"]).intersection(held));
     assert_eq!(of(&[], &["all"], default).expect("rights").most, CapabilitySet::EMPTY);
     let refused = of(&["net_raw", "chown", "sys_admin"], &[], default).expect_err("refused");
     let expected = "driver does not allow the following capabilities: net_raw, sys_admin";

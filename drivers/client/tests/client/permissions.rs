@@ -15,6 +15,7 @@ use crate::fixture::{Host, block_on, eventually, id, shell};
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("only_users_of_unisolated_tasks_reach_an_allocation_also_after_an_upgrade", private),
+    ("a_host_process_of_the_same_user_cannot_look_into_an_exec_task", same_user),
     ("a_task_is_told_which_directory_keeps_its_user_out", closed_parent),
 ];
 
@@ -22,7 +23,11 @@ const NOBODY: u32 = 65_534;
 
 /// Starts an allocation with a task for each driver and user.
 async fn start(host: &Host, tasks: &[(&str, &str)]) -> AllocId {
-    let (mut job, alloc) = (shell("service", 0, "exec sleep 60"), id());
+    start_script(host, tasks, "exec sleep 60").await
+}
+
+async fn start_script(host: &Host, tasks: &[(&str, &str)], script: &str) -> AllocId {
+    let (mut job, alloc) = (shell("service", 0, script), id());
     let pattern = job.task_groups[0].tasks.remove(0);
     for &(driver, user) in tasks {
         let mut task = pattern.clone();
@@ -80,5 +85,22 @@ fn closed_parent() {
         let _client = host.client().await;
         let events = host.events(start(&host, &[("raw_exec", "4001")]).await);
         assert!(events.contains(&format!("chmod o+x {}`", host.dir.path().display())), "{events}");
+    });
+}
+
+fn same_user() {
+    block_on(async {
+        let host = Host::new();
+        let _client = host.client().await;
+        let alloc = start(&host, &[("exec", "nobody")]).await;
+        let secret = format!("secrets/{alloc}");
+        std::fs::write(host.path(alloc, "as-nobody").join(&secret), "hunter2").expect("secret");
+
+        let read_as = |id: u32| {
+            let script = format!("cat /proc/[0-9]*/root/{secret}");
+            Command::new("sh").args(["-c", &script]).uid(id).gid(id).output().expect("sh").stdout
+        };
+        assert_eq!(read_as(0), b"hunter2");
+        assert_eq!(read_as(NOBODY), b"");
     });
 }

@@ -76,6 +76,8 @@ pub struct UnknownCapability(pub String);
 impl CapabilitySet {
     /// None.
     pub const EMPTY: Self = Self(0);
+    /// `CAP_SETPCAP` alone.
+    pub const SETPCAP: Self = Self(1 << 8);
     /// Every one that this build knows.
     pub const ALL: Self = Self((1 << NAMES.len()) - 1);
 
