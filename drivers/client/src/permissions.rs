@@ -3,15 +3,17 @@
 //! Both are closed to everybody but the agent. Isolated tasks get their parts mounted and need no way in. Only who uses the
 //! host's paths is admitted: the user of a task without isolation, and the owner of a rootless container service.
 
+use std::cell::LazyCell;
 use std::fs::{self, DirBuilder};
 use std::io;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use alloc_dir::AllocPaths;
 use driver::{Driver, FsIsolation, TaskConfig, TaskDirs};
 use model::{AllocId, TaskEventKind, TaskGroup};
 use sandbox::acl::{self, User};
+use sandbox::proc_stat::ProcStat;
 
 use crate::Config;
 use crate::drivers::Drivers;
@@ -69,6 +71,7 @@ fn warning(alloc_dir: &Path, user: User) -> Option<String> {
 /// Closes the directories that earlier versions left open, without locking out the tasks that run in them. Blocks.
 pub(crate) fn close_directories(config: &Config, drivers: &Drivers, recorded: &[Recorded]) {
     let mut volume_users = Vec::new();
+    let processes = LazyCell::new(sandbox::proc_stat::read_all);
     for name in names_in(&config.alloc_dir) {
         let Ok(id) = name.parse::<AllocId>() else { continue };
         let paths = AllocPaths::new(&config.alloc_dir, id);
@@ -83,6 +86,7 @@ pub(crate) fn close_directories(config: &Config, drivers: &Drivers, recorded: &[
             |task: &str| Some(drivers.get(&group?.task(task)?.driver)?.capabilities().fs_isolation);
         let users: Vec<User> = names_in(&paths.root)
             .filter_map(|task| present_user(&paths.task(&task), isolation(&task)))
+            .chain(users_working_in(&paths.root, &processes))
             .collect();
         log_failure(&paths.root, acl::restrict(&paths.root, &users));
         if group.is_some_and(has_host_volumes) {
@@ -99,6 +103,17 @@ fn present_user(dirs: &TaskDirs, isolation: Option<FsIsolation>) -> Option<User>
         Some(FsIsolation::Image) => User::owner_of(&dirs.task),
         Some(FsIsolation::None) | None => User::owner_of(&dirs.secrets),
     }
+}
+
+/// Returns the users of the processes that have their working directory below `dir`, such as the workers of an nginx started as root.
+fn users_working_in(dir: &Path, processes: &[ProcStat]) -> Vec<User> {
+    let Ok(dir) = dir.canonicalize() else { return Vec::new() };
+    processes
+        .iter()
+        .map(|process| PathBuf::from(format!("/proc/{}", process.pid)))
+        .filter(|process| process.join("cwd").read_link().is_ok_and(|cwd| cwd.starts_with(&dir)))
+        .filter_map(|process| User::owner_of(&process))
+        .collect()
 }
 
 /// Closes the directory of dynamic volumes, unless an administrator has made it: it may then hold other things too.

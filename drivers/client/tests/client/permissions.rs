@@ -16,6 +16,7 @@ use crate::fixture::{Host, block_on, eventually, id, shell};
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("only_users_of_unisolated_tasks_reach_an_allocation_also_after_an_upgrade", private),
     ("a_host_process_of_the_same_user_cannot_look_into_an_exec_task", same_user),
+    ("a_running_task_that_switched_users_keeps_its_files_in_an_upgrade", switched_user),
     ("a_task_is_told_which_directory_keeps_its_user_out", closed_parent),
 ];
 
@@ -102,5 +103,23 @@ fn same_user() {
         };
         assert_eq!(read_as(0), b"hunter2");
         assert_eq!(read_as(NOBODY), b"");
+    });
+}
+
+fn switched_user() {
+    block_on(async {
+        let host = Host::new();
+        chmod(host.dir.path(), 0o711);
+        let first = host.client().await;
+        let script = "exec setpriv --reuid 4003 --regid 4003 --clear-groups sh -c ': >switched; exec sleep 60'";
+        let alloc = start_script(&host, &[("raw_exec", "")], script).await;
+        eventually(|| host.path(alloc, "as-/switched").exists(), || host.events(alloc)).await;
+
+        first.shutdown(ShutdownMode::Detach { back_in: Duration::from_secs(9) }).await;
+        drop(first);
+        chmod(&host.path(alloc, ""), 0o755);
+
+        let _second = host.client().await;
+        assert_eq!(users_who_enter(&host.path(alloc, "alloc/logs")), [4_003]);
     });
 }
