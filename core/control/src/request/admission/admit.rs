@@ -129,7 +129,8 @@ impl Operation<'_> {
 
 /// Checks a specification that a caller chose, and returns its warnings.
 fn check(state: &State, job: &mut Job, submitter: &Submitter<'_>) -> Result<Vec<String>, RequestError> {
-    if !submitter.may_use_storage(job) {
+    let may_restore = auto_revert_target(state, job).is_none_or(|stable| submitter.may_use_storage(stable));
+    if !submitter.may_use_storage(job) || !may_restore {
         return Err(RequestError::PermissionDenied);
     }
 
@@ -140,6 +141,15 @@ fn check(state: &State, job: &mut Job, submitter: &Submitter<'_>) -> Result<Vec<
 
     report.warnings.extend(check_destination(state, job, submitter.region)?);
     Ok(report.warnings)
+}
+
+/// Returns the version that the job's failure would bring back. Its submitter can cause that failure at will.
+fn auto_revert_target<'a>(state: &'a State, job: &Job) -> Option<&'a Job> {
+    let mut updates = job.task_groups.iter().filter_map(|group| group.update.as_ref());
+    if !updates.any(|update| update.auto_revert) {
+        return None;
+    }
+    state.job_versions(&job.key()).rfind(|version| version.stable).map(|version| &**version)
 }
 
 /// Checks the job's region, namespace and node pool, and returns warnings about them.

@@ -246,6 +246,24 @@ async fn storage_needs_its_rights_to_register_plan_and_revert() {
 }
 
 #[tokio::test]
+async fn auto_revert_needs_the_rights_for_the_storage_of_the_stable_version() {
+    let world = secured();
+    let root = secret(world.ask("PUT", "/v1/acl/bootstrap", None).await);
+    let without_right = writer(&world, &root, "without", "").await;
+    let service = |group| job(json!({ "Type": "service" }), group, Value::Null);
+
+    let mounting = service(json!({ "Volumes": { "v": { "Type": "host", "Source": "v" } } }));
+    let stable = json!({ "JobID": "app", "JobVersion": 0, "Stable": true });
+    accepted(put_as(&world, &root, "/v1/jobs", &mounting).await);
+    accepted(put_as(&world, &root, "/v1/job/app/stable", &stable).await);
+
+    let reverting = service(json!({ "Update": { "AutoRevert": true } }));
+    assert_eq!(put_as(&world, &without_right, "/v1/jobs", &reverting).await.status, 403);
+    accepted(put_as(&world, &without_right, "/v1/jobs", &service(Value::Null)).await);
+    accepted(put_as(&world, &root, "/v1/jobs", &reverting).await);
+}
+
+#[tokio::test]
 async fn stored_jobs_scale_and_launch_under_rules_that_came_later() {
     let world = World::one_node();
     let periodic = json!({ "ID": "cron", "Periodic": { "Spec": "0 0 1 1 *", "SpecType": "cron" } });
