@@ -63,9 +63,6 @@ pub(crate) struct Introduction {
     /// Whether its version knows that clusters can be recovered.
     #[serde(default)]
     pub(crate) knows_recovery: bool,
-    /// Whether its version answers [`PeerRequest::NodeHolder`].
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) knows_node_holder: bool,
     /// The number of recoveries of the cluster that it belonged to at startup; none if it belonged to no cluster.
     #[serde(default)]
     pub(crate) generation: Option<u64>,
@@ -95,7 +92,6 @@ impl Introduction {
             level: 0,
             used: 0,
             knows_recovery: true,
-            knows_node_holder: false,
             generation: None,
             last_log: 0,
             trouble: None,

@@ -216,7 +216,6 @@ fn introduction(config: &ServerConfig, consensus: &Consensus) -> Introduction {
         level: FEATURE_LEVEL,
         used: 0,
         knows_recovery: true,
-        knows_node_holder: true,
         generation: (!status.members.is_empty()).then_some(status.generation),
         last_log: 0,
         trouble: None,

@@ -24,6 +24,8 @@ use crate::seed::now;
 const HOLDER_TIMEOUT: Duration = Duration::from_secs(2);
 /// The time that another server has to find that out. It is well within the grace of a node that has merely moved.
 const PEER_TIMEOUT: Duration = Duration::from_secs(3);
+/// The feature level from which servers answer [`PeerRequest::NodeHolder`].
+const NODE_HOLDER_LEVEL: u8 = 2;
 
 /// Keys in the details of the node event.
 const HOLDER: &str = "holder";
@@ -138,7 +140,7 @@ async fn holder_elsewhere(calls: &Calls, node: NodeId) -> Option<Claimant> {
 
 async fn holder_at(calls: &Calls, server: String, node: NodeId) -> Option<Claimant> {
     let hello = calls.peer(&server, &PeerRequest::Hello(calls.local.this.clone())).await;
-    if !matches!(hello, Ok(PeerResponse::Hello { this, .. }) if this.knows_node_holder) {
+    if !matches!(hello, Ok(PeerResponse::Hello { this, .. }) if this.level >= NODE_HOLDER_LEVEL) {
         return None;
     }
 
