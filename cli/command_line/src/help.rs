@@ -5,7 +5,6 @@
 
 use clap::{Arg, ArgAction, Args as _, Command};
 use frontend::GlobalArgs;
-use model::lean::LeanSort as _;
 
 use crate::{command_tree, manual};
 
@@ -105,7 +104,7 @@ fn about(command: &Command) -> String {
 fn command_list(commands: &[&Command]) -> String {
     let mut commands = commands.to_vec();
     let place = |name: &str| COMMON.iter().position(|common| *common == name).unwrap_or(COMMON.len());
-    commands.lean_sort_by_key(|command| (place(command.get_name()), command.get_name().to_owned()));
+    commands.sort_by_key(|command| (place(command.get_name()), command.get_name().to_owned()));
     let width = commands.iter().map(|command| command.get_name().len()).max().unwrap_or(0);
     let line = |command: &&Command| {
         let command = command_tree::built(Command::clone(command));

@@ -12,7 +12,6 @@ use hcl2::diagnostic::RenderStyle;
 use hcl2::format::format_text;
 use hcl2::limits::Limits;
 use hcl2::source::{Format, Source};
-use primitives::lean::LeanSort as _;
 
 /// Largest file that is laid out, in bytes.
 const MAX_FILE: u64 = 1 << 20;
@@ -98,7 +97,7 @@ impl FmtArgs {
         for entry in std::fs::read_dir(directory).map_err(failed)? {
             names.push(entry.map_err(failed)?.file_name());
         }
-        names.lean_sort_by(Ord::cmp);
+        names.sort_by(Ord::cmp);
         for name in names.iter().filter(|name| !name.to_string_lossy().starts_with('.')) {
             let path = if directory == Path::new(".") { PathBuf::from(name) } else { directory.join(name) };
             if path.is_dir() {

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 
-use primitives::lean::LeanCollect as _;
 
 /// The variables of a process.
 #[derive(Clone, Debug, Default)]
@@ -19,7 +18,7 @@ impl Environment {
     pub fn from_process() -> Environment {
         let known = std::env::vars_os()
             .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
-        Environment { variables: known.collect_map() }
+        Environment { variables: known.collect() }
     }
 
     /// Makes an environment of the given variables.
@@ -30,7 +29,7 @@ impl Environment {
         V: Into<String>,
     {
         let owned = variables.into_iter().map(|(name, value)| (name.into(), value.into()));
-        Environment { variables: owned.collect_map() }
+        Environment { variables: owned.collect() }
     }
 
     /// Returns a variable that is set and not empty.

@@ -8,7 +8,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::lean::LeanSort as _;
 use model::{
     AllocMetric, Deployment, DeploymentId, DeploymentStatus, Eval, EvalId, EvalStatus, JobKey, JobKind, Node,
     NodeId, NodeStatus,
@@ -94,7 +93,7 @@ fn of_clients(before: &State, after: &State, ids: &BTreeSet<NodeId>) -> Vec<Noti
     }
     let mut notices = Vec::new();
     for ((from, to), mut nodes) in moved {
-        nodes.lean_sort_by_key(|node| &node.name);
+        nodes.sort_by_key(|node| &node.name);
         let clients = names(&nodes);
         let one = nodes.len() == 1;
         let (is, has, its) = if one { ("is", "has", "its") } else { ("are", "have", "their") };

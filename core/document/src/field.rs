@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 
-use primitives::lean::LeanCollect as _;
 use serde_json::Value;
 
 use super::{DecodeError, JsonPath};
@@ -213,13 +212,13 @@ impl<T: Field> Field for BTreeMap<String, T> {
     };
     const LEAF: Leaf = T::LEAF;
     fn resolve(draft: Option<Self::Draft>) -> Self {
-        draft.unwrap_or_default().into_iter().map(|(key, item)| (key, T::resolve(Some(item)))).collect_map()
+        draft.unwrap_or_default().into_iter().map(|(key, item)| (key, T::resolve(Some(item)))).collect()
     }
     fn draft(&self) -> Option<Self::Draft> {
         if self.is_empty() {
             return None;
         }
-        Some(self.iter().filter_map(|(key, item)| Some((key.clone(), item.draft()?))).collect_map())
+        Some(self.iter().filter_map(|(key, item)| Some((key.clone(), item.draft()?))).collect())
     }
     fn to_json(&self) -> Value {
         if self.is_empty() {

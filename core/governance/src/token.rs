@@ -1,6 +1,6 @@
 //! Tokens.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use document::document;
@@ -63,7 +63,7 @@ impl AclToken {
 }
 
 /// A secret that is exchanged for a token once, so that a link can carry it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OneTimeToken {
     /// The secret.
     pub secret: Secret,

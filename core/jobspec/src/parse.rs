@@ -17,7 +17,6 @@ use hcl2::variables::{
     validate_variables,
 };
 use model::JobDraft;
-use model::lean::{LeanCollect as _, LeanSort as _};
 
 use crate::decode::{BlockRef, Decoder, FileBlocks, Instance, job, split_file};
 
@@ -128,7 +127,7 @@ impl Parse<'_> {
         };
         let supplied = assigned.supplied;
         environment.variables =
-            assigned.values.into_iter().map(|(name, assignment)| (name, assignment.value)).collect_map();
+            assigned.values.into_iter().map(|(name, assignment)| (name, assignment.value)).collect();
         environment.files = self.files;
         let evaluator = Evaluator { environment: &environment, report: &self.report, budget: &self.budget };
         resolve_locals(&blocks.locals, &evaluator);
@@ -149,7 +148,7 @@ impl Parse<'_> {
         if items.is_empty() {
             items.push(Diagnostic::global("Invalid job", "The job file was refused without a finding."));
         }
-        items.lean_sort_by_key(|item| item.span.map(|span| (span.file, span.start)));
+        items.sort_by_key(|item| item.span.map(|span| (span.file, span.start)));
         Diagnostics::new(items, dropped, stage, sources)
     }
 }

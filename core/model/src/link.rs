@@ -10,7 +10,7 @@
 
 use std::sync::Arc;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::lookup::{Findings, LookUp};
@@ -36,7 +36,7 @@ pub const SLOW_PING: Nanos = Nanos::from_secs(10);
 pub const SLOW_TO_NOTICE: Nanos = Nanos::from_secs(30);
 
 /// A message from a client.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum ClientMessage {
     /// Registers the node, or its changes. Must be first.
     Register {
@@ -116,7 +116,7 @@ pub const MAX_UPDATES: usize = 4_096;
 pub const MAX_IDENTITIES: usize = 256;
 
 /// A message from a server.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum ServerMessage {
     /// The node is registered.
     Registered {
@@ -188,7 +188,7 @@ impl ServerMessage {
 }
 
 /// Allocations of a node that changed, with the jobs they need.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AllocPush {
     /// Index of the state they were read from.
@@ -215,7 +215,7 @@ pub struct AllocPush {
 }
 
 /// The data that a client needs about an allocation.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Assignment {
     /// The allocation.
     pub id: AllocId,

@@ -5,7 +5,6 @@
 
 use std::borrow::Cow;
 
-use lean_serde::LeanDeserialize;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -13,7 +12,7 @@ use crate::{AllocId, Assigned, NodeId, NodeScore, Placement, PlacementRare, Scor
 
 const ID: usize = 16;
 
-#[derive(Serialize, LeanDeserialize)]
+#[derive(Serialize, Deserialize)]
 struct Columns<'a> {
     ids: Bytes,
     nodes: Bytes,
@@ -28,7 +27,7 @@ struct Columns<'a> {
 }
 
 /// The fields that few placements have; borrowed for writing.
-#[derive(Default, Serialize, LeanDeserialize)]
+#[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 struct Rest<'a> {
     at: u32,

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 
-use lean_serde::LeanDeserialize;
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -15,7 +14,7 @@ use crate::{
 };
 
 /// The changes that one evaluation proposes.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Plan {
     /// The evaluation.
     pub eval: EvalId,
@@ -76,7 +75,7 @@ impl Plan {
 }
 
 /// An allocation to stop, or to mark lost or unknown.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AllocStop {
     /// The allocation.
     pub id: AllocId,
@@ -95,7 +94,7 @@ pub struct AllocStop {
 }
 
 /// An allocation of another job to evict.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Preemption {
     /// The allocation.
     pub id: AllocId,
@@ -141,7 +140,7 @@ pub struct Placement {
 }
 
 /// The fields that few placements have.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PlacementRare {
     /// Allocation that it replaces.
@@ -153,7 +152,7 @@ pub struct PlacementRare {
 }
 
 /// A change of an existing allocation that goes on running.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct InPlaceUpdate {
     /// The allocation.
     pub id: AllocId,
@@ -172,7 +171,7 @@ pub struct InPlaceUpdate {
 }
 
 /// The scheduler's result for one evaluation.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Outcome {
     /// The proposed changes.
     pub plan: Plan,
@@ -183,7 +182,7 @@ pub struct Outcome {
 }
 
 /// The plan applier's result: the part of a plan that it committed.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct PlanResult {
     /// Placements that were rejected, by node.
     pub rejected: BTreeMap<NodeId, u32>,

@@ -21,7 +21,7 @@ const DAY: Nanos = Nanos::from_mins(24 * 60);
 const NAMED: usize = 10;
 
 /// The stage of a region's rollover to another authority.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, serde::Serialize, lean_serde::LeanDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Stage {
     /// There is one authority.
@@ -118,7 +118,7 @@ pub fn days(authority_ends: Timestamp, now: Timestamp) -> u32 {
 }
 
 /// A step on the way to another authority.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, lean_serde::LeanDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Step {
     /// Has everybody trust the next authority as well.

@@ -15,7 +15,6 @@ mod csi_error;
 mod duration;
 mod hardware;
 mod id;
-pub mod lean;
 mod secret;
 mod time;
 

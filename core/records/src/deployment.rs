@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::word::words;
@@ -49,7 +49,7 @@ impl DeploymentStatus {
 }
 
 /// The roll-out of one job version.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Deployment {
     /// Its id.
     pub id: DeploymentId,
@@ -93,7 +93,7 @@ impl Deployment {
 }
 
 /// Progress of one group in a deployment.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DeploymentGroup {
     /// Goes back to the last stable version when it fails.
@@ -121,7 +121,7 @@ pub struct DeploymentGroup {
 }
 
 /// A change of a deployment's status by a plan.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeploymentUpdate {
     /// The deployment.
     pub id: DeploymentId,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::word::words;
@@ -75,7 +75,7 @@ words! {
 }
 
 /// One look of the scheduler at one job.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Eval {
     /// Its id.
     pub id: EvalId,
@@ -179,7 +179,7 @@ impl Eval {
 }
 
 /// The changes that a plan intends, by group.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PlanAnnotations {
     /// Counts by group.
@@ -187,7 +187,7 @@ pub struct PlanAnnotations {
 }
 
 /// The changes that a plan intends for the allocations of one group.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DesiredUpdates {
     /// Left alone.

@@ -25,7 +25,7 @@ document! {
 }
 
 /// A number of children or allocations of a job by status.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, serde::Serialize, lean_serde::LeanDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, serde::Serialize, serde::Deserialize)]
 #[serde(default)]
 pub struct GroupSummary {
     /// Wait to be placed.
@@ -45,7 +45,7 @@ pub struct GroupSummary {
 }
 
 /// A number of children of a parent job by status.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, serde::Serialize, lean_serde::LeanDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, serde::Serialize, serde::Deserialize)]
 #[serde(default)]
 pub struct ChildrenSummary {
     /// Not running yet.

@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use lean_serde::LeanDeserialize;
 use serde::{Deserialize, Serialize};
 
 use crate::{AllocId, Name};
@@ -15,7 +14,7 @@ use crate::{AllocId, Name};
 pub const MAX_QUESTIONS: usize = 1_024;
 
 /// A call for what templates read.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LookUp {
     /// The allocation whose templates ask.
     pub alloc: AllocId,
@@ -28,7 +27,7 @@ pub struct LookUp {
 }
 
 /// A query from a template.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Question {
     /// The names of all services.
     Services,
@@ -48,7 +47,7 @@ pub enum Question {
 }
 
 /// The answers to a [`LookUp`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Findings {
     /// Index that they are as new as.
     pub index: u64,
@@ -57,7 +56,7 @@ pub struct Findings {
 }
 
 /// The answer to a [`Question`].
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Finding {
     /// Names of services with the tags of their instances.
     Services(Vec<(Name, Vec<Name>)>),
@@ -82,7 +81,7 @@ impl fmt::Debug for Items {
 }
 
 /// An instance of a service, as a template shows it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FoundService {
     /// Its id.
     pub id: Name,

@@ -1,6 +1,6 @@
 //! Root keys: what seals variables and signs identities. The keys themselves are no part of the state.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::word::words;
@@ -21,7 +21,7 @@ words! {
 }
 
 /// The servers' metadata about a root key.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RootKey {
     /// Names it.
     pub id: RootKeyId,

@@ -2,7 +2,7 @@
 //!
 //! Limits: what a job says of a service is in `model::Service`; this is what became of it on a node.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::Name;
@@ -14,7 +14,7 @@ pub const SERVICE_ID_PREFIX: &str = "_nomad-task-";
 pub const MAX_SERVICES: usize = 256;
 
 /// A service that an allocation offers.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServiceInstance {
     /// Its id, made of the allocation's, the task or group, the name and the port.
     pub id: Name,
@@ -29,7 +29,7 @@ pub struct ServiceInstance {
 }
 
 /// A service as the servers keep it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServiceRegistration {
     /// The instance as its client reported it.
     pub instance: ServiceInstance,

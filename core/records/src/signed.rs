@@ -1,12 +1,12 @@
 //! Identities that the servers signed, on their way to a client.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::{Name, Secret, Timestamp};
 
 /// The name of one identity of an allocation.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct IdentityName {
     /// The task; empty for a service of the group.
     pub task: Name,
@@ -17,7 +17,7 @@ pub struct IdentityName {
 }
 
 /// A signed identity.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignedIdentity {
     /// The name of the identity.
     pub name: IdentityName,

@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::{LockId, Name, Nanos, Sealed, Timestamp};
@@ -22,7 +22,7 @@ pub const MAX_LOCK_TTL: Nanos = Nanos::from_mins(24 * 60);
 pub const DEFAULT_LOCK_TIME: Nanos = Nanos::from_secs(15);
 
 /// The location of a variable.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct VariableKey {
     /// Its namespace, which need not exist.
     pub namespace: Name,
@@ -45,7 +45,7 @@ impl fmt::Display for VariableKey {
 }
 
 /// A variable as the servers keep it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Variable {
     /// Its namespace and path.
     pub key: VariableKey,
@@ -66,7 +66,7 @@ pub struct Variable {
 }
 
 /// A lock on a variable: only who knows its id may write, until it is released or not renewed in time.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VariableLock {
     /// Proves ownership.
     pub id: LockId,

@@ -8,7 +8,6 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use model::lean::LeanSort as _;
 use model::{
     AssignedDevice, AssignedTask, Core, DeviceAsk, Name, Node, NodeDevice, Resources, Task, TaskGroup,
     TypedValue,
@@ -91,7 +90,7 @@ impl<'p> Picking<'p> {
         }
         let mut enough: Vec<(u8, Vec<&Core>)> =
             by_node.into_iter().filter(|(_, cores)| cores.len() >= wanted).collect();
-        enough.lean_sort_by_key(|(numa, cores)| (cores.len(), *numa));
+        enough.sort_by_key(|(numa, cores)| (cores.len(), *numa));
         enough
     }
 
@@ -208,9 +207,9 @@ fn by_numa_node<'c>(cores: &[&'c Core]) -> BTreeMap<u8, Vec<&'c Core>> {
 /// As many of the free cores as are wanted, of as few NUMA nodes as can be: those with most of them go first.
 fn together<'c>(free: &[&'c Core], wanted: usize) -> Vec<&'c Core> {
     let mut nodes: Vec<Vec<&Core>> = by_numa_node(free).into_values().collect();
-    nodes.lean_sort_by_key(|cores| Reverse(cores.len()));
+    nodes.sort_by_key(|cores| Reverse(cores.len()));
     let mut chosen: Vec<&Core> = nodes.into_iter().flatten().take(wanted).collect();
-    chosen.lean_sort_by_key(|core| core.id);
+    chosen.sort_by_key(|core| core.id);
     chosen
 }
 

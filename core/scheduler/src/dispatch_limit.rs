@@ -2,7 +2,6 @@
 //!
 //! A child holds a slot while it has a live allocation. The others wait as they would for a quota.
 
-use model::lean::LeanCollect as _;
 use model::{JobKey, JobStatus, Name, Plan};
 use state::State;
 
@@ -37,7 +36,7 @@ impl DispatchLimit {
         let is_sibling = |job: &&JobKey| {
             *job != child && Self::awaited_by(state, job).is_some_and(|other| other.parent == self.parent)
         };
-        self.taken += placing.filter(is_sibling).collect_set().len();
+        self.taken += placing.filter(is_sibling).collect().len();
     }
 
     /// Whether every slot is taken.

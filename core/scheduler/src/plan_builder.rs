@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::lean::LeanCollect as _;
 use model::{
     Alloc, AllocMetric, AllocStop, ClientStatus, DeploymentId, DesiredStatus, DesiredUpdates, Eval, EvalId,
     EvalStatus, EvalTrigger, InPlaceUpdate, Job, Name, NodeId, Outcome, PassMetrics, Placement,
@@ -48,7 +47,7 @@ impl<'a> PlanBuilder<'a> {
         let mut plan = Plan::new(eval, snapshot.index);
         plan.all_at_once = job.is_some_and(|job| job.all_at_once);
         let groups = job.into_iter().flat_map(|job| &job.task_groups);
-        let queued = groups.map(|group| (Name::from(group.name.as_str()), 0)).collect_map();
+        let queued = groups.map(|group| (Name::from(group.name.as_str()), 0)).collect();
         let quota = QuotaLedger::of(snapshot, &eval.job).name();
         let mut groups = job.into_iter().flat_map(|job| &job.task_groups);
         let asks_csi = groups.any(|group| group.csi_volumes().next().is_some());
@@ -271,7 +270,7 @@ impl<'a> PlanBuilder<'a> {
         eval.failed = std::mem::take(&mut self.failed);
         eval.queued = std::mem::take(&mut self.queued);
         let changed = self.desired.into_iter().filter(|entry| entry.1 != DesiredUpdates::default());
-        let annotations = PlanAnnotations { groups: changed.collect_map() };
+        let annotations = PlanAnnotations { groups: changed.collect() };
         self.plan.annotations = annotate.then(|| annotations.clone());
         eval.annotations = Some(annotations);
         Outcome { plan: self.plan, eval, created: followups.created }

@@ -3,12 +3,12 @@
 //! Limits: a record; what it means is decided by the autopilot machine. The three switches of Nomad's paid version
 //! are kept as they are set and change nothing.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use primitives::Nanos;
 use serde::Serialize;
 
 /// The settings by which the servers maintain their own group.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AutopilotConfig {
     /// Takes servers out that were silent for long.

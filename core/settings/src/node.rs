@@ -1,11 +1,11 @@
 //! The networks, ports and volumes that operators give a node, and what they keep back for its host.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use primitives::Name;
 use serde::Serialize;
 
 /// A host network that operators named.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HostNetwork {
     /// Its name.
     pub name: Name,
@@ -18,7 +18,7 @@ pub struct HostNetwork {
 }
 
 /// A range of ports, both ends included.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PortRange {
     /// First port.
     pub min: u16,
@@ -34,7 +34,7 @@ impl Default for PortRange {
 }
 
 /// The resources of a node that are reserved for the host itself.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Reserved {
     /// CPU in MHz.
@@ -50,7 +50,7 @@ pub struct Reserved {
 }
 
 /// A directory of the host that groups may mount.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct HostVolume {
     /// Path on the host.
@@ -64,7 +64,7 @@ pub struct HostVolume {
 }
 
 /// The namespace that may use a dynamic volume, and the allowed modes.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct VolumeTerms {
     /// Jobs of this namespace.

@@ -11,7 +11,6 @@ use driver::{
     Driver, ExecRequest, ExecSession, Fingerprint, Health, KeepAlloc, TaskError, TaskHandle, TaskId,
     TaskStats,
 };
-use model::lean::LeanCollect as _;
 use model::{AllocId, DriverInfo, Name};
 use plugin::Plugins;
 use tokio::sync::watch;
@@ -50,7 +49,7 @@ impl Drivers {
         let podman = config.drivers.unless_off::<docker::podman::PodmanSettings>("podman");
         let unasked = podman.is_some_and(|podman| !podman.configured);
         Self {
-            by_name: made.collect_map(),
+            by_name: made.collect(),
             left_out,
             optional: unasked.then_some(docker::podman::KEYS.driver),
             plugins: None,
@@ -125,7 +124,7 @@ impl Drivers {
         let unusable = self.plugins().map(Plugins::unusable).unwrap_or_default().into_iter();
         let mut found: BTreeMap<_, _> = unusable
             .map(|(name, why)| (Name::from(name), info(&Fingerprint::undetected(&why), now)))
-            .collect_map();
+            .collect();
         for driver in self.external() {
             let fingerprint = driver.fingerprint().await;
             found.insert(Name::from(driver.name()), info_of(driver.as_ref(), &fingerprint, now));
@@ -243,7 +242,7 @@ fn info(fingerprint: &Fingerprint, now: model::Timestamp) -> DriverInfo {
         healthy: fingerprint.health == Health::Healthy,
         description: Name::from(fingerprint.description.as_str()),
         updated_at: now,
-        attributes: attributes.map(|(k, v)| (Name::from(k.as_str()), Name::from(v.as_str()))).collect_map(),
+        attributes: attributes.map(|(k, v)| (Name::from(k.as_str()), Name::from(v.as_str()))).collect(),
         unconfined: false,
     }
 }

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use driver::BoxFuture;
 use futures::FutureExt as _;
-use model::lean::LeanCollect as _;
 use model::{Name, Node};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -93,7 +92,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
     let recorded = opened.db.read();
     let dynamic = opened.db.metadata();
     let text = |(key, value): (&Name, &Name)| (key.to_string(), value.to_string());
-    let fixed = node.meta.iter().map(text).collect_map();
+    let fixed = node.meta.iter().map(text).collect();
     node.meta = node::host::names(&node::metadata::merged(&fixed, &dynamic));
     let volumes = Volumes::read(&config.volumes, &opened.db);
     let networks = Networks::read(&config.state_dir, &opened.db);

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE};
-use lean_serde::json;
+use serde_json::json;
 use serde::Deserialize;
 use tokio::io::AsyncWriteExt;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use driver::{StartError, TaskConfig, TaskId};
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 use text::matches_wildcard;
 

@@ -7,7 +7,7 @@ use std::os::fd::OwnedFd;
 use std::time::Duration;
 
 use driver::{ExecExit, ExecRequest, ExecSession, TaskError, TaskId, TerminalSize, exit_code};
-use lean_serde::json;
+use serde_json::json;
 use sandbox::pidfd::PidFd;
 use sandbox::relay::Relay;
 use sandbox::streams::Streams;

@@ -5,7 +5,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use lean_serde::json;
+use serde_json::json;
 use parking_lot::Mutex;
 use serde_json::Value;
 use text::percent_encode;

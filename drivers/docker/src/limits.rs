@@ -1,7 +1,7 @@
 //! Limits and rights of a container, from what the task asks for and the agent allows.
 
 use driver::{Resources, StartError, TaskConfig};
-use lean_serde::json;
+use serde_json::json;
 use sandbox::isolate::CapabilitySet;
 use serde_json::Value;
 

@@ -9,7 +9,7 @@ use std::path::{Component, Path, PathBuf};
 
 use driver::config::Decoded;
 use driver::{Mount as Volume, Propagation, StartError, TaskConfig};
-use lean_serde::json;
+use serde_json::json;
 use sandbox::beneath::{Links, Root};
 use serde_json::Value;
 

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use driver::{StartError, TaskConfig, TaskPort};
-use lean_serde::json;
+use serde_json::json;
 use serde_json::{Map, Value};
 
 use crate::config::Config;

@@ -5,7 +5,7 @@
 use std::path::PathBuf;
 
 use driver::{StartError, TaskId};
-use lean_serde::json;
+use serde_json::json;
 
 use crate::api::{Call, Error};
 use crate::container::{AGENT_LABEL, ALLOC_LABEL};

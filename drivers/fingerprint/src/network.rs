@@ -5,7 +5,6 @@ use std::net::IpAddr;
 
 use nix::ifaddrs::getifaddrs;
 use nix::net::if_::InterfaceFlags;
-use primitives::lean::LeanSort as _;
 
 use crate::sources::{Sources, read, read_number};
 
@@ -98,7 +97,7 @@ pub(crate) fn read_interfaces(
     let mut interfaces: Vec<Interface> = found.into_values().collect();
     for interface in &mut interfaces {
         // IPv4 sorts before IPv6.
-        interface.addresses.lean_sort();
+        interface.addresses.sort();
         interface.addresses.dedup();
     }
     let route = read(&sources.proc, "net/route").and_then(|table| default_device(&table));

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use primitives::{Nanos, Timestamp};
 use serde::Serialize;
 use serde_json::Value;
@@ -15,7 +15,7 @@ const SHORTEST: Duration = Duration::from_millis(500);
 const LONGEST: u64 = 50 * 365 * 24 * 3600;
 
 /// The schedule of one token or secret.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lease {
     /// The time at which it must be renewed or replaced.
     pub due: Timestamp,

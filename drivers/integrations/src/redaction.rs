@@ -2,7 +2,6 @@
 //!
 //! Limits: a value is found as it is and as `{:?}` quotes it, not in parts or in other encodings.
 
-use primitives::lean::LeanSort as _;
 
 /// Shorter values are not replaced: they would match parts of ordinary words.
 const SHORTEST: usize = 4;
@@ -10,7 +9,7 @@ const SHORTEST: usize = 4;
 /// Replaces each secret by the text beside it; long ones first, since they may contain shorter ones.
 pub fn replace_secrets(text: String, mut secrets: Vec<(&str, String)>) -> String {
     secrets.retain(|(secret, _)| secret.len() >= SHORTEST);
-    secrets.lean_sort_by_key(|(secret, _)| std::cmp::Reverse(secret.len()));
+    secrets.sort_by_key(|(secret, _)| std::cmp::Reverse(secret.len()));
     let mut patterns: Vec<(String, &str)> = Vec::new();
     for (secret, shown) in &secrets {
         let quoted = format!("{secret:?}");

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use driver::{Driver, StartError, TaskId};
 use parking_lot::Mutex;
-use primitives::lean::LeanSort as _;
 use primitives::{AssignedDevice, NodeDevice};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
@@ -46,7 +45,7 @@ pub struct Plugins {
 impl Plugins {
     /// Launches the plugins and waits a few seconds for their first fingerprints.
     pub async fn start(mut configs: Vec<PluginConfig>, host: Host) -> Self {
-        configs.lean_sort_by(|a, b| a.name.cmp(&b.name));
+        configs.sort_by(|a, b| a.name.cmp(&b.name));
         // The tasks of a plugin that is no longer configured count as lost, so they must not keep running.
         for entry in std::fs::read_dir(&host.state_dir).into_iter().flatten().flatten() {
             if !configs.iter().any(|config| entry.file_name() == *config.name) {

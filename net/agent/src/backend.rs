@@ -20,7 +20,7 @@ use http_api::csi::VolumeLocks;
 use http_api::query::Consistency;
 use http_api::routes::SharedJobIndex;
 use http_api::{ApiError, Backend, Contact, Destination, Position, SearchLimits, Watch, access, forward};
-use lean_serde::json;
+use serde_json::json;
 use model::{JobLimits, Nanos, NodeId, Timestamp};
 use server::{NodePath, Server, WriteError};
 use server_link::QuicLink;

@@ -12,7 +12,6 @@ use control::csi::{Step, steps};
 use futures::future::BoxFuture;
 use http_api::csi::{Attempt, advance};
 use http_api::{Backend, Position, Watch};
-use model::lean::LeanSort as _;
 use model::{NodeId, csi_backoff};
 use state::tables::CsiKey;
 use state::watch::WatchKey;
@@ -106,7 +105,7 @@ impl Publisher {
         }
         // The longest wait goes first, so that steps which keep failing cannot starve the others.
         let mut due: Vec<_> = self.tried.iter().filter(|(_, tried)| tried.again_at <= now).collect();
-        due.lean_sort_by_key(|(_, tried)| tried.again_at);
+        due.sort_by_key(|(_, tried)| tried.again_at);
         for ((volume, node), tried) in due {
             if self.running.len() < MAX_RUNNING && self.busy.insert(volume.clone()) {
                 self.running.spawn(take_step(Arc::clone(backend), volume.clone(), *node, tried.failures));

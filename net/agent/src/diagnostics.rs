@@ -10,7 +10,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use http_api::{ApiError, Diagnostics, Schedulers};
-use lean_serde::json;
+use serde_json::json;
 use model::JobKind;
 use serde_json::Value;
 use server::WorkerSettings;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use client::{
     AllocStats, CheckResult, DeviceStats, DiskStats, GpuUsage, HostStats, Reading, TaskUsage, UsageOfTask,
 };
-use lean_serde::json;
+use serde_json::json;
 use serde_json::{Map, Value};
 
 /// A host's figures.

@@ -9,7 +9,6 @@ use std::net::IpAddr;
 use ipnet::IpNet;
 use nix::ifaddrs::getifaddrs;
 use nix::net::if_::InterfaceFlags;
-use primitives::lean::LeanSort as _;
 use regex::Regex;
 
 use crate::ConfigError;
@@ -100,7 +99,7 @@ fn addresses() -> Vec<HostAddress> {
             Some(HostAddress { name: entry.interface_name, ip, is_default })
         })
         .collect();
-    found.lean_sort_by_key(|one| (!one.is_default, one.ip.is_ipv6()));
+    found.sort_by_key(|one| (!one.is_default, one.ip.is_ipv6()));
     found
 }
 

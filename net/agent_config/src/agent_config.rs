@@ -468,8 +468,8 @@ impl AgentConfig {
         config.telemetry.prometheus_metrics = true;
         config.telemetry.publish_allocation_metrics = true;
         config.telemetry.publish_node_metrics = true;
-        config.plugins.insert("raw_exec".to_owned(), lean_serde::json!({ "enabled": true }));
-        config.plugins.insert("mock_driver".to_owned(), lean_serde::json!({}));
+        config.plugins.insert("raw_exec".to_owned(), serde_json::json!({ "enabled": true }));
+        config.plugins.insert("mock_driver".to_owned(), serde_json::json!({}));
         config
     }
 

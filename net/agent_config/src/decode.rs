@@ -87,7 +87,7 @@ fn plugin(name: &str, block: &mut Section<'_>, config: &mut AgentConfig) -> Resu
         Some(args) if !args.is_empty() => block.note("args", "this plugin is built in"),
         Some(_) | None => {}
     }
-    let known = config.plugins.entry(name.to_owned()).or_insert_with(|| lean_serde::json!({}));
+    let known = config.plugins.entry(name.to_owned()).or_insert_with(|| serde_json::json!({}));
     // Built-in drivers take the last of several blocks; Podman has one for each socket.
     if let Some(settings) = block.json("config", &|key| key == "socket" || !is_built_in(name)) {
         merge(known, settings);

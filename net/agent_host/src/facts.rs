@@ -5,7 +5,7 @@
 use std::fs;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-use lean_serde::json;
+use serde_json::json;
 use serde_json::{Map, Value};
 
 /// Parts of names that mean a secret.

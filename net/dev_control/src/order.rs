@@ -1,10 +1,10 @@
 //! Orders to a running dev cluster.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 /// An operation on a running dev cluster.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Order {
     /// Cut two regions or agents off from each other.
     Partition {

@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 /// Longest record in bytes.
@@ -15,7 +15,7 @@ const MAX_RECORD: u64 = 64 << 10;
 const MAX_RECORDS: usize = 256;
 
 /// A record of the resources that one dev cluster owns.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Record {
     /// Its process.
     pub pid: u32,

@@ -2,13 +2,13 @@
 //!
 //! Limits: types only, so that this crate is compiled beside `jobspec` and not after it.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::ApiError;
 
 /// A job file to parse.
-#[derive(Clone, Debug, Serialize, LeanDeserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ParseRequest {
     /// The text of the job file.
     pub source: String,

@@ -10,7 +10,7 @@ use futures::future::BoxFuture;
 use gossip::leaving::Listed;
 use gossip::{KeyOrder, KeyReport};
 use keyring::KeySource;
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::{NodeId, SecretId};
 use pki::rollover::{Stage, Step};
 use serde::Serialize;
@@ -39,7 +39,7 @@ pub struct RegionAuthority {
 }
 
 /// The certificates that a server gives a member of its region to keep it working.
-#[derive(Clone, Debug, Serialize, LeanDeserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct Membership {
     /// The authorities to trust, PEM.
@@ -50,7 +50,7 @@ pub struct Membership {
 }
 
 /// An agent that wants its certificate renewed, as the cluster knows it.
-#[derive(Clone, Serialize, LeanDeserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub enum Renewal {
     /// A server, by its id in consensus.
     Server(u64),

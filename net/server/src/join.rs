@@ -15,7 +15,6 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use futures::future::join_all;
-use model::lean::LeanSort as _;
 use raft::{Consensus, Member, MemberStatus, MembershipError, NodeInfo, Role, ServerId};
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -59,7 +58,7 @@ impl Seeds {
         });
         all.extend(join_all(found).await.into_iter().flatten());
         all.retain(|address| address != own);
-        all.lean_sort();
+        all.sort();
         all.dedup();
         all
     }

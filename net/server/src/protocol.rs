@@ -3,7 +3,6 @@
 //! Limits: a client's frame has at most [`CLIENT_FRAME`] bytes, a server's [`PEER_FRAME`].
 
 use control::Token;
-use lean_serde::LeanDeserialize;
 use model::link::{ClientMessage, ServerMessage};
 use model::{
     AllocUpdate, Blob, Eval, EvalId, JobKind, Name, Nanos, Node, NodeEvent, NodeId, Outcome, PlanResult,
@@ -34,7 +33,7 @@ impl Request for ToServer {
 }
 
 /// A server's description of itself to other servers.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Introduction {
     /// Its id in consensus.
     pub(crate) id: u64,
@@ -101,7 +100,7 @@ impl Introduction {
 }
 
 /// A request from one server to another, or to itself when it is the leader.
-#[derive(Debug, Clone, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) enum PeerRequest {
     /// Tells who is there.
     Hello(Introduction),
@@ -158,7 +157,7 @@ pub(crate) enum PeerRequest {
 }
 
 /// The answer to a [`PeerRequest`].
-#[derive(Debug, Clone, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) enum PeerResponse {
     /// The responding server and the servers that it knows.
     Hello { this: Introduction, known: Vec<Introduction> },
@@ -189,7 +188,7 @@ pub(crate) enum PeerResponse {
 }
 
 /// A host that uses a node ID, or wants to.
-#[derive(Debug, Clone, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Claimant {
     /// The name and addresses that it registers.
     pub(crate) host: String,
@@ -198,7 +197,7 @@ pub(crate) struct Claimant {
 }
 
 /// The progress of a server and its connected clients in adopting their region's certificate authority.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RotationProgress {
     /// The revision of the authority that the server has; each change has a higher one.
     pub revision: u64,
@@ -211,7 +210,7 @@ pub struct RotationProgress {
 }
 
 /// An evaluation handed to a worker of another server.
-#[derive(Debug, Clone, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct RemoteDelivery {
     pub(crate) eval: Eval,
     pub(crate) token: Token,

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use keyring::Keyring;
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use pki::rollover::{self, Authorities, Holding, Stage, Step};
 use primitives::Timestamp;
 use serde::Serialize;
@@ -23,7 +23,7 @@ use crate::error::{CertificateError, certificate_error};
 const LINKS: usize = 3;
 
 /// The form in which the authority is stored in the keyring, which seals it.
-#[derive(Serialize, LeanDeserialize)]
+#[derive(Serialize, Deserialize)]
 struct Stored {
     certificate: String,
     key: String,
@@ -38,7 +38,7 @@ struct Stored {
 }
 
 /// The authority that is trusted besides.
-#[derive(Clone, Serialize, LeanDeserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 struct Other {
     certificate: String,
     /// Its key, while it has yet to sign.

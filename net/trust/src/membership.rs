@@ -5,7 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use pki::admission::{RequestedRole, is_bound};
 use serde::Serialize;
 use wire::ca::CertInfo;
@@ -18,7 +18,7 @@ use crate::error::{CertificateError, certificate_error};
 pub(crate) const FILE: &str = "region.json";
 
 /// The certificates and key that an agent keeps as a member of its region.
-#[derive(Clone, Serialize, LeanDeserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Membership {
     /// Certificates of the authorities that it trusts, PEM. The one that signs comes first.
     pub(crate) authority: String,

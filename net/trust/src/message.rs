@@ -2,13 +2,13 @@
 //!
 //! Limits: MessagePack with named fields; a new field needs a default, and a new question may find a server that gives no answer.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use primitives::Blob;
 use serde::Serialize;
 use wire::{Region, Role};
 
 /// A request from a host.
-#[derive(Serialize, LeanDeserialize)]
+#[derive(Serialize, Deserialize)]
 pub(crate) enum Question {
     /// Asks which authority the server has.
     Who,
@@ -55,7 +55,7 @@ pub(crate) const NEEDS_TOKEN: &str = "it talks only to agents that have a certif
                                       release: make a token there ('nomadctl tls token') and use it here ('nomadctl tls init -token')";
 
 /// A host that wants a certificate.
-#[derive(Serialize, LeanDeserialize)]
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Application {
     /// Its name, for the log.
     pub(crate) name: String,
@@ -89,7 +89,7 @@ pub(crate) const ASKED: &str = "an application";
 pub(crate) const ANSWERED: &str = "a certificate";
 
 /// The server's answer.
-#[derive(Serialize, LeanDeserialize)]
+#[derive(Serialize, Deserialize)]
 #[serde(rename = "Answer")]
 pub(crate) enum TrustResponse {
     /// The server's identity.
@@ -114,7 +114,7 @@ pub(crate) enum TrustResponse {
 }
 
 /// A server, as it introduces itself to strangers.
-#[derive(Clone, Serialize, LeanDeserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct This {
     /// Its region.
     pub(crate) region: Region,
@@ -130,7 +130,7 @@ pub(crate) struct This {
 }
 
 /// A certificate and what belongs to it.
-#[derive(Serialize, LeanDeserialize)]
+#[derive(Serialize, Deserialize)]
 pub(crate) struct Certified {
     /// The certificate, PEM.
     pub(crate) certificate: String,

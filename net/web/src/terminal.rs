@@ -6,7 +6,7 @@
 use std::collections::VecDeque;
 
 use avt::{Color, Observation, Observer, Pen, Row, Terminal};
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 /// Most columns and rows.

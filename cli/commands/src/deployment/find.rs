@@ -4,7 +4,6 @@ use api::Client;
 use api::view::DeploymentView;
 use frontend::CommandError;
 use frontend::format::Length;
-use primitives::lean::LeanSort as _;
 
 use crate::id_prefix::IdPrefix;
 use crate::show;
@@ -18,7 +17,7 @@ pub(super) async fn find_deployment(
     let list = async |query| client.deployments().list(query).await;
     let asked = IdPrefix::new(wanted)?.matches(list, |deployment| &deployment.id).await;
     let mut found = asked.map_err(|error| CommandError::request("retrieving deployment", &error))?;
-    found.lean_sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
+    found.sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
     match found.len() {
         0 => Err(CommandError::failed(format!(
             "Error retrieving deployment: Deployment ID {wanted:?} matched no deployments"

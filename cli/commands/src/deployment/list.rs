@@ -5,7 +5,6 @@ use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::{Length, OutputArgs, document};
 use frontend::{CommandError, CommandResult, Exit};
-use primitives::lean::LeanSort as _;
 
 use crate::show;
 
@@ -38,7 +37,7 @@ impl ListArgs {
             context.ui.print(&text);
             return Ok(Exit::OK);
         }
-        reply.value.lean_sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
+        reply.value.sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
         context.ui.print(&show::deployment_list(&reply.value, Length::verbose(self.verbose)));
         Ok(Exit::OK)
     }

@@ -7,7 +7,6 @@ use frontend::follow::monitor_deployment;
 use frontend::format::{Length, OutputArgs, document};
 use frontend::span;
 use frontend::{CommandError, CommandResult, Exit};
-use primitives::lean::LeanSort as _;
 
 use super::find::find_deployment;
 use crate::show;
@@ -53,7 +52,7 @@ impl StatusArgs {
         let Some(wanted) = &self.id else {
             let found = client.deployments().list(Query::default()).await.map_err(retrieving)?;
             let mut found = document::DEPLOYMENT.of(found);
-            found.value.lean_sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
+            found.value.sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
             let text = self.output.render(&found.raw)?;
             context.ui.print(&text.unwrap_or_else(|| show::deployment_list(&found.value, length)));
             return Ok(Exit::OK);

@@ -5,7 +5,6 @@ use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::{Length, OutputArgs, document};
 use frontend::{CommandError, CommandResult, Exit};
-use primitives::lean::LeanSort as _;
 
 use super::find::{find_job, in_namespace};
 use crate::show;
@@ -48,7 +47,7 @@ impl AllocsArgs {
             return Ok(Exit::OK);
         }
         let mut allocs = reply.value;
-        allocs.lean_sort_by_key(|alloc| std::cmp::Reverse(alloc.create_index));
+        allocs.sort_by_key(|alloc| std::cmp::Reverse(alloc.create_index));
         context.ui.print(&show::alloc_table(&allocs, context.clock, Length::verbose(self.verbose)));
         Ok(Exit::OK)
     }

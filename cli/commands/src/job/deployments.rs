@@ -5,7 +5,6 @@ use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::{Length, OutputArgs, document};
 use frontend::{CommandError, CommandResult, Exit};
-use primitives::lean::LeanSort as _;
 
 use super::find::{find_job, in_namespace};
 use crate::show;
@@ -50,7 +49,7 @@ impl DeploymentsArgs {
         } else {
             let of = if self.all { JobQuery::All } else { JobQuery::Current };
             let mut reply = client.jobs().deployments(&job.id, of).await.map_err(failed)?;
-            reply.value.lean_sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
+            reply.value.sort_by_key(|deployment| std::cmp::Reverse(deployment.create_index));
             (reply.raw, show::deployment_list(&reply.value, length))
         };
         document::DEPLOYMENT.complete(&mut raw);

@@ -5,7 +5,7 @@ use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::{canonical_json, document, render_template};
 use frontend::{CommandError, CommandResult, Exit};
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use super::find::{find_job, in_namespace};

@@ -8,7 +8,7 @@ use frontend::follow::Monitor;
 use frontend::format::{Length, canonical_json, ordered_json};
 use frontend::job_file::{JobFile, JobFileArgs};
 use frontend::{CommandError, CommandResult, Exit};
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use super::launch::next_launch;

@@ -6,7 +6,6 @@ use frontend::GlobalArgs;
 use frontend::follow::Monitor;
 use frontend::format::Length;
 use frontend::{CommandError, CommandResult, Exit};
-use primitives::lean::LeanCollect as _;
 use serde_json::Value;
 
 use super::find::{find_job_where, in_namespace};
@@ -79,7 +78,7 @@ pub fn submission_of(answer: &Value) -> Submission {
     Submission {
         source: text("Source"),
         format: text("Format"),
-        variable_flags: flags.map(flag).collect_map(),
+        variable_flags: flags.map(flag).collect(),
         variables: text("Variables"),
     }
 }

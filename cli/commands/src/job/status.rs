@@ -7,7 +7,7 @@ use frontend::GlobalArgs;
 use frontend::format::{Length, OutputArgs, canonical_json, document};
 use frontend::{CommandError, CommandResult, Exit};
 use futures::StreamExt as _;
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use super::find::{find_job, in_namespace};

@@ -7,8 +7,7 @@ use frontend::GlobalArgs;
 use frontend::follow::Monitor;
 use frontend::format::{Length, canonical_json};
 use frontend::{CommandError, CommandResult, Exit};
-use lean_serde::json;
-use primitives::lean::LeanSort as _;
+use serde_json::json;
 
 use super::find::{find_job, in_namespace};
 
@@ -151,7 +150,7 @@ impl StopArgs {
             });
         }
         // Waiting jobs go first, or they would start in the room that the running ones leave.
-        jobs.lean_sort_by_key(|job| job.status != "pending");
+        jobs.sort_by_key(|job| job.status != "pending");
         Ok(jobs)
     }
 

@@ -5,7 +5,7 @@ use std::path::Path;
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandError, CommandResult, Exit};
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use crate::spec::{self, Spec};

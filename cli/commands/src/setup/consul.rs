@@ -3,7 +3,7 @@
 use api::{ApiError, Method, segment};
 use frontend::Context;
 use frontend::{CommandError, CommandResult, Exit};
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use super::{METHOD, TrustArgs, checked, done, fields, report_existing};

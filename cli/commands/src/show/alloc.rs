@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use api::view::{AllocStub, AllocView, CheckStatus, Metric, NetworkView, ResourceUsage};
 use frontend::format::{Clock, KeyValue, Length, Table, go_duration, metric_lines};
-use primitives::lean::LeanSort as _;
 
 use super::alloc_tasks::{short_tasks, task_sections};
 
@@ -155,7 +154,7 @@ pub(super) fn ports(network: &NetworkView, lead: &str) -> Vec<[String; 3]> {
 
 fn checks(checks: &BTreeMap<String, CheckStatus>) -> Option<String> {
     let mut sorted: Vec<&CheckStatus> = checks.values().collect();
-    sorted.lean_sort_by_key(|check| (&check.service, &check.task, &check.check));
+    sorted.sort_by_key(|check| (&check.service, &check.task, &check.check));
     let mut table = Table::new(&["Service", "Task", "Name", "Mode", "Status"]);
     for check in sorted {
         let task = if check.task.is_empty() { "(group)" } else { &check.task };

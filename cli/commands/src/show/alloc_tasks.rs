@@ -2,7 +2,6 @@
 
 use api::view::{AllocView, LifecycleView, TaskResourcesView, TaskStateView, TaskUsage};
 use frontend::format::{Clock, KeyValue, Table, ibytes, mebibytes};
-use primitives::lean::LeanSort as _;
 
 use super::AllocPage;
 use super::alloc::ports;
@@ -60,7 +59,7 @@ fn in_order(alloc: &AllocView) -> Vec<(&str, &TaskStateView)> {
             found.sidecar,
         ),
     };
-    tasks.lean_sort_by_key(|(name, _)| (rank(name), *name));
+    tasks.sort_by_key(|(name, _)| (rank(name), *name));
     tasks
 }
 

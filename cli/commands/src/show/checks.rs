@@ -2,7 +2,6 @@
 
 use api::view::CheckStatus;
 use frontend::format::Clock;
-use primitives::lean::LeanSort as _;
 
 /// Returns each check as a block, by service and name.
 #[must_use]
@@ -10,7 +9,7 @@ pub fn alloc_checks(mut checks: Vec<CheckStatus>, clock: &Clock) -> String {
     if checks.is_empty() {
         return "No checks found".to_owned();
     }
-    checks.lean_sort_by(|one, other| {
+    checks.sort_by(|one, other| {
         (&one.service, &one.task, &one.check).cmp(&(&other.service, &other.task, &other.check))
     });
     let blocks: Vec<String> = checks.iter().map(|check| block(check, clock)).collect();

@@ -3,7 +3,6 @@
 use api::view::{AllocStub, DeploymentView, EvalView, JobStub, JobSummary, JobView};
 use frontend::follow::{deployment_block, is_lost};
 use frontend::format::{Clock, KeyValue, Length, Table, metric_lines};
-use primitives::lean::LeanSort as _;
 
 use super::alloc_table;
 use super::eval::failures;
@@ -103,7 +102,7 @@ pub fn summary_table(summary: &JobSummary) -> String {
 
 fn evaluations(evals: &[EvalView], length: Length) -> String {
     let mut sorted: Vec<&EvalView> = evals.iter().collect();
-    sorted.lean_sort_by_key(|eval| std::cmp::Reverse(eval.create_index));
+    sorted.sort_by_key(|eval| std::cmp::Reverse(eval.create_index));
     let mut table = Table::new(&["ID", "Priority", "Triggered By", "Status", "Placement Failures"]);
     for eval in sorted {
         table.row([
@@ -180,7 +179,7 @@ fn actions(job: &JobView) -> Option<String> {
 /// Returns allocations as a table, the newest first.
 fn newest_first(allocs: &[AllocStub], clock: &Clock, length: Length) -> String {
     let mut sorted = allocs.to_vec();
-    sorted.lean_sort_by_key(|alloc| std::cmp::Reverse(alloc.create_index));
+    sorted.sort_by_key(|alloc| std::cmp::Reverse(alloc.create_index));
     alloc_table(&sorted, clock, length)
 }
 

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use api::view::{AllocView, HostStats, NodeView, ResourceUsage};
 use frontend::format::{Clock, KeyValue, Length, Table, go_duration, ibytes, mebibytes};
-use primitives::lean::{LeanCollect as _, LeanSort as _};
 
 /// Everything that is shown of a node.
 #[derive(Clone, Debug, Default)]
@@ -55,7 +54,7 @@ pub fn node_status(page: &NodePage, clock: &Clock, length: Length) -> String {
             .meta
             .iter()
             .map(|(key, value)| (key.clone(), value.clone().unwrap_or_default()))
-            .collect_map();
+            .collect();
         sections.push(format!("Meta\n{}", pairs(&meta)));
     }
     sections.join("\n\n")
@@ -239,7 +238,7 @@ fn allocations(allocs: &[AllocView], clock: &Clock, length: Length) -> String {
     header.extend(full.then_some("Eval ID"));
     header.extend(["Node ID", "Task Group", "Version", "Desired", "Status", "Created", "Modified"]);
     let mut sorted: Vec<&AllocView> = allocs.iter().collect();
-    sorted.lean_sort_by_key(|alloc| std::cmp::Reverse(alloc.create_time));
+    sorted.sort_by_key(|alloc| std::cmp::Reverse(alloc.create_time));
     let mut table = Table::new(&header);
     for alloc in sorted {
         let version = alloc.job.as_ref().map(|job| job.version.to_string()).unwrap_or_default();

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use api::view::{Member, Members, RaftConfiguration};
 use frontend::format::Table;
-use primitives::lean::LeanSort as _;
 
 /// Returns the servers as a table; `leaders` holds the leader's RPC address by region.
 ///
@@ -21,7 +20,7 @@ pub fn members(members: &Members, leaders: &BTreeMap<String, String>, verbose: b
         header.push("Revision");
     }
     let mut sorted: Vec<&Member> = members.members.iter().collect();
-    sorted.lean_sort_by(|left, right| left.name.cmp(&right.name));
+    sorted.sort_by(|left, right| left.name.cmp(&right.name));
     let mut table = Table::new(&header);
     for member in sorted {
         let mut row = vec![

@@ -2,7 +2,6 @@
 
 use api::view::{NamespaceServicesView, ServiceView};
 use frontend::format::{KeyValue, Length, Table};
-use primitives::lean::LeanSort as _;
 
 /// Returns services by name as a table, with their namespaces if asked for.
 #[must_use]
@@ -18,7 +17,7 @@ pub fn service_list(namespaces: &[NamespaceServicesView], of_all: bool) -> Strin
     if rows.is_empty() {
         return "No service registrations found".to_owned();
     }
-    rows.lean_sort_by(Ord::cmp);
+    rows.sort_by(Ord::cmp);
     let mut table =
         Table::new(if of_all { &["Service Name", "Namespace", "Tags"] } else { &["Service Name", "Tags"] });
     for (name, namespace, tags) in rows {

@@ -2,7 +2,6 @@
 
 use api::view::{JobDiff, JobView, ScaleStatusView};
 use frontend::format::{Clock, Detail, KeyValue, NONE, Table, canonical_json, colour_diff, job_diff};
-use primitives::lean::LeanSort as _;
 use serde_json::Value;
 
 /// Everything that is shown of a version.
@@ -48,7 +47,7 @@ pub fn scaling_events(found: &ScaleStatusView, clock: &Clock, verbose: bool) -> 
     if events.is_empty() {
         return "No events found".to_owned();
     }
-    events.lean_sort_by_key(|(_, event)| std::cmp::Reverse(event.time));
+    events.sort_by_key(|(_, event)| std::cmp::Reverse(event.time));
     let mut table = if verbose {
         Table::new(&["Task Group", "Count", "PrevCount", "Error", "Message", "Eval ID", "Date"])
     } else {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use api::{Client, Request};
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 use tokio::time::Instant;
 

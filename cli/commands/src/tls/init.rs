@@ -6,7 +6,7 @@ use std::time::SystemTime;
 use api::{Address, Client, ClientConfig, Request};
 use frontend::subcommands::one_thread;
 use frontend::{CommandError, CommandResult, Context, Exit};
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 use trust::redeem::{QUIC, Redeemed, redeem};
 use wire::ca::{CaRequest, ClusterCa, JoinToken, LeafRequest, key_and_request};

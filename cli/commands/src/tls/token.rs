@@ -4,7 +4,7 @@ use std::path::Path;
 
 use api::{Address, Client, ClientConfig, Request};
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
-use lean_serde::json;
+use serde_json::json;
 use primitives::Nanos;
 use serde_json::Value;
 

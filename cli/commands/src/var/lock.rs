@@ -14,7 +14,7 @@ use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::span;
 use frontend::{CommandError, CommandResult, Exit};
-use lean_serde::json;
+use serde_json::json;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use tokio::process::{Child, Command};

@@ -7,7 +7,7 @@ use clap::ValueEnum;
 use frontend::CommandError;
 use frontend::Context;
 use frontend::format::{KeyValue, render_template};
-use lean_serde::json;
+use serde_json::json;
 use serde_json::{Map, Value};
 
 /// The output format of a variable.

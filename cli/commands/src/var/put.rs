@@ -3,7 +3,7 @@
 use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::{CommandResult, Exit};
-use lean_serde::json;
+use serde_json::json;
 
 use super::conflict;
 use super::input::Input;

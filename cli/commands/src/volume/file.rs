@@ -1,7 +1,7 @@
 //! A volume as people write it.
 
 use frontend::CommandError;
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use super::csi_file;

@@ -6,7 +6,6 @@
 use std::path::{Path, PathBuf};
 
 use hcl2::functions::{FileAccess, FileAccessError};
-use primitives::lean::LeanSort as _;
 
 use crate::Environment;
 
@@ -50,7 +49,7 @@ impl FileAccess for LocalFiles {
     fn list(&self, directory: &str) -> Result<Vec<String>, FileAccessError> {
         let mut found = Vec::new();
         list_below(Path::new(directory), Path::new(directory), 0, &mut found)?;
-        found.lean_sort_by(Ord::cmp);
+        found.sort_by(Ord::cmp);
         Ok(found)
     }
 

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::lean::LeanSort as _;
 use model::{Alloc, AllocId, JobKey, Name, NodeId};
 use scheduler::GroupExplained;
 use state::State;
@@ -120,7 +119,7 @@ pub(super) fn moves(before: &State, after: &State) -> Vec<Move> {
         });
     }
     moves.extend(gone.values().map(|alloc| ends(alloc, after)));
-    moves.lean_sort();
+    moves.sort();
     moves
 }
 
@@ -167,6 +166,6 @@ pub(super) fn unplaced(before: &State, after: &State, asked: Option<&JobKey>) ->
             }
         }
     }
-    all.lean_sort_by_key(|unplaced| std::cmp::Reverse(unplaced.count - unplaced.before));
+    all.sort_by_key(|unplaced| std::cmp::Reverse(unplaced.count - unplaced.before));
     all
 }

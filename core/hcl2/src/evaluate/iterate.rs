@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use primitives::lean::LeanCollect as _;
 
 use crate::diagnostic::{Diagnostic, Failed};
 use crate::evaluate::{Evaluator, Scope};
@@ -74,7 +73,7 @@ impl Evaluator<'_> {
             let value = if looped.grouping { Some(Value::tuple(values)) } else { values.pop() };
             value.map(|value| (name, value))
         });
-        Ok(Value::object(entries.collect_map()))
+        Ok(Value::object(entries.collect()))
     }
 
     fn keyed(

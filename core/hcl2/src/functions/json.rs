@@ -4,7 +4,6 @@
 
 use std::rc::Rc;
 
-use primitives::lean::LeanCollect as _;
 
 use super::context::FunctionContext;
 use super::signature::{FunctionError, FunctionResult, text};
@@ -37,7 +36,7 @@ fn json_to_value(json: &serde_json::Value) -> Value {
         serde_json::Value::Array(items) => Value::tuple(items.iter().map(json_to_value).collect()),
         serde_json::Value::Object(entries) => {
             let entries = entries.iter().map(|(name, value)| (Rc::from(name.as_str()), json_to_value(value)));
-            Value::object(entries.collect_map())
+            Value::object(entries.collect())
         }
     }
 }

@@ -6,7 +6,6 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use primitives::lean::LeanCollect as _;
 
 use super::assign::{Assignment, Assignments, Origin};
 use super::declare::{Declaration, Validation};
@@ -48,7 +47,7 @@ fn check(
     let report = evaluator.report;
     only_itself(name, &validation.condition, evaluator)?;
     let own = Environment {
-        variables: std::iter::once((name.clone(), assignment.value.clone())).collect_map(),
+        variables: std::iter::once((name.clone(), assignment.value.clone())).collect(),
         locals: RefCell::default(),
         broken: RefCell::default(),
         files: None,

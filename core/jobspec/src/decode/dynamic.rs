@@ -8,7 +8,6 @@ use hcl2::diagnostic::{Diagnostic, Failed};
 use hcl2::evaluate::{Scope, entries_of};
 use hcl2::syntax::{Attribute, Block, Expr, ExprKind, Label, json_blocks};
 use hcl2::values::Value;
-use model::lean::LeanCollect as _;
 
 use super::instance::{BlockRef, Instance};
 use super::reader::Reader;
@@ -67,7 +66,7 @@ impl Reader<'_> {
         let block = Rc::new(block);
         for (key, value) in entries {
             let each =
-                Value::object([(Rc::from("key"), key), (Rc::from("value"), value)].into_iter().collect_map());
+                Value::object([(Rc::from("key"), key), (Rc::from("value"), value)].into_iter().collect());
             let scope = self.scope.with(iterator.clone(), each);
             let labels = self.labels(dynamic, labels, &scope)?;
             self.decoder.evaluator.budget.block().map_err(|error| {

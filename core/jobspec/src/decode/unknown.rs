@@ -4,7 +4,6 @@
 
 use hcl2::diagnostic::Diagnostic;
 use hcl2::syntax::{Attribute, Block};
-use model::lean::LeanSort as _;
 use text::nearest_name;
 
 use super::reader::Reader;
@@ -88,7 +87,7 @@ impl Reader<'_> {
     /// Returns the names that the block may have, for help when none is near.
     fn expected(&self) -> String {
         let mut names: Vec<&str> = self.attributes.iter().chain(&self.blocks).copied().collect();
-        names.lean_sort();
+        names.sort();
         names.dedup();
         format!("expected one of: {}", names.join(", "))
     }

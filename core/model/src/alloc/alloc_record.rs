@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use super::Assigned;
@@ -67,7 +67,7 @@ pub struct Alloc {
 }
 
 /// The fields that few allocations have.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AllocRare {
     /// Desired transitions, which wait for the next evaluation.
@@ -85,7 +85,7 @@ pub struct AllocRare {
 }
 
 /// A change of client status that the server recorded.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AllocState {
     /// The status.
     pub status: ClientStatus,
@@ -94,7 +94,7 @@ pub struct AllocState {
 }
 
 /// The network of an allocation as its client reports it.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct NetworkStatus {
     /// Interface inside the namespace.
@@ -106,7 +106,7 @@ pub struct NetworkStatus {
 }
 
 /// The health of an allocation in its deployment.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DeploymentHealth {
     /// Decided yet, and how.

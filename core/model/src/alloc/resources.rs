@@ -2,13 +2,13 @@
 //!
 //! CPU, memory and disk follow from the job's group and are not stored again.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::{AssignedDevice, Name};
 
 /// The resources assigned to one allocation.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Assigned {
     /// Ports of the group's network and of its tasks' own, in the order of the ask: static ones first.
@@ -20,7 +20,7 @@ pub struct Assigned {
 }
 
 /// A port that an allocation holds.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AssignedPort {
     /// Label in the job; `task/label` for a port of a task's own network.
     pub label: Name,
@@ -37,7 +37,7 @@ pub struct AssignedPort {
 }
 
 /// The resources that an allocation holds exclusively.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Exclusive {
     /// The resources of each task, in the order of the group.
@@ -45,7 +45,7 @@ pub struct Exclusive {
 }
 
 /// The resources that a task holds exclusively.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AssignedTask {
     /// The task.
     pub task: Name,

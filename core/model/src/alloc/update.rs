@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use super::NetworkStatus;
 use crate::{AllocId, ClientStatus, Name, ServiceInstance, TaskStates, Timestamp};
 
 /// A client's report on one allocation. It replaces the last report.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AllocUpdate {
     /// The allocation.
     pub id: AllocId,

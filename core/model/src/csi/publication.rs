@@ -1,6 +1,6 @@
 //! Publications of CSI volumes to nodes, and the servers' answer to a client that wants to mount one.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::document::GoMap;
@@ -8,7 +8,7 @@ use crate::lookup::Items;
 use crate::{CsiVolume, MountOptions, VolumeRequest};
 
 /// One way of using a volume: the `VolumeCapability` of the CSI specification, and the read-only flag.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct CsiAccess {
     /// The mode in which the volume is shared.
     pub access_mode: String,
@@ -39,7 +39,7 @@ impl CsiVolume {
 
 /// The record that a node may have a volume. It is written before the controller is asked to publish the volume, and
 /// removed after the controller has unpublished it.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct CsiPublication {
     /// Its progress.
     pub phase: PublicationPhase,
@@ -56,7 +56,7 @@ pub struct CsiPublication {
 }
 
 /// The progress of a publication.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PublicationPhase {
     /// The controller may or may not have published the volume.
     Publishing,
@@ -69,7 +69,7 @@ pub enum PublicationPhase {
 }
 
 /// The answer to a client that wants to mount a volume for an allocation.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum CsiClaim {
     /// It may.
     Granted(Box<CsiGrant>),
@@ -80,7 +80,7 @@ pub enum CsiClaim {
 }
 
 /// Everything that a node plugin needs to mount a volume.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct CsiGrant {
     /// The volume.
     pub volume: CsiVolume,

@@ -1,6 +1,6 @@
 //! Requests of servers to the CSI plugins of a node.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::document::GoMap;
@@ -8,7 +8,7 @@ use crate::lookup::Items;
 use crate::{CsiPublication, CsiTopology, CsiVolume};
 
 /// A request to a plugin. Every request may be repeated.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct CsiRequest {
     /// The volume. Operations that are not about a volume use only its `plugin_id`.
     pub volume: CsiVolume,
@@ -19,7 +19,7 @@ pub struct CsiRequest {
 }
 
 /// An operation of either service of a plugin.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum CsiOperation {
     /// A call to the controller service.
     Controller(Box<ControllerCall>),
@@ -33,7 +33,7 @@ pub enum CsiOperation {
 }
 
 /// A call to the controller service of a plugin.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum ControllerCall {
     /// Creates the volume.
     Create,
@@ -73,7 +73,7 @@ pub enum ControllerCall {
 }
 
 /// The answer of a plugin; each operation fills in the fields that it has.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CsiResponse {
     /// The volume that was created, or those that were listed.
@@ -91,7 +91,7 @@ pub struct CsiResponse {
 }
 
 /// A volume as its plugin describes it.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct ExternalVolume {
     /// The plugin's id for it.
     pub id: String,
@@ -114,7 +114,7 @@ pub struct ExternalVolume {
 }
 
 /// A snapshot of a volume.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct CsiSnapshot {
     /// The plugin's id for it.
     pub id: String,

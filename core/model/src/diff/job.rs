@@ -8,7 +8,6 @@ use super::annotate;
 use super::entry::{DiffType, GroupDiff, JobDiff, TaskDiff};
 use super::object::{Context, fields, objects};
 use super::shape::{GROUP, JOB, TASK};
-use crate::lean::LeanCollect as _;
 use crate::{Job, PlanAnnotations, Service, Task, TaskGroup};
 
 /// Returns the changes between two versions of a job and, with `annotations`, their consequences.
@@ -45,10 +44,10 @@ fn groups(old: Option<&Job>, new: Option<&Job>, annotations: Option<&PlanAnnotat
         job.into_iter()
             .flat_map(|job| &job.task_groups)
             .map(|group| (group.name.clone(), group.clone()))
-            .collect_map()
+            .collect()
     };
     let (old, new) = (side(old), side(new));
-    let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect_set();
+    let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
     let desired = |name: &str| annotations.and_then(|annotations| annotations.groups.get(name));
     names
         .into_iter()
@@ -90,10 +89,10 @@ fn tasks(old: Option<&TaskGroup>, new: Option<&TaskGroup>) -> Vec<TaskDiff> {
             .into_iter()
             .flat_map(|group| &group.tasks)
             .map(|task| (task.name.clone(), task.clone()))
-            .collect_map()
+            .collect()
     };
     let (old, new) = (side(old), side(new));
-    let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect_set();
+    let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
     names.into_iter().map(|name| task(name, old.get(name), new.get(name))).collect()
 }
 

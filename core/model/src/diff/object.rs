@@ -8,7 +8,6 @@ use super::config;
 use super::entry::{DiffType, FieldDiff, ObjectDiff};
 use super::matching;
 use super::shape::{Matching, Shape};
-use crate::lean::{LeanCollect as _, LeanSort as _};
 
 /// Whether unchanged fields are shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,7 +24,7 @@ fn scalars(document: Option<&Value>, shape: &Shape) -> BTreeMap<String, String> 
     let mut texts = BTreeMap::new();
     let Some(object) = document.and_then(Value::as_object) else { return texts };
     texts.extend(shape.defaults.iter().map(|&(name, text)| (name.to_owned(), text.to_owned())));
-    let nested: BTreeSet<&str> = shape.children.iter().map(|child| child.field).collect_set();
+    let nested: BTreeSet<&str> = shape.children.iter().map(|child| child.field).collect();
     let counts = |name: &str| {
         !nested.contains(name)
             && !shape.ignored.contains(&name)
@@ -76,7 +75,7 @@ pub(super) fn diff_texts(
     new: &BTreeMap<String, String>,
     context: Context,
 ) -> Vec<FieldDiff> {
-    let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect_set();
+    let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
     let side = |texts: &BTreeMap<String, String>, name: &String| texts.get(name).cloned().unwrap_or_default();
     names
         .into_iter()
@@ -156,7 +155,7 @@ pub(super) fn object(
 /// A list of strings: one field for each, whether it came, went or stayed.
 fn strings(name: &str, old: Option<&Value>, new: Option<&Value>) -> Option<ObjectDiff> {
     let side = |value: Option<&Value>| -> BTreeSet<String> {
-        value.and_then(Value::as_array).into_iter().flatten().filter_map(text).collect_set()
+        value.and_then(Value::as_array).into_iter().flatten().filter_map(text).collect()
     };
     let (before, after) = (side(old), side(new));
     let field = |old: &str, new: &str, change| FieldDiff {
@@ -170,7 +169,7 @@ fn strings(name: &str, old: Option<&Value>, new: Option<&Value>) -> Option<Objec
         before.difference(&after).map(|gone| field(gone, "", DiffType::Deleted)).collect();
     fields.extend(after.difference(&before).map(|came| field("", came, DiffType::Added)));
     fields.extend(before.intersection(&after).map(|same| field(same, same, DiffType::None)));
-    fields.lean_sort();
+    fields.sort();
     let change = match (before.is_empty(), after.is_empty()) {
         _ if before == after => DiffType::None,
         (true, _) => DiffType::Added,
@@ -185,7 +184,7 @@ fn lists(name: &str, old: Option<&Value>, new: Option<&Value>) -> Option<ObjectD
     let side = |value: Option<&Value>| -> BTreeMap<String, String> {
         let entries = value.and_then(Value::as_object).into_iter().flatten();
         let joined = |items: &Vec<Value>| items.iter().filter_map(text).collect::<Vec<_>>().join(",");
-        entries.filter_map(|(list, items)| Some((list.clone(), joined(items.as_array()?)))).collect_map()
+        entries.filter_map(|(list, items)| Some((list.clone(), joined(items.as_array()?)))).collect()
     };
     let fields = diff_texts(&side(old), &side(new), Context::All);
     let change = DiffType::of(old, new);
@@ -198,7 +197,7 @@ fn lists(name: &str, old: Option<&Value>, new: Option<&Value>) -> Option<ObjectD
 }
 
 fn sort(objects: &mut [ObjectDiff]) {
-    objects.lean_sort_by(|a, b| {
+    objects.sort_by(|a, b| {
         let order = (&a.name, a.change, a.fields.len(), a.objects.len());
         order.cmp(&(&b.name, b.change, b.fields.len(), b.objects.len())).then_with(|| a.fields.cmp(&b.fields))
     });

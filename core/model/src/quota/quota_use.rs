@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::{Name, Task, TaskGroup};
@@ -14,7 +14,7 @@ use crate::{Name, Task, TaskGroup};
 const UNBOUNDED_MB: u64 = 1 << 40;
 
 /// The quota usage of one or more allocations.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct QuotaUse {
     /// CPU in MHz, of tasks without cores of their own.

@@ -2,7 +2,7 @@
 //!
 //! Numbers: 0 is no limit, less than 0 forbids. Devices are limited by being named, and 0 forbids them.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::{DeviceAsk, Name, NetworkAsk, Numa, QuotaUse, document};
@@ -183,7 +183,7 @@ impl QuotaLimit {
 }
 
 /// A specification in the region that keeps it.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct Quota {
     /// Its specification for all regions.
     pub spec: QuotaSpec,

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use super::{ExhaustedAsk, NearMiss};
 use crate::{Name, NodeId};
 
 /// Counts and filters shared by the placements of one pass.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PassMetrics {
     /// Pool that was searched.
@@ -44,7 +44,7 @@ pub struct PassMetrics {
 }
 
 /// One term of a node's score.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum ScorePart {
     /// Fill of CPU and memory (`binpack` and `spread` algorithms).
     Binpack,
@@ -81,7 +81,7 @@ impl ScorePart {
 }
 
 /// The score of one node, term by term.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct NodeScore {
     /// The node.
     pub node: NodeId,
@@ -92,7 +92,7 @@ pub struct NodeScore {
 }
 
 /// The API's AllocMetric: the pass, this placement's best nodes, and the count of coalesced failures.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AllocMetric {
     /// Counts of the pass; shared by its placements.

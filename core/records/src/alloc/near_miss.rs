@@ -2,13 +2,13 @@
 //!
 //! Limits: at most [`NearMiss::MOST`] reasons are kept, those with the most nodes.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::{Name, NodeId};
 
 /// One reason, how many nodes it holds for, and the node that came closest.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NearMiss {
     /// The reason in words, as metrics count it: a constraint, a missing thing, or a dimension.
     pub reason: Name,
@@ -35,7 +35,7 @@ impl NearMiss {
 }
 
 /// The way in which a node falls short.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Lack {
     /// There is too little of something.
     Short {
@@ -59,7 +59,7 @@ pub enum Lack {
 }
 
 /// One task's request in the dimensions that nodes were short of.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ExhaustedAsk {
     /// CPU in MHz; 0 where no node was short of it.

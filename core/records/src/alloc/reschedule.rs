@@ -1,12 +1,12 @@
 //! The history of moves of an allocation.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::{AllocId, Nanos, NodeId, Timestamp};
 
 /// Earlier moves, oldest first.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RescheduleTracker {
     /// At most those within the policy's interval, or the last five.
@@ -16,7 +16,7 @@ pub struct RescheduleTracker {
 }
 
 /// One move.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RescheduleEvent {
     /// The time of the move.
     pub time: Timestamp,

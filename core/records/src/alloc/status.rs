@@ -1,6 +1,6 @@
 //! Statuses of an allocation: the one that servers want and the one that its client reports.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::word::words;
@@ -52,7 +52,7 @@ impl DesiredStatus {
 }
 
 /// The reason that the server changed an allocation's desired status. The view puts it into words.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum StopReason {
     /// Nothing changed.
     #[default]
@@ -104,7 +104,7 @@ impl StopReason {
 }
 
 /// Desired transitions, which wait for the next evaluation of the job.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AllocTransition {
     /// Move it to another node.

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::{Name, Nanos, Timestamp};
 
 /// Something that happened to a task.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TaskEvent {
     /// The time of the event.
     pub time: Timestamp,
@@ -17,7 +17,7 @@ pub struct TaskEvent {
 }
 
 /// The kind of an event in a task's life.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TaskEventKind {
     /// The client took it on.
     Received,

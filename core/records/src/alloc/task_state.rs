@@ -1,6 +1,6 @@
 //! Task states, as the client reports them.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use super::TaskEvent;
@@ -20,7 +20,7 @@ words! {
 }
 
 /// The state of one task, as the client reports it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TaskState {
     /// The stage of its life.
     pub state: RunState,

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::{AllocId, Name, Timestamp};
 
 /// The node service or the controller service of a storage plugin on one node.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CsiNodePlugin {
     /// Whether it works now.
@@ -27,7 +27,7 @@ pub struct CsiNodePlugin {
 }
 
 /// A running plugin task.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CsiInstance {
     /// Its allocation.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use super::NodeResources;
@@ -24,7 +24,7 @@ words! {
 }
 
 /// A host that runs allocations.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Node {
     /// Its id; stays the same while its data directory exists.
     pub id: NodeId,
@@ -181,7 +181,7 @@ fn share_texts(own: &mut BTreeMap<Name, Name>, other: &BTreeMap<Name, Name>) {
 }
 
 /// A driver of a node.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DriverInfo {
     /// Whether the driver can work here at all.
     pub detected: bool,
@@ -221,7 +221,7 @@ words! {
 }
 
 /// The last drain of a node.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LastDrain {
     /// The start time.
     pub started_at: Timestamp,
@@ -234,7 +234,7 @@ pub struct LastDrain {
 }
 
 /// The requester of a drain, and the reason.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DrainNote {
     /// The accessor of the caller's token.
     pub accessor: Name,
@@ -243,7 +243,7 @@ pub struct DrainNote {
 }
 
 /// The settings of a node's drain.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DrainStrategy {
     /// Time allowed; negative means at once, 0 without limit.
     pub deadline: Nanos,
@@ -259,7 +259,7 @@ pub struct DrainStrategy {
 }
 
 /// Something that happened to a node.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeEvent {
     /// The time of the event.
     pub time: Timestamp,

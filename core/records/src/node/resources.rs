@@ -1,12 +1,12 @@
 //! Resources of a node.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::{Core, HostNetwork, Name, NodeDevice, PortRange};
 
 /// The total resources of a node.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct NodeResources {
     /// CPU in MHz over all cores.
@@ -30,7 +30,7 @@ pub struct NodeResources {
 }
 
 /// An address of a node.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeNetwork {
     /// `host`, `bridge`, `cni/<name>`.
     pub mode: Name,

@@ -7,7 +7,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::lean::LeanSort as _;
 use model::{Alloc, AllocId, GroupAsk, Job, Name, NodeId, Task, TaskGroup};
 
 use super::change::{Change, Resource};
@@ -31,7 +30,7 @@ struct Candidate {
 /// The changes that would do, the smallest first. Each was tried.
 pub(super) fn needed(trial: &Trial<'_>, nodes: &[NodeExplained]) -> Vec<Change> {
     let mut candidates = candidates(trial, &Closed::of(nodes));
-    candidates.lean_sort_by(|left, right| {
+    candidates.sort_by(|left, right| {
         left.cost.total_cmp(&right.cost).then_with(|| right.nodes.cmp(&left.nodes))
     });
     candidates.truncate(Change::TRIES);
@@ -175,7 +174,7 @@ fn free(trial: &Trial<'_>, resource: Resource, short: Short) -> Option<Candidate
     if let Some((_, alloc)) = single {
         stopping.push(alloc.id);
     } else {
-        held.lean_sort_by_key(|(held, alloc)| (std::cmp::Reverse(*held), alloc.job.priority, alloc.id));
+        held.sort_by_key(|(held, alloc)| (std::cmp::Reverse(*held), alloc.job.priority, alloc.id));
         let mut freed = 0;
         for (held, alloc) in held.into_iter().take(STOPPED) {
             if freed < short.by {

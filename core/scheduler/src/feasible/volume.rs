@@ -4,7 +4,6 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use model::lean::LeanCollect as _;
 use model::{HostVolume, Job, Node, TaskGroup, VolumeRequest};
 use state::State;
 
@@ -64,7 +63,7 @@ impl VolumeCheck {
             let claims = state
                 .volume_claims()
                 .filter(|claim| claim.volume_name == request.ask.source && claim.is_of(&key, &group.name));
-            let held: BTreeSet<String> = claims.map(|claim| claim.volume_id.clone()).collect_set();
+            let held: BTreeSet<String> = claims.map(|claim| claim.volume_id.clone()).collect();
             let enough = i64::try_from(held.len()).is_ok_and(|held| held > 0 && held >= group.count);
             request.held = enough.then_some(held);
         }

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::lean::LeanCollect as _;
 use model::{
     Alloc, ClientStatus, DeploymentId, Eval, InPlaceUpdate, Job, Name, NodeId, Outcome, PlacementRare,
     StopReason,
@@ -97,7 +96,7 @@ fn reconcile(
     let mut stay = Stay::new(scope.snapshot, scope.job);
     let mut names: Vec<Name> =
         scope.job.task_groups.iter().map(|group| Name::from(group.name.as_str())).collect();
-    let known: BTreeSet<Name> = names.iter().cloned().collect_set();
+    let known: BTreeSet<Name> = names.iter().cloned().collect();
     names.extend(by_group.keys().filter(|name| !known.contains(*name)).cloned());
     let mut outcomes = Vec::with_capacity(names.len());
     for (at, name) in names.into_iter().enumerate() {

@@ -6,7 +6,6 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use model::lean::{LeanCollect as _, LeanSort as _};
 use model::{Alloc, Node, NodeDevice, TaskGroup};
 
 use crate::assign_task::{Unmet, unmet_devices, usable};
@@ -43,7 +42,7 @@ fn holders(
 ) -> Option<Vec<Arc<Alloc>>> {
     let mut holding: Vec<(u64, &Arc<Alloc>)> =
         open.iter().map(|alloc| (held(alloc, device), *alloc)).filter(|holder| holder.0 > 0).collect();
-    holding.lean_sort_by_key(|(held, alloc)| (alloc.job.priority, Reverse(*held), alloc.id));
+    holding.sort_by_key(|(held, alloc)| (alloc.job.priority, Reverse(*held), alloc.id));
     let needed = unmet.ask.count.saturating_sub(free);
     let mut freed = 0;
     let mut taken: Vec<(u64, &Arc<Alloc>)> = Vec::new();
@@ -58,7 +57,7 @@ fn holders(
         return None;
     }
     // The largest are enough more often.
-    taken.lean_sort_by_key(|(held, alloc)| (Reverse(*held), alloc.job.priority, alloc.id));
+    taken.sort_by_key(|(held, alloc)| (Reverse(*held), alloc.job.priority, alloc.id));
     let mut left = needed;
     let mut kept = Vec::new();
     for (held, alloc) in taken {
@@ -83,7 +82,7 @@ fn held(alloc: &Alloc, device: &NodeDevice) -> u64 {
 
 /// The sum of the different priorities.
 fn cost(allocs: &[Arc<Alloc>]) -> i64 {
-    allocs.iter().map(|alloc| alloc.job.priority).collect_set().into_iter().sum()
+    allocs.iter().map(|alloc| alloc.job.priority).collect().into_iter().sum()
 }
 
 /// Takes allocations with bandwidth away until there is enough of it; none when there never is.

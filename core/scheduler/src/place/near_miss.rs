@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use model::lean::{LeanCollect as _, LeanSort as _};
 use model::{ExhaustedAsk, Lack, Name, NearMiss, Node, PassMetrics, TaskGroup};
 
 use super::GroupPass;
@@ -85,7 +84,7 @@ impl GroupPass {
             };
             (Name::from(task.name.as_str()), ask)
         })
-        .collect_map()
+        .collect()
     }
 
     fn near_misses(&self, cluster: &mut Cluster<'_>, index: u32, rows: Range<usize>) -> Vec<NearMiss> {
@@ -117,7 +116,7 @@ impl GroupPass {
                 })
             })
             .collect();
-        found.lean_sort_by_key(|miss| Reverse(miss.nodes));
+        found.sort_by_key(|miss| Reverse(miss.nodes));
         found.truncate(NearMiss::MOST);
         found
     }

@@ -7,7 +7,6 @@ use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::lean::LeanSort as _;
 use model::{Alloc, AllocId, JobKey, Name, NodeId, NodeScore, ScorePart};
 
 use super::group_pass::GroupPass;
@@ -77,7 +76,7 @@ impl GroupPass {
             }
         }
         let (_, _, mut chosen) = best?;
-        scores.lean_sort_by(|left, right| right.score.total_cmp(&left.score));
+        scores.sort_by(|left, right| right.score.total_cmp(&left.score));
         scores.truncate(5);
         chosen.selection.scores = scores;
         Some(chosen)

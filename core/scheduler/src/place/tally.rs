@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use model::Name;
-use model::lean::LeanCollect as _;
 
 use crate::fits::Misfit;
 
@@ -125,5 +124,5 @@ fn by_class(counts: &Counts, classes: &[Name]) -> BTreeMap<Name, u32> {
 }
 
 fn nonzero<'c>(counts: impl Iterator<Item = (&'c u32, &'c Name)>) -> BTreeMap<Name, u32> {
-    counts.filter(|(count, _)| **count > 0).map(|(count, name)| (name.clone(), *count)).collect_map()
+    counts.filter(|(count, _)| **count > 0).map(|(count, name)| (name.clone(), *count)).collect()
 }

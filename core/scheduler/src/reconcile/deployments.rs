@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use model::lean::LeanCollect as _;
 use model::{Deployment, DeploymentId, DeploymentStatus, DeploymentUpdate, Eval, Job, Name, Timestamp};
 use state::State;
 
@@ -67,7 +66,7 @@ pub(crate) fn settle(
     }
     let groups =
         outcomes.iter_mut().filter_map(|outcome| Some((outcome.group.clone(), outcome.deployment.take()?)));
-    let groups = groups.collect_map();
+    let groups = groups.collect();
     if groups.is_empty() {
         return None;
     }

@@ -1,6 +1,5 @@
 //! Differences between job versions that force a replacement instead of an update in place.
 
-use model::lean::LeanSort as _;
 use model::{ConsulBlock, Job, NetworkAsk, Resources, Service, Task, TaskGroup};
 
 /// Whether a group changed so that its allocations have to be replaced.
@@ -82,8 +81,8 @@ fn without_values(network: &NetworkAsk) -> NetworkAsk {
     for port in &mut network.dynamic_ports {
         port.value = 0;
     }
-    network.reserved_ports.lean_sort_by(|left, right| left.label.cmp(&right.label));
-    network.dynamic_ports.lean_sort_by(|left, right| left.label.cmp(&right.label));
+    network.reserved_ports.sort_by(|left, right| left.label.cmp(&right.label));
+    network.dynamic_ports.sort_by(|left, right| left.label.cmp(&right.label));
     network
 }
 

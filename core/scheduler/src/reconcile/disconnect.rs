@@ -3,7 +3,6 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
-use model::lean::LeanSort as _;
 use model::{Alloc, AllocState, ClientStatus, DesiredStatus, EvalId, Nanos, RunState, StopReason, Timestamp};
 
 use super::canary::take;
@@ -23,7 +22,7 @@ pub(super) fn mark_unknown(
     mut allocs: Vec<Arc<Alloc>>,
 ) {
     let due = |alloc: &Alloc| scope.now + lost_after(alloc.task_group()).unwrap_or(Nanos::ZERO);
-    allocs.lean_sort_by_key(|alloc| (due(alloc), alloc.id));
+    allocs.sort_by_key(|alloc| (due(alloc), alloc.id));
     let times: Vec<Timestamp> = allocs.iter().map(|alloc| due(alloc)).collect();
     let ids = followups.disconnect(&times);
     outcome.desired.disconnect += allocs.len() as u64;
@@ -74,7 +73,7 @@ pub(super) fn reconnect(
         false
     });
     // Several of one line may be back at once: the first decides about those that followed it.
-    reconnecting.lean_sort_by_key(|alloc| (alloc.create_index, alloc.id));
+    reconnecting.sort_by_key(|alloc| (alloc.create_index, alloc.id));
     let mut back = Vec::new();
     while !reconnecting.is_empty() {
         let alloc = reconnecting.remove(0);

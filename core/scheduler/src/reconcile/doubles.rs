@@ -6,7 +6,6 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::lean::LeanSort as _;
 use model::{Alloc, AllocId, ClientStatus};
 
 use super::names::Names;
@@ -27,7 +26,7 @@ pub(super) fn find<'a>(
     let mut namesakes: Vec<&Arc<Alloc>> = allocs
         .filter(|alloc| shared.contains(&alloc.index) && !alloc.is_terminal() && runs_here(scope, alloc))
         .collect();
-    namesakes.lean_sort_by_key(|alloc| {
+    namesakes.sort_by_key(|alloc| {
         let unhealthy = alloc.health.is_some_and(|health| health.healthy == Some(false));
         let idle = unhealthy || alloc.client != ClientStatus::Running;
         (alloc.transition().should_migrate(), idle, Reverse(alloc.job.job_modify_index), alloc.id)

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::lean::LeanSort as _;
 use model::{
     Alloc, AllocId, ClientStatus, DeploymentGroup, Eval, EvalId, EvalStatus, Name, Nanos, StopReason,
     TaskGroup, Timestamp, Update,
@@ -261,7 +260,7 @@ fn note_later(
     followups: &mut Followups<'_>,
     mut later: Vec<(Timestamp, Arc<Alloc>)>,
 ) {
-    later.lean_sort_by_key(|(at, alloc)| (*at, alloc.id));
+    later.sort_by_key(|(at, alloc)| (*at, alloc.id));
     let times: Vec<Timestamp> = later.iter().map(|entry| entry.0).collect();
     let ids = followups.reschedule(&times);
     outcome.desired.reschedule_later += later.len() as u64;

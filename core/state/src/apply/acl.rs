@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use acl::SecretHash;
 use governance::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, OneTimeToken};
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::{Name, Secret, Timestamp};
 use serde::Serialize;
 
@@ -12,7 +12,7 @@ use super::{ApplyError, Change, Table};
 use crate::txn::Txn;
 
 /// Every write about who may do what. Documents are valid and have their ids and times.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum AclCommand {
     /// Makes the first token.
     Bootstrap {

@@ -3,7 +3,7 @@
 //! Limits: no plan is verified, since nothing new is started. Nodes count the room of such allocations as reserved until
 //! they hear of the adoption.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::{
     AllocId, Assigned, DeploymentId, Eval, Job, JobKey, Name, NodeId, PassMetrics, Placement, PlacementRun,
     Plan,
@@ -15,7 +15,7 @@ use crate::State;
 use crate::txn::Txn;
 
 /// A job of another cluster with the allocations that run of it.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct JobAdoption {
     /// The versions that run, oldest first.
     pub versions: Vec<AdoptedVersion>,
@@ -24,7 +24,7 @@ pub struct JobAdoption {
 }
 
 /// One version of an adopted job.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AdoptedVersion {
     /// The job.
     pub job: Job,
@@ -33,7 +33,7 @@ pub struct AdoptedVersion {
 }
 
 /// An allocation as its client has it.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AdoptedAlloc {
     /// Its id.
     pub id: AllocId,

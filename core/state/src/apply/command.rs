@@ -1,7 +1,7 @@
 //! Every write there is.
 
 use governance::{Namespace, NodePool};
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::{
     AllocId, AllocTransition, AllocUpdate, AutopilotConfig, DeploymentId, DeploymentUpdate, DrainNote,
     DrainStrategy, Eval, EvalId, Job, JobKey, JobSubmission, Name, Node, NodeEvent, NodeId, NodeStatus, Plan,
@@ -93,7 +93,7 @@ impl Table {
 }
 
 /// One entry of the log: a command and the leader's time.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Entry {
     /// The leader's clock. `apply` never lets time go back.
     pub now: Timestamp,
@@ -102,7 +102,7 @@ pub struct Entry {
 }
 
 /// Every write there is.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum Command {
     /// Names the cluster, once; later ones change nothing.
     InitCluster {
@@ -347,7 +347,7 @@ pub enum Command {
 }
 
 /// A job to register.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct JobRegistration {
     /// The job, canonical and valid.
     pub job: Job,
@@ -363,7 +363,7 @@ pub struct JobRegistration {
 }
 
 /// The origin of a registration.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum RegisteredBy {
     /// Somebody's request.
     #[default]
@@ -378,7 +378,7 @@ pub enum RegisteredBy {
 }
 
 /// Plans that were verified one after the other, and are committed together or not at all.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PlanGroup {
     /// Its name, which no other group has.
     pub id: u64,
@@ -398,7 +398,7 @@ impl PlanGroup {
 }
 
 /// A plan that was verified, and the evaluations to store with it.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PlanCommit {
     /// The remaining part of the plan.
     pub plan: Plan,
@@ -407,7 +407,7 @@ pub struct PlanCommit {
 }
 
 /// A batch of objects that are no longer needed.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct GcBatch {
     /// Evaluations.

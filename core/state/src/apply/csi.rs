@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::{AllocId, CsiPublication, CsiVolume, Name, NodeId, PublicationPhase, Sealed};
 use serde::Serialize;
 
@@ -13,7 +13,7 @@ use crate::tables::{CsiDetails, CsiKey};
 use crate::txn::Txn;
 
 /// Every write about volumes of storage plugins.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum CsiCommand {
     /// Makes volumes known that their plugins have: all of them or none.
     Register(Vec<CsiVolume>),
@@ -49,7 +49,7 @@ pub enum CsiCommand {
 }
 
 /// A new or changed volume; see [`CsiDetails`] for the fields beside it.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct CsiUpsert {
     /// The volume, without its secrets.
     pub volume: CsiVolume,

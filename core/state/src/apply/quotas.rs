@@ -1,6 +1,6 @@
 //! Quotas: stored by request; what they limit of variables and volumes is checked when those are written.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::{DynamicVolume, Name, Quota, VariableKey};
 use serde::Serialize;
 
@@ -9,7 +9,7 @@ use crate::State;
 use crate::txn::Txn;
 
 /// Every write about quotas.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum QuotaCommand {
     /// Creates or changes a quota.
     Upsert(Box<Quota>),

@@ -1,6 +1,6 @@
 //! Root keys: added, made active, and forgotten once nothing needs them.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::{PublicKey, RootKey, RootKeyId, RootKeyState, Timestamp};
 use serde::Serialize;
 
@@ -9,7 +9,7 @@ use crate::State;
 use crate::txn::Txn;
 
 /// A write of root keys.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum KeyringCommand {
     /// Adds a key that most servers have by now.
     Add {

@@ -11,7 +11,7 @@
 
 use std::sync::Arc;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::{LockId, RootKeyId, Sealed, Timestamp, Variable, VariableKey, VariableLock};
 use serde::Serialize;
 
@@ -19,7 +19,7 @@ use super::{ApplyError, Change, Reply};
 use crate::txn::Txn;
 
 /// A write of variables.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum VariableCommand {
     /// Creates a variable or replaces its items.
     Write {
@@ -78,7 +78,7 @@ pub enum VariableCommand {
 }
 
 /// Items that were sealed anew.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Resealed {
     /// The key of the variable.
     pub key: VariableKey,

@@ -1,6 +1,6 @@
 //! Dynamic volumes: stored by request, ready while their node has them; claims of groups that stay with theirs.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::{Alloc, AllocId, DynamicVolume, JobKey, Name, NodeId, NodeStatus, VolumeClaim};
 use serde::Serialize;
 
@@ -8,7 +8,7 @@ use super::{ApplyError, Change};
 use crate::txn::Txn;
 
 /// Every write about volumes.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub enum VolumeCommand {
     /// Stores a dynamic volume that its node has made or found.
     Upsert(Box<DynamicVolume>),

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use governance::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, OneTimeToken};
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 use crate::State;
 
 /// A row about who may do what.
-#[derive(Serialize, LeanDeserialize)]
+#[derive(Serialize, Deserialize)]
 pub(super) enum AclRow {
     /// Index at which the first token was made.
     Bootstrapped(u64),

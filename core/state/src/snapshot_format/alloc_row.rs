@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::{
     Alloc, AllocId, AllocMetric, AllocRare, Assigned, AutopilotConfig, ClientStatus, CsiVolume,
     DeploymentHealth, DeploymentId, DesiredStatus, EvalId, Job, JobKey, JobSubmission, Name, NodeId,
@@ -15,7 +15,7 @@ use crate::tables::{CsiDetails, CsiKey, JobRecord, JobSummary};
 use crate::texts::Texts;
 
 /// The root of a state.
-#[derive(Serialize, LeanDeserialize)]
+#[derive(Serialize, Deserialize)]
 pub(super) struct RootRow {
     pub(super) index: u64,
     pub(super) base: u64,
@@ -42,7 +42,7 @@ pub(super) struct RootRow {
 }
 
 /// A version of a job.
-#[derive(Serialize, LeanDeserialize)]
+#[derive(Serialize, Deserialize)]
 pub(super) struct JobRow {
     /// Without its groups if they are those of its parent, which comes before.
     pub(super) job: Arc<Job>,
@@ -52,7 +52,7 @@ pub(super) struct JobRow {
 }
 
 /// The place of a job version in the state.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum JobPlace {
     /// It is the current version.
     Current,
@@ -62,32 +62,32 @@ pub(super) enum JobPlace {
     Forgotten,
 }
 
-#[derive(Serialize, LeanDeserialize)]
+#[derive(Serialize, Deserialize)]
 pub(super) struct SubmissionRow {
     pub(super) key: JobKey,
     pub(super) submission: Arc<JobSubmission>,
 }
 
-#[derive(Serialize, LeanDeserialize)]
+#[derive(Serialize, Deserialize)]
 pub(super) struct ServicesRow {
     pub(super) alloc: AllocId,
     pub(super) services: Arc<Vec<ServiceRegistration>>,
 }
 
-#[derive(Serialize, LeanDeserialize)]
+#[derive(Serialize, Deserialize)]
 pub(super) struct SummaryRow {
     pub(super) key: JobKey,
     pub(super) summary: Arc<JobSummary>,
 }
 
-#[derive(Serialize, LeanDeserialize)]
+#[derive(Serialize, Deserialize)]
 pub(super) struct JobRecordRow {
     pub(super) key: JobKey,
     pub(super) record: Arc<JobRecord>,
 }
 
 /// A piece of a saved state on its way.
-#[derive(Serialize, LeanDeserialize)]
+#[derive(Serialize, Deserialize)]
 pub(super) struct PieceRow {
     pub(super) id: u128,
     pub(super) since: Timestamp,
@@ -95,7 +95,7 @@ pub(super) struct PieceRow {
 }
 
 /// The row counts, which reveal a snapshot that was cut off between frames.
-#[derive(Serialize, LeanDeserialize)]
+#[derive(Serialize, Deserialize)]
 pub(super) struct EndRow {
     pub(super) nodes: u64,
     pub(super) jobs: u64,
@@ -105,7 +105,7 @@ pub(super) struct EndRow {
 }
 
 /// An allocation; its fields are stored in this order, without names. `alloc_decoder` reads them in that order.
-#[derive(Serialize, LeanDeserialize)]
+#[derive(Serialize, Deserialize)]
 pub(super) struct AllocRow {
     pub(super) id: AllocId,
     pub(super) eval: EvalId,

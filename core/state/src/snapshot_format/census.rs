@@ -4,7 +4,6 @@
 
 use std::io::{self, Read};
 
-use model::lean::LeanSort as _;
 
 use super::ReadError;
 use super::frame::{Head, Kind, read_start};
@@ -34,7 +33,7 @@ pub fn census(input: &mut dyn Read) -> Result<Vec<Census>, ReadError> {
             return Err(ReadError::Incomplete);
         }
         if head.kind == Kind::End {
-            counts.lean_sort_by(|left, right| right.bytes.cmp(&left.bytes).then(left.kind.cmp(right.kind)));
+            counts.sort_by(|left, right| right.bytes.cmp(&left.bytes).then(left.kind.cmp(right.kind)));
             return Ok(counts);
         }
         let kind = head.kind.name();

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use imbl::{OrdMap, OrdSet};
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::{Alloc, AllocId, CsiPublication, CsiVolume, Job, Name, NodeId, Sealed, TaskGroup, VolumeRequest};
 use serde::Serialize;
 
@@ -33,7 +33,7 @@ pub struct CsiUse {
 }
 
 /// The data that the servers keep about a volume besides its public document.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CsiDetails {
     /// Its secrets.

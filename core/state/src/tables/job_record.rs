@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::document::Any;
 use model::{EvalId, JobKey, Name, Timestamp};
 use serde::Serialize;
@@ -14,7 +14,7 @@ use crate::{State, Table};
 pub const KEPT_SCALING_EVENTS: usize = 20;
 
 /// The data that the servers keep about a job besides its specification.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct JobRecord {
     /// The last slot of its schedule that was launched, or skipped because the launch before was not over.
@@ -26,7 +26,7 @@ pub struct JobRecord {
 }
 
 /// A change of a group's count, or a remark of an autoscaler about it.
-#[derive(Debug, Clone, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ScalingEvent {
     /// The time at which it was recorded.
     pub time: Timestamp,

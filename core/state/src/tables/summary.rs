@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::{ChildrenSummary, JobKey};
 use serde::Serialize;
 
@@ -10,7 +10,7 @@ use super::GroupCounts;
 use crate::{State, Table};
 
 /// The counts of a job's allocations by state.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct JobSummary {
     /// The counts of each group.

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use integrations::{Backoff, RemoteError};
-use model::lean::LeanCollect as _;
 use model::lookup::{Finding, LookUp, Question};
 use model::{Name, SecretBlock, Task, TaskEventKind};
 use render::{VaultOperation, VaultQuery};
@@ -57,7 +56,7 @@ pub(crate) async fn fetch(
         } else {
             // A plugin may need an earlier secret to log in with.
             let scope = Scope { secrets: &secrets, ..scope };
-            let env = secret.env.iter().map(|(key, value)| (key.clone(), scope.text(value))).collect_map();
+            let env = secret.env.iter().map(|(key, value)| (key.clone(), scope.text(value))).collect();
             plugins::fetch(&shared.config, &context.job, &secret.provider, &path, env).await.map_err(
                 |error| {
                     let recoverable = !matches!(error, PluginError::Unknown(_) | PluginError::Reserved(_));
@@ -92,7 +91,7 @@ fn unknown_references(task: &Task, secrets: &BTreeMap<String, String>) -> Vec<St
         .flat_map(|text| text.split("${secret.").skip(1))
         .filter_map(|rest| Some(rest.split_once('}')?.0.trim()))
         .filter(|key| !secrets.contains_key(*key))
-        .collect_set();
+        .collect();
     keys.into_iter().take(MAX_NAMED).map(|key| format!("${{secret.{key}}}")).collect()
 }
 

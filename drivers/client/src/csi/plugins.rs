@@ -2,7 +2,6 @@
 
 use csi_client::{CALL_TIMEOUT, Endpoint};
 use model::document::GoMap;
-use model::lean::{LeanCollect as _, LeanSort as _};
 use model::{CsiPlugin, MountOptions, Name};
 
 use crate::shared::Shared;
@@ -26,10 +25,10 @@ impl Plugin {
 pub(super) fn change(shared: &Shared, change: impl FnOnce(&mut Vec<Plugin>)) {
     let mut plugins = shared.csi_plugins.0.lock();
     change(&mut plugins);
-    plugins.lean_sort_by_key(|plugin| (plugin.info.healthy, plugin.created));
+    plugins.sort_by_key(|plugin| (plugin.info.healthy, plugin.created));
     let announced = |service: fn(&CsiPlugin) -> bool| {
         let serving = plugins.iter().filter(|plugin| service(&plugin.config));
-        serving.map(|plugin| (Name::from(plugin.config.id.as_str()), plugin.info.clone())).collect_map()
+        serving.map(|plugin| (Name::from(plugin.config.id.as_str()), plugin.info.clone())).collect()
     };
     let (nodes, controllers) = (announced(CsiPlugin::is_node), announced(CsiPlugin::is_controller));
     let before = shared.node.current();

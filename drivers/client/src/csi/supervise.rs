@@ -12,7 +12,6 @@ use csi_client::Endpoint;
 use csi_client::proto;
 use driver::FsIsolation;
 use lifecycle::task::Event;
-use model::lean::LeanCollect as _;
 use model::{
     CsiError, CsiErrorKind, CsiInstance, CsiNodePlugin, CsiPlugin, Name, Nanos, TaskEventKind, Timestamp,
 };
@@ -166,14 +165,14 @@ async fn describe(endpoint: &Endpoint, config: &CsiPlugin) -> Result<CsiNodePlug
         provider: about.name.into(),
         version: about.vendor_version.into(),
         max_volumes: u32::try_from(node.max_volumes).unwrap_or(0),
-        topology: segments.map(|(key, value)| (Name::from(key), Name::from(value))).collect_map(),
+        topology: segments.map(|(key, value)| (Name::from(key), Name::from(value))).collect(),
         instance: Some(CsiInstance { node_id: node.node_id, ..instance }),
     })
 }
 
 async fn capabilities(endpoint: &Endpoint, method: &str) -> Result<BTreeSet<i32>, CsiError> {
     let response: proto::Capabilities = optional(endpoint.call(method, &()).await)?;
-    Ok(response.capabilities.iter().filter_map(|one| one.kind).collect_set())
+    Ok(response.capabilities.iter().filter_map(|one| one.kind).collect())
 }
 
 /// A method that the plugin does not have counts as an empty response.

@@ -8,7 +8,6 @@ use std::sync::Arc;
 
 use lifecycle::alloc::Event;
 use lifecycle::ownership::was_of;
-use model::lean::LeanCollect as _;
 use model::link::{AllocPush, Assignment};
 use model::{AllocId, DesiredStatus, Name};
 
@@ -26,7 +25,7 @@ impl Engine {
             self.shared.db.put_cluster(None, &self.cluster);
         }
         let assigned = push.allocs.iter().map(|assignment| assignment.id);
-        let listed: BTreeSet<AllocId> = assigned.chain(push.ended.iter().copied()).collect_set();
+        let listed: BTreeSet<AllocId> = assigned.chain(push.ended.iter().copied()).collect();
         let mut changed = false;
         for (id, runner) in &mut self.runners {
             let own = listed.contains(id) || was_of(&runner.cluster, runner.created, &self.cluster);

@@ -8,7 +8,6 @@ use lifecycle::AllocMachine;
 use lifecycle::alloc::{AllocRules, Event};
 use lifecycle::reattach::Recorded;
 use lifecycle::reconcile::{Step, reconcile};
-use model::lean::LeanCollect as _;
 use model::link::{AllocPush, Assignment};
 use model::{AllocId, AllocUpdate, Job, Name, Nanos, Node, TaskEventKind};
 
@@ -235,7 +234,7 @@ impl Engine {
 
     /// Ends executors of tasks that nobody wants any more, beside the loop: killing may take seconds.
     fn remove_leftovers(&mut self) {
-        let known: BTreeSet<AllocId> = self.runners.keys().copied().collect_set();
+        let known: BTreeSet<AllocId> = self.runners.keys().copied().collect();
         let shared = Arc::clone(&self.shared);
         let removing = async move {
             // What is assigned while this goes on is shown before its first task is started.

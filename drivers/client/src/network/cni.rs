@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
-use lean_serde::json;
+use serde_json::json;
 use model::{Dns, Name, NetworkStatus};
 use sandbox::network::INNER;
 use serde_json::{Map, Value};

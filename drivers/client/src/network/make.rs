@@ -7,8 +7,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::sync::Arc;
 
-use lean_serde::json;
-use model::lean::LeanCollect as _;
+use serde_json::json;
 use model::{AllocId, Name, NetworkStatus, Node, NodeNetwork};
 use sandbox::network::{self as host, Attachment, Attachment6, INNER};
 
@@ -114,7 +113,7 @@ impl Networks {
         let address = match wanted.mode {
             Mode::Bridge => {
                 let used: BTreeSet<Ipv4Addr> =
-                    known.values().filter_map(|network| network.address).collect_set();
+                    known.values().filter_map(|network| network.address).collect();
                 let kept = before.and_then(|before| before.address);
                 Some(kept.or_else(|| ipam::free(settings, &used)).ok_or(MakeError::NoAddress)?)
             }
@@ -175,7 +174,7 @@ impl Networks {
 
 /// Has senders by UDP, who have no connection that could end, find who has these ports now. Blocks.
 fn forget_senders(ports: &[PortMap]) {
-    let ports: BTreeSet<u16> = ports.iter().map(|port| port.port).collect_set();
+    let ports: BTreeSet<u16> = ports.iter().map(|port| port.port).collect();
     if let Err(error) = host::forget_udp(&ports) {
         tracing::warn!(%error, "who sent by UDP to the earlier owner of a port may go on doing so for minutes");
     }

@@ -5,7 +5,6 @@ use std::net::SocketAddr;
 
 use client_config::COMPATIBLE_WITH;
 use fingerprint::{Fingerprint, Interface, Options};
-use model::lean::LeanCollect as _;
 use model::{Core, DriverInfo, Name, Node, NodeNetwork, NodeResources};
 
 use super::host_networks;
@@ -63,7 +62,7 @@ pub(crate) fn node(
         .configured
         .iter()
         .map(|(name, volume)| (Name::from(name.as_str()), volume.clone()))
-        .collect_map();
+        .collect();
     node
 }
 
@@ -112,7 +111,7 @@ pub(super) fn described(config: &Config, mut node: Node) -> Node {
 
 /// Returns a map of shared texts.
 pub(crate) fn names(map: &BTreeMap<String, String>) -> BTreeMap<Name, Name> {
-    map.iter().map(|(key, value)| (Name::from(key.as_str()), Name::from(value.as_str()))).collect_map()
+    map.iter().map(|(key, value)| (Name::from(key.as_str()), Name::from(value.as_str()))).collect()
 }
 
 fn resources(settings: &ResourceSettings, found: &Fingerprint) -> NodeResources {

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use model::lean::LeanCollect as _;
 use model::{
     Core, CsiNodePlugin, DeviceInstance, DriverInfo, Name, Node, NodeDevice, NodeNetwork, NodeResources,
     PortRange, TypedValue,
@@ -123,7 +122,7 @@ fn storage_plugin(node: &Node) -> CsiNodePlugin {
             .get("rack")
             .map(|rack| (Name::from("rack"), Name::clone(rack)))
             .into_iter()
-            .collect_map(),
+            .collect(),
     }
 }
 
@@ -143,7 +142,7 @@ fn gpus(sim: SimNode) -> NodeDevice {
         vendor: Name::from("nvidia"),
         device_type: Name::from("gpu"),
         name: Name::from("H200"),
-        attributes: attributes.into_iter().map(|(key, value)| (Name::from(key), value)).collect_map(),
+        attributes: attributes.into_iter().map(|(key, value)| (Name::from(key), value)).collect(),
         instances: (0..2).map(instance).collect(),
     }
 }

@@ -15,8 +15,7 @@ use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
 use integrations::{ConsulSettings, RemoteError, consul_attributes};
-use lean_serde::json;
-use model::lean::LeanCollect as _;
+use serde_json::json;
 use model::{AllocId, AllocUpdate, Name, RunState, SERVICE_ID_PREFIX, ServiceInstance};
 use serde_json::Value;
 use text::percent_encode;
@@ -154,7 +153,7 @@ pub(crate) async fn sync(shared: &Shared) -> Result<Vec<TaskMessage>, RemoteErro
             let alloc = *alloc;
             own.clone().into_iter().map(move |one| (Name::clone(&one.instance.id), (alloc, one)))
         };
-        all.iter().flat_map(of_alloc).collect_map()
+        all.iter().flat_map(of_alloc).collect()
     };
     let mut said = Vec::new();
     let tokens = &shared.consul.tokens;
@@ -348,7 +347,7 @@ async fn look(
     }
     let mut before = std::mem::take(&mut told.services);
     told.services =
-        found.into_iter().map(|id| (Name::clone(&id), before.remove(&id).flatten())).collect_map();
+        found.into_iter().map(|id| (Name::clone(&id), before.remove(&id).flatten())).collect();
     told.looked = Some(Instant::now());
     told.first_look = told.first_look.or(told.looked);
     if !shared.config.fingerprints.allows("consul") {

@@ -1,6 +1,6 @@
 //! Services and checks in the terms of Consul's agent API.
 
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use crate::shared::checks::{CheckResult, CheckStatus};

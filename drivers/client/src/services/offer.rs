@@ -7,7 +7,6 @@ use driver::DriverNetwork;
 use integrations::tls::{Tls, Trust};
 use lifecycle::offer::{CheckRestartRules, CheckRules, Offer};
 use model::document::GoMap;
-use model::lean::LeanCollect as _;
 use model::{
     AssignedPort, Check, CheckRestart, IdentityName, MAX_SERVICES, Name, Nanos, NetworkStatus, Node,
     SERVICE_ID_PREFIX, Service, ServiceInstance, Task, TaskGroup,
@@ -115,7 +114,7 @@ pub(crate) fn notes(place: &ServiceContext<'_>) -> BTreeMap<Name, String> {
     });
     let addresses = contained
         .map(|task| (Name::from(task.name.as_str()), DriverNetwork::at(IpAddr::from([0, 0, 0, 0]))))
-        .collect_map();
+        .collect();
     each(&ServiceContext { network, addresses, ..*place }, |owned| {
         let name = &owned.service.name;
         let mut said = match owned.instance() {
@@ -217,7 +216,7 @@ impl Owned<'_> {
     fn of_consul(&self, instance: &ServiceInstance) -> OfConsul {
         let service = self.service;
         let texts = |map: &GoMap| -> BTreeMap<String, String> {
-            map.iter().map(|(key, value)| (self.scope.text(key), self.scope.text(value))).collect_map()
+            map.iter().map(|(key, value)| (self.scope.text(key), self.scope.text(value))).collect()
         };
         let canary = self.place.canary && !service.canary_meta.is_empty();
         // With a port of its own, or that of the service.
@@ -233,7 +232,7 @@ impl Owned<'_> {
             addresses: texts(&service.tagged_addresses)
                 .into_iter()
                 .map(|(name, address)| (name, reached(address)))
-                .collect_map(),
+                .collect(),
             weights: service.weights.as_ref().map(|weights| (weights.passing, weights.warning)),
             enable_tag_override: service.enable_tag_override,
             kind: service.kind.clone(),

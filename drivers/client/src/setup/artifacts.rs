@@ -6,7 +6,6 @@ use std::sync::Arc;
 use alloc_dir::inside;
 use artifact::{Artifact, Getter, Mode, Owner, Target};
 use executor::chain;
-use model::lean::LeanCollect as _;
 use model::{Name, TaskEventKind};
 
 use crate::setup_error::SetupError;
@@ -40,7 +39,7 @@ pub(super) async fn fetch(
         let destination =
             inside(paths, task, &scope.text(&wanted.destination)).map_err(|error| failed(&error, false))?;
         let texts = |map: &model::document::GoMap| {
-            map.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect_map()
+            map.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect()
         };
         let artifact = Artifact {
             source: scope.text(&wanted.source),

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use integrations::{Lease, Vault, VaultServer};
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::{AllocId, Secret, Task};
 use parking_lot::Mutex;
 use render::{Need, NeedValue};
@@ -34,7 +34,7 @@ pub(crate) struct Access {
 }
 
 /// The part of an [`Access`] that the next agent takes over.
-#[derive(Default, Serialize, LeanDeserialize)]
+#[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Tokens {
     pub(crate) vault: Option<VaultToken>,
@@ -48,7 +48,7 @@ pub(crate) struct Tokens {
 }
 
 /// A token of Vault.
-#[derive(Clone, Serialize, LeanDeserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct VaultToken {
     pub(crate) token: Secret,
     pub(crate) namespace: String,
@@ -56,7 +56,7 @@ pub(crate) struct VaultToken {
 }
 
 /// A response of Vault with its schedule.
-#[derive(Clone, Serialize, LeanDeserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Issued {
     pub(crate) response: serde_json::Value,
     pub(crate) lease: Lease,

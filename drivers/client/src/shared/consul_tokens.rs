@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use integrations::{ConsulSettings, RemoteError};
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::{AllocId, IdentityName, Name, Secret};
 use parking_lot::Mutex;
 use serde::Serialize;
@@ -21,7 +21,7 @@ const MAX_RETIRED: usize = 10_000;
 #[derive(Debug, Default)]
 pub(crate) struct ConsulTokens(Mutex<Recorded>);
 
-#[derive(Debug, Default, Serialize, LeanDeserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 struct Recorded {
     /// By the ids of services.
     services: BTreeMap<Name, Secret>,

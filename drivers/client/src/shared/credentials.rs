@@ -5,7 +5,6 @@ use std::path::Path;
 use std::sync::Arc;
 
 use integrations::redaction::replace_secrets;
-use model::lean::LeanCollect as _;
 use model::{AllocId, Identity, Name, Task};
 use parking_lot::Mutex;
 use tokio::task::JoinHandle;
@@ -154,7 +153,7 @@ impl TaskCredentials {
             let held = self.identity(&task.name, &identity.name)?;
             Some((token_variable(&identity.name), held.signed.token.reveal().to_owned()))
         });
-        let mut env: BTreeMap<String, String> = tokens.collect_map();
+        let mut env: BTreeMap<String, String> = tokens.collect();
         if !env.is_empty() {
             env.insert("NOMAD_UNIX_ADDR".to_owned(), format!("unix://{}", secrets.join(SOCKET).display()));
         }

@@ -1,11 +1,11 @@
 //! The record of a workload identity.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::{SignedIdentity, Timestamp};
 use serde::Serialize;
 
 /// A workload identity that was issued to a task.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename = "Held")]
 pub(crate) struct IssuedIdentity {
     /// The identity.

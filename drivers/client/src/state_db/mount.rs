@@ -3,12 +3,12 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::{AllocId, CsiAccess, CsiError, CsiGrant, Name};
 use serde::Serialize;
 
 /// One volume of one allocation.
-#[derive(Clone, Debug, Default, Serialize, LeanDeserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct MountRecord {
     pub(crate) alloc: AllocId,
@@ -38,7 +38,7 @@ pub(crate) struct MountRecord {
 }
 
 /// The furthest stage that a mount may have reached.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum MountProgress {
     /// It may be staged, and is not published.
     #[default]

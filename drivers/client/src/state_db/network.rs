@@ -5,13 +5,13 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 use std::path::PathBuf;
 
 use driver::TaskNetwork;
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::NetworkStatus;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
 /// The network of an allocation.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Network {
     pub(crate) namespace: Option<PathBuf>,
@@ -39,7 +39,7 @@ impl Network {
 }
 
 /// A port of the host that leads into a network.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct PortMap {
     /// Address on the host; with none of either kind it is every one.
     pub(crate) host: Option<Ipv4Addr>,
@@ -55,7 +55,7 @@ pub(crate) struct PortMap {
 }
 
 /// A CNI network as its file describes it.
-#[derive(Clone, Debug, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Config {
     pub(crate) name: String,
     pub(crate) version: String,
@@ -63,7 +63,7 @@ pub(crate) struct Config {
 }
 
 /// The allocation that a CNI network is for.
-#[derive(Clone, Debug, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Subject {
     /// The allocation.
     pub(crate) id: String,
@@ -76,7 +76,7 @@ pub(crate) struct Subject {
 }
 
 /// A network that CNI plugins have made, or have begun to.
-#[derive(Clone, Debug, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Made {
     pub(crate) config: Config,
     pub(crate) subject: Subject,

@@ -4,9 +4,8 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use driver::TaskHandle;
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use lifecycle::restart::RestartWindow;
-use model::lean::LeanCollect as _;
 use model::link::Assignment;
 use model::{AllocId, Job, Name, TaskStates, Timestamp};
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition};
@@ -17,7 +16,7 @@ use super::{IssuedIdentity, MountRecord, Network, NodeVolume};
 pub(super) const TABLE: TableDefinition<'static, &str, &[u8]> = TableDefinition::new("state");
 
 /// An allocation, as it is kept.
-#[derive(Clone, Debug, Serialize, LeanDeserialize)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct StoredAlloc {
     /// The assignment from the server.
     pub(super) assignment: Assignment,
@@ -83,10 +82,10 @@ pub(super) fn recorded(entries: &BTreeMap<String, Vec<u8>>) -> Vec<Recorded> {
         let tasks = entries.get(&format!("tasks/{id}")).and_then(|value| msgpack::from_slice(value).ok());
         let handles = below(entries, &format!("handle/{id}/"))
             .filter_map(|(task, value)| Some((Name::from(task), serde_json::from_slice(value).ok()?)))
-            .collect_map();
+            .collect();
         let identities = below(entries, &format!("identities/{id}/"))
             .filter_map(|(task, value)| Some((Name::from(task), msgpack::from_slice(value).ok()?)))
-            .collect_map();
+            .collect();
         allocs.push(Recorded {
             assignment: stored.assignment,
             job,
@@ -120,19 +119,19 @@ pub(super) fn volumes(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<String, N
             None
         }
     };
-    below(entries, "volume/").filter_map(volume).collect_map()
+    below(entries, "volume/").filter_map(volume).collect()
 }
 
 /// Returns the networks among `entries`, by allocation.
 pub(super) fn networks(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<AllocId, Network> {
     let network = |(id, value): (&str, &[u8])| Some((id.parse().ok()?, msgpack::from_slice(value).ok()?));
-    below(entries, "network/").filter_map(network).collect_map()
+    below(entries, "network/").filter_map(network).collect()
 }
 
 /// Returns the mounts of CSI volumes among `entries`, by target.
 pub(super) fn csi_mounts(entries: &BTreeMap<String, Vec<u8>>) -> BTreeMap<String, MountRecord> {
     let record = |(target, value): (&str, &[u8])| Some((target.to_owned(), msgpack::from_slice(value).ok()?));
-    below(entries, "csi/").filter_map(record).collect_map()
+    below(entries, "csi/").filter_map(record).collect()
 }
 
 /// Returns the restarts that were recorded of an allocation's tasks.
@@ -141,7 +140,7 @@ fn restarts(entries: &BTreeMap<String, Vec<u8>>, alloc: AllocId) -> BTreeMap<Nam
     let stored: Vec<StoredRestarts> =
         stored.and_then(|value| msgpack::from_slice(value).ok()).unwrap_or_default();
     let window = |(task, count, since)| (task, RestartWindow { count, since });
-    stored.into_iter().map(window).collect_map()
+    stored.into_iter().map(window).collect()
 }
 
 /// Returns the entries whose key begins with `prefix`, by the rest of the key.

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use lean_serde::json;
+use serde_json::json;
 use redb::Database;
 use serde_json::Value;
 

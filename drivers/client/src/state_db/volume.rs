@@ -1,10 +1,10 @@
 //! The record of a dynamic volume.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use serde::Serialize;
 
 /// A volume as it is on the node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeVolume {
     /// Name by which jobs ask for it.
     pub name: String,

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, HashMap};
 
 use driver::{MemoryStats, ProcessStats, TaskId, TaskStats};
 use fingerprint::gpu::GpuUsage;
-use model::lean::LeanCollect as _;
 use model::{AllocId, Name, RunState, Timestamp};
 use parking_lot::Mutex;
 
@@ -175,7 +174,7 @@ fn by_process(now: &TaskStats, before: Option<&TaskStats>, mhz: f64) -> BTreeMap
     let usage = |process: &ProcessStats| {
         (process.pid, usage(&alone(process, now.at_ns), earlier(process.pid).as_ref(), mhz))
     };
-    now.processes.iter().map(usage).collect_map()
+    now.processes.iter().map(usage).collect()
 }
 
 fn add(total: &mut TaskUsage, usage: &TaskUsage) {

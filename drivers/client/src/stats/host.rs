@@ -6,7 +6,6 @@ use std::path::Path;
 
 use fingerprint::gpu::GpuUsage;
 use model::Timestamp;
-use model::lean::LeanCollect as _;
 
 use super::Samples;
 use crate::clock;
@@ -119,7 +118,7 @@ fn times(stat: &str) -> CoreTimes {
         // The last two are part of the first two.
         Some((name.to_owned(), fields.take(8).filter_map(|field| field.parse().ok()).collect()))
     };
-    stat.lines().filter_map(core).collect_map()
+    stat.lines().filter_map(core).collect()
 }
 
 /// Returns how much of each time has passed since an earlier reading.
@@ -129,7 +128,7 @@ pub(super) fn passed(now: &CoreTimes, before: &CoreTimes) -> CoreTimes {
         let old = before.get(name).unwrap_or(&none).iter().chain(std::iter::repeat(&0));
         (name.clone(), times.iter().zip(old).map(|(now, old)| now.saturating_sub(*old)).collect())
     };
-    now.iter().map(core).collect_map()
+    now.iter().map(core).collect()
 }
 
 fn cpus(times: &CoreTimes, mhz: f64) -> Vec<CpuCore> {

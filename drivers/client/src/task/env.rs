@@ -9,7 +9,6 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use driver::{FsIsolation, Resources, TaskDirs};
-use model::lean::LeanCollect as _;
 use model::{AssignedPort, NetworkStatus, Node, Task, TaskGroup};
 
 use super::AllocContext;
@@ -52,7 +51,7 @@ static HOST: LazyLock<Env> = LazyLock::new(|| {
     std::env::vars_os()
         .filter_map(|(key, value)| Some((key.into_string().ok()?, value.into_string().ok()?)))
         .filter(|(key, _)| !DENIED_ENVIRONMENT.contains(&key.as_str()) && !OF_SYSTEMD.contains(&key.as_str()))
-        .collect_map()
+        .collect()
 });
 
 /// The inputs from which a task's environment is derived.
@@ -90,7 +89,7 @@ pub(super) fn environment(inputs: &Inputs<'_>, denied: &[String]) -> Env {
     let secrets = inputs.alloc.credentials.secrets(&inputs.task.name);
     let scope = Scope { node: inputs.node, region: inputs.region, env: &env, secrets: &secrets };
     let own: Env =
-        inputs.task.env.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect_map();
+        inputs.task.env.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect();
     env.extend(own);
     // A job does not choose devices that others hold.
     env.extend(devices);
@@ -127,7 +126,7 @@ pub(crate) fn service_environment(
     add_ports(alloc, group, task, None, &mut env);
     metadata(alloc, group, task, (node, region), &mut env);
     let scope = Scope { node, region, env: &env, secrets: &NO_SECRETS };
-    let own: Env = task.env.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect_map();
+    let own: Env = task.env.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect();
     env.extend(own);
     env
 }
@@ -258,7 +257,7 @@ fn address(ip: &str, port: u16) -> String {
 fn metadata(alloc: &AllocContext, group: &TaskGroup, task: &Task, place: (&Node, &str), env: &mut Env) {
     let job = &alloc.job;
     let optional = job.parameterized.iter().flat_map(|rules| &rules.meta_optional);
-    let mut merged: BTreeMap<&str, &str> = optional.map(|key| (key.as_str(), "")).collect_map();
+    let mut merged: BTreeMap<&str, &str> = optional.map(|key| (key.as_str(), "")).collect();
     for meta in [&job.meta, &group.meta, &task.meta] {
         merged.extend(meta.iter().map(|(key, value)| (key.as_str(), value.as_str())));
     }

@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 
 use model::Name;
-use model::lean::LeanSort as _;
 
 use super::{AllocContext, Scene};
 use crate::shared::Shared;
@@ -23,7 +22,7 @@ pub(super) fn take_long(env: &mut BTreeMap<String, String>) -> Vec<String> {
     let metadata = env.iter().filter(|(name, _)| name.starts_with(PREFIX));
     let mut sizes: Vec<(usize, String)> =
         metadata.map(|(name, value)| (name.len() + value.len() + 2, name.clone())).collect();
-    sizes.lean_sort();
+    sizes.sort();
     let mut all = 0;
     let is_long = |(size, _): &(usize, String)| {
         all += size;

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use driver::{
     Device, Driver, FsIsolation, LogConfig, Mount, Propagation, Resources, TaskConfig, TaskDirs, TaskPort,
 };
-use model::lean::LeanCollect as _;
 use model::{AssignedPort, Nanos, Node, Task, VolumeMount};
 
 use super::env::{Inputs, environment};
@@ -220,7 +219,7 @@ fn labels(node: &Node, alloc: &AllocContext, task: &str) -> BTreeMap<String, Str
         ("task_group_name", &alloc.group),
         ("task_name", task),
     ];
-    rows.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect_map()
+    rows.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
 }
 
 /// The volumes that a task mounts, with their paths on this node.

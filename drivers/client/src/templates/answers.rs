@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::lean::LeanCollect as _;
 use model::lookup::{Finding, FoundService, LookUp, MAX_QUESTIONS, Question};
 use model::{Name, SERVICE_ID_PREFIX};
 use parking_lot::Mutex;
@@ -72,7 +71,7 @@ impl TemplateData {
         plan: &Arc<Plan>,
     ) {
         let lists = std::mem::take(&mut *self.access.own_services.lock().await);
-        let needs: BTreeSet<Need> = lists.into_keys().collect_set();
+        let needs: BTreeSet<Need> = lists.into_keys().collect();
         let is_back = |known: &Self| {
             needs.iter().all(|need| known.answers.get(need).is_some_and(|list| lists_alloc(list, context)))
         };
@@ -109,7 +108,7 @@ impl TemplateData {
     ) -> Result<(), TemplateError> {
         let unchanged = || {
             let own = self.answers.iter().filter(|(need, _)| !is_watched(need) && needs.contains(need));
-            (own.map(|(need, answer)| (need.clone(), answer.clone())).collect_map(), self.index)
+            (own.map(|(need, answer)| (need.clone(), answer.clone())).collect(), self.index)
         };
         // News from Consul and Vault must not wait for our own servers.
         let has_own = needs.iter().all(|need| is_watched(need) || self.answers.contains_key(need));
@@ -160,7 +159,7 @@ impl TemplateData {
         }
         let read =
             move |need: Need| plan.rendered(certificate_file(&need)?.as_ref()).map(|text| (need, text));
-        shared.block(move || new.into_iter().filter_map(read).collect_map()).await.unwrap_or_default()
+        shared.block(move || new.into_iter().filter_map(read).collect()).await.unwrap_or_default()
     }
 
     /// Returns the answers of our own servers and of this host, with the servers' index.

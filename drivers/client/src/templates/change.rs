@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use driver::{ExecRequest, TaskId};
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use lifecycle::task::Event;
 use model::{ChangeScript, Name, Template};
 use serde::Serialize;
@@ -20,7 +20,7 @@ use crate::shared::Shared;
 use crate::task::{AllocContext, send_signal};
 
 /// The combined actions that changed templates request.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, LeanDeserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Change {
     restart: bool,
     signals: BTreeSet<String>,

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use executor::chain;
-use model::lean::LeanCollect as _;
 use model::{Name, Nanos, TaskEventKind};
 use render::{Need, Rendered};
 
@@ -75,7 +74,7 @@ async fn render_until_complete(
         let rendered = render_known(shared, context, &plan, known).await?;
         let awaited = rendered.iter().zip(&kept).filter(|(_, kept)| !**kept);
         let missing: BTreeSet<Need> =
-            awaited.flat_map(|(rendered, _)| rendered.missing.iter().cloned()).collect_set();
+            awaited.flat_map(|(rendered, _)| rendered.missing.iter().cloned()).collect();
         let mut new = Output::complete(&plan, known, &rendered);
         new.retain(|output| match history.compare(output) {
             Comparison::Unrecorded => true,
@@ -160,7 +159,7 @@ pub(super) async fn render_known(
 
 /// Everything that templates read.
 pub(super) fn needs_of(rendered: &[Rendered]) -> BTreeSet<Need> {
-    rendered.iter().flat_map(|one| one.needs.iter().cloned()).collect_set()
+    rendered.iter().flat_map(|one| one.needs.iter().cloned()).collect()
 }
 
 /// Writes rendered templates to their places, and records them.

@@ -5,9 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::AllocId;
-use model::lean::LeanCollect as _;
 use render::{Need, NeedValue, Rendered};
 use serde::Serialize;
 use sha2::{Digest as _, Sha256};
@@ -25,7 +24,7 @@ pub(super) struct Output {
     digests: Digests,
 }
 
-#[derive(Clone, Serialize, LeanDeserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 struct Digests {
     inputs: String,
     text: String,
@@ -51,7 +50,7 @@ impl Output {
     /// Returns the outputs of those templates that miss no data.
     pub(super) fn complete(plan: &Plan, known: &TemplateData, rendered: &[Rendered]) -> Vec<Self> {
         let answers = known.answers();
-        let answers = answers.iter().map(|(need, answer)| (need, digest_of(need, answer))).collect_map();
+        let answers = answers.iter().map(|(need, answer)| (need, digest_of(need, answer))).collect();
 
         let pairs = plan.templates.iter().zip(rendered).filter(|(_, rendered)| rendered.missing.is_empty());
         pairs.map(|(template, rendered)| Self::new(plan, &answers, template, rendered)).collect()

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use integrations::redaction::redacted;
 use integrations::{RemoteError, strings};
-use model::lean::LeanCollect as _;
 use render::{ConsulEndpoint, Need, NeedValue, Rendered, VaultOperation};
 
 use super::answers::TemplateData;
@@ -26,7 +25,7 @@ impl Missing {
         known: &TemplateData,
         rendered: &[Rendered],
     ) -> Result<(), TemplateError> {
-        let mut needs: BTreeSet<&Need> = rendered.iter().flat_map(|one| &one.missing).collect_set();
+        let mut needs: BTreeSet<&Need> = rendered.iter().flat_map(|one| &one.missing).collect();
         let mut reasons = BTreeSet::new();
         let answers = known.answers();
         for (need, problem) in

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use alloc_dir::{AllocPaths, Outside, inside};
-use model::lean::LeanCollect as _;
 use model::{Nanos, Template};
 use render::{Inputs, Need};
 use sandbox::beneath::{Links, Root};
@@ -68,7 +67,7 @@ impl Plan {
         };
         Ok(Some(Self {
             secret_variables: Arc::new(
-                scene.env.iter().filter(is_secret).map(|(name, _)| name.clone()).collect_set(),
+                scene.env.iter().filter(is_secret).map(|(name, _)| name.clone()).collect(),
             ),
             templates: spec.templates.iter().map(planned).collect::<Result<_, Outside>>()?,
             paths: paths.clone(),

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::DynamicVolume;
 use serde::de::DeserializeOwned;
 
@@ -67,14 +67,14 @@ pub(super) enum Plugin {
 }
 
 /// A plugin's description of a volume that it created.
-#[derive(Debug, LeanDeserialize)]
+#[derive(Debug, Deserialize)]
 pub(super) struct Made {
     pub(super) path: String,
     #[serde(default)]
     pub(super) bytes: i64,
 }
 
-#[derive(LeanDeserialize)]
+#[derive(Deserialize)]
 struct Version {
     version: String,
 }

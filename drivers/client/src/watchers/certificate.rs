@@ -1,7 +1,7 @@
 //! Certificates of `pkiCert`, from a response of Vault or from the file that they were rendered to.
 
 use integrations::{Lease, chance};
-use lean_serde::json;
+use serde_json::json;
 use model::{Nanos, Timestamp};
 use serde_json::Value;
 use x509_parser::pem::parse_x509_pem;

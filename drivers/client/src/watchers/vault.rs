@@ -5,9 +5,8 @@ use std::time::Duration;
 
 use hyper::StatusCode;
 use integrations::{Backoff, Lease, RemoteError, Vault, chance};
-use lean_serde::json;
+use serde_json::json;
 use model::Secret;
-use model::lean::LeanCollect as _;
 use render::{Need, VaultOperation, VaultQuery};
 use serde_json::Value;
 
@@ -149,7 +148,7 @@ async fn record(watcher: &Watcher, query: &VaultQuery, issued: &Issued) {
 /// Forgets the recorded credentials that are not among `needs`. Their leases run out.
 pub(super) fn forget_others(access: &Access, needs: &BTreeSet<Need>) {
     let of_vault = |need: &Need| if let Need::Vault(query) = need { Some(key(query)) } else { None };
-    let used: BTreeSet<String> = needs.iter().filter_map(of_vault).collect_set();
+    let used: BTreeSet<String> = needs.iter().filter_map(of_vault).collect();
     if access.get(|tokens| tokens.issued.keys().find(|key| !used.contains(*key)).cloned()).is_some() {
         access.update(|tokens| tokens.issued.retain(|key, _| used.contains(key)));
     }
@@ -162,7 +161,7 @@ pub(super) fn recorded(access: &Access) -> BTreeSet<Need> {
         let operation = if verb == "write" { VaultOperation::Write } else { VaultOperation::Read };
         Some(Need::Vault(VaultQuery { operation, path, data }))
     };
-    access.get(|tokens| Some(tokens.issued.keys().filter_map(need).collect_set())).unwrap_or_default()
+    access.get(|tokens| Some(tokens.issued.keys().filter_map(need).collect())).unwrap_or_default()
 }
 
 fn key(query: &VaultQuery) -> String {

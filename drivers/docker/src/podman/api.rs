@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE;
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 use text::percent_encode;
 

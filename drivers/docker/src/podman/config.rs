@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use driver::ConfigMap;
 use driver::config::{ConfigError, ConfigErrors, Decoded, Field, Kind};
-use lean_serde::json;
+use serde_json::json;
 
 use crate::config::Config;
 use crate::settings::Logging;

@@ -1,7 +1,7 @@
 //! The network settings of a container.
 
 use driver::{StartError, TaskConfig, TaskId};
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use super::config::addresses;

@@ -2,7 +2,7 @@
 
 use driver::StartError;
 use driver::signal::Signal;
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use super::config::size;

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use driver::{StartError, TaskConfig, TaskHandle};
 use executor::{Collector, Pipes};
-use lean_serde::json;
+use serde_json::json;
 
 use super::config::{DIRECT_LOGS, logging};
 use super::{Libpod, PodmanSettings, image, spec};

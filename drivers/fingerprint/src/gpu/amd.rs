@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use primitives::lean::LeanSort as _;
 use primitives::{Name, TypedValue};
 
 use super::card::numa_node;
@@ -24,7 +23,7 @@ pub(super) fn find(sources: &Sources) -> Vec<Gpu> {
     let cards = entries.flatten().filter(|entry| is_card(&entry.file_name().to_string_lossy()));
     let mut found: Vec<Gpu> =
         cards.take(MAX_GPUS).filter_map(|entry| describe(&entry.path().join("device"))).collect();
-    found.lean_sort_by(|a, b| a.pci_bus.cmp(&b.pci_bus));
+    found.sort_by(|a, b| a.pci_bus.cmp(&b.pci_bus));
     found
 }
 
@@ -71,7 +70,7 @@ fn files(device: &Path) -> Vec<String> {
         .filter(|name| name.starts_with("card") || name.starts_with("renderD"))
         .map(|name| format!("/dev/dri/{name}"))
         .collect();
-    files.lean_sort();
+    files.sort();
     files.insert(0, "/dev/kfd".to_owned());
     files
 }

@@ -1,6 +1,6 @@
 //! The `client` block.
 
-use lean_serde::json;
+use serde_json::json;
 use primitives::Nanos;
 use serde_json::Value;
 use settings::PortRange;

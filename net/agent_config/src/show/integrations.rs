@@ -1,6 +1,6 @@
 //! The `vault` and `consul` blocks as the API shows them, without tokens and passwords.
 
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 use settings::DefaultIdentity;
 

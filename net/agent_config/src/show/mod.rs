@@ -7,7 +7,7 @@ mod integrations;
 mod server;
 mod top_level;
 
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use crate::JoinSection;

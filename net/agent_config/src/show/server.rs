@@ -1,6 +1,6 @@
 //! The `server` block.
 
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use super::join;

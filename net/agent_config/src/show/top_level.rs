@@ -1,7 +1,7 @@
 //! The top level.
 
 use http_server::audit::AuditFilter;
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use super::{client, server};

@@ -2,7 +2,7 @@
 
 use acl::{Rules, Workload};
 use control::identity::is_of;
-use lean_serde::json;
+use serde_json::json;
 use model::Timestamp;
 use serde_json::Value;
 use state::State;

@@ -4,7 +4,7 @@
 
 use axum::body::Body;
 use futures::TryStreamExt as _;
-use lean_serde::json;
+use serde_json::json;
 use regex::bytes::RegexBuilder;
 use serde_json::Value;
 

@@ -14,7 +14,6 @@ use std::time::{Duration, Instant};
 use axum::body::Body;
 use bytes::Bytes;
 use model::AllocId;
-use model::lean::LeanSort as _;
 
 use super::{Position, frame};
 use crate::aside::aside;
@@ -223,6 +222,6 @@ fn logs(local: &dyn LocalClient, alloc: AllocId, task: &str, kind: &str) -> io::
         .into_iter()
         .filter_map(|file| Some((file.name.strip_prefix(&prefix)?.parse().ok()?, file.size)))
         .collect();
-    files.lean_sort();
+    files.sort();
     Ok(files)
 }

@@ -23,7 +23,7 @@ pub(super) fn data(bytes: &[u8], file: &str, end: u64) -> Bytes {
 
 /// Something that happened to a file.
 pub(super) fn event(what: &str, file: &str, offset: u64) -> Bytes {
-    Bytes::from(lean_serde::json!({ "File": file, "FileEvent": what, "Offset": offset }).to_string())
+    Bytes::from(serde_json::json!({ "File": file, "FileEvent": what, "Offset": offset }).to_string())
 }
 
 #[cfg(test)]

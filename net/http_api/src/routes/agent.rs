@@ -1,7 +1,7 @@
 //! `/v1/agent/…`
 
 use http::StatusCode;
-use lean_serde::json;
+use serde_json::json;
 
 use super::members::member;
 use crate::authorize::{Capability, Scope};

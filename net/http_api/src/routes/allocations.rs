@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use control::request::{self, StopAlloc};
-use lean_serde::json;
-use model::lean::LeanSort as _;
+use serde_json::json;
 use model::{Alloc, AllocId};
 use serde_json::Value;
 use state::Table;
@@ -65,7 +64,7 @@ async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
                 .filter(|alloc| !by_prefix || alloc.id.to_string().starts_with(&call.query.prefix))
                 .collect();
             if !by_prefix {
-                allocs.lean_sort_by_key(|alloc| (alloc.create_index, alloc.id));
+                allocs.sort_by_key(|alloc| (alloc.create_index, alloc.id));
             }
             let mut placing = views::Placing::new(state);
             let entry = |alloc: &&Arc<Alloc>| Entry {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use http::StatusCode;
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use super::body::field;

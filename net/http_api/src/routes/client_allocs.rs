@@ -1,6 +1,6 @@
 //! `/v1/client/allocation/…`: figures, checks, restarts, signals. Answered by the allocation's own agent.
 
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use super::body::field;

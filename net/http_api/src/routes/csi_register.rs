@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use control::csi::{changed_volume, needs_expansion};
-use lean_serde::json;
+use serde_json::json;
 use model::{
     ControllerCall, ControllerCapability, CsiErrorKind, CsiOperation, CsiVolume, CsiVolumeDraft,
     PublicationPhase,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use lean_serde::json;
+use serde_json::json;
 use model::{ControllerCall, ControllerCapability, CsiErrorKind, CsiVolume, Name, NodeId, PublicationPhase};
 use state::apply::CsiCommand;
 use state::{ApplyError, Table};

@@ -1,6 +1,6 @@
 //! `/v1/volumes/external` and `/v1/volumes/snapshot`: what only the controller of a plugin knows. Nothing is stored here.
 
-use lean_serde::json;
+use serde_json::json;
 use model::document::GoMap;
 use model::{
     ControllerCall, ControllerCapability, CsiResponse, CsiSnapshot, CsiVolume, ExternalVolume, csi_backoff,

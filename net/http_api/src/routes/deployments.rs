@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use control::request;
-use lean_serde::json;
-use model::lean::LeanSort as _;
+use serde_json::json;
 use model::{AllocId, Deployment, DeploymentId, Name};
 use serde_json::Value;
 use state::{Command, Table};
@@ -74,7 +73,7 @@ async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
                 .filter(|one| !by_prefix || one.id.to_string().starts_with(&call.query.prefix))
                 .collect();
             if !by_prefix {
-                deployments.lean_sort_by_key(|one| (one.create_index, one.id));
+                deployments.sort_by_key(|one| (one.create_index, one.id));
             }
             let entry = |one: &&Arc<Deployment>| Entry {
                 namespace: Some(one.job.namespace.to_string()),

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use lean_serde::json;
+use serde_json::json;
 use model::JobKind;
 use serde_json::Value;
 use telemetry::metrics::Report;

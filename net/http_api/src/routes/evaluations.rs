@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use lean_serde::json;
-use model::lean::LeanSort as _;
+use serde_json::json;
 use model::{Alloc, Eval, EvalId};
 use serde_json::Value;
 use state::watch::WatchKey;
@@ -66,7 +65,7 @@ async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
                 .filter(|eval| job.is_empty() || *eval.job.id == *job)
                 .collect();
             if !by_prefix {
-                evals.lean_sort_by_key(|eval| (eval.create_index, eval.id));
+                evals.sort_by_key(|eval| (eval.create_index, eval.id));
             }
             let entry = |eval: &&Arc<Eval>| Entry {
                 namespace: Some(eval.job.namespace.to_string()),
@@ -224,7 +223,7 @@ async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         let job = state.eval(id).map(|eval| &eval.job);
         let of_job = job.into_iter().flat_map(|job| state.allocs_of_job(job));
         let mut candidates: Vec<&Arc<Alloc>> = of_job.chain(state.allocs_of_eval(id)).collect();
-        candidates.lean_sort_by_key(|alloc| alloc.id);
+        candidates.sort_by_key(|alloc| alloc.id);
         candidates.dedup_by_key(|alloc| alloc.id);
         for alloc in candidates {
             if placing.eval_of(alloc) != id {

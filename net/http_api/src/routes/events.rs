@@ -12,7 +12,7 @@ use bytes::Bytes;
 use control::event_ring::{LoggedEvent, Missed};
 use futures::StreamExt as _;
 use http::{HeaderValue, header};
-use lean_serde::json;
+use serde_json::json;
 use model::{JobKey, Node, VariableKey};
 use serde_json::Value;
 use state::apply::ServiceChange;

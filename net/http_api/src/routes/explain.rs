@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use control::explain::{ExplainError, Explained, GroupAnswer, Subject, explain};
 use http::StatusCode;
-use lean_serde::json;
+use serde_json::json;
 use model::JobKey;
 use scheduler::NodeVerdict;
 use serde_json::Value;

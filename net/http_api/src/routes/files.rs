@@ -8,7 +8,7 @@ use axum::body::Body;
 use bytes::Bytes;
 use futures::StreamExt as _;
 use http::header::{CONTENT_SECURITY_POLICY, HeaderValue, X_CONTENT_TYPE_OPTIONS, X_XSS_PROTECTION};
-use lean_serde::json;
+use serde_json::json;
 use model::AllocId;
 use serde_json::Value;
 

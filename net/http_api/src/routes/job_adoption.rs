@@ -8,7 +8,7 @@ use axum::body::Body;
 use axum::extract::Request;
 use control::request::ForeignJob;
 use futures::{StreamExt, stream};
-use lean_serde::json;
+use serde_json::json;
 use model::link::AllocPush;
 use model::{JobKey, Node, NodeId};
 use serde_json::Value;

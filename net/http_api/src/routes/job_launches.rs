@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use control::request::{self, Dispatch, DispatchJob, MAX_PAYLOAD};
-use lean_serde::json;
+use serde_json::json;
 use model::{EvalId, JobKey};
 use serde_json::Value;
 use state::{ApplyError, Command};

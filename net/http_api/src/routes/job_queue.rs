@@ -3,7 +3,7 @@
 //! Limits: positions count the jobs of all namespaces, but only those that the caller may read are named.
 
 use control::queue::{Awaited, Waiting, queues};
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 use state::Table;
 

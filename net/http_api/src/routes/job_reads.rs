@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use lean_serde::json;
-use model::lean::LeanSort as _;
+use serde_json::json;
 use model::{Alloc, Job};
 use serde_json::Value;
 use state::{Snapshot, Table};
@@ -47,7 +46,7 @@ pub(super) async fn evaluations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiE
     let key = job_key(&call);
     object(&call, &[Table::Evals], &mut |state| {
         let mut evals: Vec<_> = state.evals_of_job(&key).collect();
-        evals.lean_sort_by_key(|eval| std::cmp::Reverse((eval.create_index, eval.id)));
+        evals.sort_by_key(|eval| std::cmp::Reverse((eval.create_index, eval.id)));
         let index = newest(evals.iter().map(|eval| eval.modify_index), state.indexes.of(Table::Evals));
         Ok(Read { index, value: evals.into_iter().map(|eval| views::eval(eval)).collect() })
     })
@@ -87,7 +86,7 @@ pub(super) async fn deployments<C: Cluster>(call: Call<C>) -> Result<Reply, ApiE
             .deployments_of_job(&key)
             .filter(|one| all || created.is_none_or(|created| one.job_create_index == created))
             .collect();
-        deployments.lean_sort_by_key(|one| std::cmp::Reverse((one.create_index, one.id)));
+        deployments.sort_by_key(|one| std::cmp::Reverse((one.create_index, one.id)));
         let index =
             newest(deployments.iter().map(|one| one.modify_index), state.indexes.of(Table::Deployments))
                 .max(1);

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use control::request::{self, RequestError, ScaleJob};
-use lean_serde::json;
+use serde_json::json;
 use model::document::Any;
 use model::{Alloc, ClientStatus, DesiredStatus, Job, TaskGroup};
 use serde_json::{Map, Value};

@@ -4,8 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lean_serde::json;
-use model::lean::LeanSort as _;
+use serde_json::json;
 use model::{Job, JobKey};
 use serde_json::Value;
 use state::{Snapshot, Table};
@@ -95,7 +94,7 @@ async fn statuses<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let found = blocking(&*call.backend, &call.query, &tables, |state| {
         let jobs = state.jobs().filter(|job| in_namespace(&call, &job.namespace) && wanted.has(job));
         let mut jobs: Vec<Arc<Job>> = jobs.cloned().collect();
-        jobs.lean_sort_by_key(|job| (Reverse(job.modify_index), job.key()));
+        jobs.sort_by_key(|job| (Reverse(job.modify_index), job.key()));
         if order == Order::Rising {
             jobs.reverse();
         }

@@ -1,7 +1,7 @@
 //! Versions of one job as things to act on: go back to one, name one, mark one as good.
 
 use control::request::{self, RevertJob};
-use lean_serde::json;
+use serde_json::json;
 use model::{JobKey, Name, VersionTag};
 use serde_json::Value;
 use state::Command;

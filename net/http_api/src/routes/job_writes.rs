@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use acl::Permit;
 use control::request::{self, DeregisterJob, EvaluateJob, Operation, RegisterJob, Submitter};
 use http::StatusCode;
-use lean_serde::json;
+use serde_json::json;
 use model::{EvalId, Job, JobDraft, JobKey, JobSubmission, JobSubmissionDraft, MAX_JOB_BYTES};
 use serde_json::Value;
 use state::{Command, Entry, codec};

@@ -1,7 +1,7 @@
 //! `/v1/jobs` and what concerns jobs that are not registered: parse, validate.
 
 use control::request::{self, Operation, RequestError};
-use lean_serde::json;
+use serde_json::json;
 use model::errors_occurred;
 use serde_json::Value;
 use state::Table;

@@ -1,7 +1,7 @@
 //! `/v1/operator/keyring/…` and `/.well-known/…`: root keys, and how others check what they signed.
 
 use http::{HeaderValue, StatusCode, header};
-use lean_serde::json;
+use serde_json::json;
 use model::{Nanos, RootKeyId, Timestamp};
 use serde_json::Value;
 use state::apply::KeyringCommand;

@@ -2,9 +2,8 @@
 
 use gossip::{KeyOrder, KeyReport, Member};
 use http::StatusCode;
-use lean_serde::json;
+use serde_json::json;
 use model::errors_occurred;
-use model::lean::LeanSort as _;
 use serde_json::Value;
 
 use super::body::field;
@@ -40,7 +39,7 @@ async fn members<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let agent = call.backend.agent();
     let known = call.backend.members();
     let mut members: Vec<&Member> = known.iter().collect();
-    members.lean_sort_by_key(|one| (&one.profile.region, &one.profile.name, one.profile.id));
+    members.sort_by_key(|one| (&one.profile.region, &one.profile.name, one.profile.id));
     let show = |one: &Member| {
         let mut shown = member(one, agent.version);
         if one.status == gossip::Status::Alive && call.backend.is_leaving(one.profile.id) {

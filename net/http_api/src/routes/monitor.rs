@@ -10,7 +10,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use futures::TryStreamExt as _;
-use lean_serde::json;
+use serde_json::json;
 use model::Nanos;
 use telemetry::log::{Follower, Level, follow};
 

@@ -6,7 +6,7 @@ use axum::body::Body;
 use axum::extract::Request;
 use bytes::Bytes;
 use http::{HeaderValue, StatusCode, header};
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::{DynamicVolume, DynamicVolumeDraft, NodeId};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -36,7 +36,7 @@ pub(super) enum Action {
 }
 
 /// A volume that a node has created.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MadeVolume {
     /// Its path on the node.
     pub path: String,

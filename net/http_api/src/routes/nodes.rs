@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use control::EvalIds;
 use control::request::{self, DrainNode};
-use lean_serde::json;
+use serde_json::json;
 use model::{DrainNote, Name, Nanos, Node, NodeId};
 use serde_json::Value;
 use state::{Command, Snapshot, Table};

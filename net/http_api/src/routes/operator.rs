@@ -1,6 +1,6 @@
 //! `/v1/operator/scheduler/…`, `/v1/operator/license` and `/v1/system/…`
 
-use lean_serde::json;
+use serde_json::json;
 use model::{SchedulerConfig, SchedulerConfigDraft};
 use state::{Command, Reply as Applied, Table};
 

@@ -1,7 +1,7 @@
 //! `/v1/operator/autopilot/…`
 
 use http::StatusCode;
-use lean_serde::json;
+use serde_json::json;
 use model::{AutopilotConfig, Nanos};
 use serde_json::{Map, Value};
 use state::{Command, Reply as Applied};

@@ -1,6 +1,6 @@
 //! `/v1/operator/raft/…`
 
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use crate::authorize::Capability;

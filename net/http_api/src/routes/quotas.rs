@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use http::StatusCode;
-use lean_serde::json;
+use serde_json::json;
 use model::{DeviceAsk, Name, Quota, QuotaLimit, QuotaResources, QuotaSpec, QuotaSpecDraft, QuotaStorage};
 use serde_json::{Map, Value};
 use state::apply::QuotaCommand;

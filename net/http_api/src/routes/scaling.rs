@@ -3,9 +3,8 @@
 
 use std::sync::Arc;
 
-use lean_serde::json;
+use serde_json::json;
 use model::document::GoMap;
-use model::lean::LeanSort as _;
 use model::{Job, Scaling};
 use serde::Serialize;
 use serde_json::Value;
@@ -93,7 +92,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
                     stub: json!(stub(policy)),
                 })
                 .collect();
-            entries.lean_sort_by(|a, b| a.stub["ID"].as_str().cmp(&b.stub["ID"].as_str()));
+            entries.sort_by(|a, b| a.stub["ID"].as_str().cmp(&b.stub["ID"].as_str()));
             Ok(entries)
         })
         .await

@@ -1,6 +1,6 @@
 //! `/v1/search`
 
-use lean_serde::json;
+use serde_json::json;
 use serde_json::{Map, Value};
 use state::{Snapshot, Table};
 

@@ -5,8 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use lean_serde::json;
-use model::lean::LeanSort as _;
+use serde_json::json;
 use model::{Job, Task};
 use serde_json::{Map, Value};
 use state::Snapshot;
@@ -169,7 +168,7 @@ fn matching<C: Cluster>(
         }
     }
     let ordered = |mut matches: Vec<(usize, Named)>| {
-        matches.lean_sort_by(|(a, one), (b, other)| {
+        matches.sort_by(|(a, one), (b, other)| {
             let key =
                 |at: usize, named: &Named| (at, named.name.len(), named.name.clone(), named.scope.clone());
             key(*a, one).cmp(&key(*b, other))

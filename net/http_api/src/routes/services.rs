@@ -4,8 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lean_serde::json;
-use model::lean::LeanSort as _;
+use serde_json::json;
 use model::{Alloc, AllocId, JobKey, Name, ServiceRegistration};
 use serde_json::Value;
 use state::apply::ServiceChange;
@@ -98,7 +97,7 @@ async fn named<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
                 .flat_map(|namespace| state.services_named(namespace, call.param("name")))
                 .filter_map(|(alloc, service)| Some((state.alloc(alloc)?, service)))
                 .collect();
-            services.lean_sort_by(|(a, one), (b, other)| {
+            services.sort_by(|(a, one), (b, other)| {
                 (&a.job.namespace, &one.instance.id).cmp(&(&b.job.namespace, &other.instance.id))
             });
             if let Some(choice) = &choice {

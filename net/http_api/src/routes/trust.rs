@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use http::StatusCode;
-use lean_serde::json;
+use serde_json::json;
 use pki::admission::{Inviter, may_invite};
 use pki::rollover::Step;
 use serde::Deserialize as _;

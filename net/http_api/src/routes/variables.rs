@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use http::StatusCode;
-use lean_serde::json;
+use serde_json::json;
 use model::document::GoMap;
 use model::{
     LockId, MAX_VARIABLE_BYTES, Nanos, Variable, VariableError, VariableKey, VariableLock, check_path,

@@ -6,8 +6,7 @@
 use std::sync::Arc;
 
 use control::request::place_volume;
-use lean_serde::json;
-use model::lean::LeanSort as _;
+use serde_json::json;
 use model::{DynamicVolume, DynamicVolumeDraft, Name, VolumeClaim};
 use serde_json::Value;
 use state::apply::VolumeCommand;
@@ -101,7 +100,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     listing
         .answer(&|state| {
             let mut volumes: Vec<&Arc<DynamicVolume>> = state.volumes().filter(wanted).collect();
-            volumes.lean_sort_by_key(|volume| (&volume.namespace, &volume.id));
+            volumes.sort_by_key(|volume| (&volume.namespace, &volume.id));
             let entry = |volume: &Arc<DynamicVolume>| Entry {
                 namespace: Some(volume.namespace.clone()),
                 key: PageKey::Namespaced { namespace: volume.namespace.clone(), id: volume.id.clone() },
@@ -266,7 +265,7 @@ async fn claims<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     listing
         .answer(&|state| {
             let mut claims: Vec<&Arc<VolumeClaim>> = state.volume_claims().filter(wanted).collect();
-            claims.lean_sort_by_key(|claim| (&claim.namespace, &claim.id));
+            claims.sort_by_key(|claim| (&claim.namespace, &claim.id));
             let entry = |claim: &Arc<VolumeClaim>| Entry {
                 namespace: Some(claim.namespace.clone()),
                 key: PageKey::Namespaced { namespace: claim.namespace.clone(), id: claim.id.clone() },

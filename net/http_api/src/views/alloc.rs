@@ -1,6 +1,6 @@
 //! Allocations: whole, and as lists show them.
 
-use lean_serde::json;
+use serde_json::json;
 use model::{Alloc, AllocTransition, ClientStatus, Name, NetworkStatus, RescheduleTracker, StopReason};
 use serde_json::{Map, Value};
 

@@ -1,6 +1,6 @@
 //! Resources of an allocation, in the three forms that the API shows.
 
-use lean_serde::json;
+use serde_json::json;
 use model::{Alloc, AssignedPort, AssignedTask, NetworkAsk, Task};
 use serde_json::{Map, Value};
 

@@ -1,6 +1,6 @@
 //! CSI volumes.
 
-use lean_serde::json;
+use serde_json::json;
 use model::{CsiVolume, Name};
 use serde_json::{Map, Value};
 use state::State;

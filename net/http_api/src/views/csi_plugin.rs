@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use lean_serde::json;
+use serde_json::json;
 use model::{ControllerCapability, CsiNodePlugin, Name, Node, NodeCapability, NodeStatus, Timestamp};
 use serde_json::Value;
 use state::State;

@@ -1,6 +1,6 @@
 //! Deployments.
 
-use lean_serde::json;
+use serde_json::json;
 use model::{Deployment, DeploymentGroup, DeploymentStatus, Timestamp};
 use serde_json::{Map, Value};
 

@@ -1,6 +1,6 @@
 //! Evaluations.
 
-use lean_serde::json;
+use serde_json::json;
 use model::{DesiredUpdates, Eval, EvalStatus, PlanAnnotations};
 use serde_json::{Map, Value};
 

@@ -2,8 +2,7 @@
 //!
 //! Limits: a page of nodes, [`Shown::nodes`] of each group.
 
-use lean_serde::json;
-use model::lean::LeanSort as _;
+use serde_json::json;
 use model::{AllocMetric, Lack, NodeId};
 use scheduler::{Change, Fill, GroupExplained, NodeExplained, NodeVerdict, Reason, Resource};
 use serde_json::{Map, Value};
@@ -68,7 +67,7 @@ fn ranked(group: &GroupExplained) -> Vec<(Option<usize>, &NodeExplained)> {
         NodeVerdict::Filtered(_) | NodeVerdict::Exhausted(_) => None,
     };
     let mut nodes: Vec<&NodeExplained> = group.nodes.iter().collect();
-    nodes.lean_sort_by(|left, right| match (score(left), score(right)) {
+    nodes.sort_by(|left, right| match (score(left), score(right)) {
         (Some(a), Some(b)) => b
             .total_cmp(&a)
             .then_with(|| (Some(right.node) == group.best).cmp(&(Some(left.node) == group.best))),

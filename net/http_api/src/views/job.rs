@@ -1,6 +1,6 @@
 //! Stubs and summaries of jobs. Jobs themselves are documents.
 
-use lean_serde::json;
+use serde_json::json;
 use model::{Job, JobKey, JobKind, JobStatus};
 use serde_json::{Map, Value};
 use state::State;

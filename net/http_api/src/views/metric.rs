@@ -1,6 +1,6 @@
 //! Placement metrics as JSON.
 
-use lean_serde::json;
+use serde_json::json;
 use model::{AllocMetric, Lack, NearMiss, NodeId, NodeScore};
 use serde_json::{Map, Value};
 

@@ -1,6 +1,6 @@
 //! Nodes: whole, and as lists show them.
 
-use lean_serde::json;
+use serde_json::json;
 use model::{DrainStrategy, Node, NodeEvent, Timestamp};
 use serde_json::{Map, Value};
 

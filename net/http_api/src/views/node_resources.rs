@@ -1,7 +1,6 @@
 //! Resources of a node as JSON.
 
-use lean_serde::json;
-use model::lean::LeanSort as _;
+use serde_json::json;
 use model::{Node, NodeDevice, NodeNetwork, TypedValue};
 use serde_json::{Map, Value};
 
@@ -13,7 +12,7 @@ pub(super) fn resources(node: &Node) -> Value {
     let reservable: Vec<Value> = has.cores.iter().map(|core| Value::from(core.id)).collect();
     let cores: Vec<Value> = has.cores.iter().map(core).collect();
     let mut numa: Vec<u8> = has.cores.iter().map(|core| core.numa).collect();
-    numa.lean_sort_by(u8::cmp);
+    numa.sort_by(u8::cmp);
     numa.dedup();
     json!({
         "Cpu": { "CpuShares": has.cpu_mhz, "ReservableCpuCores": list(reservable), "TotalCpuCores": has.cores.len() },

@@ -1,6 +1,6 @@
 //! Services.
 
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 use state::State;
 use state::apply::ServiceChange;

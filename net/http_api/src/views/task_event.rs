@@ -1,6 +1,6 @@
 //! Task events in words.
 
-use lean_serde::json;
+use serde_json::json;
 use model::{Nanos, TaskEvent, TaskEventKind};
 use serde_json::{Map, Value};
 

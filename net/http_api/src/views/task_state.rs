@@ -1,6 +1,6 @@
 //! States of tasks.
 
-use lean_serde::json;
+use serde_json::json;
 use model::{TaskState, TaskStates};
 use serde_json::{Map, Value};
 

@@ -1,6 +1,6 @@
 //! Variables and root keys, as the API shows them.
 
-use lean_serde::json;
+use serde_json::json;
 use model::document::GoMap;
 use model::{RootKey, Timestamp, Variable, VariableKey, VariableLock};
 use serde_json::Value;

@@ -3,7 +3,7 @@
 //! Limits: [`MAX_MOVES`] moves are listed, the others are counted.
 
 use control::what_if::{Move, Unplaced, Utilisation, WhatIf};
-use lean_serde::json;
+use serde_json::json;
 use model::NodeId;
 use serde_json::Value;
 

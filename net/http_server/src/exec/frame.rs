@@ -2,10 +2,10 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 
 /// A frame from a client.
-#[derive(Debug, Default, PartialEq, Eq, LeanDeserialize)]
+#[derive(Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub(super) struct ClientFrame {
     pub(super) stdin: Option<Stdin>,
@@ -13,7 +13,7 @@ pub(super) struct ClientFrame {
 }
 
 /// Input for the command.
-#[derive(Debug, Default, PartialEq, Eq, LeanDeserialize)]
+#[derive(Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub(super) struct Stdin {
     data: Option<String>,
@@ -22,7 +22,7 @@ pub(super) struct Stdin {
 }
 
 /// Size of the client's terminal.
-#[derive(Debug, Default, PartialEq, Eq, LeanDeserialize)]
+#[derive(Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub(super) struct TtySize {
     /// Lines.
@@ -32,7 +32,7 @@ pub(super) struct TtySize {
 }
 
 /// The first frame of clients that cannot send headers.
-#[derive(Debug, LeanDeserialize)]
+#[derive(Debug, Deserialize)]
 struct Handshake {
     version: u32,
     #[serde(default)]

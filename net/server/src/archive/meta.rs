@@ -2,7 +2,7 @@
 //!
 //! Limits: a record.
 
-use lean_serde::LeanDeserialize;
+use serde::Deserialize;
 use model::Timestamp;
 use serde::Serialize;
 
@@ -18,7 +18,7 @@ pub struct Origin {
 }
 
 /// The metadata of an archive.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct Meta {
     /// The layout.
@@ -45,7 +45,7 @@ pub struct Meta {
 ///
 /// They are a part of the description and no file of their own, since versions that do not know them refuse an archive
 /// with a further file, and read this one without its keys.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, LeanDeserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct SealedKeys {
     /// Name of the key that they are sealed with.

@@ -10,8 +10,6 @@ use std::fmt;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
-use lean_serde::LeanDeserialize;
-use model::lean::LeanSort as _;
 use raft::{GroupMember, Member};
 use serde::Deserialize;
 use serde::de::value::MapAccessDeserializer;
@@ -62,7 +60,7 @@ impl<'de> Deserialize<'de> for Peer {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         struct Either;
 
-        #[derive(LeanDeserialize)]
+        #[derive(Deserialize)]
         struct Full {
             #[serde(default)]
             id: String,
@@ -154,7 +152,7 @@ fn group_of(peers: &[Peer], group: &[GroupMember], this: &Member) -> Result<Vec<
             kept.push(GroupMember { member, voter: !peer.non_voter });
         }
     }
-    kept.lean_sort_by_key(|one| one.member.id);
+    kept.sort_by_key(|one| one.member.id);
     if !kept.iter().any(|one| one.member.id == this.id) {
         return Err(Problem::NotThis(this.clone()));
     }

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use lean_serde::json;
+use serde_json::json;
 use maud::{Markup, Render, html};
 use model::Alloc;
 

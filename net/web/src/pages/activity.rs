@@ -6,7 +6,6 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
-use model::lean::LeanSort as _;
 use model::{Alloc, ClientStatus, Deployment, Job, Node, NodeEvent, Timestamp};
 use state::State;
 
@@ -96,7 +95,7 @@ fn newest(state: &State, reader: &Reader<'_>, limit: usize) -> Vec<Row> {
     for node in state.nodes().filter(|_| reader.may(Right::ReadNodes)) {
         changes.extend(node.events.iter().map(|event| (event.time, Change::Client(node, event))));
     }
-    changes.lean_sort_by_key(|(time, _)| Reverse(*time));
+    changes.sort_by_key(|(time, _)| Reverse(*time));
     changes.iter().take(limit).map(|(time, change)| describe(state, reader, *time, change)).collect()
 }
 

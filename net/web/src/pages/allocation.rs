@@ -1,6 +1,6 @@
 //! An allocation: how it is or ended, its resources and checks, and its tasks with their events.
 
-use lean_serde::json;
+use serde_json::json;
 use maud::{Markup, html};
 use model::{Alloc, AllocId, ClientStatus, GroupAsk, RunState, Task, TaskState};
 use state::State;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use lean_serde::json;
+use serde_json::json;
 use maud::{Markup, html};
 use model::{ClientStatus, Name, Nanos, Node, NodeId, NodeStatus};
 use state::State;

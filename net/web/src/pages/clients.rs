@@ -6,7 +6,6 @@ use std::sync::Arc;
 use api::words::mebibytes;
 use maud::{Markup, html};
 use model::Node;
-use model::lean::LeanSort as _;
 use state::State;
 use state::columns::Room;
 
@@ -97,7 +96,7 @@ pub fn clients(state: &State, reader: &Reader<'_>, question: &Question) -> Page 
             && (volume.is_empty() || node.host_volumes.contains_key(volume))
     });
     let mut rows: Vec<_> = nodes.map(|node| (node, Totals::of(state, [node]))).collect();
-    rows.lean_sort_by(|(one, _), (other, _)| by_status_and_name(one, other));
+    rows.sort_by(|(one, _), (other, _)| by_status_and_name(one, other));
     let list = List::new(question, "clients", &rows, |row| row.0.id.to_string())
         .records(reader, |row| Record::Node(row.0))
         .status(|row| of_node(row.0))

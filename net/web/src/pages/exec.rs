@@ -2,9 +2,8 @@
 //!
 //! Limits: an action runs on at most [`MAX_SESSIONS`] allocations at once. Nothing starts before a button is pressed.
 
-use lean_serde::json;
+use serde_json::json;
 use maud::{Markup, Render, html};
-use model::lean::LeanSort as _;
 use model::{Alloc, DriverInfo, Job, RunState, Task};
 use state::State;
 
@@ -55,7 +54,7 @@ fn targets<'a>(state: &'a State, reader: &Reader<'_>, job: &Job) -> Vec<(&'a All
             tasks.filter(|task| is_possible(state, reader, alloc, task)).map(|task| (&**alloc, task)),
         );
     }
-    targets.lean_sort_by_key(|(alloc, _)| (alloc.group.clone(), alloc.index));
+    targets.sort_by_key(|(alloc, _)| (alloc.group.clone(), alloc.index));
     targets
 }
 

@@ -1,6 +1,6 @@
 //! Actions on jobs: for one job on its page, and for the selected rows of a list.
 
-use lean_serde::json;
+use serde_json::json;
 use maud::{Markup, html};
 use model::{ClientStatus, Job, JobKey, TaskGroup};
 use state::State;

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use maud::{Markup, Render, html};
-use model::lean::LeanSort as _;
 use model::{ClientStatus, Job, JobKey, Timestamp};
 use state::State;
 
@@ -48,7 +47,7 @@ pub(super) fn children(state: &State, reader: &Reader<'_>, question: &Question, 
         let (mark, word) = condition(state, job, reader.now);
         rows.push(Row { job, mark, word, weight: 1 });
     }
-    rows.lean_sort_by_key(|row| std::cmp::Reverse(row.job.create_index));
+    rows.sort_by_key(|row| std::cmp::Reverse(row.job.create_index));
     list(state, reader, question, &rows)
 }
 

@@ -2,7 +2,7 @@
 //!
 //! Limits: at most [`MAX_INSTANCES`] allocations are shown together.
 
-use lean_serde::json;
+use serde_json::json;
 use maud::{Markup, html};
 use model::Alloc;
 use state::State;

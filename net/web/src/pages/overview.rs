@@ -3,7 +3,6 @@
 //! Limits: [`MAX_PROBLEMS`] jobs and as many clients are named.
 
 use maud::{Markup, html};
-use model::lean::LeanSort as _;
 use state::State;
 
 use super::activity;
@@ -24,7 +23,7 @@ pub fn overview(state: &State, reader: &Reader<'_>) -> Page {
     let troubled = &jobs[..jobs.partition_point(|row| row.mark < Mark::Ok)];
     let sees_nodes = reader.may(Right::ReadNodes);
     let mut nodes: Vec<_> = state.nodes().filter(|node| sees_nodes && of_node(node).0 != Mark::Ok).collect();
-    nodes.lean_sort_by(|one, other| by_status_and_name(one, other));
+    nodes.sort_by(|one, other| by_status_and_name(one, other));
     let main = html! {
         (heading("Overview", html! { span .muted { "region " (reader.region) } }, jobs::run_button(state, reader)))
         // A snapshot does not know of elections: the style sheet shows this while the header says "no leader".

@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use maud::{Markup, html};
-use model::lean::LeanSort as _;
 use model::{JobKey, Node, NodeId};
 use state::State;
 
@@ -87,7 +86,7 @@ pub fn topology(state: &State, reader: &Reader<'_>, question: &Question, reasons
         groups.entry(group_of(node, by)).or_default().push(place);
     }
     let mut groups = Vec::from_iter(groups);
-    groups.lean_sort_by(|one, other| natural(one.0, other.0));
+    groups.sort_by(|one, other| natural(one.0, other.0));
     let total = state.node_count();
     let each = total.div_ceil(CELLS).max(1);
     let main = html! {
@@ -187,7 +186,7 @@ fn most_common(reasons: &Reasons) -> Vec<&str> {
         *counts.entry(reason.trim()).or_default() += 1;
     }
     let mut counts: Vec<_> = counts.into_iter().collect();
-    counts.lean_sort_by_key(|(_, count)| Reverse(*count));
+    counts.sort_by_key(|(_, count)| Reverse(*count));
     counts.into_iter().take(LETTERS.len()).map(|(reason, _)| reason).collect()
 }
 
@@ -261,7 +260,7 @@ fn group(
 ) -> Markup {
     let kind = |place: &NodeCell<'_>| (of_node(place.node), Reverse(place.shade), place.has);
     if each == 1 {
-        places.lean_sort_by(|a, b| natural(&a.node.name, &b.node.name));
+        places.sort_by(|a, b| natural(&a.node.name, &b.node.name));
     } else {
         places.sort_by_cached_key(kind);
     }

@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use lean_serde::json;
+use serde_json::json;
 use maud::{Markup, html};
-use model::lean::LeanSort as _;
 use model::{Job, JobKey, JobSubmission, Timestamp};
 use state::State;
 
@@ -18,7 +17,7 @@ const MAX_TEXT: usize = 256 << 10;
 /// The newest version first, each compared with the one before it or with the one that the address names.
 pub(super) fn versions(state: &State, reader: &Reader<'_>, question: &Question, key: &JobKey) -> Markup {
     let mut all: Vec<&Arc<Job>> = state.job_versions(key).collect();
-    all.lean_sort_by_key(|job| std::cmp::Reverse(job.version));
+    all.sort_by_key(|job| std::cmp::Reverse(job.version));
     let newest = all.first().map_or(0, |job| job.version);
     let named = |name: &str| all.iter().find(|job| job.version.to_string() == question.text(name));
     // The dialog of a revert asks for what it would change.

@@ -2,7 +2,7 @@
 
 use api::view::{AmountView, MoveView, NamedNode, UnplacedView, WhatIfView};
 use api::words;
-use lean_serde::json;
+use serde_json::json;
 use maud::{Markup, Render, html};
 use model::{JobKey, NodeId};
 use serde_json::Value;

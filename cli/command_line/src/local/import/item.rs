@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use api::Request;
 use clap::ValueEnum;
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 /// The kinds of objects that can be imported, each after those that it depends on.

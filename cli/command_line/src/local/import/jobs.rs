@@ -8,7 +8,7 @@
 use api::{ApiError, Query, Request, segment};
 use commands::submission_of;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use lean_serde::json;
+use serde_json::json;
 use model::Job;
 use serde_json::Value;
 

@@ -2,7 +2,6 @@
 
 use std::fmt::Write as _;
 
-use model::lean::LeanSort as _;
 
 use super::item::{Item, Kind, Step};
 
@@ -15,7 +14,7 @@ secrets of storage volumes; Sentinel policies. 'nomadctl help moving' says what 
 /// Returns the plan: a paragraph a kind, without a final line break. What is equal is only counted unless `all` is set.
 pub(super) fn plan(items: &[Item], all: bool) -> String {
     let mut kinds: Vec<Kind> = items.iter().map(|item| item.kind).collect();
-    kinds.lean_sort_by(Ord::cmp);
+    kinds.sort_by(Ord::cmp);
     kinds.dedup();
     let paragraph = |kind: &Kind| {
         let items: Vec<&Item> = items.iter().filter(|item| item.kind == *kind).collect();

@@ -3,7 +3,7 @@
 //! Limits: what operators switch off for a while, registrations and evaluations, is no setting to take along.
 
 use api::{ApiError, Query, Request};
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use super::item::{Item, Kind};

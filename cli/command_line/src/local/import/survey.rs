@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::ApiError;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use model::Timestamp;
-use model::lean::LeanCollect as _;
 use serde_json::Value;
 
 use super::item::{Item, Kind};
@@ -95,12 +94,12 @@ impl Survey<'_> {
         };
         if listing.is_named {
             let wanted: BTreeSet<String> =
-                there.iter().map(|entry| identity(Side::There, entry)).collect_set();
+                there.iter().map(|entry| identity(Side::There, entry)).collect();
             here.retain(|entry| wanted.contains(&identity(Side::Here, entry)));
         }
         let here = wholes(&self.here, listing, here).await?;
         let here: BTreeMap<String, Value> =
-            here.into_iter().map(|entry| (identity(Side::Here, &entry), entry)).collect_map();
+            here.into_iter().map(|entry| (identity(Side::Here, &entry), entry)).collect();
         let pair = |there: Value| Pair { here: here.get(&identity(Side::There, &there)).cloned(), there };
         Ok(Pairs { all: there.into_iter().map(pair).collect(), unknown_here })
     }

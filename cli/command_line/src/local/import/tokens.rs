@@ -2,7 +2,7 @@
 
 use api::{ApiError, Query, Request, segment};
 use governance::AclTokenDraft;
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use super::dangling_links::DanglingLinks;

@@ -1,7 +1,7 @@
 //! Variables: settings and secrets of jobs. Their contents are compared and never shown.
 
 use api::{ApiError, Query, Request, segment};
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use super::item::{Item, Kind};

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use api::{ApiError, Query, Request, segment};
-use lean_serde::json;
+use serde_json::json;
 use model::document::DecodeError;
 use model::{CsiVolume, DynamicVolume};
 use serde_json::Value;

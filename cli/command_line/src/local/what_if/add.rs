@@ -2,7 +2,7 @@
 
 use frontend::Context;
 use frontend::{CommandError, CommandResult};
-use lean_serde::json;
+use serde_json::json;
 
 use super::ask::AskArgs;
 

@@ -2,7 +2,7 @@
 
 use frontend::CommandResult;
 use frontend::Context;
-use lean_serde::json;
+use serde_json::json;
 
 use super::ask::AskArgs;
 use super::select::SelectArgs;

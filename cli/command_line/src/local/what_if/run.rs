@@ -3,7 +3,7 @@
 use frontend::Context;
 use frontend::job_file::{JobFile, JobFileArgs};
 use frontend::{CommandResult, Exit};
-use lean_serde::json;
+use serde_json::json;
 
 use super::ask::AskArgs;
 

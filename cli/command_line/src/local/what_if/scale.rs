@@ -2,7 +2,7 @@
 
 use commands::GroupCount;
 use frontend::{CommandResult, Context};
-use lean_serde::json;
+use serde_json::json;
 
 use super::ask::AskArgs;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use frontend::CommandError;
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 /// Flags that select nodes by name or by their properties.

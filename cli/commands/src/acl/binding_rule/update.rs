@@ -4,7 +4,7 @@ use frontend::Context;
 use frontend::GlobalArgs;
 use frontend::format::OutputArgs;
 use frontend::{CommandError, CommandResult, Exit};
-use lean_serde::json;
+use serde_json::json;
 
 use crate::show;
 

@@ -4,7 +4,6 @@
 
 use api::view::AllocStub;
 use frontend::CommandError;
-use primitives::lean::LeanSort as _;
 
 /// The number of allocations to restart at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,7 +55,7 @@ impl Choice<'_> {
     /// Keeps what is restarted, oldest first.
     pub(super) fn keep(&self, mut allocs: Vec<AllocStub>) -> Vec<AllocStub> {
         allocs.retain(|alloc| self.wants(alloc));
-        allocs.lean_sort_by(|a, b| (a.create_index, &a.name).cmp(&(b.create_index, &b.name)));
+        allocs.sort_by(|a, b| (a.create_index, &a.name).cmp(&(b.create_index, &b.name)));
         allocs
     }
 

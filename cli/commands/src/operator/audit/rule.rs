@@ -1,6 +1,6 @@
 //! One rule, and what came of it.
 
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use super::facts::Facts;

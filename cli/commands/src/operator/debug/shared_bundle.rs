@@ -5,7 +5,7 @@ use std::io;
 
 use api::{ApiError, Client, Request};
 use frontend::Ui;
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 
 use super::bundle::Bundle;

@@ -1,6 +1,6 @@
 //! Changes of ACLs as the event stream tells them: without secrets.
 
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 use state::State;
 use state::apply::AclChange;

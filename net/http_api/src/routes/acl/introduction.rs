@@ -1,7 +1,7 @@
 //! `/v1/acl/identity/client-introduction-token`.
 
 use control::introduction::Expected;
-use lean_serde::json;
+use serde_json::json;
 use model::Nanos;
 use serde_json::Value;
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use control::request::acl::{NewToken, admit_token};
 use governance::{AclAuthMethod, AclToken, RoleLink};
 use http::StatusCode;
-use lean_serde::json;
+use serde_json::json;
 use login::{Callback, Claims, LoginError, claims_of, verify_jwt};
 use model::{AuthMethodConfig, Secret};
 use serde_json::Value;

@@ -5,8 +5,7 @@ use std::sync::Arc;
 use control::request::acl::{NewToken, admit_token};
 use governance::{AclToken, AclTokenDraft};
 use http::StatusCode;
-use lean_serde::json;
-use model::lean::LeanSort as _;
+use serde_json::json;
 use model::{Name, Secret};
 use serde_json::Value;
 use state::apply::AclCommand;
@@ -127,7 +126,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
             let mut tokens: Vec<&Arc<AclToken>> =
                 state.acl_tokens().filter(|token| token.accessor_id.starts_with(&prefix)).collect();
             if !by_prefix {
-                tokens.lean_sort_by_key(|token| (token.create_index, &token.accessor_id));
+                tokens.sort_by_key(|token| (token.create_index, &token.accessor_id));
             }
             let entry = |token: &&Arc<AclToken>| {
                 let document = stub(&view(state, token), &STUB);

@@ -15,7 +15,7 @@ use bytes::Bytes;
 use futures::{StreamExt, stream};
 use governance::AclToken;
 use http::header::{CACHE_CONTROL, HeaderName, HeaderValue, X_CONTENT_TYPE_OPTIONS};
-use lean_serde::json;
+use serde_json::json;
 use state::watch::WatchKey;
 use state::{Snapshot, Table};
 use tokio::time::{Instant, sleep_until, timeout};

@@ -10,7 +10,7 @@ mod rest;
 
 use std::sync::Arc;
 
-use lean_serde::json;
+use serde_json::json;
 use state::{State, Table};
 use web::{Missing, Page, Question, Reader};
 

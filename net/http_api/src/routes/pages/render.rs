@@ -4,7 +4,7 @@
 
 use std::time::{Duration, Instant};
 
-use lean_serde::json;
+use serde_json::json;
 use serde_json::Value;
 use state::{Snapshot, State};
 use tokio::sync::Semaphore;

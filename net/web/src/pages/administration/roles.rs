@@ -1,9 +1,8 @@
 //! ACL roles: named sets of policies.
 
 use governance::AclRole;
-use lean_serde::json;
+use serde_json::json;
 use maud::{Markup, Render, html};
-use model::lean::LeanSort as _;
 use state::State;
 
 use super::{Editor, Kind, link, names_field, policies};
@@ -18,7 +17,7 @@ fn policy_names(role: &AclRole) -> String {
 
 fn list(state: &State, question: &Question) -> Markup {
     let mut rows: Vec<_> = state.acl_roles().collect();
-    rows.lean_sort_by_key(|role| role.name.as_str());
+    rows.sort_by_key(|role| role.name.as_str());
     List::new(question, "roles", &rows, |role| role.id.clone())
         .column("Role", |role| &role.name, |role| link(KIND.path, &role.id, &role.name))
         .column("Policies", |role| policy_names(role), |role| policy_names(role).render())

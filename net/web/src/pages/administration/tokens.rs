@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 
 use governance::AclToken;
-use lean_serde::json;
+use serde_json::json;
 use maud::{Markup, Render, html};
-use model::lean::LeanSort as _;
 use state::State;
 
 use super::{Editor, Kind, link, names_field, policies};
@@ -29,7 +28,7 @@ fn expiry(token: &AclToken) -> Markup {
 
 fn list(state: &State, question: &Question) -> Markup {
     let mut rows: Vec<_> = state.acl_tokens().collect();
-    rows.lean_sort_by_key(|token| std::cmp::Reverse(token.create_index));
+    rows.sort_by_key(|token| std::cmp::Reverse(token.create_index));
     List::new(question, "tokens", &rows, |token| token.accessor_id.clone())
         .column("Token", |token| name(token), |token| link(KIND.path, &token.accessor_id, name(token)))
         .text("Type", |token| &token.token_type)

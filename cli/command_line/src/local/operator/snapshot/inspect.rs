@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use frontend::format::ordered_json;
 use frontend::{CommandError, CommandResult, Context, Exit};
-use lean_serde::json;
+use serde_json::json;
 use server::archive;
 
 use super::contents::snapshot_contents;
