@@ -1,7 +1,6 @@
 //! Primitive types: names, ids, secrets, time, bytes, and the description of hardware.
 //!
-//! They are apart from `model`, which exports them as well, so that crates which know nothing of jobs are not compiled again
-//! when a job gets a field.
+//! They are apart from `model`, which exports them as well, for the crates that know nothing of jobs, such as `wire` and the drivers.
 //!
 //! Must never do: I/O, read a clock, draw random numbers, depend on another crate of ours.
 
@@ -11,7 +10,6 @@
 
 mod blob;
 mod cipher;
-mod csi_error;
 mod duration;
 mod hardware;
 mod id;
@@ -20,7 +18,6 @@ mod time;
 
 pub use blob::Blob;
 pub use cipher::{PublicKey, Sealed};
-pub use csi_error::{CsiError, CsiErrorKind, csi_backoff};
 pub use duration::DurationError;
 pub use hardware::{AssignedDevice, Core, DeviceInstance, NodeDevice, TypedValue};
 pub use id::{

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use governance::{Namespace, NodePool};
+use model::{Namespace, NodePool};
 use model::{Alloc, Deployment, Eval, Job, Node, Quota, SchedulerConfig, Timestamp};
 
 use crate::tables::JobSummary;

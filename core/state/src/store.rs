@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use governance::{Namespace, NodePool};
+use model::{Namespace, NodePool};
 use imbl::{OrdMap, OrdSet};
 use model::{
     Alloc, AllocId, AutopilotConfig, Deployment, DeploymentId, DynamicVolume, Eval, EvalId, Job, JobKey,

@@ -24,7 +24,7 @@ use integrations::{ConsulSettings, RetryPolicy, VaultSettings};
 pub use network::NetworkSettings;
 pub use node::NodeSettings;
 pub use resources::{AddressFamily, DeviceSettings, ResourceSettings, parse_network};
-use settings::ClientGcOptions;
+use model::ClientGcOptions;
 pub use sim::SimNode;
 pub use volumes::VolumeSettings;
 

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use fingerprint::gpu::GpuSettings;
-use settings::{HostNetwork, PortRange, Reserved};
+use model::{HostNetwork, PortRange, Reserved};
 
 /// The part of the host that allocations may use; by default, all that is found.
 #[derive(Clone, Debug, Default)]

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use settings::HostVolume;
+use model::HostVolume;
 
 /// The volumes that the configuration names, and the places of dynamic ones.
 #[derive(Clone, Debug)]

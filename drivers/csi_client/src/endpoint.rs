@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use grpc::{Channel, Code, Status};
-use primitives::{CsiError, CsiErrorKind};
+use model::{CsiError, CsiErrorKind};
 use prost::Message;
 
 /// The timeout of a plugin call that concerns a volume.

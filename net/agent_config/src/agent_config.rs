@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use client_config::{ArtifactSettings, TemplateSettings};
 use ipnet::IpNet;
 use primitives::{Nanos, Secret};
-use settings::{AutopilotConfig, ClientGcOptions, Enforcement, IntroductionRules};
+use model::{AutopilotConfig, ClientGcOptions, Enforcement, IntroductionRules};
 
 use super::{
     AuditSection, ConsulSection, JoinSection, LogSection, ServerLimits, TelemetrySection, UiSection,

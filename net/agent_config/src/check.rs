@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use gossip::Keyring;
-use settings::JobLimits;
+use model::JobLimits;
 use trust::CertificateError;
 use wire::Region;
 

@@ -9,7 +9,7 @@ use client_config::{AddressFamily, Config, DriverSettings, NetworkSettings, Reso
 use fingerprint::gpu::GpuSettings;
 use plugin::PluginConfig;
 use serde_json::Value;
-use settings::{HostNetwork, HostVolume, PortRange, Reserved};
+use model::{HostNetwork, HostVolume, PortRange, Reserved};
 
 use crate::address_template::expand;
 use crate::{

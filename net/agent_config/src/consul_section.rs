@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use integrations::ConsulSettings;
 use primitives::{Nanos, Secret};
-use settings::DefaultIdentity;
+use model::DefaultIdentity;
 
 use super::section::Section;
 use super::vault_section::{identity, task_identity};

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use ipnet::IpNet;
 use primitives::{Nanos, Secret};
-use settings::{AutopilotConfig, Enforcement, IntroductionRules};
+use model::{AutopilotConfig, Enforcement, IntroductionRules};
 
 use super::section::{COUNT, Section};
 use super::{

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use http_server::SearchLimits;
 use primitives::Nanos;
-use settings::{GcOptions, JobKind, JobLimits, RootKeyLifetimes, SchedulerConfig};
+use model::{GcOptions, JobKind, JobLimits, RootKeyLifetimes, SchedulerConfig};
 
 use super::files::parse_size;
 use super::section::{COUNT, Section};

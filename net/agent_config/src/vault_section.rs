@@ -3,7 +3,7 @@
 //! Limits: one cluster.
 
 use integrations::VaultSettings;
-use settings::{DefaultIdentity, Integrations};
+use model::{DefaultIdentity, Integrations};
 
 use super::decode::path;
 use super::section::Section;

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use keyring::SnapshotKey;
-use settings::JobLimits;
+use model::JobLimits;
 
 use super::AgentConfig;
 use crate::client_settings::client_config;

@@ -1,6 +1,6 @@
 //! Shares of the host that clients of a dev cluster get: equal ones.
 
-use settings::PortRange;
+use model::PortRange;
 
 /// One client's share of the host's resources.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -104,8 +104,8 @@ impl ApiError {
     }
 }
 
-impl From<primitives::CsiError> for ApiError {
-    fn from(error: primitives::CsiError) -> Self {
+impl From<model::CsiError> for ApiError {
+    fn from(error: model::CsiError) -> Self {
         ApiError::internal(error.message)
     }
 }

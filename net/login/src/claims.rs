@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
-use settings::AuthMethodConfig;
+use model::AuthMethodConfig;
 
 use crate::LoginError;
 

@@ -10,7 +10,7 @@ use jsonwebtoken::{AlgorithmFamily, DecodingKey};
 use parking_lot::Mutex;
 use primitives::{Nanos, Timestamp};
 use serde_json::Value;
-use settings::AuthMethodConfig;
+use model::AuthMethodConfig;
 
 use crate::LoginError;
 use crate::fetch::{Ask, json};

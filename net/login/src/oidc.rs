@@ -12,7 +12,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use parking_lot::Mutex;
 use primitives::{Nanos, Timestamp};
 use serde_json::Value;
-use settings::AuthMethodConfig;
+use model::AuthMethodConfig;
 use sha2::{Digest, Sha256};
 use text::percent_encode;
 

@@ -4,7 +4,7 @@ use jsonwebtoken::errors::ErrorKind;
 use jsonwebtoken::{Validation, decode, decode_header};
 use primitives::{Nanos, Timestamp};
 use serde_json::Value;
-use settings::AuthMethodConfig;
+use model::AuthMethodConfig;
 
 use crate::LoginError;
 use crate::keys::{Key, keys};

@@ -12,7 +12,7 @@ use login::{Callback, Pending, claims_of, verify_jwt};
 use parking_lot::Mutex;
 use primitives::{Secret, Timestamp};
 use serde_json::{Value, json};
-use settings::AuthMethodConfig;
+use model::AuthMethodConfig;
 
 /// Now, in seconds since the epoch.
 const NOW: i64 = 1_800_000_000;

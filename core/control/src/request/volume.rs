@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use governance::AllowList;
+use model::AllowList;
 use model::{DynamicVolume, Name, Node};
 use state::State;
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use control::EvalIds;
 use control::request::{self, AdmittedJob, EvaluateJob, Operation, RegisterJob, RequestError};
-use governance::{Namespace, NamespaceCapabilities, NamespaceNodePool};
+use model::{Namespace, NamespaceCapabilities, NamespaceNodePool};
 use model::{ClientStatus, EvalTrigger, Job, JobKey, Nanos, NodeStatus, Timestamp};
 use state::{Builder, Command, State};
 use testkit::{alloc, eval_id, node, node_id};

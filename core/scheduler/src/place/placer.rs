@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use governance::NodePool;
+use model::NodePool;
 use model::{
     Alloc, AllocId, AllocMetric, Assigned, Eval, Job, JobKind, Name, NodeId, NodeScore, PassMetrics,
     SchedulerConfig, TaskGroup,

@@ -1,6 +1,6 @@
 //! The fit score that a cluster, or a pool, uses.
 
-use governance::NodePool;
+use model::NodePool;
 use model::{GroupAsk, SchedulerConfig, ScorePart};
 
 use super::{binpack, pack};

@@ -1,6 +1,6 @@
 //! Tests of plans that are verified as a whole.
 
-use governance::Namespace;
+use model::Namespace;
 use model::{AssignedPort, NodeStatus, Quota, QuotaSpecDraft, splitmix};
 use serde_json::json;
 use state::Builder;

@@ -111,7 +111,7 @@ pub(crate) fn load(case: &Value, variant: &Value) -> Loaded {
     let config = SchedulerConfigDraft::from_json(&case["config"]).unwrap().resolve();
     let mut builder = Builder::new().index(1_000).now(now).config(config);
     for pool in list(&case["node_pools"]) {
-        let pool = governance::NodePoolDraft::from_json(pool).unwrap().resolve();
+        let pool = model::NodePoolDraft::from_json(pool).unwrap().resolve();
         builder = builder.node_pool(pool);
     }
     for node in list(&case["nodes"]) {

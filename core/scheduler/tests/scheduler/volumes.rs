@@ -93,7 +93,7 @@ fn a_volume_is_used_in_its_namespace_and_in_its_ways() {
     assert!(place(asking(|ask| ask.access_mode = "single-node-writer".to_owned())));
     assert!(!place(asking(|ask| ask.access_mode = "single-node-multi-writer".to_owned())));
     let mut world = World::new();
-    let team = governance::Namespace { name: "team".to_owned(), ..governance::Namespace::default() };
+    let team = model::Namespace { name: "team".to_owned(), ..model::Namespace::default() };
     world.apply(Command::UpsertNamespace(Box::new(team)));
     let mut foreign = asking(|_| {});
     foreign.namespace = "team".to_owned();

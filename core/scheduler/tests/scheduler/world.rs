@@ -15,7 +15,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use governance::Namespace;
+use model::Namespace;
 use model::{
     Alloc, AllocId, AllocState, Assigned, AssignedPort, ClientStatus, Deployment, DeploymentGroup,
     DeploymentHealth, DeploymentId, DesiredStatus, Eval, EvalId, EvalTrigger, Job, JobDraft, Name, Nanos,
@@ -116,7 +116,7 @@ impl World {
                     builder.config(config)
                 }
                 "pool" => {
-                    builder.node_pool(governance::NodePoolDraft::from_json(&words.json).unwrap().resolve())
+                    builder.node_pool(model::NodePoolDraft::from_json(&words.json).unwrap().resolve())
                 }
                 "quota" => held(builder, &words.json),
                 "node" => builder.node(node(&words)),

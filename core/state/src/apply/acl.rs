@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use acl::SecretHash;
-use governance::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, OneTimeToken};
+use model::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, OneTimeToken};
 use serde::Deserialize;
 use model::{Name, Secret, Timestamp};
 use serde::Serialize;

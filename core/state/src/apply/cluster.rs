@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use governance::{Namespace, NodePool};
+use model::{Namespace, NodePool};
 use model::{AutopilotConfig, Name, SchedulerConfig};
 
 use super::{ApplyError, Change, Reply, Table};

@@ -1,6 +1,6 @@
 //! Every write there is.
 
-use governance::{Namespace, NodePool};
+use model::{Namespace, NodePool};
 use serde::Deserialize;
 use model::{
     AllocId, AllocTransition, AllocUpdate, AutopilotConfig, DeploymentId, DeploymentUpdate, DrainNote,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use governance::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, OneTimeToken};
+use model::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, OneTimeToken};
 use serde::Deserialize;
 use serde::Serialize;
 

@@ -1,6 +1,6 @@
 //! The names of what logs and snapshots hold.
 
-use governance::{Namespace, NodePool};
+use model::{Namespace, NodePool};
 use model::{Deployment, DynamicVolume, Eval, Node, PassMetrics, RootKey, Variable, VolumeClaim};
 use testkit::Names;
 

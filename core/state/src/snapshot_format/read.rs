@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::io::Read;
 use std::sync::Arc;
 
-use governance::{Namespace, NodePool};
+use model::{Namespace, NodePool};
 use model::{
     AllocMetric, Deployment, DynamicVolume, Eval, Job, JobKey, JobSubmission, Name, Node, PassMetrics,
     RootKey, Variable, VolumeClaim,

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use acl::{Rules, SecretHash};
-use governance::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, OneTimeToken};
+use model::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, OneTimeToken};
 use model::{Name, Timestamp};
 
 use crate::any_map::AnyMap;

@@ -1,6 +1,6 @@
 //! The cluster's id, namespaces, node pools, configuration; index and time.
 
-use governance::{Namespace, NodePool};
+use model::{Namespace, NodePool};
 use model::{Name, SchedulerConfig, Timestamp};
 use state::{Command, Entry, Reply, State, Table};
 use testkit::job;

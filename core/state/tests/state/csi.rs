@@ -1,6 +1,6 @@
 //! Volumes of storage plugins: registered together or not at all, and forgotten when no allocation has them.
 
-use governance::Namespace;
+use model::Namespace;
 use model::{ClientStatus, CsiVolume};
 use state::apply::CsiCommand;
 use state::{ApplyError, Change, Command, State};

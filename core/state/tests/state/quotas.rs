@@ -1,6 +1,6 @@
 //! Quotas: kept while namespaces are held to them, counted along, and checked when variables and volumes are written.
 
-use governance::Namespace;
+use model::Namespace;
 use model::{
     Blob, DynamicVolume, Quota, QuotaLimit, QuotaResources, QuotaSpec, QuotaStorage, RootKeyId, Sealed,
     VariableKey,

@@ -138,7 +138,7 @@ fn variables_and_keys_are_in_a_saved_state_and_keep_their_namespace() {
         (world.state.hash(), world.state.variable(&key("a")))
     );
     assert_eq!(states(&read), states(&world.state));
-    let namespace = governance::Namespace { name: "team".to_owned(), ..governance::Namespace::default() };
+    let namespace = model::Namespace { name: "team".to_owned(), ..model::Namespace::default() };
     world.done(Command::UpsertNamespace(Box::new(namespace)));
     let theirs = VariableKey::new("team", "a");
     let items = sealed(1, "1");

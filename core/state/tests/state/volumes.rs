@@ -119,7 +119,7 @@ fn a_volume_in_use_stays_and_a_sticky_group_holds_on_to_it() {
 #[test]
 fn a_namespace_with_volumes_stays() {
     let mut world = World::with_nodes(1);
-    let team = governance::Namespace { name: "team".to_owned(), ..governance::Namespace::default() };
+    let team = model::Namespace { name: "team".to_owned(), ..model::Namespace::default() };
     let mut volume = volume();
     volume.namespace = "team".to_owned();
     let refused = world.refused(Command::Volume(VolumeCommand::Upsert(Box::new(volume.clone()))));

@@ -1,6 +1,6 @@
 //! Kinds of documents that all regions share: where each is listed, and what stores and removes it here.
 
-use governance::{
+use model::{
     AclAuthMethodDraft, AclBindingRuleDraft, AclPolicyDraft, AclRoleDraft, AclTokenDraft, NamespaceDraft,
     NodePool, NodePoolDraft,
 };

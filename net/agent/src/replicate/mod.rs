@@ -273,7 +273,7 @@ mod tests {
             all
         };
         assert_eq!(
-            shown(&NODE_POOLS, &state, &pool(governance::NodePool::IDENTITY_TTL)),
+            shown(&NODE_POOLS, &state, &pool(model::NodePool::IDENTITY_TTL)),
             Vec::<String>::new()
         );
         assert_eq!(shown(&NODE_POOLS, &state, &pool(model::Nanos(1))), ["store gpu"]);

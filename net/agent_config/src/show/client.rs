@@ -3,7 +3,7 @@
 use serde_json::json;
 use primitives::Nanos;
 use serde_json::Value;
-use settings::PortRange;
+use model::PortRange;
 
 use super::join;
 use super::top_level::fill;

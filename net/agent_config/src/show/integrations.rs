@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use serde_json::Value;
-use settings::DefaultIdentity;
+use model::DefaultIdentity;
 
 use crate::{AgentConfig, ConsulSection};
 

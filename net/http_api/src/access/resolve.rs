@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use acl::{Rules, Workload};
 use control::identity::permit_of;
-use governance::AclToken;
+use model::AclToken;
 use model::{Nanos, Timestamp};
 use state::watch::WatchKey;
 use state::{State, Table};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use governance::{Namespace, NamespaceDraft};
+use model::{Namespace, NamespaceDraft};
 use model::{Name, errors_occurred};
 use state::{Command, State, Table};
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use governance::{NodePool, NodePoolDraft};
+use model::{NodePool, NodePoolDraft};
 use model::{Name, errors_occurred};
 use serde_json::Value;
 use state::{Command, Table};

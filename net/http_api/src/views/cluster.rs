@@ -2,7 +2,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use governance::{Namespace, NodePool};
+use model::{Namespace, NodePool};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 

@@ -24,7 +24,7 @@ pub fn whole(state: &State, filter: Option<&Filter>) -> Value {
     add("ACLBindingRules", state.acl_binding_rules().map(|one| one.to_json()).collect());
     add("ACLPolicies", state.acl_policies().map(|one| one.policy.to_json()).collect());
     add("ACLRoles", state.acl_roles().map(|one| one.to_json()).collect());
-    let token = |token: &governance::AclToken| {
+    let token = |token: &model::AclToken| {
         let mut token = token.to_json();
         if let Some(fields) = token.as_object_mut() {
             fields.remove("SecretID");

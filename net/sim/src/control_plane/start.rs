@@ -78,10 +78,10 @@ impl Subject for ControlPlane {
     }
 
     fn command(random: &mut Random, id: u64) -> Encoded {
-        let namespace = governance::Namespace {
+        let namespace = model::Namespace {
             name: format!("n{}", random.pick(0..NAMESPACES)),
             description: id.to_string(),
-            ..governance::Namespace::default()
+            ..model::Namespace::default()
         };
         let entry = Entry { now: EPOCH, command: Command::UpsertNamespace(Box::new(namespace)) };
         let bytes = codec::encode(&entry).expect("a namespace is small");

@@ -3,7 +3,7 @@
 //! Limits: tokens have rules of their own, see `tokens`.
 
 use api::{ApiError, Query, Request, segment};
-use governance::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, Namespace, NamespaceDraft, NodePool};
+use model::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, Namespace, NamespaceDraft, NodePool};
 use model::document::{DecodeError, Field, JsonPath};
 use model::{Nanos, QuotaSpec};
 use serde_json::Value;

@@ -1,7 +1,7 @@
 //! Tokens keep their public ids and their secrets, so that whoever has one goes on.
 
 use api::{ApiError, Query, Request, segment};
-use governance::AclTokenDraft;
+use model::AclTokenDraft;
 use serde_json::json;
 use serde_json::Value;
 

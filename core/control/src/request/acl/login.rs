@@ -1,6 +1,6 @@
 //! Ways to log in, and what somebody who logs in is given.
 
-use governance::{AclAuthMethod, AclBindingRule};
+use model::{AclAuthMethod, AclBindingRule};
 use model::AuthMethodConfig;
 use state::State;
 

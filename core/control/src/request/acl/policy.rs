@@ -1,7 +1,7 @@
 //! Policies and roles.
 
 use acl::Rules;
-use governance::{AclPolicy, AclRole};
+use model::{AclPolicy, AclRole};
 use state::State;
 
 use super::{AclError, MAX_TEXT, Problems, is_name};

@@ -1,6 +1,6 @@
 //! Tokens.
 
-use governance::{AclToken, RoleLink};
+use model::{AclToken, RoleLink};
 use model::{EvalId, Nanos, Secret, Timestamp};
 use state::State;
 

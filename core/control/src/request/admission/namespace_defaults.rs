@@ -1,6 +1,6 @@
 //! The defaults that a namespace gives its jobs.
 
-use governance::Namespace;
+use model::Namespace;
 use model::{JobDraft, ServiceDraft};
 
 /// Fills in the namespace's node pool, Vault cluster and Consul cluster wherever the draft names none.

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use governance::{Namespace, NamespaceCapabilities};
+use model::{Namespace, NamespaceCapabilities};
 use model::{Job, Task, TaskGroup, errors_occurred};
 
 use crate::request::RequestError;

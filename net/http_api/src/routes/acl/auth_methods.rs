@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use control::request::acl::admit_auth_method;
-use governance::{AclAuthMethod, AclAuthMethodDraft};
+use model::{AclAuthMethod, AclAuthMethodDraft};
 use model::{Name, Secret};
 use serde_json::Value;
 use state::Table;

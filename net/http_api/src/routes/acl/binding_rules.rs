@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use control::request::acl::admit_binding_rule;
-use governance::{AclBindingRule, AclBindingRuleDraft};
+use model::{AclBindingRule, AclBindingRuleDraft};
 use model::Name;
 use serde_json::Value;
 use state::Table;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use control::request::acl::{NewToken, admit_token};
-use governance::{AclAuthMethod, AclToken, RoleLink};
+use model::{AclAuthMethod, AclToken, RoleLink};
 use http::StatusCode;
 use serde_json::json;
 use login::{Callback, Claims, LoginError, claims_of, verify_jwt};

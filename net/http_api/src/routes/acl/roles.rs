@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use control::request::acl::admit_role;
-use governance::{AclRole, AclRoleDraft};
+use model::{AclRole, AclRoleDraft};
 use model::Name;
 use serde_json::Value;
 use state::apply::AclCommand;

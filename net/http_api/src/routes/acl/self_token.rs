@@ -1,6 +1,6 @@
 //! Routes about the caller's own token: `/v1/acl/token/self`, `/v1/acl/permit`, one-time tokens.
 
-use governance::OneTimeToken;
+use model::OneTimeToken;
 use serde_json::json;
 use model::{Nanos, Secret};
 use serde_json::Value;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use control::request::acl::{NewToken, admit_token};
-use governance::{AclToken, AclTokenDraft};
+use model::{AclToken, AclTokenDraft};
 use http::StatusCode;
 use serde_json::json;
 use model::{Name, Secret};

@@ -1,6 +1,6 @@
 //! Namespaces. Settings that the form does not show are kept when it is saved.
 
-use governance::Namespace;
+use model::Namespace;
 use maud::{Markup, Render, html};
 use state::State;
 

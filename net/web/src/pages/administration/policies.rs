@@ -1,7 +1,7 @@
 //! ACL policies, and their rules in words.
 
 use acl::Rules;
-use governance::AclPolicy;
+use model::AclPolicy;
 use maud::{Markup, Render, html};
 use state::State;
 

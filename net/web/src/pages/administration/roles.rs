@@ -1,6 +1,6 @@
 //! ACL roles: named sets of policies.
 
-use governance::AclRole;
+use model::AclRole;
 use serde_json::json;
 use maud::{Markup, Render, html};
 use state::State;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use governance::AclToken;
+use model::AclToken;
 use serde_json::json;
 use maud::{Markup, Render, html};
 use state::State;

@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use serde::Serialize;
 
-use document::document;
+use crate::document::document;
 use primitives::{Nanos, Secret, Timestamp};
 
 document! {

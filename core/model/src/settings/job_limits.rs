@@ -1,6 +1,6 @@
 //! The limits that operators set on jobs.
 
-use crate::Integrations;
+use crate::settings::Integrations;
 
 /// The limits that a job is validated against.
 #[derive(Debug, Clone, PartialEq, Eq)]

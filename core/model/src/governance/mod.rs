@@ -1,12 +1,7 @@
 //! Documents that govern the use of a cluster: namespaces, node pools, and ACL policies, roles, tokens and ways to log in.
 //!
-//! Limits: the meaning of a policy's rules is in the crate `acl`; quotas count what tasks ask for, and so are in `model`.
-//!
-//! Must never do: depend on `model`, or be a dependency of it: a change in one does not compile the other again.
+//! Limits: the meaning of a policy's rules is in the crate `acl`.
 
-#![forbid(unsafe_code)]
-#![warn(clippy::wildcard_enum_match_arm)]
-#![warn(missing_docs)]
 
 mod allow_list;
 mod auth_method;

@@ -11,12 +11,7 @@
 //! * the compact form for log and snapshots: serde, fields that hold their default left out.
 //!
 //! Limits: documents nest at most [`MAX_DEPTH`] deep and take at most [`MAX_DRAFT_BYTES`] when read; unknown keys are ignored, as the API does.
-//!
-//! Must never do: declare a document itself.
 
-#![forbid(unsafe_code)]
-#![warn(clippy::wildcard_enum_match_arm)]
-#![warn(missing_docs)]
 
 mod compact;
 mod declare;

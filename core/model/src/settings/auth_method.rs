@@ -1,6 +1,6 @@
 //! The configuration of an auth method.
 
-use document::{GoMap, document};
+use crate::document::{GoMap, document};
 use primitives::{Nanos, Secret};
 
 document! {

@@ -1,6 +1,6 @@
 //! Records beside a job: the text that it was submitted as, and the counts of its summary.
 
-use document::{GoMap, document};
+use crate::document::{GoMap, document};
 
 document! {
     /// The text a job version was submitted as.

@@ -1,6 +1,6 @@
 //! Node pools.
 
-use document::{GoMap, document};
+use crate::document::{GoMap, document};
 use primitives::Nanos;
 
 document! {

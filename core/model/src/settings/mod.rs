@@ -1,13 +1,5 @@
 //! Settings of operators that the deciding code follows: plain values with their defaults.
-//!
-//! They are apart from `model`, which exports them as well, so that the crates that read them (`agent_config`,
-//! `client_config`, `login`) are not compiled again when a job gets a field.
-//!
-//! Must never do: read a file; know a job, a node or an allocation.
 
-#![forbid(unsafe_code)]
-#![warn(clippy::wildcard_enum_match_arm)]
-#![warn(missing_docs)]
 
 pub mod algorithm;
 mod auth_method;

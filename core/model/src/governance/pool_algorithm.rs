@@ -1,9 +1,9 @@
 //! The scheduling algorithm of a node pool, as it is stored and as clients see it.
 
-use settings::algorithm::{Words, is_nomads, shown, stored};
+use crate::algorithm::{Words, is_nomads, shown, stored};
 
-use crate::{NodePool, NodePoolScheduler};
-use settings::{AlgorithmError, SchedulerConfig};
+use crate::governance::{NodePool, NodePoolScheduler};
+use crate::{AlgorithmError, SchedulerConfig};
 
 impl NodePool {
     /// The pool as clients see it.

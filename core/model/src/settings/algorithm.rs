@@ -8,7 +8,7 @@
 //!
 //! The stored words are those of the first release, so that its servers and theirs mean the same.
 
-use crate::SchedulerConfig;
+use crate::settings::SchedulerConfig;
 
 const PACK: &str = "pack";
 const BINPACK: &str = "binpack";

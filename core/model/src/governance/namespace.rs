@@ -1,6 +1,6 @@
 //! Namespaces, and the drivers and node pools that their jobs may use.
 
-use document::{Any, GoMap, document};
+use crate::document::{Any, GoMap, document};
 
 document! {
     /// A division of jobs and permissions.

@@ -1,8 +1,8 @@
 //! Auth methods: logins with a token of another issuer.
 
-use document::document;
+use crate::document::document;
 use primitives::{Nanos, Timestamp};
-use settings::AuthMethodConfig;
+use crate::AuthMethodConfig;
 
 document! {
     /// A way to log in.

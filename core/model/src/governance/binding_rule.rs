@@ -1,6 +1,6 @@
 //! Binding rules: the policies and roles that a login gets.
 
-use document::document;
+use crate::document::document;
 use primitives::Timestamp;
 
 document! {

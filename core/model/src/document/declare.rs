@@ -24,11 +24,11 @@ macro_rules! document {
         #[derive(Debug, PartialEq)]
         #[expect(missing_docs, reason = "the canonical struct has the same fields")]
         pub struct $draft {
-            $( pub $field: $crate::Drafted<$type>, )*
+            $( pub $field: $crate::document::Drafted<$type>, )*
         }
 
         const _: () = {
-            use $crate::expansion::*;
+            use $crate::document::expansion::*;
 
             impl Clone for $name {
                 fn clone(&self) -> Self {

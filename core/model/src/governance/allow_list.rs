@@ -1,9 +1,9 @@
 //! A namespace's allow lists for node pools, Vault clusters and Consul clusters, which share one shape and one meaning.
 
-use document::{Any, DecodeError};
+use crate::document::{Any, DecodeError};
 use text::matches_wildcard;
 
-use crate::{Namespace, NamespaceDraft, NamespaceNodePool, NamespaceNodePoolDraft};
+use crate::governance::{Namespace, NamespaceDraft, NamespaceNodePool, NamespaceNodePoolDraft};
 
 /// The pools or clusters that a namespace may use. The default value allows all.
 pub type AllowList = NamespaceNodePool;
