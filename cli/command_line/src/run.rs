@@ -108,7 +108,7 @@ pub(crate) fn version_text(program: &str) -> String {
 
 /// Returns which Nomad this program stands in for, as that one says it.
 pub(crate) fn nomad_version() -> String {
-    format!("Nomad v{}", client_config::COMPATIBLE_WITH)
+    format!("Nomad v{}", client::config::COMPATIBLE_WITH)
 }
 
 /// Returns a help text with the name that the program was called by.

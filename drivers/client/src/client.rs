@@ -5,7 +5,7 @@ use std::fs::File;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use alloc_dir::{self, FileEntry};
+use crate::alloc_dir::{self, FileEntry};
 use driver::signal::Signal;
 use driver::{ExecRequest, ExecSession, TaskError, TaskId};
 use lifecycle::alloc::Event;
@@ -140,7 +140,7 @@ impl Client {
     /// # Errors
     /// `NotFound`, `PermissionDenied` for secrets, and whatever leads out of the allocation.
     pub fn list(&self, alloc: AllocId, path: &str) -> std::io::Result<Vec<FileEntry>> {
-        alloc_dir::list(&self.paths(alloc)?, path)
+        crate::alloc_dir::list(&self.paths(alloc)?, path)
     }
 
     /// Describes a file or a directory below an allocation's.
@@ -148,7 +148,7 @@ impl Client {
     /// # Errors
     /// As [`Client::list`].
     pub fn stat(&self, alloc: AllocId, path: &str) -> std::io::Result<FileEntry> {
-        alloc_dir::stat(&self.paths(alloc)?, path)
+        crate::alloc_dir::stat(&self.paths(alloc)?, path)
     }
 
     /// Opens a file below an allocation's directory for reading.
@@ -156,7 +156,7 @@ impl Client {
     /// # Errors
     /// As [`Client::list`].
     pub fn open(&self, alloc: AllocId, path: &str) -> std::io::Result<File> {
-        alloc_dir::open(&self.paths(alloc)?, path)
+        crate::alloc_dir::open(&self.paths(alloc)?, path)
     }
 
     /// Packs the data that an allocation leaves to the one that replaces it, as a tar archive that is read while it is
@@ -460,7 +460,7 @@ impl Client {
         self.inbox.send(message).await.map_err(|_| ControlError::ShuttingDown)
     }
 
-    fn paths(&self, alloc: AllocId) -> std::io::Result<alloc_dir::AllocPaths> {
+    fn paths(&self, alloc: AllocId) -> std::io::Result<crate::alloc_dir::AllocPaths> {
         let not_found =
             || std::io::Error::new(std::io::ErrorKind::NotFound, format!("unknown allocation {alloc}"));
         if !self.knows(alloc) {

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use builtin::{Mock, MockOptions};
-use client_config::driver_table::{DRIVERS, Offered};
+use crate::config::driver_table::{DRIVERS, Offered};
 use driver::signal::Signal;
 use driver::{
     Driver, ExecRequest, ExecSession, Fingerprint, Health, KeepAlloc, TaskError, TaskHandle, TaskId,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use client_config::driver_table::external_dir;
+use crate::config::driver_table::external_dir;
 use model::{Name, Node, TaskEventKind};
 use plugin::{Host, Plugins, TaskEvent};
 use tokio::sync::mpsc;

@@ -7,7 +7,7 @@
 //!
 //! Modules import only from earlier lines of this list, and from their left:
 //!
-//! 1. `background`, `clock`, `identity`, `outage`, `progress`, `setup_error`
+//! 1. `alloc_dir`, `background`, `clock`, `config`, `identity`, `outage`, `progress`, `setup_error`
 //! 2. `message`, `notes`, `server_link`, `reports`, `foreign`, `node_record`
 //! 3. `drivers`, `devices`
 //! 4. `state_db`, `shared`, `csi`, `task`, `watchers`, `credentials`, `templates`, `services`, `network`
@@ -16,12 +16,14 @@
 //!
 //! `cargo xtask tidy` refuses an import circle.
 //!
-//! Must never do: decide what a task does next (the machines do), speak a network protocol (`net/server_link` does), touch
+//! Must never do: decide what a task does next (the machines do), speak a network protocol (`agent::server_link` does), touch
 //! a file, group or process outside the directories and the cgroup of its configuration.
 
 #![forbid(unsafe_code)]
 #![warn(missing_docs)]
 
+pub mod config;
+mod alloc_dir;
 mod background;
 mod client;
 mod clock;
@@ -65,8 +67,8 @@ pub use alloc_dir::FileEntry;
 pub use artifact::Limits as ArtifactLimits;
 pub use builtin::{ExecSettings, QemuSettings, RawExecSettings};
 pub use client::{Client, LocalAlloc, ShutdownMode};
-pub use client_config::driver_table::{DRIVERS, DriverRow, Offered};
-pub use client_config::{
+pub use config::driver_table::{DRIVERS, DriverRow, Offered};
+pub use config::{
     AddressFamily, ArtifactSettings, COMPATIBLE_WITH, Config, DeviceSettings, DriverSettings, FINGERPRINTS,
     NameFilter, NetworkSettings, NodeSettings, ResourceSettings, SimNode, TemplateSettings, VolumeSettings,
     Withheld,

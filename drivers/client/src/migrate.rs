@@ -15,7 +15,7 @@ use std::io::{self, BufWriter};
 use std::sync::Arc;
 use std::time::Duration;
 
-use alloc_dir::{AllocPaths, pack, remove_alloc, unpack};
+use crate::alloc_dir::{AllocPaths, pack, remove_alloc, unpack};
 use model::{AllocId, Name, RunState};
 use rustix::pipe::{PipeFlags, pipe_with};
 

@@ -9,7 +9,7 @@ use std::io;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
-use alloc_dir::AllocPaths;
+use crate::alloc_dir::AllocPaths;
 use driver::{Driver, FsIsolation, TaskConfig, TaskDirs};
 use model::{AllocId, TaskEventKind, TaskGroup};
 use sandbox::acl::{self, User};

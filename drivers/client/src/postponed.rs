@@ -4,7 +4,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use alloc_dir::{AllocPaths, remove_alloc};
+use crate::alloc_dir::{AllocPaths, remove_alloc};
 
 use crate::shared::Shared;
 

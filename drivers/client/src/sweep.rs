@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 use std::{fs, io};
 
-use alloc_dir::{AllocPaths, remove_alloc};
-use client_config::driver_table::{DRIVERS, executors_dir, external_dir};
+use crate::alloc_dir::{AllocPaths, remove_alloc};
+use crate::config::driver_table::{DRIVERS, executors_dir, external_dir};
 use sandbox::cgroup::{GroupName, Hierarchies};
 use sandbox::mount_table::remove_tree;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use client_config::{ArtifactSettings, TemplateSettings};
+use client::config::{ArtifactSettings, TemplateSettings};
 use ipnet::IpNet;
 use primitives::{Nanos, Secret};
 use model::{AutopilotConfig, ClientGcOptions, Enforcement, IntroductionRules};

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use client_config::{ArtifactSettings, TemplateSettings};
+use client::config::{ArtifactSettings, TemplateSettings};
 use integrations::RetryPolicy;
 use primitives::Nanos;
 

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use alloc_dir::{Outside, inside};
+use crate::alloc_dir::{Outside, inside};
 use driver::FsIsolation;
 use model::{Identity, IdentityName, Name, Secret, Task};
 

@@ -1,6 +1,6 @@
 //! The use of a volume, as the capability that plugins are asked for.
 
-use csi_client::proto::{MountVolume, VolumeCapability};
+use crate::csi::proto::{MountVolume, VolumeCapability};
 use model::{CsiAccess, MountOptions};
 
 /// Access modes in the order of their numbers, from 1.

@@ -1,7 +1,7 @@
 //! Calls to the controller service of a plugin.
 
-use csi_client::Endpoint;
-use csi_client::proto;
+use crate::csi::Endpoint;
+use crate::csi::proto;
 use model::document::GoMap;
 use model::{
     ControllerCall, CsiAccess, CsiError, CsiErrorKind, CsiPublication, CsiResponse, CsiSnapshot, CsiTopology,

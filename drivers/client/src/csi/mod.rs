@@ -7,6 +7,8 @@
 //! A mount is recorded before the plugin is called, and every call may be repeated, so the agent can be killed at any
 //! point. Unmounting needs no server. Nothing here removes a volume's directory recursively.
 
+mod endpoint;
+pub(crate) mod proto;
 mod capability;
 mod controller;
 mod layout;

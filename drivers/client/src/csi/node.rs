@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use csi_client::Endpoint;
-use csi_client::proto;
+use crate::csi::Endpoint;
+use crate::csi::proto;
 use model::document::GoMap;
 use model::{CsiError, CsiPlugin, CsiVolume, NodeCapability};
 

@@ -1,6 +1,6 @@
 //! The sockets of plugin tasks, and their announcement to the servers.
 
-use csi_client::{CALL_TIMEOUT, Endpoint};
+use crate::csi::{CALL_TIMEOUT, Endpoint};
 use model::document::GoMap;
 use model::{CsiPlugin, MountOptions, Name};
 

@@ -8,8 +8,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use csi_client::Endpoint;
-use csi_client::proto;
+use crate::csi::Endpoint;
+use crate::csi::proto;
 use driver::FsIsolation;
 use lifecycle::task::Event;
 use model::{

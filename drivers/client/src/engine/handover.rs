@@ -5,7 +5,7 @@
 
 use std::io;
 
-use alloc_dir::{AllocPaths, has_disk, mark_occupied, mark_vacant, remove_alloc, take_data};
+use crate::alloc_dir::{AllocPaths, has_disk, mark_occupied, mark_vacant, remove_alloc, take_data};
 use executor::chain;
 use model::{AllocId, Name};
 use tokio::sync::oneshot;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use alloc_dir::{create_alloc, remove_secrets};
+use crate::alloc_dir::{create_alloc, remove_secrets};
 use driver::signal::Signal;
 use driver::{Driver, ExitResult, StopRequest, TaskId};
 use executor::chain;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
-use client_config::COMPATIBLE_WITH;
+use crate::config::COMPATIBLE_WITH;
 use fingerprint::{Fingerprint, Interface, Options};
 use model::{Core, DriverInfo, Name, Node, NodeNetwork, NodeResources};
 

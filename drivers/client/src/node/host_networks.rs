@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use client_config::parse_network;
+use crate::config::parse_network;
 use fingerprint::Interface;
 use model::{HostNetwork, Name, NodeNetwork, NodeResources};
 

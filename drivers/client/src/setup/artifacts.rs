@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use alloc_dir::inside;
+use crate::alloc_dir::inside;
 use artifact::{Artifact, Getter, Mode, Owner, Target};
 use executor::chain;
 use model::{Name, TaskEventKind};

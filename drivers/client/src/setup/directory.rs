@@ -3,7 +3,7 @@
 use std::os::unix::net::UnixListener;
 use std::sync::Arc;
 
-use alloc_dir::{CreateError, create_task, open_inside};
+use crate::alloc_dir::{CreateError, create_task, open_inside};
 use driver::FsIsolation;
 use model::Task;
 

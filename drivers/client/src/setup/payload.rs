@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use alloc_dir::{CreateError, write_payload};
+use crate::alloc_dir::{CreateError, write_payload};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 

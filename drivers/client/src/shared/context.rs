@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use alloc_dir::AllocPaths;
+use crate::alloc_dir::AllocPaths;
 use driver::{Driver, TaskId};
 use model::{AllocId, Assigned, Job, Name, Task, TaskGroup};
 

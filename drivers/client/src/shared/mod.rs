@@ -18,7 +18,7 @@ pub(crate) mod watchers;
 
 use std::sync::Arc;
 
-use alloc_dir::AllocPaths;
+use crate::alloc_dir::AllocPaths;
 pub(crate) use allocs::SharedAlloc;
 pub(crate) use contact::ShutdownDrain;
 use integrations::VaultServer;

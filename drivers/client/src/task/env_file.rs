@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::str::Chars;
 
-use alloc_dir::{AllocPaths, inside};
+use crate::alloc_dir::{AllocPaths, inside};
 use sandbox::beneath::{Links, Root};
 
 use super::TemplateError;

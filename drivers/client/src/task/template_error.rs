@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use alloc_dir::Outside;
+use crate::alloc_dir::Outside;
 use model::lookup::MAX_QUESTIONS;
 use render::ProcessError;
 

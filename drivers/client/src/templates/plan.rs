@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use alloc_dir::{AllocPaths, Outside, inside};
+use crate::alloc_dir::{AllocPaths, Outside, inside};
 use model::{Nanos, Template};
 use render::{Inputs, Need};
 use sandbox::beneath::{Links, Root};

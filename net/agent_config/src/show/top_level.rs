@@ -91,7 +91,7 @@ fn show(config: &AgentConfig, dev: bool) -> Value {
             "Version",
             json!({
                 "BuildDate": null, "Revision": concat!("nomadctl ", env!("CARGO_PKG_VERSION")),
-                "Version": client_config::COMPATIBLE_WITH, "VersionMetadata": "", "VersionPrerelease": "",
+                "Version": client::config::COMPATIBLE_WITH, "VersionMetadata": "", "VersionPrerelease": "",
             }),
         ),
     ] {

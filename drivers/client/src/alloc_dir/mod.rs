@@ -8,7 +8,6 @@
 //!
 //! Must never do: know a job; follow a link that a task made out of its allocation.
 
-#![forbid(unsafe_code)]
 
 mod browse;
 mod create;

@@ -126,7 +126,7 @@ mod tests {
     use super::*;
 
     fn paths(dir: &Path) -> AllocPaths {
-        AllocPaths::new(dir, primitives::AllocId(7))
+        AllocPaths::new(dir, model::AllocId(7))
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use driver::TaskDirs;
-use primitives::AllocId;
+use model::AllocId;
 
 /// Name of the directory that the tasks share.
 pub(super) const SHARED: &str = "alloc";

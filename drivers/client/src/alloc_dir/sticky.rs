@@ -6,7 +6,7 @@
 use std::path::Path;
 use std::{fs, io};
 
-use primitives::Name;
+use model::Name;
 use rustix::fs::renameat;
 use rustix::io::Errno;
 use sandbox::beneath::{Links, Root};
@@ -72,7 +72,7 @@ mod tests {
     #[test]
     fn data_moves_and_nothing_else_does() {
         let dir = tempfile::tempdir().expect("directory");
-        let [old, new] = [1, 2].map(|id| AllocPaths::new(dir.path(), primitives::AllocId(id)));
+        let [old, new] = [1, 2].map(|id| AllocPaths::new(dir.path(), model::AllocId(id)));
         create_alloc(&old).expect("alloc");
         create_task(&old, "web", None, 1).expect("task");
         for file in ["alloc/data/a", "alloc/logs/b", "web/local/c"] {

@@ -11,7 +11,7 @@ use std::ffi::OsStr;
 use std::io::{self, Read, Write};
 use std::path::Path;
 
-use primitives::Name;
+use model::Name;
 use rustix::fs::{AtFlags, FileType, Stat, readlinkat, statat};
 use sandbox::beneath::{Links, Root};
 use tar::{Builder, EntryType, Header};

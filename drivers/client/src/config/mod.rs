@@ -2,8 +2,6 @@
 //!
 //! Must never do: read a configuration file; know a job.
 
-#![forbid(unsafe_code)]
-#![warn(missing_docs)]
 
 pub mod driver_table;
 mod drivers;

@@ -3,7 +3,7 @@
 use std::fs;
 use std::io;
 
-use primitives::Name;
+use model::Name;
 use sandbox::mount_table::remove_tree;
 use sandbox::secrets;
 

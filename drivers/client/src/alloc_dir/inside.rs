@@ -37,7 +37,7 @@ mod tests {
 
     #[test]
     fn paths_of_a_job_stay_below_its_allocation() {
-        let paths = AllocPaths::new(Path::new("/data"), primitives::AllocId(1));
+        let paths = AllocPaths::new(Path::new("/data"), model::AllocId(1));
         let root = paths.root.display().to_string();
         for (path, expected) in [
             ("local/x", Some("web/local/x")),

@@ -6,7 +6,7 @@ use std::fs::File;
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
-use primitives::Timestamp;
+use model::Timestamp;
 use rustix::fs::{AtFlags, FileType, Stat, fstat, statat};
 use sandbox::beneath::{Links, Root};
 
@@ -168,7 +168,7 @@ mod tests {
     #[test]
     fn files_are_shown_as_they_are_and_nothing_outside_or_secret_is() {
         let dir = tempfile::tempdir().expect("directory");
-        let paths = AllocPaths::new(dir.path(), primitives::AllocId(1));
+        let paths = AllocPaths::new(dir.path(), model::AllocId(1));
         fs::create_dir_all(paths.root.join("web/secrets")).expect("directory");
         fs::create_dir_all(paths.root.join("alloc/logs")).expect("directory");
         fs::write(dir.path().join("outside"), "x").expect("file");

@@ -97,7 +97,7 @@ mod tests {
     #[test]
     fn data_arrives_as_it_was_and_nothing_else_does() {
         let dir = tempfile::tempdir().expect("directory");
-        let paths = AllocPaths::new(dir.path(), primitives::AllocId(1));
+        let paths = AllocPaths::new(dir.path(), model::AllocId(1));
         create_alloc(&paths).expect("alloc");
         create_task(&paths, "web", None, 1).expect("task");
         let long = "n".repeat(200);

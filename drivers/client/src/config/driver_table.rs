@@ -14,7 +14,7 @@ use docker::{Docker, DockerSettings};
 use driver::config::{ConfigErrors, DriverKeys};
 use driver::{ConfigMap, Driver};
 
-use crate::{Config, DriverSettings};
+use crate::config::{Config, DriverSettings};
 
 /// The condition under which a node offers a driver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
