@@ -12,7 +12,7 @@ use std::process::ExitCode;
 
 use command_line::Invocation;
 use commands::{AgentArgs, Agents};
-use dev_control::DevOptions;
+use agent::dev::DevOptions;
 use frontend::{CommandResult, Context, Ui};
 
 /// Runs agents in this process.

@@ -1,7 +1,7 @@
 //! `dev`: a whole cluster in this process.
 
 use agent::dev::{DevCluster, DevReport};
-use dev_control::DevOptions;
+use agent::dev::DevOptions;
 use frontend::{CommandError, CommandResult, Context, Exit};
 
 /// Runs the cluster, and the job files in it, until the user ends it.

@@ -6,7 +6,7 @@
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use server_link::simulated::{Fleet, FleetOptions};
+use agent::server_link::simulated::{Fleet, FleetOptions};
 
 use crate::chance::Chance;
 use crate::cluster::get;

@@ -37,7 +37,7 @@ mod what_if;
 
 use ::commands::{AgentArgs, Agents};
 use command_line::Invocation;
-use dev_control::DevOptions;
+use agent::dev::DevOptions;
 use frontend::format::Clock;
 use frontend::{CommandResult, Context, Environment, Ui};
 

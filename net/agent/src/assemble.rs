@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use agent_config::addresses::advertise;
 use agent_config::{AgentConfig, ConfigError, ServerSection, addresses};
-use agent_host::{HostError, names};
+use crate::host::{HostError, names};
 use client::{Client, ShutdownMode};
 use control::HeartbeatOptions;
 use futures::FutureExt as _;
@@ -20,7 +20,7 @@ use http_api::listen::{Limits, TcpConfig};
 use http_api::{Api, ApiConfig, Guard, routes};
 use model::{Enforcement, IntroductionRules, Nanos};
 use server::{Server, ServerConfig, WorkerSettings};
-use server_link::{Link, QuicLink};
+use crate::server_link::{Link, QuicLink};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinSet;

@@ -23,7 +23,7 @@ use http_api::{ApiError, Backend, Contact, Destination, Position, SearchLimits, 
 use serde_json::json;
 use model::{JobLimits, Nanos, NodeId, Timestamp};
 use server::{NodePath, Server, WriteError};
-use server_link::QuicLink;
+use crate::server_link::QuicLink;
 use state::watch::WatchKey;
 use state::{Applied, Command, Snapshot, State};
 use tokio::time::Instant;

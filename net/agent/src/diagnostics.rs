@@ -19,7 +19,7 @@ use telemetry::metrics::{self, Report};
 
 use crate::backend::AgentBackend;
 use crate::gauges;
-use agent_host::facts;
+use crate::host::facts;
 
 /// Most bytes of log files that are read at once.
 const MAX_LOG: u64 = 64 << 20;

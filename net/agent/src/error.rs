@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use agent_config::{ConfigError, CredentialsError};
-use agent_host::HostError;
+use crate::host::HostError;
 use trust::CertificateError;
 
 /// An error that keeps an agent from starting or continuing.
@@ -38,7 +38,7 @@ pub enum AgentError {
     Client(#[source] client::StartError),
     /// Simulated nodes could not start.
     #[error(transparent)]
-    Fleet(#[from] server_link::simulated::FleetError),
+    Fleet(#[from] crate::server_link::simulated::FleetError),
     /// No server answered as often as the configuration allows.
     #[error("no server answers within retry_max tries: {0}")]
     NobodyAnswers(String),

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use agent_config::{AgentConfig, ConfigError};
-use agent_host::{HostError, known_servers};
+use crate::host::{HostError, known_servers};
 use futures::FutureExt as _;
 use gossip::{Gossip, GossipConfig, Keyring, Profile, SharedKeys, Status};
 use raft::MemberStatus;

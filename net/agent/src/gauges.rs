@@ -49,7 +49,7 @@ pub(crate) fn host_label(config: &AgentConfig) -> Vec<(&'static str, String)> {
     match (telemetry.disable_hostname, telemetry.use_node_name) {
         (true, _) => Vec::new(),
         (false, true) => vec![("host", config.name.clone())],
-        (false, false) => vec![("host", agent_host::names::host_name())],
+        (false, false) => vec![("host", crate::host::names::host_name())],
     }
 }
 

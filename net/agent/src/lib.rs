@@ -1,9 +1,11 @@
 //! Assembles servers, clients and the HTTP API into one agent or a dev cluster.
 //!
-//! Here, in `agent_config` and in `server_link`, `net` and `drivers` meet. Must never do: decide about jobs or nodes; print.
+//! Here and in `agent_config`, `net` and `drivers` meet. Must never do: decide about jobs or nodes; print.
 
 #![forbid(unsafe_code)]
 
+pub mod server_link;
+mod host;
 mod alarm_gauges;
 mod assemble;
 mod backend;
@@ -34,7 +36,7 @@ mod shutdown;
 mod task_command;
 mod tokens;
 
-pub use agent_host::signals::StopSignal;
+pub use host::signals::StopSignal;
 pub use client::remove_tree;
 pub use error::AgentError;
 pub use reload::Reload;

@@ -8,7 +8,7 @@ use gossip::Status;
 use model::Nanos;
 
 use crate::assemble::Agent;
-use agent_host::signals::stop_requested;
+use crate::host::signals::stop_requested;
 
 /// Has the allocations of this agent's node moved elsewhere, if the configuration wants that. A second signal ends the
 /// wait.

@@ -19,7 +19,7 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::backend::AgentBackend;
-use agent_host::reset_file::ResetFile;
+use crate::host::reset_file::ResetFile;
 
 /// Answers that are remembered.
 const MAX_KNOWN: usize = 1_024;

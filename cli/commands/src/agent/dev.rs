@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use dev_control::socket::send_order;
-use dev_control::{DevOptions, Order};
+use agent::dev::socket::send_order;
+use agent::dev::{DevOptions, Order};
 use frontend::job_file::JobFile;
 use frontend::subcommands::one_thread;
 use frontend::{CommandError, CommandResult, Context, Exit, span};

@@ -6,7 +6,7 @@ mod flags;
 mod ignored_flags;
 mod vault;
 
-use dev_control::DevOptions;
+use agent::dev::DevOptions;
 use frontend::{CommandResult, Context};
 
 pub use self::dev::DevArgs;

@@ -11,7 +11,7 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
-use server_link::simulated::{Fleet, FleetOptions};
+use agent::server_link::simulated::{Fleet, FleetOptions};
 use wire::{Credentials, Region};
 
 use crate::cluster::{get, task_processes};

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use agent_config::client_settings::client_config;
 use agent_config::{AgentConfig, ConfigError};
 use client::{DockerSettings, NetworkSettings, PodmanSettings, RawExecSettings, ShutdownMode};
-use dev_control::Share;
+use crate::dev::Share;
 use futures::FutureExt as _;
 use futures::future::LocalBoxFuture;
 use model::{JobKind, Nanos};
@@ -26,8 +26,8 @@ use crate::assemble::{Agent, Parts, ServerParts};
 use crate::error::AgentError;
 use crate::reload::Reload;
 use crate::run::cores;
-use agent_host::directories::{make_dir, make_passable_dir};
-use agent_host::ports;
+use crate::host::directories::{make_dir, make_passable_dir};
+use crate::host::ports;
 
 /// The time limit for the port of a killed agent to become free.
 const PORT_FREE: Duration = Duration::from_secs(10);

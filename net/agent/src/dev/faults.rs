@@ -5,8 +5,8 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use dev_control::Order;
-use server_link::simulated::Fleet;
+use crate::dev::Order;
+use crate::server_link::simulated::Fleet;
 
 use super::actor::{Actor, Stage};
 

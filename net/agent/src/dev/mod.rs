@@ -4,10 +4,18 @@
 //! `partition`, `kill`, `slow` and `heal` reach it from another terminal over a socket.
 //!
 //! Everything is kept below one directory, made for the cluster and removed with it unless it is to persist. A
-//! start first sweeps what killed predecessors left. Limits: those of [`dev_control::DevOptions::check`].
+//! start first sweeps what killed predecessors left. Limits: those of [`crate::dev::DevOptions::check`].
 
+mod options;
+mod order;
+pub mod owner;
+mod share;
+pub mod socket;
 mod actor;
 mod faults;
 mod start;
 
+pub use options::{DevOptions, MAX_AGENTS, MAX_REGIONS, MAX_SIM_NODES};
+pub use order::Order;
+pub use share::Share;
 pub use start::{DevCluster, DevRegion, DevReport};

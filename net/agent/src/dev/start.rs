@@ -4,17 +4,17 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use agent_host::{HostError, ports};
+use crate::host::{HostError, ports};
 use client::{Roots, ShutdownMode, sweep_leftovers};
-use dev_control::owner::{self, Record};
-use dev_control::socket::PendingOrder;
-use dev_control::{DevOptions, MAX_REGIONS};
+use crate::dev::owner::{self, Record};
+use crate::dev::socket::PendingOrder;
+use crate::dev::{DevOptions, MAX_REGIONS};
 use futures::FutureExt as _;
 use futures::future::LocalBoxFuture;
 use gossip::Gossip;
 use model::NodeStatus;
 use server::WorkerSettings;
-use server_link::simulated::{Fleet, FleetOptions};
+use crate::server_link::simulated::{Fleet, FleetOptions};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -24,8 +24,8 @@ use wire::{Region, Role};
 
 use super::actor::{self, Actor, Stage, bridge, cgroup};
 use crate::error::AgentError;
-use agent_host::directories::{make_passable_dir, make_temporary_dir};
-use agent_host::signals::{StopSignal, stop_requested, terminal_closed};
+use crate::host::directories::{make_passable_dir, make_temporary_dir};
+use crate::host::signals::{StopSignal, stop_requested, terminal_closed};
 
 /// The time limit for a cluster to become ready.
 const READY: Duration = Duration::from_secs(30);
@@ -138,9 +138,9 @@ impl DevCluster {
         let (given, orders) = mpsc::channel(ORDERS);
         let mut tasks = JoinSet::new();
         let socket = record.socket();
-        let opened = dev_control::socket::open(&socket);
+        let opened = crate::dev::socket::open(&socket);
         let listener = opened.map_err(|source| HostError::File { path: socket, source })?;
-        tasks.spawn(dev_control::socket::listen(listener, given).boxed());
+        tasks.spawn(crate::dev::socket::listen(listener, given).boxed());
         Ok(Self { stage: None, actors: Vec::new(), simulated: None, record, report, orders, tasks })
     }
 

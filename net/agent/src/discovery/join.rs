@@ -10,7 +10,7 @@ use client::{ConsulSettings, Registration, RemoteError};
 use futures::future::join_all;
 use http_api::Backend;
 use serde_json::Value;
-use server_link::QuicLink;
+use crate::server_link::QuicLink;
 use text::percent_encode;
 use tokio::sync::watch;
 

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use agent_config::AgentConfig;
-use agent_host::tls_files::Files;
+use crate::host::tls_files::Files;
 use http::StatusCode;
 use http_api::cluster::Cluster as _;
 use http_api::{ApiError, Renewal};

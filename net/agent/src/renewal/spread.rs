@@ -28,7 +28,7 @@ use crate::backend::AgentBackend;
 use crate::certificates::distribute::AT_ONCE;
 use crate::certificates::exchange::{self, Failure, MEMBERSHIP};
 use crate::certificates::rotate;
-use agent_host::tls_files::{Files, HAS_KEY};
+use crate::host::tls_files::{Files, HAS_KEY};
 
 /// Time between two looks at the files and at the members.
 const LOOK: Duration = Duration::from_secs(2);

@@ -5,7 +5,7 @@ use std::io;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::Path;
 
-use crate::HostError;
+use crate::host::HostError;
 
 /// Makes a directory that only its owner gets into.
 pub fn make_dir(dir: &Path) -> Result<(), HostError> {

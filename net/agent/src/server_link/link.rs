@@ -15,7 +15,7 @@ use tokio::net::UnixListener;
 use tokio::sync::mpsc;
 
 use super::QuicLink;
-use crate::call_failure::CallFailure;
+use crate::server_link::call_failure::CallFailure;
 
 /// Pushes that may wait to be looked at.
 const PUSHES: usize = 64;

@@ -19,7 +19,7 @@ use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::task::JoinSet;
 use wire::{Credentials, Endpoint, EndpointConfig, Region};
 
-use crate::{Link, QuicLink};
+use crate::server_link::{Link, QuicLink};
 
 /// Nodes that start at a time.
 const AT_ONCE: usize = 64;

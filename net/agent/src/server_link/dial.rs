@@ -15,7 +15,7 @@ use http::StatusCode;
 use wire::{Client, Connection, DialError, Expect, with_causes};
 
 use super::QuicLink;
-use crate::call_failure::CallFailure;
+use crate::server_link::call_failure::CallFailure;
 
 /// The time that a server has to itself. A shorter one would have a crowd of clients shake hands with several busy servers each.
 const HEAD_START: Duration = Duration::from_secs(1);

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 
 use tokio::net::TcpListener;
 
-use crate::HostError;
+use crate::host::HostError;
 
 /// Listens on an address.
 ///

@@ -4,7 +4,7 @@
 
 use model::link::AllocPush;
 
-use crate::call_failure::CallFailure;
+use crate::server_link::call_failure::CallFailure;
 
 /// Messages of one push.
 const MOST: usize = 4_096;

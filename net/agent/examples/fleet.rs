@@ -8,7 +8,7 @@
 use std::io::Write as _;
 use std::process::ExitCode;
 
-use server_link::simulated::{Fleet, FleetOptions};
+use agent::server_link::simulated::{Fleet, FleetOptions};
 use wire::{Credentials, Region};
 
 /// The allocator of real clients.

@@ -1,8 +1,5 @@
 //! An agent's dealings with its host: ports, directories, the files that it keeps, signals, and the service manager.
-//!
-//! Must never do: know a job, a server's state or a client; `agent` does.
 
-#![forbid(unsafe_code)]
 
 pub mod directories;
 mod error;

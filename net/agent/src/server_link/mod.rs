@@ -8,7 +8,6 @@
 //! Limits: one connection at a time; a call takes at most [`CALL_LIMIT`]; servers are tried in turn, and what
 //! they say about further servers replaces the list. Those of the configuration are tried after it: all may have moved.
 
-#![forbid(unsafe_code)]
 
 mod call_failure;
 mod clock_check;
@@ -48,9 +47,9 @@ use trust::Trust;
 use wire::frame::CallError;
 use wire::{Client, Connection, Endpoint, Region, with_causes, with_port};
 
-pub use crate::call_failure::CallFailure;
-use crate::generations::Generations;
-use crate::push_pieces::PushPieces;
+pub use crate::server_link::call_failure::CallFailure;
+use crate::server_link::generations::Generations;
+use crate::server_link::push_pieces::PushPieces;
 
 /// The time limit for one call.
 const CALL_LIMIT: Duration = Duration::from_secs(10);
@@ -351,7 +350,7 @@ impl QuicLink {
     fn learn(&self, connection: &Connection<Client>, registered: &ServerMessage) {
         let ServerMessage::Registered { ping_every, servers, newest, now, .. } = registered else { return };
         self.ping_every(connection, *ping_every);
-        crate::clock_check::compare(*now);
+        crate::server_link::clock_check::compare(*now);
         let mut state = self.state();
         state.version = (*newest).clamp(OLDEST_LINK_VERSION, LINK_VERSION);
         if !servers.is_empty() {
