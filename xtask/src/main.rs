@@ -32,7 +32,7 @@ Usage: cargo xtask <tool>
 
   verify             format, lints, tidy and unit tests; changes nothing
   fix                formats and applies what clippy can mend
-  tidy               checks of our own: module docs, file lengths, forbidden dependencies, size of the program
+  tidy               checks of our own: module docs, file lengths, forbidden dependencies
   test [--install]   every test of the project; --install lets it install what tests need by apt
   sim [--seed N | --seeds A..B] [--for DURATION] [--plant NAME] [--threads N]
                      simulates three servers with crashes and checks that nothing diverges

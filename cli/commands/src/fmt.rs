@@ -5,9 +5,7 @@
 
 use std::path::{Path, PathBuf};
 
-use frontend::Context;
-use frontend::GlobalArgs;
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
 use hcl2::diagnostic::RenderStyle;
 use hcl2::format::format_text;
 use hcl2::limits::Limits;

@@ -1,16 +1,14 @@
-//! The commands that ask a cluster, or work on certificates and configuration, and the flags of agents: their tree, then a folder per noun and a file per verb.
+//! The commands that ask a cluster, or work on its files: their tree, then a folder per noun and a file per verb.
 //!
 //! Limits: a command reads its arguments, asks, prints through [`Ui`](frontend::Ui), and returns its exit code. Output that
-//! several nouns share is rendered in [`show`]. Nothing here depends on `model`; commands that need it are in `cli/command_line/src/local`.
+//! several nouns share is rendered in [`show`]. The commands that run agents are in `cli/src/local`.
 #![forbid(unsafe_code)]
 
 mod acl;
-mod agent;
 mod agent_info;
 mod alloc;
 mod answer;
 mod check;
-mod config;
 mod deployment;
 mod eval;
 mod example;
@@ -18,6 +16,7 @@ mod explain;
 mod external_service;
 mod fmt;
 mod id_prefix;
+mod import;
 mod job;
 mod login;
 mod monitor;
@@ -30,7 +29,7 @@ mod scaling;
 mod server;
 mod service;
 mod setup;
-pub mod show;
+mod show;
 mod spec;
 mod status;
 mod system;
@@ -39,22 +38,21 @@ mod unlicensed;
 mod var;
 mod volume;
 mod web;
+mod what_if;
 
 use clap::Subcommand;
 use frontend::subcommands;
 
 use self::acl::AclCommand;
-pub use self::agent::{AgentArgs, Agents, DevArgs};
 use self::alloc::{AllocCommand, ExecArgs, FsArgs, LogsArgs};
 use self::deployment::DeploymentCommand;
 use self::eval::EvalCommand;
 use self::explain::ExplainCommand;
+pub use self::job::RunArgs;
 use self::job::{ActionArgs, InitArgs, InspectArgs, JobCommand, PlanArgs, StartArgs, StopArgs, ValidateArgs};
-pub use self::job::{GroupCount, RunArgs, submission_of};
 use self::namespace::NamespaceCommand;
 use self::node::NodeCommand;
-use self::operator::DebugArgs;
-pub use self::operator::OperatorCommand;
+use self::operator::{DebugArgs, OperatorCommand};
 use self::plugin::PluginCommand;
 use self::quota::QuotaCommand;
 use self::server::ServerCommand;
@@ -66,7 +64,7 @@ use self::var::VarCommand;
 use self::volume::VolumeCommand;
 
 subcommands! {
-    /// The top-level commands that need no `model`.
+    /// The top-level commands of this crate.
     #[derive(Subcommand, Debug)]
     #[expect(private_interfaces, reason = "the crate above only parses and runs it")]
     pub enum Command {
@@ -88,9 +86,6 @@ subcommands! {
         AgentInfo(agent_info::AgentInfoArgs),
         #[command(hide = true)]
         Check(check::CheckArgs),
-        /// Work with configuration files of agents
-        #[command(subcommand)]
-        Config(config::ConfigCommand),
         /// Work with deployments
         #[command(subcommand)]
         Deployment(DeploymentCommand),
@@ -146,6 +141,13 @@ subcommands! {
         /// Work with volumes
         #[command(subcommand)]
         Volume(VolumeCommand),
+        Import(Box<import::ImportArgs>),
+        /// Tools for cluster operators
+        #[command(subcommand)]
+        Operator(OperatorCommand),
+        /// Simulate a change to the cluster without making it
+        #[command(subcommand)]
+        Whatif(what_if::WhatIfCommand),
         #[command(hide = true)]
         Plan(PlanArgs),
         #[command(hide = true)]

@@ -11,10 +11,8 @@ use api::{Client, ClientConfig, LeaderlessReads};
 use parking_lot::Mutex;
 use wire::ca::Expiry;
 
-use crate::GlobalArgs;
 use crate::format::Clock;
-use crate::job_file::JobLanguage;
-use crate::{CommandError, Environment, Ui};
+use crate::{CommandError, Environment, GlobalArgs, Ui};
 
 /// Output, environment and clock of a command.
 #[derive(Clone, Copy, Debug)]
@@ -25,8 +23,6 @@ pub struct Context<'a> {
     pub program: &'static str,
     /// Version of the program, without a `v`.
     pub version: &'static str,
-    /// The job language.
-    pub jobs: &'a dyn JobLanguage,
     /// Environment variables.
     pub env: &'a Environment,
     /// The present.

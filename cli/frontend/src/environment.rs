@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 
-
 /// The variables of a process.
 #[derive(Clone, Debug, Default)]
 pub struct Environment {

@@ -1,7 +1,6 @@
 //! The base of all commands: their [`Context`], output, general flags, formats, job files and monitors.
 //!
-//! Limits: prints only through [`Ui`]; reads the environment only through [`Environment`]. It knows a cluster through `api`
-//! alone, and jobs through [`job_file::JobLanguage`], so that a change of `model` leaves it and `commands` alone.
+//! Limits: prints only through [`Ui`]; reads the environment only through [`Environment`]. It knows a cluster through `api` alone.
 #![forbid(unsafe_code)]
 
 mod context;

@@ -10,7 +10,7 @@ use crate::{CommandError, CommandResult};
 ///
 /// An `async fn run` gets a runtime of one thread. A plain one gets none, so that commands that serve can start their own.
 ///
-/// The flags and texts of a variant are deferred: see `cli/command_line/src/command_tree.rs`.
+/// The flags and texts of a variant are deferred: see `cli/src/command_tree.rs`.
 #[macro_export]
 macro_rules! subcommands {
     (@run $visibility:vis enum $name:ident {

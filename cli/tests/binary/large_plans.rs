@@ -5,8 +5,8 @@
 
 use std::time::{Duration, Instant};
 
-use serde_json::{Value, json};
 use agent::server_link::simulated::{Fleet, FleetOptions};
+use serde_json::{Value, json};
 
 use crate::chance::Chance;
 use crate::cluster::get;

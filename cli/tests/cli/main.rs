@@ -35,11 +35,9 @@ mod volumes;
 mod waiting;
 mod what_if;
 
-use ::commands::{AgentArgs, Agents};
-use command_line::Invocation;
-use agent::dev::DevOptions;
 use frontend::format::Clock;
-use frontend::{CommandResult, Context, Environment, Ui};
+use frontend::{Environment, Ui};
+use nomadctl::Invocation;
 
 /// The output and exit code of a command.
 pub(crate) struct Ran {
@@ -62,21 +60,8 @@ pub(crate) fn run_with(words: &[&str], env: Environment, input: &str) -> Ran {
     let args = words.iter().map(|&word| word.to_owned()).collect();
     let program = frontend::PROGRAM;
     let invocation = Invocation { program, args, env, clock: Clock::fixed(NOW_NS) };
-    let code = command_line::run(&invocation, &ui, &NoAgents);
+    let code = nomadctl::run(&invocation, &ui);
     Ran { code, out: captured.stdout(), err: captured.stderr() }
-}
-
-/// Only the program runs agents: see `tests/binary`.
-struct NoAgents;
-
-impl Agents for NoAgents {
-    fn agent(&self, _: &AgentArgs, _: &Context<'_>) -> CommandResult {
-        panic!("an agent would start")
-    }
-
-    fn dev(&self, _: DevOptions, _: &[String], _: &Context<'_>) -> CommandResult {
-        panic!("a dev cluster would start")
-    }
 }
 
 /// Reads a file of `tests/golden`.

@@ -140,7 +140,7 @@ fn flags_before_the_command_are_refused() {
 
 #[test]
 fn the_version_is_printed_by_flag_and_command() {
-    let version = format!("nomadctl v{}\n", command_line::VERSION);
+    let version = format!("nomadctl v{}\n", nomadctl::VERSION);
     for words in [["version"], ["-version"], ["--version"], ["-v"]] {
         let ran = run(&words);
         assert_eq!((ran.code, ran.out.as_str()), (0, version.as_str()), "{words:?}");

@@ -7,8 +7,7 @@
 //! expires is the same whenever it is signed, so that a client may forget it.
 
 use acl::Permit;
-use model::JobAcl;
-use model::{Alloc, AllocId, Identity, Job, JobKey, Name, Nanos, Timestamp};
+use model::{Alloc, AllocId, Identity, Job, JobAcl, JobKey, Name, Nanos, Timestamp};
 use serde_json::{Map, Value, json};
 use state::State;
 

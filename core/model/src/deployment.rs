@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::word::words;
 use crate::{AllocId, DeploymentId, EvalId, JobKey, Name, Nanos, Timestamp};

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::word::words;
 use crate::{AllocMetric, DeploymentId, EvalId, JobKey, JobKind, Name, NodeId, NodeSet, Timestamp};

@@ -1,6 +1,7 @@
 //! Records beside a job: the text that it was submitted as, and the counts of its summary.
 
-use crate::document::{GoMap, document};
+use crate::document;
+use crate::document::GoMap;
 
 document! {
     /// The text a job version was submitted as.

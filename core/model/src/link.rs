@@ -10,8 +10,7 @@
 
 use std::sync::Arc;
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::lookup::{Findings, LookUp};
 use crate::{

@@ -1,7 +1,6 @@
 //! Root keys: what seals variables and signs identities. The keys themselves are no part of the state.
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::word::words;
 use crate::{PublicKey, RootKeyId, Timestamp};

@@ -2,8 +2,7 @@
 //!
 //! Limits: what a job says of a service is in `model::Service`; this is what became of it on a node.
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::Name;
 

@@ -1,7 +1,6 @@
 //! Identities that the servers signed, on their way to a client.
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::{Name, Secret, Timestamp};
 

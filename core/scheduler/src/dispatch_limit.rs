@@ -2,6 +2,7 @@
 //!
 //! A child holds a slot while it has a live allocation. The others wait as they would for a quota.
 
+use std::collections::BTreeSet;
 use model::{JobKey, JobStatus, Name, Plan};
 use state::State;
 
@@ -36,7 +37,7 @@ impl DispatchLimit {
         let is_sibling = |job: &&JobKey| {
             *job != child && Self::awaited_by(state, job).is_some_and(|other| other.parent == self.parent)
         };
-        self.taken += placing.filter(is_sibling).collect().len();
+        self.taken += placing.filter(is_sibling).collect::<BTreeSet<_>>().len();
     }
 
     /// Whether every slot is taken.

@@ -5,8 +5,7 @@
 
 use std::sync::Arc;
 
-use model::{Namespace, NodePool};
-use model::{Alloc, Deployment, Eval, Job, Node, Quota, SchedulerConfig, Timestamp};
+use model::{Alloc, Deployment, Eval, Job, Namespace, Node, NodePool, Quota, SchedulerConfig, Timestamp};
 
 use crate::tables::JobSummary;
 use crate::{State, Table};

@@ -2,12 +2,11 @@
 
 use std::sync::Arc;
 
-use model::{Namespace, NodePool};
 use imbl::{OrdMap, OrdSet};
 use model::{
     Alloc, AllocId, AutopilotConfig, Deployment, DeploymentId, DynamicVolume, Eval, EvalId, Job, JobKey,
-    JobSubmission, Name, Node, NodeId, Quota, QuotaUse, RootKey, RootKeyId, SchedulerConfig,
-    ServiceRegistration, Timestamp, Variable, VariableKey, VolumeClaim,
+    JobSubmission, Name, Namespace, Node, NodeId, NodePool, Quota, QuotaUse, RootKey, RootKeyId,
+    SchedulerConfig, ServiceRegistration, Timestamp, Variable, VariableKey, VolumeClaim,
 };
 
 use crate::Table;

@@ -5,9 +5,9 @@ use std::fs::File;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use crate::alloc_dir::{self, FileEntry};
 use driver::signal::Signal;
 use driver::{ExecRequest, ExecSession, TaskError, TaskId};
+use files::DirLock;
 use lifecycle::alloc::Event;
 use lifecycle::task::STOP_MARGIN;
 use model::{
@@ -18,11 +18,11 @@ use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 
+use crate::alloc_dir::FileEntry;
 use crate::background::spawn_blocking;
-use files::DirLock;
 use crate::message::{ControlError, Message};
-use crate::migrate;
-use crate::node::{self, metadata::Metadata};
+use crate::node::metadata::Metadata;
+use crate::node::{self};
 use crate::services::consul;
 use crate::shared::checks::CheckResult;
 use crate::shared::{Shared, SharedAlloc, ShutdownDrain};
@@ -30,7 +30,7 @@ use crate::state_db::NodeVolume;
 use crate::stats::{self, AllocStats, HostStats, Samples};
 use crate::sweep::{Roots, remove_empty_cgroup, sweep_leftovers};
 use crate::volumes::{self, VolumeError, Volumes};
-use crate::{AllocWait, LinkError, Registration, TaskCounts, VaultSettings};
+use crate::{AllocWait, LinkError, Registration, TaskCounts, VaultSettings, migrate};
 
 /// The timeout for a client's last messages to the servers.
 const LAST_WORDS: Duration = Duration::from_secs(1);

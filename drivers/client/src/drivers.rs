@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use builtin::{Mock, MockOptions};
-use crate::config::driver_table::{DRIVERS, Offered};
 use driver::signal::Signal;
 use driver::{
     Driver, ExecRequest, ExecSession, Fingerprint, Health, KeepAlloc, TaskError, TaskHandle, TaskId,
@@ -15,6 +14,7 @@ use model::{AllocId, DriverInfo, Name};
 use plugin::Plugins;
 use tokio::sync::watch;
 
+use crate::config::driver_table::{DRIVERS, Offered};
 use crate::{Config, NameFilter, clock};
 
 /// Drivers that simulated nodes claim to have; all of them are the mock driver.

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use crate::config::driver_table::external_dir;
 use model::{Name, Node, TaskEventKind};
 use plugin::{Host, Plugins, TaskEvent};
 use tokio::sync::mpsc;
 
 use crate::Config;
+use crate::config::driver_table::external_dir;
 use crate::message::Message;
 use crate::notes::Notes;
 use crate::shared::Shared;

@@ -22,11 +22,11 @@
 #![forbid(unsafe_code)]
 #![warn(missing_docs)]
 
-pub mod config;
 mod alloc_dir;
 mod background;
 mod client;
 mod clock;
+mod config;
 mod credentials;
 mod csi;
 mod devices;
@@ -71,17 +71,17 @@ pub use config::driver_table::{DRIVERS, DriverRow, Offered};
 pub use config::{
     AddressFamily, ArtifactSettings, COMPATIBLE_WITH, Config, DeviceSettings, DriverSettings, FINGERPRINTS,
     NameFilter, NetworkSettings, NodeSettings, ResourceSettings, SimNode, TemplateSettings, VolumeSettings,
-    Withheld,
+    Withheld, parse_network,
 };
 pub use docker::DockerSettings;
 pub use docker::podman::PodmanSettings;
 pub use driver::config::ConfigErrors;
 pub use driver::{BoxFuture, ExecExit, ExecRequest, ExecSession, TerminalSize};
+pub use files::LockError;
 pub use fingerprint::gpu::{GpuSettings, GpuUsage, Reading};
 pub use identity::IdentityError;
 pub use inspect::kept_state;
 pub use integrations::{ConsulSettings, RemoteError, RetryPolicy, VaultSettings};
-pub use files::LockError;
 pub use message::ControlError;
 pub use node::metadata::Metadata;
 pub use plugin::{DeviceStats, PluginConfig, find_program as find_plugin};

@@ -15,10 +15,10 @@ use std::io::{self, BufWriter};
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::alloc_dir::{AllocPaths, pack, remove_alloc, unpack};
 use model::{AllocId, Name, RunState};
 use rustix::pipe::{PipeFlags, pipe_with};
 
+use crate::alloc_dir::{AllocPaths, pack, remove_alloc, unpack};
 use crate::background::spawn_blocking;
 use crate::server_link::{DataAnswer, DataRequest, LinkError};
 use crate::shared::{Shared, SharedAlloc};

@@ -9,13 +9,13 @@ use std::io;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
-use crate::alloc_dir::AllocPaths;
 use driver::{Driver, FsIsolation, TaskConfig, TaskDirs};
 use model::{AllocId, TaskEventKind, TaskGroup};
 use sandbox::acl::{self, User};
 use sandbox::proc_stat::ProcStat;
 
 use crate::Config;
+use crate::alloc_dir::AllocPaths;
 use crate::drivers::Drivers;
 use crate::notes::Notes;
 use crate::shared::Shared;

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::alloc_dir::{AllocPaths, remove_alloc};
-
 use crate::shared::Shared;
 
 /// Time between two attempts.

@@ -1,10 +1,12 @@
 //! Bringing a client up: its directories, its identity, what an earlier agent ran, its loops.
 
+use std::collections::BTreeMap;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use driver::BoxFuture;
+use files::{DirLock, LockError};
 use futures::FutureExt as _;
 use model::{Name, Node};
 use tokio::sync::mpsc;
@@ -16,10 +18,7 @@ use crate::devices::Devices;
 use crate::drivers::Drivers;
 use crate::engine::{Engine, INBOX, recover};
 use crate::identity::{Identity, IdentityError};
-use files::{DirLock, LockError};
 use crate::message::Message;
-use crate::network;
-use crate::node;
 use crate::node_record::NodeRecord;
 use crate::postponed::remove_postponed;
 use crate::services::consul;
@@ -28,7 +27,7 @@ use crate::shared::{Parts, Shared};
 use crate::state_db::{StateDb, StateError};
 use crate::sweep::{Roots, sweep_leftovers};
 use crate::volumes::Volumes;
-use crate::{Config, ServerLink, credentials, csi, external, gc, permissions, session};
+use crate::{Config, ServerLink, credentials, csi, external, gc, network, node, permissions, session};
 
 /// An error from starting a client.
 #[derive(Debug, thiserror::Error)]
@@ -46,7 +45,7 @@ pub enum StartError {
     CgroupParent(#[source] sandbox::cgroup::CgroupError),
     /// Another agent uses the state directory.
     #[error(transparent)]
-    DirLock(#[from] LockError),
+    Lock(#[from] LockError),
     /// The identity of the node cannot be read.
     #[error(transparent)]
     Identity(#[from] IdentityError),
@@ -92,7 +91,7 @@ async fn start(config: Config, link: Arc<dyn ServerLink>) -> Result<Client, Star
     let recorded = opened.db.read();
     let dynamic = opened.db.metadata();
     let text = |(key, value): (&Name, &Name)| (key.to_string(), value.to_string());
-    let fixed = node.meta.iter().map(text).collect();
+    let fixed = node.meta.iter().map(text).collect::<BTreeMap<_, _>>();
     node.meta = node::host::names(&node::metadata::merged(&fixed, &dynamic));
     let volumes = Volumes::read(&config.volumes, &opened.db);
     let networks = Networks::read(&config.state_dir, &opened.db);

@@ -6,12 +6,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 use std::{fs, io};
 
-use crate::alloc_dir::{AllocPaths, remove_alloc};
-use crate::config::driver_table::{DRIVERS, executors_dir, external_dir};
 use sandbox::cgroup::{GroupName, Hierarchies};
 use sandbox::mount_table::remove_tree;
 
 use crate::Config;
+use crate::alloc_dir::{AllocPaths, remove_alloc};
+use crate::config::driver_table::{DRIVERS, executors_dir, external_dir};
 use crate::network::remove_leftovers;
 
 /// The time to wait for the killed processes in cgroups to exit.

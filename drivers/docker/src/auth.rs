@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE};
-use serde_json::json;
 use serde::Deserialize;
+use serde_json::json;
 use tokio::io::AsyncWriteExt;
 
 use crate::config::Config;

@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use driver::{StartError, TaskConfig, TaskId};
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 use text::matches_wildcard;
 
 use crate::config::Config;

@@ -7,10 +7,10 @@ use std::os::fd::OwnedFd;
 use std::time::Duration;
 
 use driver::{ExecExit, ExecRequest, ExecSession, TaskError, TaskId, TerminalSize, exit_code};
-use serde_json::json;
 use sandbox::pidfd::PidFd;
 use sandbox::relay::Relay;
 use sandbox::streams::Streams;
+use serde_json::json;
 use tokio::io::AsyncWriteExt;
 use tokio::net::unix::pipe;
 use tokio::task::JoinSet;

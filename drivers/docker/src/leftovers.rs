@@ -5,9 +5,8 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use serde_json::json;
 use parking_lot::Mutex;
-use serde_json::Value;
+use serde_json::{Value, json};
 use text::percent_encode;
 
 use crate::container::{AGENT_LABEL, TASK_LABEL};

@@ -1,9 +1,8 @@
 //! Limits and rights of a container, from what the task asks for and the agent allows.
 
 use driver::{Resources, StartError, TaskConfig};
-use serde_json::json;
 use sandbox::isolate::CapabilitySet;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::config::Config;
 use crate::daemon::Connection;

@@ -9,9 +9,8 @@ use std::path::{Component, Path, PathBuf};
 
 use driver::config::Decoded;
 use driver::{Mount as Volume, Propagation, StartError, TaskConfig};
-use serde_json::json;
 use sandbox::beneath::{Links, Root};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::config::Config;
 use crate::settings::DockerSettings;

@@ -3,8 +3,7 @@
 use std::net::IpAddr;
 
 use driver::{StartError, TaskConfig, TaskPort};
-use serde_json::json;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use crate::config::Config;
 use crate::container::IPV6_LABEL;

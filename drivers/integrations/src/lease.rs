@@ -4,9 +4,8 @@
 
 use std::time::Duration;
 
-use serde::Deserialize;
 use primitives::{Nanos, Timestamp};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// Nothing is renewed or replaced more often.

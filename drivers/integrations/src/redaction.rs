@@ -2,7 +2,6 @@
 //!
 //! Limits: a value is found as it is and as `{:?}` quotes it, not in parts or in other encodings.
 
-
 /// Shorter values are not replaced: they would match parts of ordinary words.
 const SHORTEST: usize = 4;
 

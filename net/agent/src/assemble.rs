@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use agent_config::addresses::advertise;
 use agent_config::{AgentConfig, ConfigError, ServerSection, addresses};
-use crate::host::{HostError, names};
 use client::{Client, ShutdownMode};
 use control::HeartbeatOptions;
 use futures::FutureExt as _;
@@ -20,7 +19,6 @@ use http_api::listen::{Limits, TcpConfig};
 use http_api::{Api, ApiConfig, Guard, routes};
 use model::{Enforcement, IntroductionRules, Nanos};
 use server::{Server, ServerConfig, WorkerSettings};
-use crate::server_link::{Link, QuicLink};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -32,8 +30,10 @@ use crate::backend::AgentBackend;
 use crate::certificates::{self, start_trust};
 use crate::discovery::{Advertisement, AutoJoin};
 use crate::error::AgentError;
+use crate::host::{HostError, names};
 use crate::new_hosts::NewHosts;
 use crate::reload::{Certificates, Reload};
+use crate::server_link::{Link, QuicLink};
 use crate::tokens::Tokens;
 use crate::{expiry, federation, listeners, new_hosts, replicate};
 

@@ -4,8 +4,9 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use agent_config::{ConfigError, CredentialsError};
-use crate::host::HostError;
 use trust::CertificateError;
+
+use crate::host::HostError;
 
 /// An error that keeps an agent from starting or continuing.
 #[derive(Debug, thiserror::Error)]

@@ -12,9 +12,8 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use agent_config::{AgentConfig, ConfigError};
-use crate::host::{HostError, known_servers};
 use futures::FutureExt as _;
-use gossip::{Gossip, GossipConfig, Keyring, Profile, SharedKeys, Status};
+use gossip::{Gossip, GossipConfig, Keyring, Profile, SharedKeys, Status, member_log};
 use raft::MemberStatus;
 use server::Server;
 use tokio::sync::watch;
@@ -25,7 +24,7 @@ use wire::Region;
 
 use crate::assemble::ServerParts;
 use crate::error::AgentError;
-use gossip::member_log;
+use crate::host::{HostError, known_servers};
 
 /// Pause after the first round of tries; it doubles up to the configured interval.
 const FIRST_PAUSE: Duration = Duration::from_millis(200);

@@ -4,8 +4,6 @@
 
 #![forbid(unsafe_code)]
 
-pub mod server_link;
-mod host;
 mod alarm_gauges;
 mod assemble;
 mod backend;
@@ -20,6 +18,7 @@ mod error;
 mod expiry;
 mod federation;
 mod gauges;
+mod host;
 pub mod job_parser;
 mod listeners;
 mod local_client;
@@ -31,14 +30,15 @@ mod renewal;
 mod replicate;
 mod run;
 mod secrets;
+pub mod server_link;
 mod show_stats;
 mod shutdown;
 mod task_command;
 mod tokens;
 
-pub use host::signals::StopSignal;
 pub use client::remove_tree;
 pub use error::AgentError;
+pub use host::signals::StopSignal;
 pub use reload::Reload;
 pub use run::{AgentReport, run_agent};
 pub use telemetry::log;

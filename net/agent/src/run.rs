@@ -2,11 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use agent_config::addresses;
 use agent_config::client_settings::client_config;
-use agent_config::{AgentConfig, Openness, PortsSection};
-use crate::host::names::host_name;
-use crate::host::{HostError, notify, ports};
+use agent_config::{AgentConfig, Openness, PortsSection, addresses};
 use client::ShutdownMode;
 use futures::future::LocalBoxFuture;
 use http_api::listen::{TlsFiles, tls_config};
@@ -16,10 +13,12 @@ use trust::CertificateError;
 
 use crate::assemble::{Agent, Parts, ServerParts};
 use crate::error::AgentError;
+use crate::host::directories::{make_dir, make_passable_dir, make_temporary_dir};
+use crate::host::names::host_name;
+use crate::host::signals::{Hangups, StopSignal, stop_requested};
+use crate::host::{HostError, notify, ports};
 use crate::reload::Reload;
 use crate::shutdown;
-use crate::host::directories::{make_dir, make_passable_dir, make_temporary_dir};
-use crate::host::signals::{Hangups, StopSignal, stop_requested};
 
 /// The absence that a stopping agent announces: enough time for a restart or an upgrade.
 const BACK_IN: std::time::Duration = std::time::Duration::from_secs(60);

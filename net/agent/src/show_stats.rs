@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use client::{
     AllocStats, CheckResult, DeviceStats, DiskStats, GpuUsage, HostStats, Reading, TaskUsage, UsageOfTask,
 };
-use serde_json::json;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 /// A host's figures.
 pub(crate) fn host(stats: &HostStats) -> Value {

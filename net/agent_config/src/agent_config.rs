@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use client::config::{ArtifactSettings, TemplateSettings};
+use client::{ArtifactSettings, TemplateSettings};
 use ipnet::IpNet;
-use primitives::{Nanos, Secret};
 use model::{AutopilotConfig, ClientGcOptions, Enforcement, IntroductionRules};
+use primitives::{Nanos, Secret};
 
 use super::{
     AuditSection, ConsulSection, JoinSection, LogSection, ServerLimits, TelemetrySection, UiSection,

@@ -5,8 +5,8 @@
 use std::collections::BTreeMap;
 
 use builtin::RawExecSettings;
-use client::config::driver_table::DRIVERS;
-use client::config::{DriverSettings, FINGERPRINTS, NameFilter};
+use client::DRIVERS;
+use client::{DriverSettings, FINGERPRINTS, NameFilter};
 use serde_json::{Map, Value};
 
 /// A name that changes nothing, since what it asks for is so anyway: no cloud is waited for.

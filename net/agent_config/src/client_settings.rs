@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::path::Path;
 
-use client::config::driver_table::DRIVERS;
-use client::config::{AddressFamily, Config, DriverSettings, NetworkSettings, ResourceSettings, Withheld};
+use client::DRIVERS;
+use client::{AddressFamily, Config, DriverSettings, NetworkSettings, ResourceSettings, Withheld};
 use fingerprint::gpu::GpuSettings;
+use model::{HostNetwork, HostVolume, PortRange, Reserved};
 use plugin::PluginConfig;
 use serde_json::Value;
-use model::{HostNetwork, HostVolume, PortRange, Reserved};
 
 use crate::address_template::expand;
 use crate::{
@@ -138,7 +138,7 @@ fn host_volumes(section: &ClientSection) -> Result<BTreeMap<String, HostVolume>,
 fn host_network(name: &str, section: &HostNetworkSection) -> Result<HostNetwork, ConfigError> {
     let wrong = |text: String| Err(ConfigError::Invalid(format!("host_network {name:?}: {text}")));
     let HostNetworkSection { cidr, interface, reserved_ports } = section;
-    if !cidr.is_empty() && client::config::parse_network(cidr).is_none() {
+    if !cidr.is_empty() && client::parse_network(cidr).is_none() {
         return wrong(format!("{cidr:?} is no network such as \"10.0.0.0/8\""));
     }
     if numbers(reserved_ports).is_none() {
@@ -205,7 +205,7 @@ fn subnet(text: &str) -> Result<(Ipv4Addr, u8), ConfigError> {
 /// Reads `fd00:26::/64`: as many addresses as the bridge has of IPv4, or more.
 fn subnet_v6(text: &str, prefix_v4: u8) -> Result<(Ipv6Addr, u8), ConfigError> {
     let longest = 96 + u32::from(prefix_v4);
-    match client::config::parse_network(text) {
+    match client::parse_network(text) {
         Some((IpAddr::V6(address), bits)) if (8..=longest).contains(&bits) => {
             let first = Ipv6Addr::from(u128::from(address) & (u128::MAX << (128 - bits)));
             Ok((first, u8::try_from(bits).unwrap_or(128)))

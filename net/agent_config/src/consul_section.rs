@@ -5,8 +5,8 @@
 use std::path::PathBuf;
 
 use integrations::ConsulSettings;
-use primitives::{Nanos, Secret};
 use model::DefaultIdentity;
+use primitives::{Nanos, Secret};
 
 use super::section::Section;
 use super::vault_section::{identity, task_identity};

@@ -4,8 +4,8 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 
 use ipnet::IpNet;
-use primitives::{Nanos, Secret};
 use model::{AutopilotConfig, Enforcement, IntroductionRules};
+use primitives::{Nanos, Secret};
 
 use super::section::{COUNT, Section};
 use super::{

@@ -49,9 +49,4 @@ impl AgentConfig {
         }
     }
 
-    /// Returns the size of the snapshot that this agent's server would load; 0 without one.
-    #[must_use]
-    pub fn snapshot_bytes(&self) -> u64 {
-        self.raft_dir().map_or(0, |dir| raft::offline::snapshot_bytes(&dir))
-    }
 }

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use client::config::{ArtifactSettings, TemplateSettings};
+use client::{ArtifactSettings, TemplateSettings};
 use integrations::RetryPolicy;
 use primitives::Nanos;
 

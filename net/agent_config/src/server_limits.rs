@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use http_server::SearchLimits;
-use primitives::Nanos;
 use model::{GcOptions, JobKind, JobLimits, RootKeyLifetimes, SchedulerConfig};
+use primitives::Nanos;
 
 use super::files::parse_size;
 use super::section::{COUNT, Section};

@@ -2,8 +2,7 @@
 //!
 //! Limits: types only, so that this crate is compiled beside `jobspec` and not after it.
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ApiError;
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::{Value, json};
 use model::AuthMethodConfig;
+use serde_json::{Value, json};
 
 use crate::LoginError;
 

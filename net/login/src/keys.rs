@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 
 use jsonwebtoken::jwk::JwkSet;
 use jsonwebtoken::{AlgorithmFamily, DecodingKey};
+use model::AuthMethodConfig;
 use parking_lot::Mutex;
 use primitives::{Nanos, Timestamp};
 use serde_json::Value;
-use model::AuthMethodConfig;
 
 use crate::LoginError;
 use crate::fetch::{Ask, json};

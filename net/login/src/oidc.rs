@@ -9,10 +9,10 @@ use std::collections::BTreeMap;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use model::AuthMethodConfig;
 use parking_lot::Mutex;
 use primitives::{Nanos, Timestamp};
 use serde_json::Value;
-use model::AuthMethodConfig;
 use sha2::{Digest, Sha256};
 use text::percent_encode;
 

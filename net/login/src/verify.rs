@@ -2,9 +2,9 @@
 
 use jsonwebtoken::errors::ErrorKind;
 use jsonwebtoken::{Validation, decode, decode_header};
+use model::AuthMethodConfig;
 use primitives::{Nanos, Timestamp};
 use serde_json::Value;
-use model::AuthMethodConfig;
 
 use crate::LoginError;
 use crate::keys::{Key, keys};

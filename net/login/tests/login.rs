@@ -9,10 +9,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use jsonwebtoken::jwk::{Jwk, JwkSet};
 use jsonwebtoken::{Algorithm, EncodingKey, Header, encode};
 use login::{Callback, Pending, claims_of, verify_jwt};
+use model::AuthMethodConfig;
 use parking_lot::Mutex;
 use primitives::{Secret, Timestamp};
 use serde_json::{Value, json};
-use model::AuthMethodConfig;
 
 /// Now, in seconds since the epoch.
 const NOW: i64 = 1_800_000_000;

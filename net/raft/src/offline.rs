@@ -9,18 +9,9 @@ use bytes::Bytes;
 
 use crate::disk::{Disk, RealDisk};
 use crate::parts::Unfinished;
-use crate::snapshot::{Stored, is_finished, newest_on};
+use crate::snapshot::{Stored, newest_on};
 use crate::wal::{Entry, LogId, Membership, Payload, generation_of, look};
 use crate::{GroupMember, Identity, Member, OpenError};
-
-/// Returns the size of the newest snapshot in a server's directory, without reading it; 0 when none can be found.
-#[must_use]
-pub fn snapshot_bytes(dir: &Path) -> u64 {
-    let files = std::fs::read_dir(dir).into_iter().flatten().flatten();
-    let snapshots = files.filter(|file| file.file_name().to_str().is_some_and(is_finished));
-    let newest = snapshots.max_by_key(std::fs::DirEntry::file_name);
-    newest.and_then(|file| file.metadata().ok()).map_or(0, |file| file.len())
-}
 
 /// The contents of a server's directory.
 pub struct Directory {
@@ -152,17 +143,5 @@ mod tests {
         let error = Directory::read(dir.path()).err().expect("no server was here");
         assert!(error.to_string().contains("IDENTITY"), "{error}");
         assert_eq!(std::fs::read_dir(dir.path()).expect("it is there").count(), 0);
-    }
-
-    #[test]
-    fn only_the_newest_finished_snapshot_is_measured() {
-        let dir = tempfile::tempdir().unwrap();
-        assert_eq!(snapshot_bytes(&dir.path().join("missing")), 0);
-        for (name, bytes) in
-            [("snapshot-1.snap", 9), ("snapshot-2.snap", 5), ("snapshot-3.tmp", 7), ("wal-1", 8)]
-        {
-            std::fs::write(dir.path().join(name), vec![0; bytes]).unwrap();
-        }
-        assert_eq!(snapshot_bytes(dir.path()), 5);
     }
 }

@@ -8,10 +8,9 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use keyring::Keyring;
-use serde::Deserialize;
 use pki::rollover::{self, Authorities, Holding, Stage, Step};
 use primitives::Timestamp;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use wire::ca::{CertInfo, ClusterCa, LeafRequest, PemPair, Presented};
 use wire::{Region, Role, with_causes};
 

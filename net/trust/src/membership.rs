@@ -1,13 +1,11 @@
 //! Membership record of an agent: the authority, its own certificate and key.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
+use std::{fs, io};
 
-use serde::Deserialize;
 use pki::admission::{RequestedRole, is_bound};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use wire::ca::CertInfo;
 use wire::{Credentials, Region, Role};
 

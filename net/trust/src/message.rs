@@ -2,9 +2,8 @@
 //!
 //! Limits: MessagePack with named fields; a new field needs a default, and a new question may find a server that gives no answer.
 
-use serde::Deserialize;
 use primitives::Blob;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use wire::{Region, Role};
 
 /// A request from a host.

@@ -6,8 +6,7 @@
 use std::collections::VecDeque;
 
 use avt::{Color, Observation, Observer, Pen, Row, Terminal};
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// Most columns and rows.
 const MAX_SIZE: (u16, u16) = (500, 200);

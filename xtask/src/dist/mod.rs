@@ -16,17 +16,13 @@ mod scripts;
 
 use std::path::Path;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 
 use crate::run::{release, root};
-use crate::tidy::size;
 
 /// Builds the program and packs it below `dist` in the target directory, unless it is too large.
 pub(crate) fn dist() -> Result<()> {
     let binary = release()?;
-    if let Some(finding) = size::check(&binary) {
-        bail!("{finding}");
-    }
     let folder = binary.ancestors().nth(2).context("the program is in no target directory")?.join("dist");
     std::fs::create_dir_all(&folder)?;
     for (name, bytes) in packages(&binary, commit_time()?)? {

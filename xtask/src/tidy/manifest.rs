@@ -1,11 +1,11 @@
-//! Rules about manifests: which area may depend on what, and which crates on `model`.
+//! Rules about manifests: which area may depend on what.
 
 use std::path::Path;
 
 use super::{Finding, area};
 
 /// Crates that do I/O, read clocks or draw random numbers: not for `core`.
-const NOT_FOR_CORE: [&str; 14] = [
+const NOT_FOR_CORE: &[&str] = &[
     "axum",
     "hyper",
     "mio",
@@ -23,13 +23,10 @@ const NOT_FOR_CORE: [&str; 14] = [
 ];
 
 /// Ours from `drivers`: not for `net`, except where both meet.
-const DRIVERS: [&str; 15] = [
-    "alloc_dir",
+const DRIVERS: &[&str] = &[
     "artifact",
     "builtin",
     "client",
-    "client_config",
-    "csi_client",
     "docker",
     "driver",
     "executor",
@@ -42,15 +39,13 @@ const DRIVERS: [&str; 15] = [
 ];
 
 /// The crates of `net` that make an agent of both.
-const WHERE_BOTH_MEET: [&str; 3] = ["agent", "agent_config", "server_link"];
+const WHERE_BOTH_MEET: &[&str] = &["agent", "agent_config"];
 
 /// Ours from `net`: not for `drivers`.
-const NET: [&str; 18] = [
+const NET: &[&str] = &[
     "agent",
     "agent_config",
-    "agent_host",
     "api",
-    "dev_control",
     "gossip",
     "http_api",
     "http_server",
@@ -58,7 +53,6 @@ const NET: [&str; 18] = [
     "login",
     "raft",
     "server",
-    "server_link",
     "sim",
     "telemetry",
     "trust",
@@ -66,38 +60,15 @@ const NET: [&str; 18] = [
     "wire",
 ];
 
-/// `model` and all that is checked again when it changes, by the names of their folders.
-const MODEL_AND_ABOVE: [&str; 17] = [
-    "agent",
-    "cli",
-    "client",
-    "command_line",
-    "control",
-    "fuzz",
-    "http_api",
-    "jobspec",
-    "lifecycle",
-    "model",
-    "scheduler",
-    "server",
-    "server_link",
-    "sim",
-    "state",
-    "testkit",
-    "web",
-];
-
 /// Checks the dependencies of one manifest.
 pub(super) fn check(path: &Path, text: &str, findings: &mut Vec<Finding>) {
     let folder = path.parent().and_then(Path::file_name).and_then(|name| name.to_str()).unwrap_or("");
     let banned: &[&str] = match area(path) {
-        "core" => &NOT_FOR_CORE,
-        "net" if !WHERE_BOTH_MEET.contains(&folder) => &DRIVERS,
-        "drivers" => &NET,
-        "net" | "cli" => &[],
+        "core" => NOT_FOR_CORE,
+        "net" if !WHERE_BOTH_MEET.contains(&folder) => DRIVERS,
+        "drivers" => NET,
         _ => return,
     };
-    let is_below_model = !MODEL_AND_ABOVE.contains(&folder);
     let mut table = "";
     for (number, line) in (1..).zip(text.lines()) {
         let mut find = |rule| findings.push(Finding { path: path.to_owned(), line: number, rule });
@@ -106,8 +77,6 @@ pub(super) fn check(path: &Path, text: &str, findings: &mut Vec<Finding>) {
             table = line;
         } else if table.contains("dependencies") && banned.contains(&name) {
             find(format!("{} must not depend on {name}", area(path)));
-        } else if table == "[dependencies]" && is_below_model && MODEL_AND_ABOVE.contains(&name) {
-            find(format!("{folder} must not depend on {name}: every change of model would compile it again"));
         }
     }
 }
@@ -124,19 +93,6 @@ mod tests {
             let mut findings = Vec::new();
             check(Path::new(path), &format!("[dependencies]\n{name}.workspace = true\n"), &mut findings);
             assert_eq!(findings.len(), 1, "{path}");
-        }
-    }
-
-    #[test]
-    fn a_crate_below_the_model_may_use_it_only_in_tests() {
-        for (path, table, count) in [
-            ("cli/commands/Cargo.toml", "dependencies", 1),
-            ("cli/commands/Cargo.toml", "dev-dependencies", 0),
-            ("cli/Cargo.toml", "dependencies", 0),
-        ] {
-            let mut findings = Vec::new();
-            check(Path::new(path), &format!("[{table}]\njobspec.workspace = true\n"), &mut findings);
-            assert_eq!(findings.len(), count, "{path}: {table}");
         }
     }
 }

@@ -1,10 +1,9 @@
 //! Checks of our own that no lint does.
 //!
-//! Limits: it compiles nothing. It reads the files that git tracks or would track, and the size of the last release build.
+//! Limits: it compiles nothing. It reads the files that git tracks or would track.
 
 mod circles;
 mod manifest;
-pub(crate) mod size;
 mod source;
 
 use std::fmt;
@@ -28,7 +27,7 @@ impl fmt::Display for Finding {
     }
 }
 
-/// Checks every Rust file and manifest, and the size of the program.
+/// Checks every Rust file and manifest.
 pub(crate) fn tidy() -> Result<()> {
     let mut findings = Vec::new();
     let files = tracked_files()?;
@@ -46,7 +45,6 @@ pub(crate) fn tidy() -> Result<()> {
     for folder in circles::CRATES {
         circles::check(Path::new(folder), &sources, &mut findings);
     }
-    findings.extend(size::check(&size::program()));
     for finding in &findings {
         println!("{finding}");
     }

@@ -1,10 +1,8 @@
 //! `deployment list`.
 
 use api::Query;
-use frontend::Context;
-use frontend::GlobalArgs;
 use frontend::format::{Length, OutputArgs, document};
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
 
 use crate::show;
 

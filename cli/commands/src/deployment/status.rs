@@ -1,12 +1,9 @@
 //! `deployment status`.
 
 use api::Query;
-use frontend::Context;
-use frontend::GlobalArgs;
 use frontend::follow::monitor_deployment;
 use frontend::format::{Length, OutputArgs, document};
-use frontend::span;
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs, span};
 
 use super::find::find_deployment;
 use crate::show;

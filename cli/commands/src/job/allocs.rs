@@ -1,10 +1,8 @@
 //! `job allocs`.
 
 use api::JobQuery;
-use frontend::Context;
-use frontend::GlobalArgs;
 use frontend::format::{Length, OutputArgs, document};
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
 
 use super::find::{find_job, in_namespace};
 use crate::show;

@@ -4,9 +4,8 @@
 //! not checked.
 
 use api::{ApiError, Client, Query, Request};
-use frontend::Context;
-use frontend::GlobalArgs;
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use jobspec::ExampleKind;
 use serde_json::Value;
 
 use crate::example::write_new;
@@ -57,7 +56,8 @@ impl InitArgs {
         let file = self.file.as_deref().unwrap_or(DEFAULT_FILE);
         let text = match &self.template {
             Some(name) => template(&context.client(&self.global)?, name).await?,
-            None => context.jobs.example(!self.short).to_owned(),
+            None if self.short => jobspec::example(ExampleKind::Short).to_owned(),
+            None => jobspec::example(ExampleKind::Explained).to_owned(),
         };
         write_new("Job file", file, &text)?;
         context.ui.print(&format!("Example job file written to {file}"));

@@ -1,12 +1,12 @@
 //! `job inspect`.
 
+use std::fmt::Display;
+
 use api::{ApiError, Client, Query};
-use frontend::Context;
-use frontend::GlobalArgs;
 use frontend::format::{canonical_json, document, render_template};
-use frontend::{CommandError, CommandResult, Exit};
-use serde_json::json;
-use serde_json::Value;
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use jobspec::{Format, Inputs, Limits, Source, shorten, write_job};
+use serde_json::{Value, json};
 
 use super::find::{find_job, in_namespace};
 
@@ -86,12 +86,12 @@ impl InspectArgs {
         let version = job.get("Version").and_then(Value::as_u64).unwrap_or(0);
         let submission = match client.jobs().submission(id, version).await {
             Ok(reply) => reply.raw,
-            Err(ApiError::Status { status: 404, .. }) => return written(context, job),
+            Err(ApiError::Status { status: 404, .. }) => return written(job),
             Err(error) => return Err(CommandError::request("reading the source of the job", &error)),
         };
         let text = |field: &str| submission.get(field).and_then(Value::as_str).unwrap_or_default();
         if text("Format") == "json" || text("Source").is_empty() {
-            return written(context, job);
+            return written(job);
         }
         let mut source = text("Source").to_owned();
         if self.with_vars {
@@ -105,10 +105,15 @@ impl InspectArgs {
 }
 
 /// Returns HCL that means the job, without the last line break.
-fn written(context: &Context<'_>, job: &Value) -> Result<String, CommandError> {
-    let text = context.jobs.write(job).map_err(|error| {
+fn written(job: &Value) -> Result<String, CommandError> {
+    let failed = |error: &dyn Display| {
         CommandError::failed(format!("Error writing the job as HCL: {error}"))
             .hint("Without -hcl the job is printed as JSON, which 'job run -json' takes.")
-    })?;
+    };
+
+    let source = Source { file_name: "job".to_owned(), text: job.to_string(), format: Format::ApiJson };
+    let parsed =
+        jobspec::parse(source, &Inputs::default(), None, Limits::own()).map_err(|error| failed(&error))?;
+    let text = write_job(&shorten(&parsed.job)).map_err(|error| failed(&error))?;
     Ok(text.trim_end().to_owned())
 }

@@ -2,14 +2,11 @@
 
 use api::view::RegisterResponse;
 use api::{Client, RegisterRequest, Reply};
-use frontend::Context;
-use frontend::GlobalArgs;
 use frontend::follow::Monitor;
 use frontend::format::{Length, canonical_json, ordered_json};
 use frontend::job_file::{JobFile, JobFileArgs};
-use frontend::{CommandError, CommandResult, Exit};
-use serde_json::json;
-use serde_json::Value;
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use serde_json::{Value, json};
 
 use super::launch::next_launch;
 use super::wait::WaitArgs;

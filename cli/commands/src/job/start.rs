@@ -1,11 +1,9 @@
 //! `job start`.
 
 use api::{Query, RegisterRequest, Submission};
-use frontend::Context;
-use frontend::GlobalArgs;
 use frontend::follow::Monitor;
 use frontend::format::Length;
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
 use serde_json::Value;
 
 use super::find::{find_job_where, in_namespace};

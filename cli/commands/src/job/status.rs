@@ -2,13 +2,10 @@
 
 use api::view::JobStub;
 use api::{ApiError, Client, JobQuery, Query};
-use frontend::Context;
-use frontend::GlobalArgs;
 use frontend::format::{Length, OutputArgs, canonical_json, document};
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
 use futures::StreamExt as _;
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::find::{find_job, in_namespace};
 use super::launch::next_launch;

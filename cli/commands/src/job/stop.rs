@@ -2,11 +2,9 @@
 
 use api::view::JobStub;
 use api::{Client, Query, StopQuery};
-use frontend::Context;
-use frontend::GlobalArgs;
 use frontend::follow::Monitor;
 use frontend::format::{Length, canonical_json};
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
 use serde_json::json;
 
 use super::find::{find_job, in_namespace};

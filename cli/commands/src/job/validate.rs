@@ -1,11 +1,11 @@
 //! `job validate`.
 
 use api::view::ValidateResponse;
-use frontend::Context;
-use frontend::ErrorKind;
-use frontend::GlobalArgs;
 use frontend::job_file::{JobFile, JobFileArgs};
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult, Context, ErrorKind, Exit, GlobalArgs};
+use model::document::DecodeError;
+use model::{JobDraft, JobLimits};
+use serde_json::Value;
 
 use crate::show;
 
@@ -48,7 +48,7 @@ impl ValidateArgs {
                 );
                 context.ui.warn(&text);
                 let no_job = |error| CommandError::failed(format!("Error getting job struct: {error}"));
-                return verdict(context, &context.jobs.validate(&file.job).map_err(no_job)?);
+                return verdict(context, &validate_locally(&file.job).map_err(no_job)?);
             }
         };
         if !answer.driver_config_validated {
@@ -70,4 +70,27 @@ fn verdict(context: &Context<'_>, answer: &ValidateResponse) -> CommandResult {
     let lines = answer.validation_errors.join("\n");
     let errors = if answer.error.is_empty() { &lines } else { &answer.error };
     Err(CommandError::failed(format!("Job validation errors:\n{errors}")))
+}
+
+/// Checks a job as a server would, but for what only a server knows.
+fn validate_locally(job: &Value) -> Result<ValidateResponse, DecodeError> {
+    let draft = JobDraft::from_json(job)?;
+    // Whether there is a Vault, and how high priorities may be, only a server knows.
+    let limits =
+        JobLimits { refuse_vault: false, max_priority: JobLimits::HIGHEST_PRIORITY, ..JobLimits::default() };
+    let job = draft.into_job("global");
+    let mut report = job.validate_within(&limits);
+    report.warnings.extend(job.unsupported().iter().map(ToString::to_string));
+    let warnings = report.warnings.iter().map(|warning| format!("* {warning}"));
+    let count = report.warnings.len();
+    let heading = format!("{count} {}:\n", if count == 1 { "warning" } else { "warnings" });
+    Ok(ValidateResponse {
+        error: report.error_text().unwrap_or_default(),
+        warnings: if count == 0 {
+            String::new()
+        } else {
+            std::iter::once(heading).chain(warnings).collect::<Vec<_>>().join("\n")
+        },
+        ..ValidateResponse::default()
+    })
 }

@@ -2,11 +2,8 @@
 
 use std::path::Path;
 
-use frontend::Context;
-use frontend::GlobalArgs;
-use frontend::{CommandError, CommandResult, Exit};
-use serde_json::json;
-use serde_json::Value;
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use serde_json::{Value, json};
 
 use crate::spec::{self, Spec};
 

@@ -1,14 +1,17 @@
-//! Tools of operators that only ask a cluster.
+//! Tools of operators.
 
 mod api;
 mod audit;
 mod autopilot;
+mod client_state;
 mod debug;
 mod diagnose;
 mod gossip;
 mod metrics;
+mod raft;
 mod root;
 mod scheduler;
+mod snapshot;
 
 pub(super) use debug::DebugArgs;
 use frontend::subcommands;
@@ -16,10 +19,16 @@ use frontend::subcommands;
 use super::unlicensed::RefusedArgs;
 
 subcommands! {
-    /// The subcommands of `operator`, but for those in `cli/command_line/src/local/operator`.
+    /// The subcommands of `operator`.
     #[derive(clap::Subcommand, Debug)]
-    #[expect(private_interfaces, reason = "the crate above only parses and runs it")]
-    pub enum OperatorCommand {
+    pub(super) enum OperatorCommand {
+        ClientState(client_state::ClientStateArgs),
+        /// Work with the Raft peers and log
+        #[command(subcommand)]
+        Raft(raft::RaftCommand),
+        /// Save and restore the state of the servers
+        #[command(subcommand)]
+        Snapshot(snapshot::SnapshotCommand),
         Api(api::ApiArgs),
         Audit(audit::AuditArgs),
         /// Work with autopilot, which watches servers and removes dead ones

@@ -1,10 +1,8 @@
 //! `setup consul`.
 
 use api::{ApiError, Method, segment};
-use frontend::Context;
-use frontend::{CommandError, CommandResult, Exit};
-use serde_json::json;
-use serde_json::Value;
+use frontend::{CommandError, CommandResult, Context, Exit};
+use serde_json::{Value, json};
 
 use super::{METHOD, TrustArgs, checked, done, fields, report_existing};
 use crate::external_service::{ConnectionFlags, ExternalService};

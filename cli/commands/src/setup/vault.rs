@@ -1,12 +1,9 @@
 //! `setup vault`.
 
 use api::{ApiError, Method, Query, Request};
-use frontend::Context;
-use frontend::GlobalArgs;
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Exit};
-use serde_json::json;
-use serde_json::Value;
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use serde_json::{Value, json};
 
 use super::{METHOD, TrustArgs, checked, done, fields, report_existing};
 use crate::external_service::{ConnectionFlags, ExternalService};

@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use api::{Client, Request};
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::ca_rotate_files::Move;

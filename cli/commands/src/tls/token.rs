@@ -4,9 +4,8 @@ use std::path::Path;
 
 use api::{Address, Client, ClientConfig, Request};
 use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
-use serde_json::json;
 use primitives::Nanos;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// Create a one-time token for a new host
 ///

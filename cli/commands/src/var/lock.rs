@@ -10,13 +10,9 @@ use std::time::Duration;
 
 use api::view::VariableView;
 use api::{Client, LockAction, Query};
-use frontend::Context;
-use frontend::GlobalArgs;
-use frontend::span;
-use frontend::{CommandError, CommandResult, Exit};
-use serde_json::json;
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs, span};
 use rustix::process::{Pid, Signal, kill_process};
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::process::{Child, Command};
 use tokio::time::{Instant, sleep};
 

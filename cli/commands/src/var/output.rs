@@ -4,11 +4,9 @@ use std::fmt::Write as _;
 
 use api::view::{VariableLockView, VariableView};
 use clap::ValueEnum;
-use frontend::CommandError;
-use frontend::Context;
 use frontend::format::{KeyValue, render_template};
-use serde_json::json;
-use serde_json::{Map, Value};
+use frontend::{CommandError, Context};
+use serde_json::{Map, Value, json};
 
 /// The output format of a variable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -1,8 +1,6 @@
 //! `var put`.
 
-use frontend::Context;
-use frontend::GlobalArgs;
-use frontend::{CommandResult, Exit};
+use frontend::{CommandResult, Context, Exit, GlobalArgs};
 use serde_json::json;
 
 use super::conflict;

@@ -1,8 +1,7 @@
 //! A volume of a CSI plugin as people write it.
 
 use frontend::CommandError;
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::file::{add_sizes, capabilities};
 use crate::spec::Spec;

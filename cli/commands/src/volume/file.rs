@@ -1,8 +1,7 @@
 //! A volume as people write it.
 
 use frontend::CommandError;
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::csi_file;
 use crate::spec::Spec;

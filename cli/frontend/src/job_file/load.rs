@@ -13,12 +13,10 @@ use hcl2::source::{Format, Source};
 use hcl2::variables::{Inputs, SuppliedVariables};
 use serde_json::Value;
 
+use super::JobFileArgs;
 use super::files::LocalFiles;
-use super::{JobFileArgs, ParsedJob};
-use crate::Context;
-use crate::GlobalArgs;
 use crate::format::ibytes;
-use crate::{CommandError, Environment};
+use crate::{CommandError, Context, Environment, GlobalArgs};
 
 /// A job file that was accepted.
 #[derive(Clone, Debug)]
@@ -55,11 +53,10 @@ impl JobFile {
         let source = Source { file_name: path.to_owned(), text: text.clone(), format };
         let files = LocalFiles::new(context.env);
         let style = if context.colour(global) { RenderStyle::Coloured } else { RenderStyle::Plain };
-        let ParsedJob { mut job, warnings, supplied } = context
-            .jobs
-            .parse(source, &inputs, &files)
+        let parsed = jobspec::parse(source, &inputs, Some(&files), jobspec::Limits::own())
             .map_err(|found| refused(path, args.json, &found, style))?;
-        let submission = submission(text, args.json, var_texts, &supplied);
+        let (mut job, warnings) = (parsed.job.to_json(), parsed.warning_lines().collect());
+        let submission = submission(text, args.json, var_texts, &parsed.supplied);
         if let Some(namespace) = &args.vault_namespace {
             job["VaultNamespace"] = Value::String(namespace.clone());
         }

@@ -6,9 +6,7 @@
 
 mod args;
 mod files;
-mod language;
 mod load;
 
 pub use args::JobFileArgs;
-pub use language::{JobLanguage, ParsedJob};
 pub use load::JobFile;

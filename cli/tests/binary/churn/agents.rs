@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
-use serde_json::Value;
 use agent::server_link::simulated::{Fleet, FleetOptions};
+use serde_json::Value;
 use wire::{Credentials, Region};
 
 use crate::cluster::{get, task_processes};

@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use model::AllowList;
-use model::{DynamicVolume, Name, Node};
+use model::{AllowList, DynamicVolume, Name, Node};
 use state::State;
 
 /// An error from finding a node for a volume.

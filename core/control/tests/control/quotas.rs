@@ -1,8 +1,7 @@
 //! Quotas: what exceeds one waits, and goes on when something was given back or more is allowed.
 
 use expect_test::expect;
-use model::Namespace;
-use model::{ClientStatus, Job, Nanos, Quota, QuotaLimit, QuotaResources, QuotaSpec};
+use model::{ClientStatus, Job, Namespace, Nanos, Quota, QuotaLimit, QuotaResources, QuotaSpec};
 use state::Command;
 use state::apply::QuotaCommand;
 

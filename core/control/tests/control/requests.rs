@@ -4,8 +4,10 @@ use std::sync::Arc;
 
 use control::EvalIds;
 use control::request::{self, AdmittedJob, EvaluateJob, Operation, RegisterJob, RequestError};
-use model::{Namespace, NamespaceCapabilities, NamespaceNodePool};
-use model::{ClientStatus, EvalTrigger, Job, JobKey, Nanos, NodeStatus, Timestamp};
+use model::{
+    ClientStatus, EvalTrigger, Job, JobKey, Namespace, NamespaceCapabilities, NamespaceNodePool, Nanos,
+    NodeStatus, Timestamp,
+};
 use state::{Builder, Command, State};
 use testkit::{alloc, eval_id, node, node_id};
 

@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-
 use crate::diagnostic::{Diagnostic, Failed};
 use crate::evaluate::{Evaluator, Scope};
 use crate::span::Span;

@@ -4,7 +4,6 @@
 
 use std::rc::Rc;
 
-
 use super::context::FunctionContext;
 use super::signature::{FunctionError, FunctionResult, text};
 use crate::values::{Number, Value};

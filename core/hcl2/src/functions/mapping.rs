@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-
 use super::context::FunctionContext;
 use super::signature::{FunctionError, FunctionResult, items, text};
 use crate::values::{MappingKind, Number, SequenceKind, Value};
@@ -65,7 +64,7 @@ pub(super) fn zipmap(_: &FunctionContext<'_>, args: &[Value]) -> FunctionResult 
         return Err(FunctionError::failed(message));
     }
     let pairs = keys.iter().zip(values).filter_map(|(key, value)| Some((key.to_text()?, value.clone())));
-    let zipped = pairs.collect();
+    let zipped = pairs.collect::<BTreeMap<_, _>>();
     // The values of a list have one type, those of a tuple keep their own.
     let of_list = matches!(args[1], Value::Sequence(SequenceKind::List | SequenceKind::Set, _));
     Ok(if of_list { Value::map(zipped) } else { Value::object(zipped) })

@@ -6,7 +6,6 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-
 use super::assign::{Assignment, Assignments, Origin};
 use super::declare::{Declaration, Validation};
 use crate::diagnostic::{Diagnostic, Failed};

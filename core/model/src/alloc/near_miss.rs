@@ -2,8 +2,7 @@
 //!
 //! Limits: at most [`NearMiss::MOST`] reasons are kept, those with the most nodes.
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::{Name, NodeId};
 

@@ -1,7 +1,6 @@
 //! The history of moves of an allocation.
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::{AllocId, Nanos, NodeId, Timestamp};
 

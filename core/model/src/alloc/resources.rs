@@ -2,8 +2,7 @@
 //!
 //! CPU, memory and disk follow from the job's group and are not stored again.
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::{AssignedDevice, Name};
 

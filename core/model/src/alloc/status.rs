@@ -1,7 +1,6 @@
 //! Statuses of an allocation: the one that servers want and the one that its client reports.
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::word::words;
 

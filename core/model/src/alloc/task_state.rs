@@ -1,7 +1,6 @@
 //! Task states, as the client reports them.
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::TaskEvent;
 use crate::Timestamp;

@@ -1,7 +1,6 @@
 //! Publications of CSI volumes to nodes, and the servers' answer to a client that wants to mount one.
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::document::GoMap;
 use crate::lookup::Items;

@@ -1,7 +1,6 @@
 //! Requests of servers to the CSI plugins of a node.
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::document::GoMap;
 use crate::lookup::Items;

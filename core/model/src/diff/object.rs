@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value};
 
-use super::config;
 use super::entry::{DiffType, FieldDiff, ObjectDiff};
-use super::matching;
 use super::shape::{Matching, Shape};
+use super::{config, matching};
 
 /// Whether unchanged fields are shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

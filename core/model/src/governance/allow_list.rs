@@ -1,8 +1,8 @@
 //! A namespace's allow lists for node pools, Vault clusters and Consul clusters, which share one shape and one meaning.
 
-use crate::document::{Any, DecodeError};
 use text::matches_wildcard;
 
+use crate::document::{Any, DecodeError};
 use crate::governance::{Namespace, NamespaceDraft, NamespaceNodePool, NamespaceNodePoolDraft};
 
 /// The pools or clusters that a namespace may use. The default value allows all.

@@ -1,8 +1,8 @@
 //! Auth methods: logins with a token of another issuer.
 
-use crate::document::document;
 use primitives::{Nanos, Timestamp};
-use crate::AuthMethodConfig;
+
+use crate::{AuthMethodConfig, document};
 
 document! {
     /// A way to log in.

@@ -1,7 +1,8 @@
 //! Binding rules: the policies and roles that a login gets.
 
-use crate::document::document;
 use primitives::Timestamp;
+
+use crate::document;
 
 document! {
     /// Gives a policy, a role or everything to whom its selector fits.

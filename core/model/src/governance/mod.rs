@@ -2,7 +2,6 @@
 //!
 //! Limits: the meaning of a policy's rules is in the crate `acl`.
 
-
 mod allow_list;
 mod auth_method;
 mod binding_rule;

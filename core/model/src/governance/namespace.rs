@@ -1,6 +1,7 @@
 //! Namespaces, and the drivers and node pools that their jobs may use.
 
-use crate::document::{Any, GoMap, document};
+use crate::document;
+use crate::document::{Any, GoMap};
 
 document! {
     /// A division of jobs and permissions.

@@ -1,7 +1,9 @@
 //! Node pools.
 
-use crate::document::{GoMap, document};
 use primitives::Nanos;
+
+use crate::document;
+use crate::document::GoMap;
 
 document! {
     /// A division of nodes.

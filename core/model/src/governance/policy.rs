@@ -1,6 +1,6 @@
 //! Policies, and the roles that bundle them.
 
-use crate::document::document;
+use crate::document;
 
 document! {
     /// Rules under a name.

@@ -1,7 +1,6 @@
 //! The scheduling algorithm of a node pool, as it is stored and as clients see it.
 
 use crate::algorithm::{Words, is_nomads, shown, stored};
-
 use crate::governance::{NodePool, NodePoolScheduler};
 use crate::{AlgorithmError, SchedulerConfig};
 

@@ -1,10 +1,9 @@
 //! Tokens.
 
-use serde::Deserialize;
-use serde::Serialize;
-
-use crate::document::document;
 use primitives::{Nanos, Secret, Timestamp};
+use serde::{Deserialize, Serialize};
+
+use crate::document;
 
 document! {
     /// A token whose secret grants the rights of its policies.

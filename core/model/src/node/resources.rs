@@ -1,7 +1,6 @@
 //! Resources of a node.
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::{Core, HostNetwork, Name, NodeDevice, PortRange};
 

@@ -2,8 +2,7 @@
 //!
 //! Numbers: 0 is no limit, less than 0 forbids. Devices are limited by being named, and 0 forbids them.
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::{DeviceAsk, Name, NetworkAsk, Numa, QuotaUse, document};
 

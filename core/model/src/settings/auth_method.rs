@@ -1,7 +1,9 @@
 //! The configuration of an auth method.
 
-use crate::document::{GoMap, document};
 use primitives::{Nanos, Secret};
+
+use crate::document;
+use crate::document::GoMap;
 
 document! {
     /// The issuers that an auth method trusts, and the claims that it reads from their tokens.

@@ -3,9 +3,8 @@
 //! Limits: a record; what it means is decided by the autopilot machine. The three switches of Nomad's paid version
 //! are kept as they are set and change nothing.
 
-use serde::Deserialize;
 use primitives::Nanos;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// The settings by which the servers maintain their own group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,6 +1,5 @@
 //! Settings of operators that the deciding code follows: plain values with their defaults.
 
-
 pub mod algorithm;
 mod auth_method;
 mod autopilot;

@@ -1,8 +1,7 @@
 //! The networks, ports and volumes that operators give a node, and what they keep back for its host.
 
-use serde::Deserialize;
 use primitives::Name;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// A host network that operators named.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

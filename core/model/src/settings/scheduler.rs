@@ -1,6 +1,6 @@
 //! The configuration of the scheduler.
 
-use crate::document::document;
+use crate::document;
 
 document! {
     /// The cluster's scheduler configuration.

@@ -30,9 +30,8 @@ struct Candidate {
 /// The changes that would do, the smallest first. Each was tried.
 pub(super) fn needed(trial: &Trial<'_>, nodes: &[NodeExplained]) -> Vec<Change> {
     let mut candidates = candidates(trial, &Closed::of(nodes));
-    candidates.sort_by(|left, right| {
-        left.cost.total_cmp(&right.cost).then_with(|| right.nodes.cmp(&left.nodes))
-    });
+    candidates
+        .sort_by(|left, right| left.cost.total_cmp(&right.cost).then_with(|| right.nodes.cmp(&left.nodes)));
     candidates.truncate(Change::TRIES);
     let tried = candidates.into_iter().filter_map(|candidate| confirm(trial, candidate.change));
     tried.take(Change::MOST).collect()

@@ -3,6 +3,7 @@
 //! Devices: of the groups from which a request could be met, the one whose holders cost least: the sum of their
 //! different priorities. Bandwidth: lowest priority first, then who comes closest to what is still needed.
 
+use std::collections::BTreeSet;
 use std::cmp::Reverse;
 use std::sync::Arc;
 
@@ -82,7 +83,7 @@ fn held(alloc: &Alloc, device: &NodeDevice) -> u64 {
 
 /// The sum of the different priorities.
 fn cost(allocs: &[Arc<Alloc>]) -> i64 {
-    allocs.iter().map(|alloc| alloc.job.priority).collect().into_iter().sum()
+    allocs.iter().map(|alloc| alloc.job.priority).collect::<BTreeSet<_>>().into_iter().sum()
 }
 
 /// Takes allocations with bandwidth away until there is enough of it; none when there never is.

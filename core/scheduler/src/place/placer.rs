@@ -3,10 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::NodePool;
 use model::{
-    Alloc, AllocId, AllocMetric, Assigned, Eval, Job, JobKind, Name, NodeId, NodeScore, PassMetrics,
-    SchedulerConfig, TaskGroup,
+    Alloc, AllocId, AllocMetric, Assigned, Eval, Job, JobKind, Name, NodeId, NodePool, NodeScore,
+    PassMetrics, SchedulerConfig, TaskGroup,
 };
 use state::State;
 

@@ -1,7 +1,6 @@
 //! The fit score that a cluster, or a pool, uses.
 
-use model::NodePool;
-use model::{GroupAsk, SchedulerConfig, ScorePart};
+use model::{GroupAsk, NodePool, SchedulerConfig, ScorePart};
 
 use super::{binpack, pack};
 use crate::usage::Amounts;

@@ -1,5 +1,6 @@
 //! Deployments: which one counts, which are overtaken, which are done, and which begins.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use model::{Deployment, DeploymentId, DeploymentStatus, DeploymentUpdate, Eval, Job, Name, Timestamp};
@@ -66,7 +67,7 @@ pub(crate) fn settle(
     }
     let groups =
         outcomes.iter_mut().filter_map(|outcome| Some((outcome.group.clone(), outcome.deployment.take()?)));
-    let groups = groups.collect();
+    let groups = groups.collect::<BTreeMap<_, _>>();
     if groups.is_empty() {
         return None;
     }

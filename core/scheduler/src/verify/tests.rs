@@ -1,7 +1,6 @@
 //! Tests of plans that are verified as a whole.
 
-use model::Namespace;
-use model::{AssignedPort, NodeStatus, Quota, QuotaSpecDraft, splitmix};
+use model::{AssignedPort, Namespace, NodeStatus, Quota, QuotaSpecDraft, splitmix};
 use serde_json::json;
 use state::Builder;
 

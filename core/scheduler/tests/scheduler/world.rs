@@ -15,11 +15,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::Namespace;
 use model::{
     Alloc, AllocId, AllocState, Assigned, AssignedPort, ClientStatus, Deployment, DeploymentGroup,
-    DeploymentHealth, DeploymentId, DesiredStatus, Eval, EvalId, EvalTrigger, Job, JobDraft, Name, Nanos,
-    NodeId, Quota, QuotaSpecDraft, RescheduleEvent, RescheduleTracker, RunState, SchedulerConfig,
+    DeploymentHealth, DeploymentId, DesiredStatus, Eval, EvalId, EvalTrigger, Job, JobDraft, Name, Namespace,
+    Nanos, NodeId, Quota, QuotaSpecDraft, RescheduleEvent, RescheduleTracker, RunState, SchedulerConfig,
     SchedulerConfigDraft, StopReason, TaskState, Timestamp,
 };
 use serde_json::{Value, json};
@@ -115,9 +114,7 @@ impl World {
                         SchedulerConfigDraft::from_json(&merged(&config, &words.json)).unwrap().resolve();
                     builder.config(config)
                 }
-                "pool" => {
-                    builder.node_pool(model::NodePoolDraft::from_json(&words.json).unwrap().resolve())
-                }
+                "pool" => builder.node_pool(model::NodePoolDraft::from_json(&words.json).unwrap().resolve()),
                 "quota" => held(builder, &words.json),
                 "node" => builder.node(node(&words)),
                 "job" => builder.job(world.job(&words)),

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use acl::SecretHash;
-use model::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, OneTimeToken};
-use serde::Deserialize;
-use model::{Name, Secret, Timestamp};
-use serde::Serialize;
+use model::{
+    AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, Name, OneTimeToken, Secret, Timestamp,
+};
+use serde::{Deserialize, Serialize};
 
 use super::{ApplyError, Change, Table};
 use crate::txn::Txn;

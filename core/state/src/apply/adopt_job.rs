@@ -3,12 +3,11 @@
 //! Limits: no plan is verified, since nothing new is started. Nodes count the room of such allocations as reserved until
 //! they hear of the adoption.
 
-use serde::Deserialize;
 use model::{
     AllocId, Assigned, DeploymentId, Eval, Job, JobKey, Name, NodeId, PassMetrics, Placement, PlacementRun,
     Plan,
 };
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::{ApplyError, is_same_specification};
 use crate::State;

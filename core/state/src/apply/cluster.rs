@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Namespace, NodePool};
-use model::{AutopilotConfig, Name, SchedulerConfig};
+use model::{AutopilotConfig, Name, Namespace, NodePool, SchedulerConfig};
 
 use super::{ApplyError, Change, Reply, Table};
 use crate::txn::Txn;

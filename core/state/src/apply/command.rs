@@ -1,13 +1,11 @@
 //! Every write there is.
 
-use model::{Namespace, NodePool};
-use serde::Deserialize;
 use model::{
     AllocId, AllocTransition, AllocUpdate, AutopilotConfig, DeploymentId, DeploymentUpdate, DrainNote,
-    DrainStrategy, Eval, EvalId, Job, JobKey, JobSubmission, Name, Node, NodeEvent, NodeId, NodeStatus, Plan,
-    SchedulerConfig, Timestamp, VersionTag,
+    DrainStrategy, Eval, EvalId, Job, JobKey, JobSubmission, Name, Namespace, Node, NodeEvent, NodeId,
+    NodePool, NodeStatus, Plan, SchedulerConfig, Timestamp, VersionTag,
 };
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::{
     AclCommand, CsiCommand, JobAdoption, KeyringCommand, Piece, QuotaCommand, VariableCommand, VolumeCommand,

@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use serde::Deserialize;
 use model::{AllocId, CsiPublication, CsiVolume, Name, NodeId, PublicationPhase, Sealed};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::{ApplyError, Change, Table};
 use crate::State;

@@ -1,8 +1,7 @@
 //! Quotas: stored by request; what they limit of variables and volumes is checked when those are written.
 
-use serde::Deserialize;
 use model::{DynamicVolume, Name, Quota, VariableKey};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::{ApplyError, Change};
 use crate::State;

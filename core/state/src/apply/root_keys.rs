@@ -1,8 +1,7 @@
 //! Root keys: added, made active, and forgotten once nothing needs them.
 
-use serde::Deserialize;
 use model::{PublicKey, RootKey, RootKeyId, RootKeyState, Timestamp};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::{ApplyError, Change, Table};
 use crate::State;

@@ -11,9 +11,8 @@
 
 use std::sync::Arc;
 
-use serde::Deserialize;
 use model::{LockId, RootKeyId, Sealed, Timestamp, Variable, VariableKey, VariableLock};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::{ApplyError, Change, Reply};
 use crate::txn::Txn;

@@ -1,8 +1,7 @@
 //! Dynamic volumes: stored by request, ready while their node has them; claims of groups that stay with theirs.
 
-use serde::Deserialize;
 use model::{Alloc, AllocId, DynamicVolume, JobKey, Name, NodeId, NodeStatus, VolumeClaim};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::{ApplyError, Change};
 use crate::txn::Txn;

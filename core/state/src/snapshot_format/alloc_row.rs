@@ -2,13 +2,12 @@
 
 use std::sync::Arc;
 
-use serde::Deserialize;
 use model::{
     Alloc, AllocId, AllocMetric, AllocRare, Assigned, AutopilotConfig, ClientStatus, CsiVolume,
     DeploymentHealth, DeploymentId, DesiredStatus, EvalId, Job, JobKey, JobSubmission, Name, NodeId,
     NodeScore, Quota, SchedulerConfig, ServiceRegistration, StopReason, TaskStates, Timestamp,
 };
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::apply::Piece;
 use crate::tables::{CsiDetails, CsiKey, JobRecord, JobSummary};

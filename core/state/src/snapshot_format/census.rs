@@ -4,7 +4,6 @@
 
 use std::io::{self, Read};
 
-
 use super::ReadError;
 use super::frame::{Head, Kind, read_start};
 

@@ -1,7 +1,8 @@
 //! The names of what logs and snapshots hold.
 
-use model::{Namespace, NodePool};
-use model::{Deployment, DynamicVolume, Eval, Node, PassMetrics, RootKey, Variable, VolumeClaim};
+use model::{
+    Deployment, DynamicVolume, Eval, Namespace, Node, NodePool, PassMetrics, RootKey, Variable, VolumeClaim,
+};
 use testkit::Names;
 
 use super::acl_row::AclRow;

@@ -4,10 +4,9 @@ use std::borrow::Cow;
 use std::io::Read;
 use std::sync::Arc;
 
-use model::{Namespace, NodePool};
 use model::{
-    AllocMetric, Deployment, DynamicVolume, Eval, Job, JobKey, JobSubmission, Name, Node, PassMetrics,
-    RootKey, Variable, VolumeClaim,
+    AllocMetric, Deployment, DynamicVolume, Eval, Job, JobKey, JobSubmission, Name, Namespace, Node,
+    NodePool, PassMetrics, RootKey, Variable, VolumeClaim,
 };
 
 use super::alloc_row::{

@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use acl::{Rules, SecretHash};
-use model::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, OneTimeToken};
-use model::{Name, Timestamp};
+use model::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, Name, OneTimeToken, Timestamp};
 
 use crate::any_map::AnyMap;
 use crate::{State, Table};

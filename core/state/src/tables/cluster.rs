@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Namespace, NodePool};
-use model::Name;
+use model::{Name, Namespace, NodePool};
 
 use crate::{State, Table};
 

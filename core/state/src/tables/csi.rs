@@ -7,9 +7,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use imbl::{OrdMap, OrdSet};
-use serde::Deserialize;
 use model::{Alloc, AllocId, CsiPublication, CsiVolume, Job, Name, NodeId, Sealed, TaskGroup, VolumeRequest};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::any_map::AnyMap;
 use crate::{State, Table};

@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use serde::Deserialize;
 use model::{ChildrenSummary, JobKey};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::GroupCounts;
 use crate::{State, Table};

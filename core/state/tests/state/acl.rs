@@ -1,7 +1,6 @@
 //! ACLs: the first token, records that go together, and secrets that nobody prints.
 
-use model::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken};
-use model::{Name, Secret, Timestamp};
+use model::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, Name, Secret, Timestamp};
 use state::apply::AclCommand;
 use state::{Command, State};
 

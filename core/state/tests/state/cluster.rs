@@ -1,7 +1,6 @@
 //! The cluster's id, namespaces, node pools, configuration; index and time.
 
-use model::{Namespace, NodePool};
-use model::{Name, SchedulerConfig, Timestamp};
+use model::{Name, Namespace, NodePool, SchedulerConfig, Timestamp};
 use state::{Command, Entry, Reply, State, Table};
 use testkit::job;
 

@@ -1,7 +1,6 @@
 //! Volumes of storage plugins: registered together or not at all, and forgotten when no allocation has them.
 
-use model::Namespace;
-use model::{ClientStatus, CsiVolume};
+use model::{ClientStatus, CsiVolume, Namespace};
 use state::apply::CsiCommand;
 use state::{ApplyError, Change, Command, State};
 use testkit::{asking_csi, csi_volume, node_id};

@@ -1,9 +1,8 @@
 //! Quotas: kept while namespaces are held to them, counted along, and checked when variables and volumes are written.
 
-use model::Namespace;
 use model::{
-    Blob, DynamicVolume, Quota, QuotaLimit, QuotaResources, QuotaSpec, QuotaStorage, RootKeyId, Sealed,
-    VariableKey,
+    Blob, DynamicVolume, Namespace, Quota, QuotaLimit, QuotaResources, QuotaSpec, QuotaStorage, RootKeyId,
+    Sealed, VariableKey,
 };
 use state::apply::{QuotaCommand, VariableCommand, VolumeCommand};
 use state::{ApplyError, Command, State};

@@ -31,7 +31,7 @@ pub struct FileEntry {
 }
 
 /// Lists a directory, sorted by name.
-pub fn list(paths: &AllocPaths, path: &str) -> io::Result<Vec<FileEntry>> {
+pub(crate) fn list(paths: &AllocPaths, path: &str) -> io::Result<Vec<FileEntry>> {
     let path = public(path)?;
     let dir = Root::open(&paths.root)
         .and_then(|root| root.open_dir(&path, Links::Inside))
@@ -47,7 +47,7 @@ pub fn list(paths: &AllocPaths, path: &str) -> io::Result<Vec<FileEntry>> {
 }
 
 /// Describes a file or a directory.
-pub fn stat(paths: &AllocPaths, path: &str) -> io::Result<FileEntry> {
+pub(crate) fn stat(paths: &AllocPaths, path: &str) -> io::Result<FileEntry> {
     let path = public(path)?;
     look(paths, &path).map_err(|error| explained("stat", paths, &path, error))
 }
@@ -62,7 +62,7 @@ fn look(paths: &AllocPaths, path: &Path) -> io::Result<FileEntry> {
 }
 
 /// Opens a file for reading.
-pub fn open(paths: &AllocPaths, path: &str) -> io::Result<File> {
+pub(crate) fn open(paths: &AllocPaths, path: &str) -> io::Result<File> {
     let inner = inner(path)?;
     let explained = |error| explained("stat", paths, &inner, error);
     if look(paths, &inner).map_err(explained)?.is_dir {

@@ -15,7 +15,7 @@ use super::layout::{AllocPaths, BadTaskName, SHARED, check_task_name};
 
 /// Failure to make directories or files of an allocation.
 #[derive(Debug, thiserror::Error)]
-pub enum CreateError {
+pub(crate) enum CreateError {
     /// The name of a task cannot be used.
     #[error(transparent)]
     TaskName(#[from] BadTaskName),
@@ -45,7 +45,7 @@ pub(super) fn create_root(paths: &AllocPaths) -> io::Result<()> {
 }
 
 /// Makes the shared directories of an allocation.
-pub fn create_alloc(paths: &AllocPaths) -> Result<(), CreateError> {
+pub(crate) fn create_alloc(paths: &AllocPaths) -> Result<(), CreateError> {
     create_root(paths).map_err(io_error("the allocation's directory"))?;
     let root = open(paths)?;
     // Tasks of any user write here.
@@ -58,7 +58,7 @@ pub fn create_alloc(paths: &AllocPaths) -> Result<(), CreateError> {
 
 /// Makes the directories of a task, its secrets on a tmpfs of `secrets_mb` MB. The user of the task gets the secrets,
 /// whose directory is returned.
-pub fn create_task(
+pub(crate) fn create_task(
     paths: &AllocPaths,
     task: &str,
     user: Option<&str>,
@@ -83,7 +83,7 @@ pub fn create_task(
 
 /// Opens the secrets of a task to the users of its image, whom the host does not know. No user of the host gets there:
 /// the task's own directory is closed to them, and the container has its parts mounted.
-pub fn open_inside(paths: &AllocPaths, task: &str) -> Result<(), CreateError> {
+pub(crate) fn open_inside(paths: &AllocPaths, task: &str) -> Result<(), CreateError> {
     check_task_name(task)?;
     let own = open(paths)?.open_dir(Path::new(task), Links::Refused).map_err(io_error(task))?;
     fchmod(&own, Mode::from_raw_mode(0o700)).map_err(|error| io_error(task)(error.into()))?;
@@ -92,7 +92,7 @@ pub fn open_inside(paths: &AllocPaths, task: &str) -> Result<(), CreateError> {
 }
 
 /// Writes the payload of a dispatch to `file` below the task's `local`.
-pub fn write_payload(paths: &AllocPaths, task: &str, file: &str, payload: &[u8]) -> Result<(), CreateError> {
+pub(crate) fn write_payload(paths: &AllocPaths, task: &str, file: &str, payload: &[u8]) -> Result<(), CreateError> {
     check_task_name(task)?;
     // As from the root of the directory that it is relative to.
     let path = Path::new(file.trim_start_matches('/'));

@@ -10,11 +10,11 @@ use super::AllocPaths;
 /// A path that leaves the allocation.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("path {0:?} leads out of the allocation's directory")]
-pub struct Outside(String);
+pub(crate) struct Outside(String);
 
 /// Returns a path of a task relative to the allocation's directory. One that begins with the directory itself, as
 /// `NOMAD_TASK_DIR` does for some drivers, is taken as it is.
-pub fn inside(paths: &AllocPaths, task: &str, path: &str) -> Result<PathBuf, Outside> {
+pub(crate) fn inside(paths: &AllocPaths, task: &str, path: &str) -> Result<PathBuf, Outside> {
     let outside = || Outside(path.to_owned());
     let (mut place, rest) = match Path::new(path).strip_prefix(&paths.root) {
         Ok(rest) => (PathBuf::new(), rest),

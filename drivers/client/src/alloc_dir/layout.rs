@@ -10,7 +10,7 @@ pub(super) const SHARED: &str = "alloc";
 
 /// Paths of one allocation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct AllocPaths {
+pub(crate) struct AllocPaths {
     /// Its directory.
     pub root: PathBuf,
 }
@@ -18,31 +18,31 @@ pub struct AllocPaths {
 /// A task's name that cannot be the name of its directory.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("task name {0:?} cannot be the name of a directory")]
-pub struct BadTaskName(pub String);
+pub(crate) struct BadTaskName(pub String);
 
 impl AllocPaths {
     /// The paths of `alloc` below the client's directory.
-    pub fn new(alloc_dir: &Path, alloc: AllocId) -> Self {
+    pub(crate) fn new(alloc_dir: &Path, alloc: AllocId) -> Self {
         Self { root: alloc_dir.join(alloc.to_string()) }
     }
 
     /// The directory that the tasks share.
-    pub fn shared(&self) -> PathBuf {
+    pub(crate) fn shared(&self) -> PathBuf {
         self.root.join(SHARED)
     }
 
     /// The directory of the logs.
-    pub fn logs(&self) -> PathBuf {
+    pub(crate) fn logs(&self) -> PathBuf {
         self.root.join("alloc/logs")
     }
 
     /// Returns the paths at which data from another node is staged until it is complete. No task runs yet, so nobody sees it.
-    pub fn moved(&self) -> Self {
+    pub(crate) fn moved(&self) -> Self {
         Self { root: self.root.join("alloc/.moved") }
     }
 
     /// The directories of a task whose name was [checked](check_task_name).
-    pub fn task(&self, task: &str) -> TaskDirs {
+    pub(crate) fn task(&self, task: &str) -> TaskDirs {
         let own = self.root.join(task);
         TaskDirs {
             alloc: self.root.clone(),

@@ -8,7 +8,6 @@
 //!
 //! Must never do: know a job; follow a link that a task made out of its allocation.
 
-
 mod browse;
 mod create;
 mod inside;
@@ -18,12 +17,11 @@ mod remove;
 mod sticky;
 mod unpack;
 
-pub use browse::FileEntry;
-pub use browse::{list, open, stat};
-pub use create::{CreateError, create_alloc, create_task, open_inside, write_payload};
-pub use inside::{Outside, inside};
-pub use layout::AllocPaths;
-pub use pack::pack;
-pub use remove::{remove_alloc, remove_secrets};
-pub use sticky::{has_disk, mark_occupied, mark_vacant, take_data};
-pub use unpack::unpack;
+pub(crate) use browse::{FileEntry, list, open, stat};
+pub(crate) use create::{CreateError, create_alloc, create_task, open_inside, write_payload};
+pub(crate) use inside::{Outside, inside};
+pub(crate) use layout::AllocPaths;
+pub(crate) use pack::pack;
+pub(crate) use remove::{remove_alloc, remove_secrets};
+pub(crate) use sticky::{has_disk, mark_occupied, mark_vacant, take_data};
+pub(crate) use unpack::unpack;

@@ -28,7 +28,7 @@ const MAX_NAMES: usize = 1 << 20;
 
 /// Writes what the next allocation takes over: the shared data, and each task's `local`. The archive is empty if the
 /// allocation does not have the disk.
-pub fn pack(paths: &AllocPaths, tasks: &[Name], to: impl Write) -> io::Result<()> {
+pub(crate) fn pack(paths: &AllocPaths, tasks: &[Name], to: impl Write) -> io::Result<()> {
     let mut archive = Builder::new(to);
     if has_disk(paths) {
         add_disk(&mut archive, paths, tasks)?;

@@ -1,7 +1,6 @@
 //! Removing the directory of an allocation. Everything here blocks.
 
-use std::fs;
-use std::io;
+use std::{fs, io};
 
 use model::Name;
 use sandbox::mount_table::remove_tree;
@@ -10,7 +9,7 @@ use sandbox::secrets;
 use super::layout::{AllocPaths, SHARED, check_task_name};
 
 /// Unmounts and removes the secrets of tasks that have ended.
-pub fn remove_secrets(paths: &AllocPaths, tasks: &[Name]) {
+pub(crate) fn remove_secrets(paths: &AllocPaths, tasks: &[Name]) {
     for task in tasks.iter().filter(|task| check_task_name(task).is_ok()) {
         if let Err(error) = secrets::remove(&paths.task(task).secrets) {
             tracing::warn!(dir = %paths.root.display(), %task, %error, "cannot remove the secrets of a task");
@@ -19,7 +18,7 @@ pub fn remove_secrets(paths: &AllocPaths, tasks: &[Name]) {
 }
 
 /// Removes everything of an allocation; one that is gone is fine. It fails if anything but secrets is mounted there.
-pub fn remove_alloc(paths: &AllocPaths) -> io::Result<()> {
+pub(crate) fn remove_alloc(paths: &AllocPaths) -> io::Result<()> {
     let entries = match fs::read_dir(&paths.root) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
         entries => entries?,

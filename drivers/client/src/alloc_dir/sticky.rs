@@ -17,24 +17,24 @@ use super::layout::{AllocPaths, SHARED, check_task_name};
 const VACANT: &str = ".vacant";
 
 /// Whether an allocation's directory holds its disk.
-pub fn has_disk(paths: &AllocPaths) -> bool {
+pub(crate) fn has_disk(paths: &AllocPaths) -> bool {
     paths.shared().is_dir() && !paths.root.join(VACANT).is_file()
 }
 
 /// Records that an allocation's disk is elsewhere. Its directory need not exist yet.
-pub fn mark_vacant(paths: &AllocPaths) -> io::Result<()> {
+pub(crate) fn mark_vacant(paths: &AllocPaths) -> io::Result<()> {
     create_root(paths)?;
     fs::write(paths.root.join(VACANT), "")
 }
 
 /// Records that what a vacant allocation has now is its disk.
-pub fn mark_occupied(paths: &AllocPaths) -> io::Result<()> {
+pub(crate) fn mark_occupied(paths: &AllocPaths) -> io::Result<()> {
     fs::remove_file(paths.root.join(VACANT))
 }
 
 /// Moves the shared data and each task's `local` of `from`, which has ended, to `to`, whose shared directories exist.
 /// What the old one does not have is left as it is.
-pub fn take_data(from: &AllocPaths, to: &AllocPaths, tasks: &[Name]) -> io::Result<()> {
+pub(crate) fn take_data(from: &AllocPaths, to: &AllocPaths, tasks: &[Name]) -> io::Result<()> {
     let old = match Root::open(&from.root) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
         old => old?,

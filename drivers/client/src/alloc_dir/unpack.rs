@@ -20,7 +20,7 @@ const MAX_ENTRIES: usize = 10_000_000;
 const MAX_TRAILER: u64 = 10_240;
 
 /// Unpacks an archive of [`pack`](super::pack()) into a directory that exists.
-pub fn unpack(from: impl Read, into: &Path, max_bytes: u64) -> io::Result<()> {
+pub(crate) fn unpack(from: impl Read, into: &Path, max_bytes: u64) -> io::Result<()> {
     let root = Root::open(into)?;
     let mut left = max_bytes;
     let mut archive = Archive::new(from);

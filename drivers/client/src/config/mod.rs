@@ -2,7 +2,6 @@
 //!
 //! Must never do: read a configuration file; know a job.
 
-
 pub mod driver_table;
 mod drivers;
 mod fingerprints;
@@ -19,10 +18,10 @@ pub use drivers::DriverSettings;
 use executor::link::Program;
 pub use fingerprints::FINGERPRINTS;
 use integrations::{ConsulSettings, RetryPolicy, VaultSettings};
+use model::ClientGcOptions;
 pub use network::NetworkSettings;
 pub use node::NodeSettings;
 pub use resources::{AddressFamily, DeviceSettings, ResourceSettings, parse_network};
-use model::ClientGcOptions;
 pub use sim::SimNode;
 pub use volumes::VolumeSettings;
 

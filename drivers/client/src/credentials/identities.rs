@@ -4,18 +4,17 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::alloc_dir::{Outside, inside};
 use driver::FsIsolation;
 use model::{Identity, IdentityName, Name, Secret, Task};
 
-use crate::LinkError;
-use crate::clock;
+use crate::alloc_dir::{Outside, inside};
 use crate::notes::Notes;
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::shared::credentials::{DEFAULT, wanted};
 use crate::state_db::IssuedIdentity;
 use crate::task::{AllocContext, Rights, write_file};
+use crate::{LinkError, clock};
 
 /// Time between two calls when no server answers.
 const RETRY: Duration = Duration::from_secs(1);

@@ -1,7 +1,8 @@
 //! The use of a volume, as the capability that plugins are asked for.
 
-use crate::csi::proto::{MountVolume, VolumeCapability};
 use model::{CsiAccess, MountOptions};
+
+use super::proto::{MountVolume, VolumeCapability};
 
 /// Access modes in the order of their numbers, from 1.
 const ACCESS_MODES: [&str; 7] = [

@@ -1,7 +1,5 @@
 //! Calls to the controller service of a plugin.
 
-use crate::csi::Endpoint;
-use crate::csi::proto;
 use model::document::GoMap;
 use model::{
     ControllerCall, CsiAccess, CsiError, CsiErrorKind, CsiPublication, CsiResponse, CsiSnapshot, CsiTopology,
@@ -9,6 +7,8 @@ use model::{
 };
 
 use super::capability::capability;
+use super::endpoint::Endpoint;
+use super::proto;
 use crate::shared::csi_plugins::Plugin;
 
 /// Makes one call.

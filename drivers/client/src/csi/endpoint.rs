@@ -10,13 +10,13 @@ use model::{CsiError, CsiErrorKind};
 use prost::Message;
 
 /// The timeout of a plugin call that concerns a volume.
-pub const CALL_TIMEOUT: Duration = Duration::from_secs(120);
+pub(super) const CALL_TIMEOUT: Duration = Duration::from_secs(120);
 /// Characters of a plugin's error message that are kept.
 const MAX_MESSAGE: usize = 1_000;
 
 /// A plugin's socket.
 #[derive(Clone)]
-pub struct Endpoint {
+pub(super) struct Endpoint {
     pub socket: PathBuf,
     pub timeout: Duration,
     /// Texts to remove from error messages: plugins echo their requests.
@@ -25,7 +25,7 @@ pub struct Endpoint {
 
 impl Endpoint {
     /// Calls a method such as `Node/NodeGetInfo`.
-    pub async fn call<R: Message + Default>(
+    pub(super) async fn call<R: Message + Default>(
         &self,
         method: &str,
         request: &impl Message,
@@ -40,7 +40,7 @@ impl Endpoint {
     }
 
     /// Makes a message of the plugin fit to be shown.
-    pub fn redact(&self, message: &str) -> String {
+    pub(super) fn redact(&self, message: &str) -> String {
         let mut hidden = vec![false; message.len()];
         for secret in &self.secrets {
             message

@@ -7,15 +7,15 @@
 //! A mount is recorded before the plugin is called, and every call may be repeated, so the agent can be killed at any
 //! point. Unmounting needs no server. Nothing here removes a volume's directory recursively.
 
-mod endpoint;
-pub(crate) mod proto;
 mod capability;
 mod controller;
+mod endpoint;
 mod layout;
 mod mount;
 mod node;
 mod plugin_task;
 mod plugins;
+mod proto;
 mod requests;
 mod supervise;
 mod unmount;

@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
-use crate::csi::Endpoint;
-use crate::csi::proto;
 use model::document::GoMap;
 use model::{CsiError, CsiPlugin, CsiVolume, NodeCapability};
 
 use super::capability::capability;
 use super::controller::capacity_range;
+use super::endpoint::Endpoint;
+use super::proto;
 use crate::shared::Shared;
 use crate::shared::csi_plugins::Plugin;
 use crate::state_db::{MountArguments, MountRecord};

@@ -1,9 +1,9 @@
 //! The sockets of plugin tasks, and their announcement to the servers.
 
-use crate::csi::{CALL_TIMEOUT, Endpoint};
 use model::document::GoMap;
 use model::{CsiPlugin, MountOptions, Name};
 
+use super::endpoint::{CALL_TIMEOUT, Endpoint};
 use crate::shared::Shared;
 use crate::shared::csi_plugins::Plugin;
 

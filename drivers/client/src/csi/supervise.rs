@@ -8,8 +8,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::csi::Endpoint;
-use crate::csi::proto;
 use driver::FsIsolation;
 use lifecycle::task::Event;
 use model::{
@@ -17,8 +15,8 @@ use model::{
 };
 use tokio::time::Instant;
 
-use super::layout;
-use super::plugins;
+use super::endpoint::Endpoint;
+use super::{layout, plugins, proto};
 use crate::clock;
 use crate::notes::Notes;
 use crate::shared::Shared;

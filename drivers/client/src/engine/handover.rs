@@ -5,11 +5,11 @@
 
 use std::io;
 
-use crate::alloc_dir::{AllocPaths, has_disk, mark_occupied, mark_vacant, remove_alloc, take_data};
 use executor::chain;
 use model::{AllocId, Name};
 use tokio::sync::oneshot;
 
+use crate::alloc_dir::{AllocPaths, has_disk, mark_occupied, mark_vacant, remove_alloc, take_data};
 use crate::migrate::{self, MoveError};
 use crate::notes::Notes;
 use crate::shared::Shared;

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::alloc_dir::{create_alloc, remove_secrets};
 use driver::signal::Signal;
 use driver::{Driver, ExitResult, StopRequest, TaskId};
 use executor::chain;
@@ -13,12 +12,12 @@ use model::{Name, Nanos, TaskEventKind};
 use tokio::sync::oneshot;
 
 use super::handover::Handover;
+use crate::alloc_dir::{create_alloc, remove_secrets};
 use crate::notes::Notes;
 use crate::postponed::remove_or_postpone;
-use crate::setup;
 use crate::shared::Shared;
 use crate::task::{AllocContext, resolve, unsupported_in_group};
-use crate::{csi, devices, network, permissions, services};
+use crate::{csi, devices, network, permissions, services, setup};
 
 /// The time that a driver gets to repeat how a task ended.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(5);

@@ -14,11 +14,10 @@ use model::{AllocId, AllocUpdate, Job, Name, Nanos, Node, TaskEventKind};
 use super::restore::recover_task;
 use super::run::Engine;
 use super::runner::Runner;
-use crate::clock;
-use crate::network;
 use crate::services::{self, CheckSpec, OfConsul, Offered, ServiceContext};
 use crate::shared::Shared;
 use crate::task::AllocContext;
+use crate::{clock, network};
 
 impl Engine {
     /// Does what the servers want.

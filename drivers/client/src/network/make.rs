@@ -1,15 +1,14 @@
 //! Making and removing networks, one at a time.
 
 use std::collections::BTreeSet;
-use std::fs;
-use std::io;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
 use std::sync::Arc;
+use std::{fs, io};
 
-use serde_json::json;
 use model::{AllocId, Name, NetworkStatus, Node, NodeNetwork};
 use sandbox::network::{self as host, Attachment, Attachment6, INNER};
+use serde_json::json;
 
 use super::request::{Mode, NetworkRequest};
 use super::{cni, files, forward, ipam, rules};
@@ -112,8 +111,7 @@ impl Networks {
         let before = known.get(&alloc);
         let address = match wanted.mode {
             Mode::Bridge => {
-                let used: BTreeSet<Ipv4Addr> =
-                    known.values().filter_map(|network| network.address).collect();
+                let used: BTreeSet<Ipv4Addr> = known.values().filter_map(|network| network.address).collect();
                 let kept = before.and_then(|before| before.address);
                 Some(kept.or_else(|| ipam::free(settings, &used)).ok_or(MakeError::NoAddress)?)
             }

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
-use crate::config::COMPATIBLE_WITH;
 use fingerprint::{Fingerprint, Interface, Options};
 use model::{Core, DriverInfo, Name, Node, NodeNetwork, NodeResources};
 
 use super::host_networks;
+use crate::config::COMPATIBLE_WITH;
 use crate::identity::Identity;
 use crate::{AddressFamily, Config, ResourceSettings};
 

@@ -2,9 +2,10 @@
 
 use std::net::IpAddr;
 
-use crate::config::parse_network;
 use fingerprint::Interface;
 use model::{HostNetwork, Name, NodeNetwork, NodeResources};
+
+use crate::config::parse_network;
 
 /// Adds the named networks to a node, with every address of the host that belongs to each. An address may belong to
 /// several.

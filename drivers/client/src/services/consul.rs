@@ -15,9 +15,8 @@ use std::time::{Duration, Instant};
 
 use hyper::StatusCode;
 use integrations::{ConsulSettings, RemoteError, consul_attributes};
-use serde_json::json;
 use model::{AllocId, AllocUpdate, Name, RunState, SERVICE_ID_PREFIX, ServiceInstance};
-use serde_json::Value;
+use serde_json::{Value, json};
 use text::percent_encode;
 use tokio::sync::mpsc;
 
@@ -346,8 +345,7 @@ async fn look(
         }
     }
     let mut before = std::mem::take(&mut told.services);
-    told.services =
-        found.into_iter().map(|id| (Name::clone(&id), before.remove(&id).flatten())).collect();
+    told.services = found.into_iter().map(|id| (Name::clone(&id), before.remove(&id).flatten())).collect();
     told.looked = Some(Instant::now());
     told.first_look = told.first_look.or(told.looked);
     if !shared.config.fingerprints.allows("consul") {

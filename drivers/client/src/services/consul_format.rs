@@ -1,7 +1,6 @@
 //! Services and checks in the terms of Consul's agent API.
 
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::shared::checks::{CheckResult, CheckStatus};
 use crate::shared::consul::{ConsulService, WantedCheck};

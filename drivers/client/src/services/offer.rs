@@ -114,7 +114,7 @@ pub(crate) fn notes(place: &ServiceContext<'_>) -> BTreeMap<Name, String> {
     });
     let addresses = contained
         .map(|task| (Name::from(task.name.as_str()), DriverNetwork::at(IpAddr::from([0, 0, 0, 0]))))
-        .collect();
+        .collect::<BTreeMap<_, _>>();
     each(&ServiceContext { network, addresses, ..*place }, |owned| {
         let name = &owned.service.name;
         let mut said = match owned.instance() {

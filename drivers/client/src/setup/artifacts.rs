@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use crate::alloc_dir::inside;
 use artifact::{Artifact, Getter, Mode, Owner, Target};
 use executor::chain;
 use model::{Name, TaskEventKind};
 
+use crate::alloc_dir::inside;
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::{AllocContext, Scene, Scope};

@@ -3,10 +3,10 @@
 use std::os::unix::net::UnixListener;
 use std::sync::Arc;
 
-use crate::alloc_dir::{CreateError, create_task, open_inside};
 use driver::FsIsolation;
 use model::Task;
 
+use crate::alloc_dir::{CreateError, create_task, open_inside};
 use crate::credentials::{bind_socket, serve_socket};
 use crate::setup_error::SetupError;
 use crate::shared::Shared;

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use crate::alloc_dir::{CreateError, write_payload};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
+use crate::alloc_dir::{CreateError, write_payload};
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::AllocContext;

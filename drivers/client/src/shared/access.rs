@@ -6,11 +6,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use integrations::{Lease, Vault, VaultServer};
-use serde::Deserialize;
 use model::{AllocId, Secret, Task};
 use parking_lot::Mutex;
 use render::{Need, NeedValue};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
 use super::watchers::Watchers;

@@ -6,10 +6,9 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use integrations::{ConsulSettings, RemoteError};
-use serde::Deserialize;
 use model::{AllocId, IdentityName, Name, Secret};
 use parking_lot::Mutex;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::ServerLink;
 use crate::state_db::StateDb;

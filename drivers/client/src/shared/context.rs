@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use crate::alloc_dir::AllocPaths;
 use driver::{Driver, TaskId};
 use model::{AllocId, Assigned, Job, Name, Task, TaskGroup};
 
 use super::access::Access;
 use super::credentials::TaskCredentials;
+use crate::alloc_dir::AllocPaths;
 use crate::drivers::Drivers;
 use crate::state_db::StateDb;
 

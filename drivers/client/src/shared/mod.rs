@@ -18,7 +18,6 @@ pub(crate) mod watchers;
 
 use std::sync::Arc;
 
-use crate::alloc_dir::AllocPaths;
 pub(crate) use allocs::SharedAlloc;
 pub(crate) use contact::ShutdownDrain;
 use integrations::VaultServer;
@@ -33,6 +32,7 @@ use self::csi_mounts::Mounts;
 use self::csi_plugins::Plugins;
 use self::networks::Networks;
 use self::throttles::Throttles;
+use crate::alloc_dir::AllocPaths;
 use crate::devices::Devices;
 use crate::drivers::Drivers;
 use crate::node_record::NodeRecord;

@@ -1,8 +1,7 @@
 //! The record of a workload identity.
 
-use serde::Deserialize;
 use model::{SignedIdentity, Timestamp};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// A workload identity that was issued to a task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

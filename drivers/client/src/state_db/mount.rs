@@ -3,9 +3,8 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use serde::Deserialize;
 use model::{AllocId, CsiAccess, CsiError, CsiGrant, Name};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// One volume of one allocation.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

@@ -5,9 +5,8 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 use std::path::PathBuf;
 
 use driver::TaskNetwork;
-use serde::Deserialize;
 use model::NetworkStatus;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 /// The network of an allocation.

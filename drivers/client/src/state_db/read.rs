@@ -4,12 +4,11 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use driver::TaskHandle;
-use serde::Deserialize;
 use lifecycle::restart::RestartWindow;
 use model::link::Assignment;
 use model::{AllocId, Job, Name, TaskStates, Timestamp};
 use redb::{Database, ReadableDatabase, ReadableTable, TableDefinition};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::{IssuedIdentity, MountRecord, Network, NodeVolume};
 
@@ -82,10 +81,10 @@ pub(super) fn recorded(entries: &BTreeMap<String, Vec<u8>>) -> Vec<Recorded> {
         let tasks = entries.get(&format!("tasks/{id}")).and_then(|value| msgpack::from_slice(value).ok());
         let handles = below(entries, &format!("handle/{id}/"))
             .filter_map(|(task, value)| Some((Name::from(task), serde_json::from_slice(value).ok()?)))
-            .collect();
+            .collect::<BTreeMap<_, _>>();
         let identities = below(entries, &format!("identities/{id}/"))
             .filter_map(|(task, value)| Some((Name::from(task), msgpack::from_slice(value).ok()?)))
-            .collect();
+            .collect::<BTreeMap<_, _>>();
         allocs.push(Recorded {
             assignment: stored.assignment,
             job,

@@ -2,9 +2,8 @@
 
 use std::path::Path;
 
-use serde_json::json;
 use redb::Database;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::open::{FILE, StateError, open_error};
 use super::read::{csi_mounts, entries, recorded, volumes};

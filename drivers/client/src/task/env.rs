@@ -88,8 +88,7 @@ pub(super) fn environment(inputs: &Inputs<'_>, denied: &[String]) -> Env {
     env.extend(devices.clone());
     let secrets = inputs.alloc.credentials.secrets(&inputs.task.name);
     let scope = Scope { node: inputs.node, region: inputs.region, env: &env, secrets: &secrets };
-    let own: Env =
-        inputs.task.env.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect();
+    let own: Env = inputs.task.env.iter().map(|(key, value)| (scope.text(key), scope.text(value))).collect();
     env.extend(own);
     // A job does not choose devices that others hold.
     env.extend(devices);

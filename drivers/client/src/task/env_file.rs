@@ -6,11 +6,11 @@
 use std::collections::BTreeMap;
 use std::str::Chars;
 
-use crate::alloc_dir::{AllocPaths, inside};
 use sandbox::beneath::{Links, Root};
 
 use super::TemplateError;
 use super::file::read;
+use crate::alloc_dir::{AllocPaths, inside};
 
 /// Reads the variables of every `env` template; `destinations` are as the job has them, with references replaced.
 pub(crate) fn env_of_templates(

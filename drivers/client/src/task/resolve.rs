@@ -16,11 +16,10 @@ use super::interpolate::Scope;
 use super::long_metadata::take_long;
 use super::ports::{known_ports, publish_own_ports};
 use super::{AllocContext, TemplateError};
-use crate::Config;
-use crate::csi;
 use crate::shared::Shared;
 use crate::shared::csi_mounts::Mounts;
 use crate::state_db::Network;
+use crate::{Config, csi};
 
 /// Files kept per stream, and their size in MB, when the job says nothing.
 const LOG_FILES: (i64, i64) = (10, 10);

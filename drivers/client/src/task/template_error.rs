@@ -2,11 +2,11 @@
 
 use std::path::PathBuf;
 
-use crate::alloc_dir::Outside;
 use model::lookup::MAX_QUESTIONS;
 use render::ProcessError;
 
 use super::ResolveError;
+use crate::alloc_dir::Outside;
 use crate::shared::render_budget::{MAX_NODE_BYTES, MAX_TASK_FILES};
 
 /// An error from rendering a template.

@@ -8,10 +8,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use driver::{ExecRequest, TaskId};
-use serde::Deserialize;
 use lifecycle::task::Event;
 use model::{ChangeScript, Name, Template};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use tokio::net::unix::pipe;
 
 use super::plan::Plan;

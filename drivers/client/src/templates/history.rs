@@ -5,10 +5,9 @@
 
 use std::collections::BTreeMap;
 
-use serde::Deserialize;
 use model::AllocId;
 use render::{Need, NeedValue, Rendered};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use super::answers::TemplateData;
@@ -50,7 +49,7 @@ impl Output {
     /// Returns the outputs of those templates that miss no data.
     pub(super) fn complete(plan: &Plan, known: &TemplateData, rendered: &[Rendered]) -> Vec<Self> {
         let answers = known.answers();
-        let answers = answers.iter().map(|(need, answer)| (need, digest_of(need, answer))).collect();
+        let answers = answers.iter().map(|(need, answer)| (need, digest_of(need, answer))).collect::<BTreeMap<_, _>>();
 
         let pairs = plan.templates.iter().zip(rendered).filter(|(_, rendered)| rendered.missing.is_empty());
         pairs.map(|(template, rendered)| Self::new(plan, &answers, template, rendered)).collect()

@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::alloc_dir::{AllocPaths, Outside, inside};
 use model::{Nanos, Template};
 use render::{Inputs, Need};
 use sandbox::beneath::{Links, Root};
 
 use super::answers::TemplateData;
+use crate::alloc_dir::{AllocPaths, Outside, inside};
 use crate::shared::Shared;
 use crate::task::file::read;
 use crate::task::{AllocContext, Scene, Scope, TemplateError};

@@ -12,8 +12,8 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
-use serde::Deserialize;
 use model::DynamicVolume;
+use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use crate::VolumeSettings;

@@ -1,9 +1,8 @@
 //! Certificates of `pkiCert`, from a response of Vault or from the file that they were rendered to.
 
 use integrations::{Lease, chance};
-use serde_json::json;
 use model::{Nanos, Timestamp};
-use serde_json::Value;
+use serde_json::{Value, json};
 use x509_parser::pem::parse_x509_pem;
 
 use crate::shared::access::Issued;

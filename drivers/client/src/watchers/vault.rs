@@ -5,10 +5,9 @@ use std::time::Duration;
 
 use hyper::StatusCode;
 use integrations::{Backoff, Lease, RemoteError, Vault, chance};
-use serde_json::json;
 use model::Secret;
 use render::{Need, VaultOperation, VaultQuery};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::kv::versioned_path;
 use super::{Watcher, certificate};

@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE;
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 use text::percent_encode;
 
 use super::oom;

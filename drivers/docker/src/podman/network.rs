@@ -1,8 +1,7 @@
 //! The network settings of a container.
 
 use driver::{StartError, TaskConfig, TaskId};
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::config::addresses;
 use super::{Libpod, PodmanSettings};

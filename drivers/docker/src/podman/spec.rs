@@ -2,8 +2,7 @@
 
 use driver::StartError;
 use driver::signal::Signal;
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::config::size;
 use super::network::{self, namespace};

@@ -9,7 +9,6 @@ use std::time::{Duration, Instant};
 use agent_config::client_settings::client_config;
 use agent_config::{AgentConfig, ConfigError};
 use client::{DockerSettings, NetworkSettings, PodmanSettings, RawExecSettings, ShutdownMode};
-use crate::dev::Share;
 use futures::FutureExt as _;
 use futures::future::LocalBoxFuture;
 use model::{JobKind, Nanos};
@@ -23,11 +22,12 @@ use wire::{Region, Role};
 
 use super::start::total_memory_mb;
 use crate::assemble::{Agent, Parts, ServerParts};
+use crate::dev::Share;
 use crate::error::AgentError;
-use crate::reload::Reload;
-use crate::run::cores;
 use crate::host::directories::{make_dir, make_passable_dir};
 use crate::host::ports;
+use crate::reload::Reload;
+use crate::run::cores;
 
 /// The time limit for the port of a killed agent to become free.
 const PORT_FREE: Duration = Duration::from_secs(10);

@@ -5,10 +5,9 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use super::actor::{Actor, Stage};
 use crate::dev::Order;
 use crate::server_link::simulated::Fleet;
-
-use super::actor::{Actor, Stage};
 
 /// Longest delay in ms: connections are given up after a few seconds of silence.
 const MAX_DELAY: u64 = 10_000;

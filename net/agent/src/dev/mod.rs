@@ -4,15 +4,15 @@
 //! `partition`, `kill`, `slow` and `heal` reach it from another terminal over a socket.
 //!
 //! Everything is kept below one directory, made for the cluster and removed with it unless it is to persist. A
-//! start first sweeps what killed predecessors left. Limits: those of [`crate::dev::DevOptions::check`].
+//! start first sweeps what killed predecessors left. Limits: those of [`DevOptions::check`].
 
+mod actor;
+mod faults;
 mod options;
 mod order;
 pub mod owner;
 mod share;
 pub mod socket;
-mod actor;
-mod faults;
 mod start;
 
 pub use options::{DevOptions, MAX_AGENTS, MAX_REGIONS, MAX_SIM_NODES};

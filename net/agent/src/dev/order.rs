@@ -1,7 +1,6 @@
 //! Orders to a running dev cluster.
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// An operation on a running dev cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -6,8 +6,7 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use serde::Deserialize;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// Longest record in bytes.
 const MAX_RECORD: u64 = 64 << 10;

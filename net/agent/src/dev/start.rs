@@ -4,17 +4,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use crate::host::{HostError, ports};
 use client::{Roots, ShutdownMode, sweep_leftovers};
-use crate::dev::owner::{self, Record};
-use crate::dev::socket::PendingOrder;
-use crate::dev::{DevOptions, MAX_REGIONS};
 use futures::FutureExt as _;
 use futures::future::LocalBoxFuture;
 use gossip::Gossip;
 use model::NodeStatus;
 use server::WorkerSettings;
-use crate::server_link::simulated::{Fleet, FleetOptions};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -23,9 +18,14 @@ use trust::certificates;
 use wire::{Region, Role};
 
 use super::actor::{self, Actor, Stage, bridge, cgroup};
+use crate::dev::owner::{self, Record};
+use crate::dev::socket::PendingOrder;
+use crate::dev::{DevOptions, MAX_REGIONS};
 use crate::error::AgentError;
 use crate::host::directories::{make_passable_dir, make_temporary_dir};
 use crate::host::signals::{StopSignal, stop_requested, terminal_closed};
+use crate::host::{HostError, ports};
+use crate::server_link::simulated::{Fleet, FleetOptions};
 
 /// The time limit for a cluster to become ready.
 const READY: Duration = Duration::from_secs(30);

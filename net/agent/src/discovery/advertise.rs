@@ -8,8 +8,7 @@ use std::time::Duration;
 use agent_config::AgentConfig;
 use client::{ConsulSettings, Registration, RemoteError};
 use http_api::Backend;
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 use text::percent_encode;
 use tokio::sync::watch;
 

@@ -10,12 +10,12 @@ use client::{ConsulSettings, Registration, RemoteError};
 use futures::future::join_all;
 use http_api::Backend;
 use serde_json::Value;
-use crate::server_link::QuicLink;
 use text::percent_encode;
 use tokio::sync::watch;
 
 use super::REGION;
 use crate::backend::AgentBackend;
+use crate::server_link::QuicLink;
 
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 const MAX_DATACENTERS: usize = 8;

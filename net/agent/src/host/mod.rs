@@ -1,6 +1,5 @@
 //! An agent's dealings with its host: ports, directories, the files that it keeps, signals, and the service manager.
 
-
 pub mod directories;
 mod error;
 pub mod facts;

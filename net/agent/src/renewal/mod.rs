@@ -12,7 +12,6 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use agent_config::AgentConfig;
-use crate::host::tls_files::Files;
 use http::StatusCode;
 use http_api::cluster::Cluster as _;
 use http_api::{ApiError, Renewal};
@@ -21,6 +20,7 @@ use wire::{Expect, PeerIdentity, Role, Target, with_causes};
 
 use crate::backend::AgentBackend;
 use crate::certificates::exchange::{self, Failure};
+use crate::host::tls_files::Files;
 
 /// Time between two looks at the certificate, and the longest between two attempts.
 const LOOK: Duration = Duration::from_hours(1);

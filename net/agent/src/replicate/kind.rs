@@ -1,11 +1,10 @@
 //! Kinds of documents that all regions share: where each is listed, and what stores and removes it here.
 
-use model::{
-    AclAuthMethodDraft, AclBindingRuleDraft, AclPolicyDraft, AclRoleDraft, AclTokenDraft, NamespaceDraft,
-    NodePool, NodePoolDraft,
-};
 use http_api::views;
-use model::{Name, Quota, QuotaSpecDraft};
+use model::{
+    AclAuthMethodDraft, AclBindingRuleDraft, AclPolicyDraft, AclRoleDraft, AclTokenDraft, Name,
+    NamespaceDraft, NodePool, NodePoolDraft, Quota, QuotaSpecDraft,
+};
 use serde_json::Value;
 use state::apply::{AclCommand, QuotaCommand};
 use state::{Command, State};

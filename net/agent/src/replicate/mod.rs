@@ -272,10 +272,7 @@ mod tests {
             all.iter_mut().for_each(|one| one["NodeIdentityTTL"] = ttl.0.into());
             all
         };
-        assert_eq!(
-            shown(&NODE_POOLS, &state, &pool(model::NodePool::IDENTITY_TTL)),
-            Vec::<String>::new()
-        );
+        assert_eq!(shown(&NODE_POOLS, &state, &pool(model::NodePool::IDENTITY_TTL)), Vec::<String>::new());
         assert_eq!(shown(&NODE_POOLS, &state, &pool(model::Nanos(1))), ["store gpu"]);
     }
 

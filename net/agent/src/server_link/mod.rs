@@ -8,7 +8,6 @@
 //! Limits: one connection at a time; a call takes at most [`CALL_LIMIT`]; servers are tried in turn, and what
 //! they say about further servers replaces the list. Those of the configuration are tried after it: all may have moved.
 
-
 mod call_failure;
 mod clock_check;
 mod dial;

@@ -1,9 +1,8 @@
 //! The `client` block.
 
-use serde_json::json;
-use primitives::Nanos;
-use serde_json::Value;
 use model::PortRange;
+use primitives::Nanos;
+use serde_json::{Value, json};
 
 use super::join;
 use super::top_level::fill;

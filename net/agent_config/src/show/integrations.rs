@@ -1,8 +1,7 @@
 //! The `vault` and `consul` blocks as the API shows them, without tokens and passwords.
 
-use serde_json::json;
-use serde_json::Value;
 use model::DefaultIdentity;
+use serde_json::{Value, json};
 
 use crate::{AgentConfig, ConsulSection};
 

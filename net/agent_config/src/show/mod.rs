@@ -7,8 +7,7 @@ mod integrations;
 mod server;
 mod top_level;
 
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::JoinSection;
 

@@ -1,7 +1,6 @@
 //! The `server` block.
 
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::join;
 use crate::ServerSection;

@@ -1,8 +1,7 @@
 //! The top level.
 
 use http_server::audit::AuditFilter;
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{client, server};
 use crate::{AgentConfig, AuditSection};
@@ -91,7 +90,7 @@ fn show(config: &AgentConfig, dev: bool) -> Value {
             "Version",
             json!({
                 "BuildDate": null, "Revision": concat!("nomadctl ", env!("CARGO_PKG_VERSION")),
-                "Version": client::config::COMPATIBLE_WITH, "VersionMetadata": "", "VersionPrerelease": "",
+                "Version": ::client::COMPATIBLE_WITH, "VersionMetadata": "", "VersionPrerelease": "",
             }),
         ),
     ] {

@@ -2,9 +2,8 @@
 
 use acl::{Rules, Workload};
 use control::identity::is_of;
-use serde_json::json;
 use model::Timestamp;
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::State;
 
 use super::{ANONYMOUS, policy_names};

@@ -11,8 +11,7 @@ use std::time::Duration;
 
 use acl::{Rules, Workload};
 use control::identity::permit_of;
-use model::AclToken;
-use model::{Nanos, Timestamp};
+use model::{AclToken, Nanos, Timestamp};
 use state::watch::WatchKey;
 use state::{State, Table};
 

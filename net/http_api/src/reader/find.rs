@@ -4,9 +4,8 @@
 
 use axum::body::Body;
 use futures::TryStreamExt as _;
-use serde_json::json;
 use regex::bytes::RegexBuilder;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::ApiError;
 

@@ -3,9 +3,8 @@
 use std::sync::Arc;
 
 use control::request::{self, StopAlloc};
-use serde_json::json;
 use model::{Alloc, AllocId};
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::Table;
 
 use super::errors::{not_applied, refused};

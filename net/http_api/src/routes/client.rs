@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use http::StatusCode;
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::body::field;
 use super::locate::{CallTarget, alloc_id, place_of_node};

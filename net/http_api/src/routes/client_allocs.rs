@@ -1,7 +1,6 @@
 //! `/v1/client/allocation/…`: figures, checks, restarts, signals. Answered by the allocation's own agent.
 
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::body::field;
 use super::locate::{CallTarget, alloc_id, namespace_of, place, unknown_alloc};

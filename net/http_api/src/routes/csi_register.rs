@@ -6,12 +6,11 @@
 use std::collections::BTreeSet;
 
 use control::csi::{changed_volume, needs_expansion};
-use serde_json::json;
 use model::{
     ControllerCall, ControllerCapability, CsiErrorKind, CsiOperation, CsiVolume, CsiVolumeDraft,
     PublicationPhase,
 };
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::apply::{CsiCommand, CsiUpsert};
 use state::{ApplyError, State};
 

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use serde_json::json;
 use model::{ControllerCall, ControllerCapability, CsiErrorKind, CsiVolume, Name, NodeId, PublicationPhase};
+use serde_json::json;
 use state::apply::CsiCommand;
 use state::{ApplyError, Table};
 use tokio::sync::OwnedMutexGuard;

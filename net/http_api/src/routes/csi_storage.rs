@@ -1,12 +1,11 @@
 //! `/v1/volumes/external` and `/v1/volumes/snapshot`: what only the controller of a plugin knows. Nothing is stored here.
 
-use serde_json::json;
 use model::document::GoMap;
 use model::{
     ControllerCall, ControllerCapability, CsiResponse, CsiSnapshot, CsiVolume, ExternalVolume, csi_backoff,
 };
 use serde::de::DeserializeOwned;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::body::field;

@@ -3,9 +3,8 @@
 use std::sync::Arc;
 
 use control::request;
-use serde_json::json;
 use model::{AllocId, Deployment, DeploymentId, Name};
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::{Command, Table};
 
 use super::body::field;

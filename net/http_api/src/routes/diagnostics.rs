@@ -3,9 +3,8 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use serde_json::json;
 use model::JobKind;
-use serde_json::Value;
+use serde_json::{Value, json};
 use telemetry::metrics::Report;
 use telemetry::profile;
 

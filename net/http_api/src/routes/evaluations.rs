@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use serde_json::json;
 use model::{Alloc, Eval, EvalId};
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::watch::WatchKey;
 use state::{ApplyError, Command, Snapshot, Table};
 

@@ -12,9 +12,8 @@ use bytes::Bytes;
 use control::event_ring::{LoggedEvent, Missed};
 use futures::StreamExt as _;
 use http::{HeaderValue, header};
-use serde_json::json;
 use model::{JobKey, Node, VariableKey};
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::apply::ServiceChange;
 use state::{Cause, Change, Snapshot};
 

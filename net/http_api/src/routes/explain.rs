@@ -7,10 +7,9 @@ use std::sync::Arc;
 
 use control::explain::{ExplainError, Explained, GroupAnswer, Subject, explain};
 use http::StatusCode;
-use serde_json::json;
 use model::JobKey;
 use scheduler::NodeVerdict;
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::Snapshot;
 use tokio::sync::Semaphore;
 

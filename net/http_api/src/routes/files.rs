@@ -8,9 +8,8 @@ use axum::body::Body;
 use bytes::Bytes;
 use futures::StreamExt as _;
 use http::header::{CONTENT_SECURITY_POLICY, HeaderValue, X_CONTENT_TYPE_OPTIONS, X_XSS_PROTECTION};
-use serde_json::json;
 use model::AllocId;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::locate::{CallTarget, alloc_id, namespace_of, place};
 use super::logs::switch;

@@ -8,10 +8,9 @@ use axum::body::Body;
 use axum::extract::Request;
 use control::request::ForeignJob;
 use futures::{StreamExt, stream};
-use serde_json::json;
 use model::link::AllocPush;
 use model::{JobKey, Node, NodeId};
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::codec;
 
 use super::forward_agent::answered_elsewhere;

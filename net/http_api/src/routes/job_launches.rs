@@ -5,9 +5,8 @@ use std::collections::BTreeMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use control::request::{self, Dispatch, DispatchJob, MAX_PAYLOAD};
-use serde_json::json;
 use model::{EvalId, JobKey};
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::{ApplyError, Command};
 
 use super::body::field;

@@ -3,8 +3,7 @@
 //! Limits: positions count the jobs of all namespaces, but only those that the caller may read are named.
 
 use control::queue::{Awaited, Waiting, queues};
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::Table;
 
 use super::reading::{in_namespace, object};

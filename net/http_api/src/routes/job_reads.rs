@@ -2,9 +2,8 @@
 
 use std::sync::Arc;
 
-use serde_json::json;
 use model::{Alloc, Job};
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::{Snapshot, Table};
 
 use super::reading::{found, job_key, newest, object};

@@ -3,10 +3,9 @@
 use std::collections::HashMap;
 
 use control::request::{self, RequestError, ScaleJob};
-use serde_json::json;
 use model::document::Any;
 use model::{Alloc, ClientStatus, DesiredStatus, Job, TaskGroup};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use state::tables::ScalingEvent;
 use state::{Snapshot, Table};
 

@@ -4,9 +4,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use serde_json::json;
 use model::{Job, JobKey};
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::{Snapshot, Table};
 
 use super::body::field;

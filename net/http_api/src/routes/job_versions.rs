@@ -1,9 +1,8 @@
 //! Versions of one job as things to act on: go back to one, name one, mark one as good.
 
 use control::request::{self, RevertJob};
-use serde_json::json;
 use model::{JobKey, Name, VersionTag};
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::Command;
 
 use super::body::field;

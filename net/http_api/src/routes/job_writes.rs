@@ -5,9 +5,8 @@ use std::borrow::Cow;
 use acl::Permit;
 use control::request::{self, DeregisterJob, EvaluateJob, Operation, RegisterJob, Submitter};
 use http::StatusCode;
-use serde_json::json;
 use model::{EvalId, Job, JobDraft, JobKey, JobSubmission, JobSubmissionDraft, MAX_JOB_BYTES};
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::{Command, Entry, codec};
 
 use super::body::field;

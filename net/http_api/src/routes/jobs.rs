@@ -1,9 +1,8 @@
 //! `/v1/jobs` and what concerns jobs that are not registered: parse, validate.
 
 use control::request::{self, Operation, RequestError};
-use serde_json::json;
 use model::errors_occurred;
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::Table;
 
 use super::job_parse::parse;

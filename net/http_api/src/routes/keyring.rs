@@ -1,9 +1,8 @@
 //! `/v1/operator/keyring/…` and `/.well-known/…`: root keys, and how others check what they signed.
 
 use http::{HeaderValue, StatusCode, header};
-use serde_json::json;
 use model::{Nanos, RootKeyId, Timestamp};
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::apply::KeyringCommand;
 use state::{ApplyError, Command, Table};
 

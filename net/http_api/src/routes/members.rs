@@ -1,10 +1,10 @@
 //! `/v1/agent/members`, `join`, `force-leave` and `keyring/…`: the servers of all regions.
 
+use gossip::leaving::Listed;
 use gossip::{KeyOrder, KeyReport, Member};
 use http::StatusCode;
-use serde_json::json;
 use model::errors_occurred;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::body::field;
 use super::locate::forward_to_server;
@@ -12,7 +12,6 @@ use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Method, Reach, handler};
 use crate::{ApiError, Call, Departure, Position, Reply, Route};
-use gossip::leaving::Listed;
 
 /// The endpoints about who belongs to the cluster.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {

@@ -10,8 +10,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use futures::TryStreamExt as _;
-use serde_json::json;
 use model::Nanos;
+use serde_json::json;
+use telemetry::journal::JournalQuery;
 use telemetry::log::{Follower, Level, follow};
 
 use super::forward_agent::answered_elsewhere;
@@ -20,7 +21,6 @@ use crate::authorize::Capability;
 use crate::cluster::Cluster;
 use crate::route::{Method, Reach, handler};
 use crate::{ApiError, Call, Reply, Route};
-use telemetry::journal::JournalQuery;
 
 /// The default for how far back the journal is read.
 const LOGS_SINCE: Nanos = Nanos::from_mins(72 * 60);

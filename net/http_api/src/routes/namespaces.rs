@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Namespace, NamespaceDraft};
-use model::{Name, errors_occurred};
+use model::{Name, Namespace, NamespaceDraft, errors_occurred};
 use state::{Command, State, Table};
 
 use super::errors::not_applied;

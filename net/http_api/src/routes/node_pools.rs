@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{NodePool, NodePoolDraft};
-use model::{Name, errors_occurred};
+use model::{Name, NodePool, NodePoolDraft, errors_occurred};
 use serde_json::Value;
 use state::{Command, Table};
 

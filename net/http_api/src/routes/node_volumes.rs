@@ -6,10 +6,9 @@ use axum::body::Body;
 use axum::extract::Request;
 use bytes::Bytes;
 use http::{HeaderValue, StatusCode, header};
-use serde::Deserialize;
 use model::{DynamicVolume, DynamicVolumeDraft, NodeId};
-use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 
 use super::forward_agent::answered_elsewhere;
 use super::volume_paths::ForeignPaths;

@@ -5,9 +5,8 @@ use std::sync::Arc;
 
 use control::EvalIds;
 use control::request::{self, DrainNode};
-use serde_json::json;
 use model::{DrainNote, Name, Nanos, Node, NodeId};
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::{Command, Snapshot, Table};
 
 use super::body::field;

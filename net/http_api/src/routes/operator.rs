@@ -1,7 +1,7 @@
 //! `/v1/operator/scheduler/…`, `/v1/operator/license` and `/v1/system/…`
 
-use serde_json::json;
 use model::{SchedulerConfig, SchedulerConfigDraft};
+use serde_json::json;
 use state::{Command, Reply as Applied, Table};
 
 use super::errors::not_applied;

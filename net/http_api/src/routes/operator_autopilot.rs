@@ -1,9 +1,8 @@
 //! `/v1/operator/autopilot/…`
 
 use http::StatusCode;
-use serde_json::json;
 use model::{AutopilotConfig, Nanos};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use state::{Command, Reply as Applied};
 
 use super::errors::not_applied;

@@ -1,7 +1,6 @@
 //! `/v1/operator/raft/…`
 
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::authorize::Capability;
 use crate::cluster::{Cluster, ServerInfo};

@@ -3,9 +3,8 @@
 use std::sync::Arc;
 
 use http::StatusCode;
-use serde_json::json;
 use model::{DeviceAsk, Name, Quota, QuotaLimit, QuotaResources, QuotaSpec, QuotaSpecDraft, QuotaStorage};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use state::apply::QuotaCommand;
 use state::{Command, State, Table};
 

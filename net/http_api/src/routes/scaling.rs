@@ -3,11 +3,10 @@
 
 use std::sync::Arc;
 
-use serde_json::json;
 use model::document::GoMap;
 use model::{Job, Scaling};
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::{Snapshot, Table};
 
 use super::reading::{Entry, Listing, in_namespace, object};

@@ -1,7 +1,6 @@
 //! `/v1/search`
 
-use serde_json::json;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use state::{Snapshot, Table};
 
 use super::body::field;

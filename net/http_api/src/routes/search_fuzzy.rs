@@ -5,9 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::json;
 use model::{Job, Task};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use state::Snapshot;
 
 use super::body::field;

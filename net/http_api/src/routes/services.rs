@@ -4,9 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::json;
 use model::{Alloc, AllocId, JobKey, Name, ServiceRegistration};
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::apply::ServiceChange;
 use state::{Command, Snapshot, Table};
 

@@ -4,11 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use http::StatusCode;
-use serde_json::json;
 use pki::admission::{Inviter, may_invite};
 use pki::rollover::Step;
 use serde::Deserialize as _;
-use serde_json::Value;
+use serde_json::{Value, json};
 use trust::redeem::Redemption;
 use wire::Role;
 use wire::ca::Presented;

@@ -6,12 +6,11 @@
 use std::sync::Arc;
 
 use http::StatusCode;
-use serde_json::json;
 use model::document::GoMap;
 use model::{
     LockId, MAX_VARIABLE_BYTES, Nanos, Variable, VariableError, VariableKey, VariableLock, check_path,
 };
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::apply::VariableCommand;
 use state::watch::WatchKey;
 use state::{Applied, ApplyError, Command, Reply as Outcome, Table};

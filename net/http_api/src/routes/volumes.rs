@@ -6,9 +6,8 @@
 use std::sync::Arc;
 
 use control::request::place_volume;
-use serde_json::json;
 use model::{DynamicVolume, DynamicVolumeDraft, Name, VolumeClaim};
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::apply::VolumeCommand;
 use state::{ApplyError, Command, Snapshot, Table};
 

@@ -1,8 +1,7 @@
 //! Allocations: whole, and as lists show them.
 
-use serde_json::json;
 use model::{Alloc, AllocTransition, ClientStatus, Name, NetworkStatus, RescheduleTracker, StopReason};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::alloc_resources::{allocated, legacy};
 use super::metric::metric_on;

@@ -1,8 +1,7 @@
 //! Resources of an allocation, in the three forms that the API shows.
 
-use serde_json::json;
 use model::{Alloc, AssignedPort, AssignedTask, NetworkAsk, Task};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::{list, put_unless_empty};
 

@@ -1,8 +1,7 @@
 //! CSI volumes.
 
-use serde_json::json;
 use model::{CsiVolume, Name};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use state::State;
 use state::tables::CsiUse;
 

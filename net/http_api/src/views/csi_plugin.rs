@@ -2,9 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::json;
 use model::{ControllerCapability, CsiNodePlugin, Name, Node, NodeCapability, NodeStatus, Timestamp};
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::State;
 
 use super::{alloc_stub, strings, time};

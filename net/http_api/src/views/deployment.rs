@@ -1,8 +1,7 @@
 //! Deployments.
 
-use serde_json::json;
 use model::{Deployment, DeploymentGroup, DeploymentStatus, Timestamp};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::{list, time};
 

@@ -1,8 +1,7 @@
 //! Evaluations.
 
-use serde_json::json;
 use model::{DesiredUpdates, Eval, EvalStatus, PlanAnnotations};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::{metric, put_unless_empty, time};
 

@@ -2,10 +2,9 @@
 //!
 //! Limits: a page of nodes, [`Shown::nodes`] of each group.
 
-use serde_json::json;
 use model::{AllocMetric, Lack, NodeId};
 use scheduler::{Change, Fill, GroupExplained, NodeExplained, NodeVerdict, Reason, Resource};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use state::Snapshot;
 
 use super::list;

@@ -1,8 +1,7 @@
 //! Stubs and summaries of jobs. Jobs themselves are documents.
 
-use serde_json::json;
 use model::{Job, JobKey, JobKind, JobStatus};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use state::State;
 use state::tables::JobSummary;
 

@@ -1,8 +1,7 @@
 //! Placement metrics as JSON.
 
-use serde_json::json;
 use model::{AllocMetric, Lack, NearMiss, NodeId, NodeScore};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::{counts, list};
 

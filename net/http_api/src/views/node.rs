@@ -1,8 +1,7 @@
 //! Nodes: whole, and as lists show them.
 
-use serde_json::json;
 use model::{DrainStrategy, Node, NodeEvent, Timestamp};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::csi_plugin::{csi_controllers_of_node, csi_of_node};
 use super::node_resources::{reserved, resources};

@@ -1,8 +1,7 @@
 //! Resources of a node as JSON.
 
-use serde_json::json;
 use model::{Node, NodeDevice, NodeNetwork, TypedValue};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::list;
 

@@ -1,7 +1,6 @@
 //! Services.
 
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::State;
 use state::apply::ServiceChange;
 

@@ -1,8 +1,7 @@
 //! Task events in words.
 
-use serde_json::json;
 use model::{Nanos, TaskEvent, TaskEventKind};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 /// The texts and fields of a kind of event in the API.
 struct Words {

@@ -1,8 +1,7 @@
 //! States of tasks.
 
-use serde_json::json;
 use model::{TaskState, TaskStates};
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::task_event::task_event;
 use super::time;

@@ -1,9 +1,8 @@
 //! Variables and root keys, as the API shows them.
 
-use serde_json::json;
 use model::document::GoMap;
 use model::{RootKey, Timestamp, Variable, VariableKey, VariableLock};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::authorize::Authorized;
 

@@ -3,9 +3,8 @@
 //! Limits: [`MAX_MOVES`] moves are listed, the others are counted.
 
 use control::what_if::{Move, Unplaced, Utilisation, WhatIf};
-use serde_json::json;
 use model::NodeId;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::explain::{MaySee, Shown, group_explained};
 use super::list;

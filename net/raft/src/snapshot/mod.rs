@@ -8,7 +8,7 @@ mod incoming;
 mod store;
 
 pub(crate) use incoming::{Incoming, Progress};
-pub(crate) use store::{Snapshots, Stored, is_finished, newest_on};
+pub(crate) use store::{Snapshots, Stored, newest_on};
 
 #[cfg(test)]
 mod tests;

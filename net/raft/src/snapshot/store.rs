@@ -235,7 +235,7 @@ fn name_of(id: Option<LogId>) -> String {
 }
 
 /// Tells whether a file of this name is a snapshot that was written to its end.
-pub(crate) fn is_finished(name: &str) -> bool {
+fn is_finished(name: &str) -> bool {
     name.starts_with("snapshot-") && name.ends_with(".snap")
 }
 

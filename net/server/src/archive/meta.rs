@@ -2,9 +2,8 @@
 //!
 //! Limits: a record.
 
-use serde::Deserialize;
 use model::Timestamp;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// The origin of a saved state.
 #[derive(Debug, Clone, PartialEq, Eq)]

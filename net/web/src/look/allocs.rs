@@ -3,9 +3,9 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use serde_json::json;
 use maud::{Markup, Render, html};
 use model::Alloc;
+use serde_json::json;
 
 use super::{Action, List, Mark, alloc_link, job_link, node_link, of_alloc, task_path};
 use crate::condition::{crashed_task, holdup, trouble};

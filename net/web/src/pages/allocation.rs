@@ -1,8 +1,8 @@
 //! An allocation: how it is or ended, its resources and checks, and its tasks with their events.
 
-use serde_json::json;
 use maud::{Markup, html};
 use model::{Alloc, AllocId, ClientStatus, GroupAsk, RunState, Task, TaskState};
+use serde_json::json;
 use state::State;
 
 use super::{Missing, evaluations, exec, files, group, logs, services};

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use serde_json::json;
 use maud::{Markup, html};
 use model::{ClientStatus, Name, Nanos, Node, NodeId, NodeStatus};
+use serde_json::json;
 use state::State;
 
 use super::clients::Totals;

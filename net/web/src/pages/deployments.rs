@@ -4,9 +4,9 @@
 
 use std::sync::Arc;
 
-use serde_json::json;
 use maud::{Markup, html};
 use model::{Alloc, ClientStatus, Deployment, DeploymentGroup, DeploymentStatus, Job};
+use serde_json::json;
 use state::State;
 
 use super::{allocation, job_actions, summary, versions};

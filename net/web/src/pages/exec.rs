@@ -2,9 +2,9 @@
 //!
 //! Limits: an action runs on at most [`MAX_SESSIONS`] allocations at once. Nothing starts before a button is pressed.
 
-use serde_json::json;
 use maud::{Markup, Render, html};
 use model::{Alloc, DriverInfo, Job, RunState, Task};
+use serde_json::json;
 use state::State;
 
 use crate::look::{List, alloc_link, encode, job_api, task_path};

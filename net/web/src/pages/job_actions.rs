@@ -1,8 +1,8 @@
 //! Actions on jobs: for one job on its page, and for the selected rows of a list.
 
-use serde_json::json;
 use maud::{Markup, html};
 use model::{ClientStatus, Job, JobKey, TaskGroup};
+use serde_json::json;
 use state::State;
 
 use crate::look::{Action, encode, field, job_api, job_name, job_path};

@@ -2,9 +2,9 @@
 //!
 //! Limits: at most [`MAX_INSTANCES`] allocations are shown together.
 
-use serde_json::json;
 use maud::{Markup, html};
 use model::Alloc;
+use serde_json::json;
 use state::State;
 
 use crate::look::{encode, field};

@@ -5,9 +5,8 @@
 use maud::{Markup, html};
 use state::State;
 
-use super::activity;
 use super::clients::{Totals, by_status_and_name};
-use super::jobs;
+use super::{activity, jobs};
 use crate::frame::{Section, page};
 use crate::job_index::{Pick, Row};
 use crate::look::{Mark, bar, encode, figure, heading, node_link, of_node, shape, status, table};

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use serde_json::json;
 use maud::{Markup, html};
 use model::{Job, JobKey, JobSubmission, Timestamp};
+use serde_json::json;
 use state::State;
 
 use super::job_actions::revert;

@@ -2,10 +2,9 @@
 
 use api::view::{AmountView, MoveView, NamedNode, UnplacedView, WhatIfView};
 use api::words;
-use serde_json::json;
 use maud::{Markup, Render, html};
 use model::{JobKey, NodeId};
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::State;
 
 use super::client::drain;

@@ -1,11 +1,8 @@
 //! `acl role create`.
 
-use frontend::Context;
-use frontend::GlobalArgs;
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Exit};
-use serde_json::json;
-use serde_json::Value;
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
+use serde_json::{Value, json};
 
 use crate::show;
 

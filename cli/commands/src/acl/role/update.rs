@@ -1,9 +1,7 @@
 //! `acl role update`.
 
-use frontend::Context;
-use frontend::GlobalArgs;
 use frontend::format::OutputArgs;
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
 use serde_json::json;
 
 use super::create::links;

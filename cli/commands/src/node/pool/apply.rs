@@ -1,10 +1,8 @@
 //! `node pool apply`.
 
-use frontend::Context;
-use frontend::GlobalArgs;
-use frontend::{CommandError, CommandResult, Exit};
-use serde_json::json;
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
 use primitives::Nanos;
+use serde_json::json;
 
 use crate::spec::{self, Spec};
 

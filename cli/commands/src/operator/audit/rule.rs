@@ -1,7 +1,6 @@
 //! One rule, and what came of it.
 
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::facts::Facts;
 

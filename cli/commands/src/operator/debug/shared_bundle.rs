@@ -5,8 +5,7 @@ use std::io;
 
 use api::{ApiError, Client, Request};
 use frontend::Ui;
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::bundle::Bundle;
 

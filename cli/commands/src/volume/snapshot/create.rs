@@ -1,8 +1,6 @@
 //! `volume snapshot create`.
 
-use frontend::Context;
-use frontend::GlobalArgs;
-use frontend::{CommandError, CommandResult, Exit};
+use frontend::{CommandError, CommandResult, Context, Exit, GlobalArgs};
 use serde_json::json;
 
 use crate::show;

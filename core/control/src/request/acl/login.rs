@@ -1,7 +1,6 @@
 //! Ways to log in, and what somebody who logs in is given.
 
-use model::{AclAuthMethod, AclBindingRule};
-use model::AuthMethodConfig;
+use model::{AclAuthMethod, AclBindingRule, AuthMethodConfig};
 use state::State;
 
 use super::{AclError, Lifetimes, MAX_TEXT, Problems, is_name};

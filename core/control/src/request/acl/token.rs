@@ -1,7 +1,6 @@
 //! Tokens.
 
-use model::{AclToken, RoleLink};
-use model::{EvalId, Nanos, Secret, Timestamp};
+use model::{AclToken, EvalId, Nanos, RoleLink, Secret, Timestamp};
 use state::State;
 
 use super::{AclError, Lifetimes, MAX_TEXT, Problems};

@@ -1,7 +1,6 @@
 //! The defaults that a namespace gives its jobs.
 
-use model::Namespace;
-use model::{JobDraft, ServiceDraft};
+use model::{JobDraft, Namespace, ServiceDraft};
 
 /// Fills in the namespace's node pool, Vault cluster and Consul cluster wherever the draft names none.
 pub fn apply_namespace_defaults(draft: &mut JobDraft, namespace: &Namespace) {

@@ -4,8 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use model::{Namespace, NamespaceCapabilities};
-use model::{Job, Task, TaskGroup, errors_occurred};
+use model::{Job, Namespace, NamespaceCapabilities, Task, TaskGroup, errors_occurred};
 
 use crate::request::RequestError;
 

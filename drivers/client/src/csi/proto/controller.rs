@@ -7,7 +7,7 @@ use prost::Message;
 use super::{CapacityRange, Topology, VolumeCapability};
 
 #[derive(Clone, PartialEq, Message)]
-pub struct CreateVolumeRequest {
+pub(crate) struct CreateVolumeRequest {
     #[prost(string, tag = "1")]
     pub name: String,
     #[prost(message, optional, tag = "2")]
@@ -25,7 +25,7 @@ pub struct CreateVolumeRequest {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct ContentSource {
+pub(crate) struct ContentSource {
     #[prost(message, optional, tag = "1")]
     pub snapshot: Option<String>,
     #[prost(message, optional, tag = "2")]
@@ -33,7 +33,7 @@ pub struct ContentSource {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct TopologyRequirement {
+pub(crate) struct TopologyRequirement {
     #[prost(message, repeated, tag = "1")]
     pub requisite: Vec<Topology>,
     #[prost(message, repeated, tag = "2")]
@@ -42,7 +42,7 @@ pub struct TopologyRequirement {
 
 /// An entry of `ListVolumes`, and the response of `CreateVolume`.
 #[derive(Clone, PartialEq, Message)]
-pub struct VolumeEntry {
+pub(crate) struct VolumeEntry {
     #[prost(message, optional, tag = "1")]
     pub volume: Option<Volume>,
     #[prost(message, optional, tag = "2")]
@@ -50,7 +50,7 @@ pub struct VolumeEntry {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct Volume {
+pub(crate) struct Volume {
     #[prost(int64, tag = "1")]
     pub capacity_bytes: i64,
     #[prost(string, tag = "2")]
@@ -64,7 +64,7 @@ pub struct Volume {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct VolumeStatus {
+pub(crate) struct VolumeStatus {
     #[prost(string, repeated, tag = "1")]
     pub published_node_ids: Vec<String>,
     #[prost(message, optional, tag = "2")]
@@ -72,7 +72,7 @@ pub struct VolumeStatus {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct VolumeCondition {
+pub(crate) struct VolumeCondition {
     #[prost(bool, tag = "1")]
     pub abnormal: bool,
     #[prost(string, tag = "2")]
@@ -81,7 +81,7 @@ pub struct VolumeCondition {
 
 /// The request of `DeleteVolume` and of `DeleteSnapshot`.
 #[derive(Clone, PartialEq, Message)]
-pub struct DeleteRequest {
+pub(crate) struct DeleteRequest {
     #[prost(string, tag = "1")]
     pub id: String,
     #[prost(btree_map = "string, string", tag = "2")]
@@ -89,7 +89,7 @@ pub struct DeleteRequest {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct ValidateRequest {
+pub(crate) struct ValidateRequest {
     #[prost(string, tag = "1")]
     pub volume_id: String,
     #[prost(btree_map = "string, string", tag = "2")]
@@ -103,7 +103,7 @@ pub struct ValidateRequest {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct ValidateResponse {
+pub(crate) struct ValidateResponse {
     #[prost(message, optional, tag = "1")]
     pub confirmed: Option<()>,
     #[prost(string, tag = "2")]
@@ -111,7 +111,7 @@ pub struct ValidateResponse {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct ControllerPublishRequest {
+pub(crate) struct ControllerPublishRequest {
     #[prost(string, tag = "1")]
     pub volume_id: String,
     #[prost(string, tag = "2")]
@@ -127,13 +127,13 @@ pub struct ControllerPublishRequest {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct ControllerPublishResponse {
+pub(crate) struct ControllerPublishResponse {
     #[prost(btree_map = "string, string", tag = "1")]
     pub publish_context: BTreeMap<String, String>,
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct ControllerUnpublishRequest {
+pub(crate) struct ControllerUnpublishRequest {
     #[prost(string, tag = "1")]
     pub volume_id: String,
     #[prost(string, tag = "2")]
@@ -143,7 +143,7 @@ pub struct ControllerUnpublishRequest {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct ControllerExpandRequest {
+pub(crate) struct ControllerExpandRequest {
     #[prost(string, tag = "1")]
     pub volume_id: String,
     #[prost(message, optional, tag = "2")]
@@ -155,7 +155,7 @@ pub struct ControllerExpandRequest {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct ControllerExpandResponse {
+pub(crate) struct ControllerExpandResponse {
     #[prost(int64, tag = "1")]
     pub capacity_bytes: i64,
     #[prost(bool, tag = "2")]
@@ -164,7 +164,7 @@ pub struct ControllerExpandResponse {
 
 /// The request of `ListSnapshots` and, without secrets, of `ListVolumes`.
 #[derive(Clone, PartialEq, Message)]
-pub struct ListRequest {
+pub(crate) struct ListRequest {
     #[prost(int32, tag = "1")]
     pub max_entries: i32,
     #[prost(string, tag = "2")]
@@ -174,7 +174,7 @@ pub struct ListRequest {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct ListVolumesResponse {
+pub(crate) struct ListVolumesResponse {
     #[prost(message, repeated, tag = "1")]
     pub entries: Vec<VolumeEntry>,
     #[prost(string, tag = "2")]
@@ -182,7 +182,7 @@ pub struct ListVolumesResponse {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct CreateSnapshotRequest {
+pub(crate) struct CreateSnapshotRequest {
     #[prost(string, tag = "1")]
     pub volume_id: String,
     #[prost(string, tag = "2")]
@@ -195,13 +195,13 @@ pub struct CreateSnapshotRequest {
 
 /// An entry of `ListSnapshots`, and the response of `CreateSnapshot`.
 #[derive(Clone, PartialEq, Message)]
-pub struct SnapshotEntry {
+pub(crate) struct SnapshotEntry {
     #[prost(message, optional, tag = "1")]
     pub snapshot: Option<Snapshot>,
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct Snapshot {
+pub(crate) struct Snapshot {
     #[prost(int64, tag = "1")]
     pub size_bytes: i64,
     #[prost(string, tag = "2")]
@@ -215,7 +215,7 @@ pub struct Snapshot {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct ListSnapshotsResponse {
+pub(crate) struct ListSnapshotsResponse {
     #[prost(message, repeated, tag = "1")]
     pub entries: Vec<SnapshotEntry>,
     #[prost(string, tag = "2")]

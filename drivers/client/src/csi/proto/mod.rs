@@ -8,18 +8,18 @@ mod node;
 
 use std::collections::BTreeMap;
 
-pub use controller::*;
-pub use node::*;
+pub(super) use controller::*;
+pub(super) use node::*;
 use prost::Message;
 
 #[derive(Clone, PartialEq, Message)]
-pub struct ProbeResponse {
+pub(super) struct ProbeResponse {
     #[prost(message, optional, tag = "1")]
     pub ready: Option<bool>,
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct PluginInfo {
+pub(super) struct PluginInfo {
     #[prost(string, tag = "1")]
     pub name: String,
     #[prost(string, tag = "2")]
@@ -28,13 +28,13 @@ pub struct PluginInfo {
 
 /// The capabilities of the plugin, or of one of its services.
 #[derive(Clone, PartialEq, Message)]
-pub struct Capabilities {
+pub(super) struct Capabilities {
     #[prost(message, repeated, tag = "1")]
     pub capabilities: Vec<Capability>,
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct Capability {
+pub(super) struct Capability {
     #[prost(message, optional, tag = "1")]
     pub kind: Option<i32>,
     #[prost(message, optional, tag = "2")]
@@ -42,13 +42,13 @@ pub struct Capability {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct Topology {
+pub(super) struct Topology {
     #[prost(btree_map = "string, string", tag = "1")]
     pub segments: BTreeMap<String, String>,
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct CapacityRange {
+pub(super) struct CapacityRange {
     #[prost(int64, tag = "1")]
     pub required_bytes: i64,
     #[prost(int64, tag = "2")]
@@ -56,7 +56,7 @@ pub struct CapacityRange {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct VolumeCapability {
+pub(super) struct VolumeCapability {
     #[prost(message, optional, tag = "1")]
     pub block: Option<()>,
     #[prost(message, optional, tag = "2")]
@@ -66,7 +66,7 @@ pub struct VolumeCapability {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct MountVolume {
+pub(super) struct MountVolume {
     #[prost(string, tag = "1")]
     pub fs_type: String,
     #[prost(string, repeated, tag = "2")]

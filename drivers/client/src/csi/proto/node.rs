@@ -7,7 +7,7 @@ use prost::Message;
 use super::{CapacityRange, Topology, VolumeCapability};
 
 #[derive(Clone, PartialEq, Message)]
-pub struct NodeInfo {
+pub(crate) struct NodeInfo {
     #[prost(string, tag = "1")]
     pub node_id: String,
     #[prost(int64, tag = "2")]
@@ -17,7 +17,7 @@ pub struct NodeInfo {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct NodeStageRequest {
+pub(crate) struct NodeStageRequest {
     #[prost(string, tag = "1")]
     pub volume_id: String,
     #[prost(btree_map = "string, string", tag = "2")]
@@ -33,7 +33,7 @@ pub struct NodeStageRequest {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct NodePublishRequest {
+pub(crate) struct NodePublishRequest {
     #[prost(string, tag = "1")]
     pub volume_id: String,
     #[prost(btree_map = "string, string", tag = "2")]
@@ -54,7 +54,7 @@ pub struct NodePublishRequest {
 
 /// The request of `NodeUnpublishVolume` and of `NodeUnstageVolume`.
 #[derive(Clone, PartialEq, Message)]
-pub struct NodeUndoRequest {
+pub(crate) struct NodeUndoRequest {
     #[prost(string, tag = "1")]
     pub volume_id: String,
     #[prost(string, tag = "2")]
@@ -62,7 +62,7 @@ pub struct NodeUndoRequest {
 }
 
 #[derive(Clone, PartialEq, Message)]
-pub struct NodeExpandRequest {
+pub(crate) struct NodeExpandRequest {
     #[prost(string, tag = "1")]
     pub volume_id: String,
     #[prost(string, tag = "2")]

@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use control::request::acl::admit_auth_method;
-use model::{AclAuthMethod, AclAuthMethodDraft};
-use model::{Name, Secret};
+use model::{AclAuthMethod, AclAuthMethodDraft, Name, Secret};
 use serde_json::Value;
 use state::Table;
 use state::apply::AclCommand;

@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use control::request::acl::admit_binding_rule;
-use model::{AclBindingRule, AclBindingRuleDraft};
-use model::Name;
+use model::{AclBindingRule, AclBindingRuleDraft, Name};
 use serde_json::Value;
 use state::Table;
 use state::apply::AclCommand;

@@ -1,7 +1,6 @@
 //! Changes of ACLs as the event stream tells them: without secrets.
 
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::State;
 use state::apply::AclChange;
 

@@ -1,9 +1,8 @@
 //! `/v1/acl/identity/client-introduction-token`.
 
 use control::introduction::Expected;
-use serde_json::json;
 use model::Nanos;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::authorize::Capability;
 use crate::cluster::Cluster;

@@ -3,12 +3,10 @@
 use std::sync::Arc;
 
 use control::request::acl::{NewToken, admit_token};
-use model::{AclAuthMethod, AclToken, RoleLink};
 use http::StatusCode;
-use serde_json::json;
 use login::{Callback, Claims, LoginError, claims_of, verify_jwt};
-use model::{AuthMethodConfig, Secret};
-use serde_json::Value;
+use model::{AclAuthMethod, AclToken, AuthMethodConfig, RoleLink, Secret};
+use serde_json::{Value, json};
 use state::State;
 use state::apply::AclCommand;
 

@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use control::identity::is_of;
 use control::request::acl::admit_policy;
-use model::AclPolicyDraft;
-use model::Name;
+use model::{AclPolicyDraft, Name};
 use serde_json::Value;
 use state::apply::AclCommand;
 use state::tables::StoredPolicy;

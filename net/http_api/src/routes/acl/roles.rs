@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use control::request::acl::admit_role;
-use model::{AclRole, AclRoleDraft};
-use model::Name;
+use model::{AclRole, AclRoleDraft, Name};
 use serde_json::Value;
 use state::apply::AclCommand;
 use state::{State, Table};

@@ -1,9 +1,7 @@
 //! Routes about the caller's own token: `/v1/acl/token/self`, `/v1/acl/permit`, one-time tokens.
 
-use model::OneTimeToken;
-use serde_json::json;
-use model::{Nanos, Secret};
-use serde_json::Value;
+use model::{Nanos, OneTimeToken, Secret};
+use serde_json::{Value, json};
 use state::Table;
 use state::apply::AclCommand;
 

@@ -3,11 +3,9 @@
 use std::sync::Arc;
 
 use control::request::acl::{NewToken, admit_token};
-use model::{AclToken, AclTokenDraft};
 use http::StatusCode;
-use serde_json::json;
-use model::{Name, Secret};
-use serde_json::Value;
+use model::{AclToken, AclTokenDraft, Name, Secret};
+use serde_json::{Value, json};
 use state::apply::AclCommand;
 use state::{State, Table};
 

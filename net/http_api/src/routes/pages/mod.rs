@@ -10,6 +10,7 @@ mod rest;
 
 use std::sync::Arc;
 
+pub use job_index::{SharedJobIndex, keep_job_index};
 use serde_json::json;
 use state::{State, Table};
 use web::{Missing, Page, Question, Reader};
@@ -20,8 +21,6 @@ use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
 use crate::{ApiError, Call, Reply, Route};
-
-pub use job_index::{SharedJobIndex, keep_job_index};
 
 /// The way in which a page is built.
 #[derive(Clone, Copy)]

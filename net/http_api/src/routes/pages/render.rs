@@ -4,8 +4,7 @@
 
 use std::time::{Duration, Instant};
 
-use serde_json::json;
-use serde_json::Value;
+use serde_json::{Value, json};
 use state::{Snapshot, State};
 use tokio::sync::Semaphore;
 use web::{Missing, Page, Question, Reader, Record, Right};

@@ -1,7 +1,7 @@
 //! Namespaces. Settings that the form does not show are kept when it is saved.
 
-use model::Namespace;
 use maud::{Markup, Render, html};
+use model::Namespace;
 use state::State;
 
 use super::{Editor, Kind, link};

@@ -1,8 +1,8 @@
 //! ACL policies, and their rules in words.
 
 use acl::Rules;
-use model::AclPolicy;
 use maud::{Markup, Render, html};
+use model::AclPolicy;
 use state::State;
 
 use super::{Editor, Kind, link};

@@ -1,8 +1,8 @@
 //! ACL roles: named sets of policies.
 
+use maud::{Markup, Render, html};
 use model::AclRole;
 use serde_json::json;
-use maud::{Markup, Render, html};
 use state::State;
 
 use super::{Editor, Kind, link, names_field, policies};

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use maud::{Markup, Render, html};
 use model::AclToken;
 use serde_json::json;
-use maud::{Markup, Render, html};
 use state::State;
 
 use super::{Editor, Kind, link, names_field, policies};

@@ -1,0 +1,18 @@
+//! `operator raft migrate-backend`.
+
+use frontend::{CommandResult, Context, Exit};
+
+/// Migrate the Raft log to another backend (nomadctl has only one)
+#[derive(clap::Args, Debug)]
+pub(crate) struct MigrateBackendArgs {
+    /// Data directory of the server
+    #[arg(value_name = "data dir")]
+    dir: Option<String>,
+}
+
+impl MigrateBackendArgs {
+    pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
+        context.ui.print("There is nothing to migrate: servers have one form of log");
+        Ok(Exit::OK)
+    }
+}

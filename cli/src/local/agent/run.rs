@@ -1,0 +1,61 @@
+//! Running an agent until a signal ends it.
+
+use agent::{AgentReport, Reload, StopSignal, log, run_agent};
+use frontend::{CommandError, CommandResult, Context, Exit};
+
+use super::AgentArgs;
+use crate::runtime;
+
+impl AgentArgs {
+    /// Runs the agent until a signal ends it.
+    pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
+        let args = self.with_environment(context.env);
+        let dev_dir = args.dev_dir();
+        let config = args.configuration().map_err(CommandError::caused_by)?;
+        let settings = config.log_settings().map_err(CommandError::caused_by)?;
+        log::start(&settings).map_err(CommandError::caused_by)?;
+        for note in config.notes.iter().cloned().chain(args.notes()) {
+            context.ui.warn(&note);
+        }
+        let reload = Reload::new(move || args.configuration());
+        let leave = (config.leave_on_interrupt, config.leave_on_terminate);
+        let runtime = runtime::many_threads()?;
+        let started = |report: &AgentReport| context.ui.print(&describe(report));
+        let signal =
+            runtime.block_on(run_agent(config, reload, &started)).map_err(CommandError::caused_by)?;
+        if let Some(dir) = dev_dir {
+            // Whatever is left belongs to nobody.
+            let _ = agent::remove_tree(&dir);
+        }
+        let left = match signal {
+            StopSignal::Interrupt => leave.0,
+            StopSignal::Terminate => leave.1,
+        };
+        Ok(if left { Exit::OK } else { Exit::FAILED })
+    }
+}
+
+fn describe(report: &AgentReport) -> String {
+    let mut lines = vec!["==> nomadctl agent started\n".to_owned()];
+    lines.push(format!("    Name      {}", report.name));
+    lines.push(format!("    HTTP API  {}", report.http_address));
+    lines.push(format!("    Agents    {} (UDP)", report.rpc_address));
+    if let Some(node) = &report.node_id {
+        lines.push(format!("    Node      {node}"));
+    }
+    if let Some(open) = &report.open {
+        lines.push(format!("\n    WARNING: {open}."));
+    }
+    if report.has_open_api {
+        let text =
+            "ACLs are off: anyone who reaches the HTTP API can run anything; see 'nomadctl help production'";
+        lines.push(format!("\n    WARNING: {text}."));
+    }
+    if report.insecure {
+        lines.push(
+            "\n    WARNING: tls.insecure is set: whoever reaches the port for agents can join and run anything."
+                .to_owned(),
+        );
+    }
+    lines.join("\n")
+}

@@ -1,0 +1,310 @@
+//! From words to an exit code.
+//!
+//! Purpose: find the command, read its flags, run it, report its failure.
+//! Limits: one command per call; prints through the given [`Ui`] only.
+
+use std::ffi::OsString;
+use std::path::Path;
+use std::sync::Arc;
+
+use api::{LeaderlessReads, NEVER_MS};
+use clap::FromArgMatches;
+use frontend::format::{Clock, go_duration};
+use frontend::{CommandError, Context, Environment, ErrorKind, PROGRAM, Ui};
+use text::nearest_name;
+
+use crate::go_flags::{self, Parsed};
+use crate::local::Cli;
+use crate::{VERSION, command_tree, help, manual};
+
+/// The name that scripts know, by which the program can be called as well.
+pub const NOMAD: &str = "nomad";
+
+/// The arguments and environment that a process was started with.
+#[derive(Clone, Debug)]
+pub struct Invocation {
+    /// Name that the program was called by: [`PROGRAM`], or [`NOMAD`] through a link.
+    pub program: &'static str,
+    /// Words after the program's name.
+    pub args: Vec<String>,
+    /// Environment variables.
+    pub env: Environment,
+    /// The present.
+    pub clock: Clock,
+}
+
+impl Invocation {
+    /// Takes arguments, environment and clock of this process.
+    #[must_use]
+    pub fn from_process() -> Invocation {
+        let text = |word: OsString| word.to_string_lossy().into_owned();
+        let called = std::env::args_os().next().is_some_and(|path| Path::new(&path).ends_with(NOMAD));
+        Invocation {
+            program: if called { NOMAD } else { PROGRAM },
+            args: std::env::args_os().skip(1).map(text).collect(),
+            env: Environment::from_process(),
+            clock: Clock::system(),
+        }
+    }
+}
+
+/// Runs a command and returns its exit code. A command whose output was lost has failed.
+pub fn run(invocation: &Invocation, ui: &Ui) -> i32 {
+    let code = find_and_run(invocation, ui);
+    let Some(error) = ui.write_error() else { return code };
+
+    ui.warn(&format!("Error writing output: {error}"));
+    let words: Vec<&str> = invocation.args.iter().map(String::as_str).collect();
+    code.max(error_code(&words))
+}
+
+/// Returns the exit code for an error of the command that `words` begin with. For a plan, 1 means that there are changes.
+fn error_code(words: &[&str]) -> i32 {
+    if matches!(words, ["job", "plan", ..] | ["plan", ..]) { 255 } else { 1 }
+}
+
+fn find_and_run(invocation: &Invocation, ui: &Ui) -> i32 {
+    let root = command_tree::along(&invocation.args);
+    match CommandMatch::in_tree(&root, &invocation.args) {
+        CommandMatch::Version => {
+            ui.print(&version_text(invocation.program));
+            0
+        }
+        CommandMatch::Help { code } => {
+            ui.print(&named(invocation, &help::top(&root)));
+            code
+        }
+        CommandMatch::Explained { words } => explained(invocation, ui, words),
+        CommandMatch::FlagsFirst { flag } => {
+            ui.warn(&format!("{flag} must follow the command it belongs to\n"));
+            ui.print(&named(invocation, &help::top(&root)));
+            1
+        }
+        CommandMatch::Unknown { group, word, near } => {
+            let path = if group.is_empty() { String::new() } else { format!("{} ", group.join(" ")) };
+            let near = near.map(|near| format!(" Did you mean \"{path}{near}\"?")).unwrap_or_default();
+            ui.warn(&format!("There is no command \"{path}{word}\".{near}\n"));
+            let command = walk(&root, &group);
+            let text =
+                if group.is_empty() { help::top(&root) } else { help::group(&group.join(" "), command) };
+            ui.print(&named(invocation, &text));
+            if group.is_empty() { ErrorKind::UnknownCommand.exit_code() } else { 1 }
+        }
+        CommandMatch::Group { path, code } => {
+            ui.print(&named(invocation, &help::group(&path.join(" "), walk(&root, &path))));
+            code
+        }
+        CommandMatch::Leaf { path, words } => leaf(invocation, ui, root, &path, words),
+    }
+}
+
+/// Returns what `-version` prints. Programs that call `nomad` look for the version of Nomad.
+pub(crate) fn version_text(program: &str) -> String {
+    let own = format!("{PROGRAM} v{VERSION}");
+    if program == NOMAD { format!("{}\n{own}", nomad_version()) } else { own }
+}
+
+/// Returns which Nomad this program stands in for, as that one says it.
+pub(crate) fn nomad_version() -> String {
+    format!("Nomad v{}", client::COMPATIBLE_WITH)
+}
+
+/// Returns a help text with the name that the program was called by.
+fn named(invocation: &Invocation, text: &str) -> String {
+    let own = |before: &str| format!("{before}{PROGRAM} ");
+    let called = |before: &str| format!("{before}{} ", invocation.program);
+    ["Usage: ", "'", "("]
+        .iter()
+        .fold(text.to_owned(), |text, before| text.replace(&own(before), &called(before)))
+}
+
+/// The result of matching the words before the flags against the command tree.
+enum CommandMatch<'a> {
+    Version,
+    Help {
+        code: i32,
+    },
+    /// `help` with a topic or the words of a command.
+    Explained {
+        words: &'a [String],
+    },
+    FlagsFirst {
+        flag: &'a str,
+    },
+    Unknown {
+        group: Vec<&'a str>,
+        word: &'a str,
+        near: Option<String>,
+    },
+    Group {
+        path: Vec<&'a str>,
+        code: i32,
+    },
+    Leaf {
+        path: Vec<&'a str>,
+        words: &'a [String],
+    },
+}
+
+impl<'a> CommandMatch<'a> {
+    fn in_tree(root: &clap::Command, words: &'a [String]) -> CommandMatch<'a> {
+        let mut path: Vec<&str> = Vec::new();
+        let mut command = root;
+        for (place, word) in words.iter().enumerate() {
+            // A command that does something itself beside those below it.
+            let runs = !path.is_empty() && !command.is_subcommand_required_set();
+            match (place, word.as_str()) {
+                (0, "-version" | "--version" | "-v") => return CommandMatch::Version,
+                (0, "help") if words.len() > 1 => return CommandMatch::Explained { words: &words[1..] },
+                (0, "-h" | "-help" | "--help" | "help") => return CommandMatch::Help { code: 0 },
+                (_, "-h" | "-help" | "--help") if !runs => return CommandMatch::Group { path, code: 0 },
+                (0, flag) if flag.starts_with('-') => return CommandMatch::FlagsFirst { flag },
+                _ => {}
+            }
+            let Some(next) = command.find_subcommand(word) else {
+                if runs {
+                    return CommandMatch::Leaf { path, words: &words[place..] };
+                }
+                let names = command.get_subcommands().filter(|command| !command.is_hide_set());
+                let near = nearest_name(word, names.map(clap::Command::get_name)).map(str::to_owned);
+                return CommandMatch::Unknown { group: path, word, near };
+            };
+            path.push(word);
+            command = next;
+            if !command.has_subcommands() {
+                return CommandMatch::Leaf { path, words: &words[place + 1..] };
+            }
+        }
+        match path.is_empty() {
+            true => CommandMatch::Help { code: 127 },
+            false if !command.is_subcommand_required_set() => CommandMatch::Leaf { path, words: &[] },
+            false => CommandMatch::Group { path, code: 1 },
+        }
+    }
+}
+
+fn walk<'a>(root: &'a clap::Command, path: &[&str]) -> &'a clap::Command {
+    path.iter().fold(root, |command, word| {
+        command.find_subcommand(word).expect("the path was found in the same tree")
+    })
+}
+
+/// Shows a page of the manual, or the help of a command.
+fn explained(invocation: &Invocation, ui: &Ui, words: &[String]) -> i32 {
+    if let [name] = words
+        && let Some(topic) = manual::topic(name)
+    {
+        manual::show(topic, ui, &invocation.env);
+        return 0;
+    }
+    let root = command_tree::along(words);
+    let found = words.iter().try_fold(&root, |command, word| command.find_subcommand(word));
+    let Some(command) = found else {
+        ui.warn(&manual::unknown(words, &root));
+        return ErrorKind::UnknownCommand.exit_code();
+    };
+    let path = words.join(" ");
+    let text =
+        if command.has_subcommands() { help::group(&path, command) } else { help::leaf(&path, command) };
+    ui.print(&named(invocation, &text));
+    0
+}
+
+fn leaf(invocation: &Invocation, ui: &Ui, root: clap::Command, path: &[&str], words: &[String]) -> i32 {
+    let command = walk(&root, path);
+    let name = path.join(" ");
+    let usage_code = error_code(path);
+    let help_hint = format!("For additional help try '{} {name} -help'", invocation.program);
+    let ours = matches!(path, ["explain" | "whatif", ..]);
+    let words = if ours { go_flags::flags_first(command, words) } else { words.to_vec() };
+    let flags = match go_flags::rewrite(command, &words) {
+        Ok(Parsed::Help) => {
+            ui.print(&named(invocation, &help::leaf(&name, command)));
+            return 0;
+        }
+        Ok(Parsed::Misplaced(flag)) => {
+            ui.warn(&format!("{}\n{help_hint}", move_to_front(&flag)));
+            return usage_code;
+        }
+        Ok(Parsed::Words(flags)) => flags,
+        Err(text) => {
+            ui.warn(&format!("{text}\n\n{}", named(invocation, &help::leaf(&name, command))));
+            return usage_code;
+        }
+    };
+    let arguments = flags.iter().position(|word| word == "--").map_or(&[][..], |end| &flags[end + 1..]);
+    let (least, most) = help::argument_counts(command);
+    if arguments.len() < least || most.is_some_and(|most| arguments.len() > most) {
+        ui.warn(&help::argument_rule(command));
+        if let Some(flag) = go_flags::flag_among(command, arguments) {
+            ui.warn(&move_to_front(flag));
+        }
+        ui.warn(&help_hint);
+        return usage_code;
+    }
+    let all = [PROGRAM].iter().chain(path).map(|&word| word.to_owned()).chain(flags);
+    // The tree is gone before a command runs, which an agent does for months.
+    let matches = root.try_get_matches_from(all);
+    match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
+        Ok(cli) => execute(invocation, ui, cli),
+        Err(error) => {
+            let text = error.to_string();
+            let text = text.trim_start_matches("error: ").split("\n\n").next().unwrap_or_default().trim();
+            // clap writes two dashes where this program shows one.
+            let text = text.replace("'--", "'-");
+            ui.warn(&format!("{text}\n{help_hint}"));
+            usage_code
+        }
+    }
+}
+
+/// Says where a flag belongs. Its value is left out, since that may be a secret.
+fn move_to_front(flag: &str) -> String {
+    let name = flag.split_once('=').map_or(flag, |(name, _)| name);
+    format!("Flags come before arguments: move {name} to the front")
+}
+
+fn execute(invocation: &Invocation, ui: &Ui, cli: Cli) -> i32 {
+    let leaderless = Arc::new(LeaderlessReads::default());
+    let context = Context {
+        ui,
+        program: invocation.program,
+        version: VERSION,
+        env: &invocation.env,
+        clock: &invocation.clock,
+        args: &invocation.args,
+        leaderless: &leaderless,
+        wanted_ui: &parking_lot::Mutex::default(),
+    };
+    let outcome = cli.run(&context);
+    if let Some(address) = context.take_wanted_ui() {
+        ui.warn(&format!("The web interface is at {address}/ui/; 'ui' opens the page of an id."));
+    }
+    if let Some(ms) = leaderless.oldest_ms() {
+        let heard = match ms {
+            // Also answers that do not say when.
+            0..1_000 => String::new(),
+            NEVER_MS.. => " It has not heard from one since it was started.".to_owned(),
+            _ => {
+                let ago = go_duration(i64::try_from(ms / 1_000).unwrap_or(0).saturating_mul(1_000_000_000));
+                format!(" It last heard from one {ago} ago.")
+            }
+        };
+        ui.warn(&format!(
+            "Warning: the server that answered had no leader, so this may be out of date.{heard}"
+        ));
+        ui.warn("Ask another server. If this lasts, see 'nomadctl help troubleshooting'.");
+    }
+    match outcome {
+        Ok(exit) => exit.0,
+        Err(CommandError { kind, message, hints }) => {
+            if !message.is_empty() {
+                ui.warn(&message);
+            }
+            for hint in &hints {
+                ui.warn(hint);
+            }
+            kind.exit_code()
+        }
+    }
+}
