@@ -2,9 +2,9 @@
 //!
 //! A child holds a slot while it has a live allocation. The others wait as they would for a quota.
 
-use std::collections::BTreeSet;
 use model::{JobKey, JobStatus, Name, Plan};
 use state::State;
+use std::collections::BTreeSet;
 
 /// The slots of one parameterized job.
 #[derive(Debug, Clone)]

@@ -48,5 +48,4 @@ impl AgentConfig {
             None => Err(ConfigError::Invalid("data_dir is missing".to_owned())),
         }
     }
-
 }

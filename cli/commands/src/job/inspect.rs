@@ -52,7 +52,7 @@ impl InspectArgs {
         let mut job = self.job(&client, &found.id).await?;
         document::JOB.complete(&mut job);
         let text = if self.hcl {
-            self.source(context, &client, &found.id, &job).await?
+            self.source(&client, &found.id, &job).await?
         } else if let Some(template) = &self.template {
             render_template(template, &job)
                 .map_err(|error| CommandError::failed(format!("Error formatting the data: {error}")))?
@@ -76,13 +76,7 @@ impl InspectArgs {
     }
 
     /// Returns the text that the job was made from; when there is none, or it is JSON, one written from the job.
-    async fn source(
-        &self,
-        context: &Context<'_>,
-        client: &Client,
-        id: &str,
-        job: &Value,
-    ) -> Result<String, CommandError> {
+    async fn source(&self, client: &Client, id: &str, job: &Value) -> Result<String, CommandError> {
         let version = job.get("Version").and_then(Value::as_u64).unwrap_or(0);
         let submission = match client.jobs().submission(id, version).await {
             Ok(reply) => reply.raw,

@@ -41,7 +41,7 @@ pub(crate) struct ScaleArgs {
 
 /// The arguments after the job: a task group, which may be left out, and its new count.
 #[derive(clap::Args, Debug)]
-pub struct GroupCount {
+pub(crate) struct GroupCount {
     /// Task group, or the count if the job has only one group
     #[arg(value_name = "group")]
     group_or_count: String,
@@ -56,7 +56,7 @@ impl GroupCount {
     ///
     /// # Errors
     /// The count is no number.
-    pub fn parse(&self) -> Result<(Option<&str>, u64), CommandError> {
+    pub(crate) fn parse(&self) -> Result<(Option<&str>, u64), CommandError> {
         let (group, count) = match &self.count {
             Some(count) => (Some(self.group_or_count.as_str()), count),
             None => (None, &self.group_or_count),

@@ -68,7 +68,7 @@ async fn submission(client: &api::Client, id: &str, version: u64) -> Option<Subm
 }
 
 /// Reads the text that a job was made from as a cluster tells it, to be registered with the job again.
-pub fn submission_of(answer: &Value) -> Submission {
+pub(crate) fn submission_of(answer: &Value) -> Submission {
     let text = |field: &str| answer.get(field).and_then(Value::as_str).unwrap_or_default().to_owned();
     let flags = answer.get("VariableFlags").and_then(Value::as_object).into_iter().flatten();
     let flag =

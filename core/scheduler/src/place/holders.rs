@@ -3,8 +3,8 @@
 //! Devices: of the groups from which a request could be met, the one whose holders cost least: the sum of their
 //! different priorities. Bandwidth: lowest priority first, then who comes closest to what is still needed.
 
-use std::collections::BTreeSet;
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::{Alloc, Node, NodeDevice, TaskGroup};

@@ -92,7 +92,12 @@ pub(crate) fn open_inside(paths: &AllocPaths, task: &str) -> Result<(), CreateEr
 }
 
 /// Writes the payload of a dispatch to `file` below the task's `local`.
-pub(crate) fn write_payload(paths: &AllocPaths, task: &str, file: &str, payload: &[u8]) -> Result<(), CreateError> {
+pub(crate) fn write_payload(
+    paths: &AllocPaths,
+    task: &str,
+    file: &str,
+    payload: &[u8],
+) -> Result<(), CreateError> {
     check_task_name(task)?;
     // As from the root of the directory that it is relative to.
     let path = Path::new(file.trim_start_matches('/'));

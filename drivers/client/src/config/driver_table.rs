@@ -121,7 +121,7 @@ pub static DRIVERS: &[DriverRow] = &[
 ];
 
 /// Returns the directory of the executors' state.
-pub fn executors_dir(state_dir: &Path) -> PathBuf {
+pub(crate) fn executors_dir(state_dir: &Path) -> PathBuf {
     state_dir.join("executors")
 }
 
@@ -136,7 +136,7 @@ fn podman_dir(state_dir: &Path) -> PathBuf {
 }
 
 /// Returns the directory for the state of external plugins.
-pub fn external_dir(state_dir: &Path) -> PathBuf {
+pub(crate) fn external_dir(state_dir: &Path) -> PathBuf {
     state_dir.join("external")
 }
 

@@ -2,7 +2,7 @@
 //!
 //! Must never do: read a configuration file; know a job.
 
-pub mod driver_table;
+pub(crate) mod driver_table;
 mod drivers;
 mod fingerprints;
 mod network;

@@ -56,7 +56,11 @@ pub(crate) async fn fetch(
         } else {
             // A plugin may need an earlier secret to log in with.
             let scope = Scope { secrets: &secrets, ..scope };
-            let env = secret.env.iter().map(|(key, value)| (key.clone(), scope.text(value))).collect::<BTreeMap<_, _>>();
+            let env = secret
+                .env
+                .iter()
+                .map(|(key, value)| (key.clone(), scope.text(value)))
+                .collect::<BTreeMap<_, _>>();
             plugins::fetch(&shared.config, &context.job, &secret.provider, &path, env).await.map_err(
                 |error| {
                     let recoverable = !matches!(error, PluginError::Unknown(_) | PluginError::Reserved(_));

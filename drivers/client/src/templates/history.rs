@@ -49,7 +49,8 @@ impl Output {
     /// Returns the outputs of those templates that miss no data.
     pub(super) fn complete(plan: &Plan, known: &TemplateData, rendered: &[Rendered]) -> Vec<Self> {
         let answers = known.answers();
-        let answers = answers.iter().map(|(need, answer)| (need, digest_of(need, answer))).collect::<BTreeMap<_, _>>();
+        let answers =
+            answers.iter().map(|(need, answer)| (need, digest_of(need, answer))).collect::<BTreeMap<_, _>>();
 
         let pairs = plan.templates.iter().zip(rendered).filter(|(_, rendered)| rendered.missing.is_empty());
         pairs.map(|(template, rendered)| Self::new(plan, &answers, template, rendered)).collect()

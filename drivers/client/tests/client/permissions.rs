@@ -111,7 +111,8 @@ fn switched_user() {
         let host = Host::new();
         chmod(host.dir.path(), 0o711);
         let first = host.client().await;
-        let script = "exec setpriv --reuid 4003 --regid 4003 --clear-groups sh -c ': >switched; exec sleep 60'";
+        let script =
+            "exec setpriv --reuid 4003 --regid 4003 --clear-groups sh -c ': >switched; exec sleep 60'";
         let alloc = start_script(&host, &[("raw_exec", "")], script).await;
         eventually(|| host.path(alloc, "as-/switched").exists(), || host.events(alloc)).await;
 

@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
-use futures::future::BoxFuture;
 use files::{DirLock, LockError};
+use futures::future::BoxFuture;
 use parking_lot::{RwLock, RwLockReadGuard};
 use rustix::fs::{Advice, FallocateFlags, fadvise, fallocate, statvfs};
 
