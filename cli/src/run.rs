@@ -278,7 +278,7 @@ fn execute(invocation: &Invocation, ui: &Ui, cli: Cli) -> i32 {
     };
     let outcome = cli.run(&context);
     if let Some(address) = context.take_wanted_ui() {
-        ui.warn(&format!("The web interface is at {address}/ui/; 'ui' opens the page of an id."));
+        ui.warn(&format!("The web interface is at {address}/ui/; 'ui' opens the page of an ID."));
     }
     if let Some(ms) = leaderless.oldest_ms() {
         let heard = match ms {

@@ -20,7 +20,7 @@ const CONTEXTS: [(&str, &str); 5] = [
 /// Flags for the level of detail; a flag that does not apply to an object is ignored.
 #[derive(clap::Args, Clone, Copy, Debug, Default)]
 pub(super) struct DetailArgs {
-    /// Show full ids and more details
+    /// Show full IDs and more details
     #[arg(long)]
     pub(super) verbose: bool,
 
@@ -32,7 +32,7 @@ pub(super) struct DetailArgs {
     #[arg(long)]
     pub(super) evals: bool,
 
-    /// Also show allocations of earlier jobs with the same id
+    /// Also show allocations of earlier jobs with the same ID
     #[arg(long)]
     pub(super) all_allocs: bool,
 
@@ -41,9 +41,9 @@ pub(super) struct DetailArgs {
     pub(super) stats: bool,
 }
 
-/// Show the status of anything by its id
+/// Show the status of anything by its ID
 ///
-/// The id may be that of a job, an allocation, a node, an evaluation or a deployment. Without an id, jobs are listed.
+/// The ID may be that of a job, an allocation, a node, an evaluation or a deployment. Without an ID, jobs are listed.
 #[derive(clap::Args, Debug)]
 pub(super) struct StatusArgs {
     #[command(flatten)]
@@ -54,7 +54,7 @@ pub(super) struct StatusArgs {
     #[command(flatten)]
     detail: DetailArgs,
 
-    /// Id or id prefix
+    /// ID or ID prefix
     #[arg(value_name = "id")]
     id: Option<String>,
 }

@@ -9,7 +9,7 @@ use super::status::the_one;
 
 /// Open the web interface
 ///
-/// Prints the URL, and opens it in a browser if there is a desktop. With an id or id prefix, it opens the page of that
+/// Prints the URL, and opens it in a browser if there is a desktop. With an ID or ID prefix, it opens the page of that
 /// job, allocation, client, evaluation or deployment.
 #[derive(clap::Args, Debug)]
 pub(crate) struct UiArgs {
@@ -24,7 +24,7 @@ pub(crate) struct UiArgs {
     #[arg(long, alias = "login")]
     authenticate: bool,
 
-    /// Id or id prefix
+    /// ID or ID prefix
     #[arg(value_name = "id")]
     id: Option<String>,
 }
@@ -55,7 +55,7 @@ impl UiArgs {
         let start = if place.is_empty() { "/ui/" } else { "" };
         let separator = if place.contains('?') { '&' } else { '?' };
         let address = format!("{address}{start}{separator}ott={secret}");
-        context.ui.print(&format!("URL for web UI, good for one use: {address}"));
+        context.ui.print(&format!("URL for web UI, valid for one use: {address}"));
         self.open(context, &address);
         Ok(Exit::OK)
     }

@@ -28,7 +28,7 @@ pub struct GlobalArgs {
     #[arg(long, value_name = "namespace")]
     pub namespace: Option<String>,
 
-    /// Secret id of the ACL token. Overrides NOMAD_TOKEN
+    /// Secret ID of the ACL token. Overrides NOMAD_TOKEN
     #[arg(long, value_name = "token")]
     pub token: Option<String>,
 

@@ -95,7 +95,7 @@ fn observe(open: &mut Open, strict: &mut Strict, name: &str, row: [&str; 3]) -> 
         ["member", ..] => strict.client_shows(DAY * 300, true),
         ["forgotten member", ..] => strict.forgotten_client_shows(DAY * 300),
         ["anybody", _, "an expired certificate"] => strict.client_shows(DAY * 400, true),
-        ["anybody", _, "a certificate of the last authority"] => strict.client_shows(DAY * 300, false),
+        ["anybody", _, "a certificate of the last CA"] => strict.client_shows(DAY * 300, false),
         ["root", ..] => invited(open.wires.run("plain", &binary(), &["tls", "token"], &[]).code == 0),
         ["operator", ..] => {
             invited(status(open, &[&format!("X-Nomad-Token: {ROOT}")], "PUT", "/v1/tls/token") == "200")

@@ -95,7 +95,7 @@ plugin "raw_exec" {{ config {{ enabled = true }} }}
     assert!(why.stdout.contains("unhealthy driver raw_exec: the disk of"), "{}{}", why.stdout, why.stderr);
     let id = node()["ID"].as_str().unwrap().to_owned();
     let page = nomadctl(&address, &["node", "status", &id]).expect(0);
-    assert!(page.contains("No new allocations until there is room: the disk of"), "{page}");
+    assert!(page.contains("No new allocations until there is disk space: the disk of"), "{page}");
 
     chance.pause(Duration::from_secs(2));
     std::fs::remove_file(data.join("filler")).unwrap();

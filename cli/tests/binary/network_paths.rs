@@ -99,7 +99,7 @@ pub(crate) fn obstacles_are_named() {
     site.assert_diagnosis(&client, "udp", "no agent listens");
 
     let _server = site.start("server", SERVER);
-    site.assert_diagnosis(&client, "certificate", "different authorities");
+    site.assert_diagnosis(&client, "certificate", "different CAs");
 
     site.shell(
         "server",

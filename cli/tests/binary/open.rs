@@ -360,7 +360,7 @@ pub(crate) fn a_region_gets_a_new_authority() {
         (writer.join().unwrap(), said)
     });
     let said = said.expect(0);
-    assert!(said.contains("The region has the authority") && written > 2, "{written} writes: {said}");
+    assert!(said.contains("The region has the CA") && written > 2, "{written} writes: {said}");
     eventually(SETTLE, || {
         let now = open.authorities("s1");
         (now.len() == 1 && now != first && all.iter().all(|name| open.authorities(name) == now)).then_some(())
@@ -426,7 +426,7 @@ pub(crate) fn strangers_hear_what_helps() {
     }
     open.start("far", &CLIENT.replace("10.77.0.11", "203.0.113.1").replace("10.77.0.12", "203.0.113.1"));
     open.agent("far")
-        .await_line("203.0.113.9 is in no private network: a host from there needs a join token", SETTLE);
+        .await_line("203.0.113.9 is not in a private network: a host from there needs a join token", SETTLE);
 
     let token = |host: &str, address: &str| open.nomadctl(host, &["tls", "token", "-address", address]);
     let invited = token("s1", "http://127.0.0.1:4646").expect(0);

@@ -34,7 +34,7 @@ pub(crate) fn every_reload_is_logged() {
     twice(RELOADED);
     crate::trust::init(&dir, "other", &[]);
     std::fs::copy(dir.path().join("tls-other/ca.pem"), dir.path().join("tls-own/ca.pem")).unwrap();
-    twice("is not signed by an authority of");
+    twice("is not signed by a CA of");
     dir.write("agent.hcl", "server {");
     twice("the configuration is wrong");
 }

@@ -179,7 +179,7 @@ impl Strict {
         };
         assert!(tls(&["ca", "rotate"]).expect(0).contains("-finish"));
         let early = tls(&["ca", "rotate", "-finish"]);
-        assert!(early.code == 1 && early.stderr.contains("of the old authority"), "{early:?}");
+        assert!(early.code == 1 && early.stderr.contains("of the old CA"), "{early:?}");
         tls(&["cert", "renew"]).expect(0);
         tls(&["ca", "rotate", "-finish"]).expect(0);
         let new = read(0, "ca.pem");

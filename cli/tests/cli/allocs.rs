@@ -178,5 +178,5 @@ fn nodes_are_found_by_their_name() {
         "{asked:?}"
     );
     let (code, error, _) = status("[]");
-    assert_eq!((code, error.trim()), (1, "No node has the name \"alpha\", nor an id that begins so"));
+    assert_eq!((code, error.trim()), (1, "No node has the name or ID prefix \"alpha\""));
 }

@@ -70,7 +70,7 @@ fn what_would_help_is_said_in_words_the_smallest_first() {
             Job "big", group "g": 2 wanted, 0 placed, 2 waiting
 
             One more allocation asks for 2 cores, 4.0 GiB memory, 300 MiB disk
-            No node can run it: 4 nodes checked, 1 ruled out, 3 without room
+            No node can run it: 4 nodes checked, 1 ruled out, 3 without capacity
 
             What would make it fit, smallest change first
               ask for 4000 instead of 4096 MiB of memory in task "t": it would then fit on n1
@@ -95,7 +95,7 @@ fn without_a_single_change_and_without_nodes_that_is_said() {
             Job "big", group "a": 1 wanted, 0 placed, 1 waiting
 
             One more allocation asks for 0 MHz, 0 B memory, 0 B disk
-            No node can run it: 1 node checked, 1 without room
+            No node can run it: 1 node checked, 1 without capacity
 
             No single change would make it fit
 
@@ -113,7 +113,7 @@ fn without_a_single_change_and_without_nodes_that_is_said() {
             Job "agent", group "a": one on every node, 5 placed
 
             One more allocation asks for 0 MHz, 0 B memory, 0 B disk
-            No other node can run it: 5 nodes checked, 5 without room"#]],
+            No other node can run it: 5 nodes checked, 5 without capacity"#]],
     );
 }
 
@@ -190,7 +190,7 @@ fn an_evaluation_names_the_nearest_misses_where_the_agent_knows_them() {
     let misses = text.split("\n\n").find(|section| section.starts_with("Nearest Misses")).unwrap();
     expect![[r#"
         Nearest Misses
-        Group "g": 2 nodes checked, 2 without room
+        Group "g": 2 nodes checked, 2 without capacity
           Not enough memory on 2 nodes; the closest is client-2, which is 120 MiB short; asking for 1928 instead of 2048 MiB would make it fit
         'nomadctl explain eval ccfe8711' says what would help now"#]].assert_eq(misses);
 }

@@ -119,7 +119,7 @@ fn what_cannot_be_placed_is_explained() {
     let response: PlanResponse = serde_json::from_value(Case::named("exhausted-partial").answer()).unwrap();
     expect![[r#"
         Why not all would be placed:
-          Group "g": 1 node checked, 1 without room
+          Group "g": 1 node checked, 1 without capacity
             1 node not enough CPU (task "t" asks 25000 MHz)"#]]
     .assert_eq(&plan_why(&response).unwrap());
     let placed: PlanResponse = serde_json::from_value(Case::named("add-task").answer()).unwrap();

@@ -232,7 +232,7 @@ fn help_names_the_files_of_the_configuration_directory() {
 
         Arguments:
           <job>...
-            Job ids, id prefixes, or patterns such as 'work/*'
+            Job IDs, ID prefixes, or patterns such as 'work/*'
 
         General Options:
           -address=<addr>
@@ -243,7 +243,7 @@ fn help_names_the_files_of_the_configuration_directory() {
           -namespace=<namespace>
             Namespace of the request; '*' lists all namespaces. Overrides NOMAD_NAMESPACE. Default: default
           -token=<token>
-            Secret id of the ACL token. Overrides NOMAD_TOKEN
+            Secret ID of the ACL token. Overrides NOMAD_TOKEN
           -ca-cert=<path>
             CA certificate for verifying the agent. Overrides NOMAD_CACERT. Default: ca.pem in the
             configuration directory, $XDG_CONFIG_HOME/nomadctl or ~/.config/nomadctl
@@ -278,7 +278,7 @@ fn help_names_the_files_of_the_configuration_directory() {
           -yes
             Do not ask for confirmation
           -verbose
-            Show full ids
+            Show full IDs
           -filter=<expression>
             Stop only the jobs that match this expression, such as 'Status == "pending"'
           -json

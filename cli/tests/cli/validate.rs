@@ -156,7 +156,7 @@ fn settings_that_cannot_do_what_they_are_meant_for_get_warnings() {
     let warnings: Vec<_> = ran.err.lines().filter(|line| !line.contains("no tls block")).collect();
     expect![[r#"
         WARNING: server.job_default_priority is 50, and priorities are 1 to 10: jobs that have none of their own are refused
-        WARNING: server.oidc_issuer is no http:// or https:// address: others cannot find the signing keys by it
+        WARNING: server.oidc_issuer is not an http:// or https:// address: others cannot find the signing keys by it
         WARNING: client.drain_on_shutdown has no effect without leave_on_terminate or leave_on_interrupt
         WARNING: client.host_volume "data": /no/such does not exist
         WARNING: consul.ca_file: /no/such.pem does not exist
@@ -190,7 +190,7 @@ fn a_certificate_that_cannot_be_used_gets_a_warning() {
         ran.err
     };
     assert!(!warnings(&own).contains("tls.cert_file"), "{}", warnings(&own));
-    assert!(warnings(&other).contains("cert.pem is not signed by an authority of"), "{}", warnings(&other));
+    assert!(warnings(&other).contains("cert.pem is not signed by a CA of"), "{}", warnings(&other));
 
     let warns_of = |text: &str| {
         let warnings = warnings(&own);

@@ -81,7 +81,7 @@ fn a_specification_and_items_of_the_command_line_make_one_variable() {
     assert!(!asked[1].contains("cas="), "{asked:?}");
     for (words, problem) in [
         (vec!["x"], "the variable has no items"),
-        (vec!["x", "a"], "\"a\" is no item"),
+        (vec!["x", "a"], "\"a\" is not a valid item"),
         (vec!["-"], "-in must say"),
     ] {
         let ran = run(&[&["var", "put"], words.as_slice()].concat());

@@ -38,7 +38,7 @@ fn who_moves_who_waits_and_how_full_nodes_are_is_shown() {
         1 allocation would move to another node
         1 allocation would start
         2 allocations would end
-        2 allocations would find no room
+        2 allocations would find no capacity
 
         Changes
         Allocation  ID        From  To
@@ -47,8 +47,8 @@ fn who_moves_who_waits_and_how_full_nodes_are_is_shown() {
         agent.g[0]  358315db  n1    -
         low.g[0]    9999aaaa  n2    -   preempted
 
-        Job "db", group "data": 3 would wait for room, 1 of them already waiting
-          2 nodes checked, 2 without room
+        Job "db", group "data": 3 would wait for capacity, 1 of them already waiting
+          2 nodes checked, 2 without capacity
           What would make it fit
             ask for 4000 instead of 4096 MiB of memory in task "t": it would then fit on n2
 
@@ -69,7 +69,7 @@ fn who_moves_who_waits_and_how_full_nodes_are_is_shown() {
 fn a_job_that_would_still_wait_is_not_called_unchanged() {
     let json = r#"{"Unplaced":[{"JobID":"web","TaskGroup":"front","Queued":2,"QueuedBefore":2}]}"#;
     let text = show::what_if(&serde_json::from_str(json).unwrap(), Length::Short);
-    assert!(text.starts_with("2 allocations would still wait for room\n"), "{text}");
+    assert!(text.starts_with("2 allocations would still wait for capacity\n"), "{text}");
 }
 
 #[test]
@@ -88,8 +88,8 @@ fn many_moves_are_counted_by_group_unless_all_are_wanted() {
         web    api    10    0         10     0
         -verbose lists every allocation
 
-        Job "db", group "data": 3 would wait for room, 1 of them already waiting
-          2 nodes checked, 2 without room
+        Job "db", group "data": 3 would wait for capacity, 1 of them already waiting
+          2 nodes checked, 2 without capacity
           What would make it fit
             ask for 4000 instead of 4096 MiB of memory in task "t": it would then fit on n2"#]]
     .assert_eq(&part.join("\n\n"));
@@ -139,7 +139,7 @@ fn questions_that_are_none_are_refused_before_anything_is_asked() {
         Name the node that the new ones are like: -like <node>
         Invalid count "many": expected a number
         Invalid count "some": expected a number
-        Error reading the saved state: failed to open snapshot /nowhere/s.snap: No such file or directory (os error 2)"#]].assert_eq(
+        Error reading the snapshot: failed to open snapshot /nowhere/s.snap: No such file or directory (os error 2)"#]].assert_eq(
         &[
             refused(&["whatif", "drain"]),
             refused(&["whatif", "lose", "-meta", "rack"]),

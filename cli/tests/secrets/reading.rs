@@ -89,7 +89,7 @@ pub(crate) fn secret_blocks_read_each_provider() {
         .unwrap();
     let (bao, mut agent) = Bao::with_agent(&format!("client {{ common_plugin_dir = {:?} }}", plugins.path()));
     let failing = [
-        ("slow", "", "did not finish within 10s"),
+        ("slow", "", "timed out after 10s"),
         ("locked", "", "the safe is locked"),
         ("noisy", "", "did not print the expected JSON"),
         ("reserved", "env { PATH = \"/nowhere\" }", "may not set PATH"),

@@ -193,7 +193,7 @@ fn of_eval(before: &State, after: &State, id: EvalId) -> Option<Notice> {
         format!("-namespace={} ", eval.job.namespace)
     };
     let text = format!(
-        "job {job} finds no room for {}; see 'nomadctl explain job {flag}{}'",
+        "job {job} finds no capacity for {}; see 'nomadctl explain job {flag}{}'",
         groups.join(" and "),
         eval.job.id
     );

@@ -39,7 +39,7 @@ macro_rules! words {
 
 /// A word that names no value of an enum.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{word:?} is no {of}")]
+#[error("{word:?} is not a valid {of}")]
 pub struct ParseWordError {
     /// The word that was given.
     pub word: String,

@@ -68,7 +68,7 @@ pub enum Grounds {
 pub enum Refusal {
     /// Whoever can route a packet here could ask.
     #[error(
-        "{0} is in no private network: a host from there needs a join token ('nomadctl tls token' on a server, 'nomadctl tls \
+        "{0} is not in a private network: a host from there needs a join token ('nomadctl tls token' on a server, 'nomadctl tls \
          init -token' on the new host), or its network in tls {{ admit = [\"…\"] }} of the servers"
     )]
     Address(IpAddr),

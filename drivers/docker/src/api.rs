@@ -32,7 +32,7 @@ pub(crate) enum Error {
     /// The daemon began the work, and reported that it failed.
     #[error("{0}")]
     Reported(String),
-    #[error("the daemon did not answer in time")]
+    #[error("the request to the daemon timed out")]
     Timeout,
     #[error(transparent)]
     Io(#[from] io::Error),

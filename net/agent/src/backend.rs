@@ -141,7 +141,7 @@ impl AgentBackend {
     }
 
     pub(crate) fn server(&self) -> Result<&Server, ApiError> {
-        self.server.as_ref().ok_or_else(|| ApiError::internal("this agent is no server"))
+        self.server.as_ref().ok_or_else(|| ApiError::internal("this agent is not a server"))
     }
 
     /// The leader's address, as soon as somebody leads. Empty when it is this server.

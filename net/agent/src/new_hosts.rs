@@ -114,7 +114,7 @@ impl NewHosts {
         let signed = self.authority()?.prolong(presented, SystemTime::now());
         let signed = signed.map_err(|error| ApiError::internal(with_causes(&error)))?;
         signed.ok_or_else(|| {
-            ApiError::new(StatusCode::FORBIDDEN, "the certificate has expired, or is of another authority")
+            ApiError::new(StatusCode::FORBIDDEN, "the certificate has expired, or is from another CA")
         })
     }
 
@@ -160,7 +160,7 @@ impl NewHosts {
 
 /// The error message of an agent that cannot sign.
 pub(crate) const NO_KEY: &str = "this agent cannot sign certificates: it has no tls.ca_key_file; ask the server on which \
-                                 'nomadctl tls init' made the authority, or if that is lost see 'nomadctl help production'";
+                                 'nomadctl tls init' made the CA, or if that is lost see 'nomadctl help production'";
 
 /// Whether an agent's tokens are redeemed at its port for agents, since its HTTPS lets nobody in without a certificate.
 pub(crate) fn redeems_over_quic(config: &AgentConfig) -> bool {

@@ -43,7 +43,7 @@ impl AgentBackend {
     /// Joins the server at an address: its cluster when it is of this region, its gossip in any case.
     async fn join_one(&self, address: &str) -> Result<(), String> {
         let address = &self.config.rpc_address_of(address);
-        let gossip = self.gossip.as_ref().ok_or("this agent is no server")?;
+        let gossip = self.gossip.as_ref().ok_or("this agent is not a server")?;
         if let Some(trust) = &self.trust {
             if trust.meet_founder(address).await {
                 return Ok(());
@@ -119,7 +119,7 @@ impl Operations for AgentBackend {
         async move {
             match self.link.get() {
                 Some(link) => link.turn_to(addresses).await.map_err(internal),
-                None => Err(internal("this agent is no client")),
+                None => Err(internal("this agent is not a client")),
             }
         }
         .boxed()
@@ -143,7 +143,7 @@ impl Operations for AgentBackend {
         async move {
             match &self.gossip {
                 Some(gossip) => Ok(gossip.keys(order).await),
-                None => Err(ApiError::internal("this agent is no server")),
+                None => Err(ApiError::internal("this agent is not a server")),
             }
         }
         .boxed()
@@ -207,7 +207,7 @@ impl Operations for AgentBackend {
                 // Some keep a key in the same file.
                 trust::each(&text).collect()
             }
-            None => return Err(internal("agents with tls.insecure have no authority of their own")),
+            None => return Err(internal("agents with tls.insecure have no CA of their own")),
         };
         Ok(RegionAuthority { region, certificate })
     }

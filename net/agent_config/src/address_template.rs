@@ -165,7 +165,7 @@ fn first(found: &[HostAddress]) -> Chain {
 }
 
 fn pattern(text: &str) -> Result<Regex, String> {
-    Regex::new(text).map_err(|_| format!("{text:?} is no regular expression"))
+    Regex::new(text).map_err(|_| format!("{text:?} is not a valid regular expression"))
 }
 
 impl Chain {
@@ -185,7 +185,7 @@ impl Chain {
             ["attr", what] => return Ok(Chain::Text(texts(what)?.into_iter().next().unwrap_or_default())),
             ["join", what, between] => return Ok(Chain::Text(texts(what)?.join(*between))),
             ["limit", count] => {
-                found.truncate(count.parse().map_err(|_| format!("{count:?} is no number"))?);
+                found.truncate(count.parse().map_err(|_| format!("{count:?} is not a valid number"))?);
             }
             [word @ ("include" | "exclude"), what, value] => {
                 let is_meant = condition(what, value)?;
@@ -279,7 +279,7 @@ mod tests {
             ),
             ("{{ GetAllInterfaces | include \"rfc\" \"1\" | attr \"address\" }}", "\"rfc\" cannot be \"1\""),
             ("{{ GetPrivateIP | limit 1 }}", "nothing can follow a text"),
-            ("{{ GetInterfaceIP \"(\" }}", "\"(\" is no regular expression"),
+            ("{{ GetInterfaceIP \"(\" }}", "\"(\" is not a valid regular expression"),
             ("{{ env \"HOME\" }}", "a template begins with one of"),
         ] {
             let said = expanded(text).expect_err(text);

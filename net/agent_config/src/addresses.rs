@@ -16,7 +16,8 @@ pub fn bind(config: &AgentConfig, listener: &str, port: u16) -> Result<Vec<Socke
     let address = |host: &str| {
         let is_bare_v6 = host.contains(':') && !host.starts_with('[');
         let text = if is_bare_v6 { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
-        text.parse().map_err(|_| ConfigError::Invalid(format!("cannot bind {host:?}: it is no IP address")))
+        text.parse()
+            .map_err(|_| ConfigError::Invalid(format!("cannot bind {host:?}: it is not a valid IP address")))
     };
     let addresses: Vec<SocketAddr> = hosts.split_whitespace().map(address).collect::<Result<_, _>>()?;
     match addresses.len() {
@@ -99,7 +100,10 @@ mod tests {
             bind(&config, listener, 7).map(|all| format!("{all:?}")).map_err(|error| error.to_string())
         };
         assert_eq!(bound("http", "127.0.0.1 ::1"), Ok("[127.0.0.1:7, [::1]:7]".to_owned()));
-        assert_eq!(bound("http", "here"), Err("cannot bind \"here\": it is no IP address".to_owned()));
+        assert_eq!(
+            bound("http", "here"),
+            Err("cannot bind \"here\": it is not a valid IP address".to_owned())
+        );
         assert!(bound("rpc", "127.0.0.1 ::1").is_err());
     }
 

@@ -45,7 +45,7 @@ impl AgentConfig {
         let fits = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_');
         if pool.len() > 128 || !pool.chars().all(fits) {
             return invalid(&format!(
-                "client.node_pool: {pool:?} cannot be the name of a pool, which has letters, digits, - and _ only"
+                "client.node_pool: {pool:?} is not a valid pool name, which has letters, digits, - and _ only"
             ));
         }
         let highest = JobLimits::HIGHEST_PRIORITY;
@@ -54,7 +54,7 @@ impl AgentConfig {
         }
         if let (true, Some(provider)) = (self.server.enabled, &self.server.limits.sealed_by) {
             return invalid(&format!(
-                "keyring {provider:?}: key services are not supported yet, and servers seal their root keys \
+                "keyring {provider:?}: key services are not supported yet, and servers encrypt their root keys \
                  themselves; set active = false in the block, or remove it"
             ));
         }

@@ -139,7 +139,7 @@ fn host_network(name: &str, section: &HostNetworkSection) -> Result<HostNetwork,
     let wrong = |text: String| Err(ConfigError::Invalid(format!("host_network {name:?}: {text}")));
     let HostNetworkSection { cidr, interface, reserved_ports } = section;
     if !cidr.is_empty() && client::parse_network(cidr).is_none() {
-        return wrong(format!("{cidr:?} is no network such as \"10.0.0.0/8\""));
+        return wrong(format!("{cidr:?} is not a valid network such as \"10.0.0.0/8\""));
     }
     if numbers(reserved_ports).is_none() {
         return wrong(format!("cannot read reserved_ports {reserved_ports:?}"));
@@ -164,7 +164,7 @@ fn network(section: &NetworkSection) -> Result<NetworkSettings, ConfigError> {
         let name = &section.bridge_name;
         if name.len() > 15 || !name.chars().all(plain) || !name.starts_with(|c: char| c.is_ascii_alphabetic())
         {
-            let text = format!("client.bridge_network_name: {name:?} cannot be the name of an interface");
+            let text = format!("client.bridge_network_name: {name:?} is not a valid interface name");
             return Err(ConfigError::Invalid(text));
         }
         settings.bridge.clone_from(name);
@@ -197,7 +197,7 @@ fn subnet(text: &str) -> Result<(Ipv4Addr, u8), ConfigError> {
     });
     read.ok_or_else(|| {
         ConfigError::Invalid(format!(
-            "client.bridge_network_subnet: {text:?} is no IPv4 network of 8 to 30 bits"
+            "client.bridge_network_subnet: {text:?} is not a valid IPv4 network of 8 to 30 bits"
         ))
     })
 }
@@ -211,7 +211,7 @@ fn subnet_v6(text: &str, prefix_v4: u8) -> Result<(Ipv6Addr, u8), ConfigError> {
             Ok((first, u8::try_from(bits).unwrap_or(128)))
         }
         _ => Err(ConfigError::Invalid(format!(
-            "client.bridge_network_subnet_ipv6: {text:?} is no IPv6 network of 8 to {longest} bits"
+            "client.bridge_network_subnet_ipv6: {text:?} is not a valid IPv6 network of 8 to {longest} bits"
         ))),
     }
 }
@@ -441,7 +441,7 @@ mod tests {
         assert_eq!(check("10.0.0.0/8", "22,80-90"), Ok(()));
         assert_eq!(
             check("10.0/8", ""),
-            Err("host_network \"inner\": \"10.0/8\" is no network such as \"10.0.0.0/8\"".to_owned())
+            Err("host_network \"inner\": \"10.0/8\" is not a valid network such as \"10.0.0.0/8\"".to_owned())
         );
         assert_eq!(
             check("", "ssh"),

@@ -51,7 +51,7 @@ impl AgentConfig {
         let has_expired = self.expiries().iter().any(|expiry| expiry.at <= now.into());
         (!is_signed && !has_expired).then(|| {
             format!(
-                "tls.cert_file: {} is not signed by an authority of {}, or not valid yet: agents with that ca_file will \
+                "tls.cert_file: {} is not signed by a CA of {}, or not valid yet: agents with that ca_file will \
                  refuse this one",
                 tls.cert_file, tls.ca_file
             )

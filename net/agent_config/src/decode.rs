@@ -120,7 +120,7 @@ fn keyring(
     } else if provider == "aead" {
         block.text("name", &mut String::new())?;
     } else {
-        block.skip("root keys are sealed by the servers themselves");
+        block.skip("root keys are encrypted by the servers themselves");
         *sealed_by = Some(provider.to_owned());
     }
     Ok(())
@@ -338,6 +338,8 @@ fn tls(block: &mut Section<'_>, tls: &mut TlsSection) -> Result<(), ConfigError>
 fn network(text: &str) -> Result<IpNet, ConfigError> {
     let address = || text.parse::<IpAddr>().map(IpNet::from);
     text.parse().or_else(|_| address()).map_err(|_| {
-        ConfigError::Invalid(format!("tls.admit: {text:?} is no network such as \"198.51.100.0/24\""))
+        ConfigError::Invalid(format!(
+            "tls.admit: {text:?} is not a valid network such as \"198.51.100.0/24\""
+        ))
     })
 }

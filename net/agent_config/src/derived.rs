@@ -23,7 +23,7 @@ impl AgentConfig {
     pub fn response_headers(&self) -> Result<Vec<(HeaderName, HeaderValue)>, ConfigError> {
         let header = |(name, value): (&String, &String)| {
             let wrong =
-                || ConfigError::Invalid(format!("http_api_response_headers: {name:?} cannot be a header"));
+                || ConfigError::Invalid(format!("http_api_response_headers: {name:?} is not a valid header"));
             let name = HeaderName::try_from(name).map_err(|_| wrong())?;
             Ok((name, HeaderValue::try_from(value).map_err(|_| wrong())?))
         };
@@ -41,7 +41,7 @@ impl AgentConfig {
     /// The configuration has no server, or no data directory.
     pub fn raft_dir(&self) -> Result<PathBuf, ConfigError> {
         if !self.server.enabled {
-            return Err(ConfigError::Invalid("the agent of this configuration is no server".to_owned()));
+            return Err(ConfigError::Invalid("the agent of this configuration is not a server".to_owned()));
         }
         match &self.data_dir {
             Some(data_dir) => Ok(self.server_dir(data_dir).join("raft")),

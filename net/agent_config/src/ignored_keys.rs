@@ -20,8 +20,8 @@ const LOG: &str = "the log of the servers is of another kind, without such a set
 const CONNECTION: &str = "signs of life are packets of a connection, which cost a server next to nothing";
 const EDITION: &str = "it belongs to Nomad Enterprise";
 const PLUGIN_PORTS: &str = "plugins are reached through Unix sockets";
-const PUSH: &str = "figures are fetched from /v1/metrics, nobody is sent any";
-const META: &str = "figures of allocations name their job, group and task, by which its metadata is found";
+const PUSH: &str = "metrics are fetched from /v1/metrics, nobody is sent any";
+const META: &str = "metrics of allocations name their job, group and task, by which its metadata is found";
 const GETTERS: &str = "artifacts come by http, git and s3";
 const MESH: &str = "there is no service mesh";
 const OWN_CHECKS: &str = "agents report their own health to Consul";
@@ -73,18 +73,18 @@ pub const KEYS: &[(&str, Effect)] = &[
     ("tls.rpc_upgrade_mode", Nothing("agents always speak TLS among themselves")),
     ("tls.tls_cipher_suites", Nothing("only suites without known weaknesses are offered")),
     ("rpc", Nothing("agents talk over QUIC, which needs no such tuning")),
-    ("telemetry.collection_interval", Holds("figures are read when somebody asks")),
-    ("telemetry.in_memory_collection_interval", Nothing("figures are gathered for 10 s")),
-    ("telemetry.in_memory_retention_period", Nothing("figures are gathered for 10 s")),
+    ("telemetry.collection_interval", Holds("metrics are read when somebody asks")),
+    ("telemetry.in_memory_collection_interval", Nothing("metrics are gathered for 10 s")),
+    ("telemetry.in_memory_retention_period", Nothing("metrics are gathered for 10 s")),
     ("telemetry.statsite_address", Nothing(PUSH)),
     ("telemetry.statsd_address", Nothing(PUSH)),
     ("telemetry.datadog_address", Nothing(PUSH)),
     ("telemetry.datadog_tags", Nothing(PUSH)),
     ("telemetry.disable_rpc_rate_metrics_labels", Holds("there are no such labels")),
-    ("telemetry.disable_allocation_hook_metrics", Holds("there are no such figures")),
+    ("telemetry.disable_allocation_hook_metrics", Holds("there are no such metrics")),
     ("telemetry.include_alloc_metadata_in_metrics", Nothing(META)),
     ("telemetry.allowed_metadata_keys_in_metrics", Nothing(META)),
-    ("telemetry.disable_quota_utilization_metrics", Holds("there are no such figures")),
+    ("telemetry.disable_quota_utilization_metrics", Holds("there are no such metrics")),
     ("consul.grpc_address", Nothing(MESH)),
     ("consul.grpc_ca_file", Nothing(MESH)),
     ("consul.share_ssl", Nothing(MESH)),

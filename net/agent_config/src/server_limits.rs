@@ -55,7 +55,7 @@ pub(crate) fn read(block: &mut Section<'_>, server: &mut ServerSection) -> Resul
     if let Some(names) = block.texts("enabled_schedulers")? {
         let own = |name: &&String| name.as_str() != "_core";
         let kind = |name: &String| {
-            let wrong = || format!("server.enabled_schedulers: {name:?} is no type of jobs");
+            let wrong = || format!("server.enabled_schedulers: {name:?} is not a valid job type");
             name.parse::<JobKind>().map_err(|_| ConfigError::Invalid(wrong()))
         };
         for name in names.iter().filter(own) {

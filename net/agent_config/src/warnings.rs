@@ -35,7 +35,7 @@ impl AgentConfig {
         // It is read anew whenever it is needed, so that an agent starts without it.
         let key_file = self.server.limits.snapshot_key_file.as_deref().filter(|_| self.server.enabled);
         if let Some(Err(error)) = key_file.map(SnapshotKey::read) {
-            warnings.push(format!("server.snapshot_key_file: {error}: no state can be saved meanwhile"));
+            warnings.push(format!("server.snapshot_key_file: {error}: no snapshot can be saved meanwhile"));
         }
         match self.server.bootstrap_expect {
             _ if !self.server.enabled => {}
@@ -99,7 +99,7 @@ impl AgentConfig {
         }
         let issuer = &self.server.oidc_issuer;
         if !issuer.is_empty() && !issuer.starts_with("http://") && !issuer.starts_with("https://") {
-            let text = "server.oidc_issuer is no http:// or https:// address: others cannot find the signing keys by it";
+            let text = "server.oidc_issuer is not an http:// or https:// address: others cannot find the signing keys by it";
             warnings.push(text.to_owned());
         }
     }

@@ -201,7 +201,7 @@ impl Client {
         let http = self.http_request(request, &path).map_err(|error| broken(error.to_string()))?;
         let sent = tokio::time::timeout(limit, self.transport.send(http)).await;
         match sent {
-            Err(_) => Err(broken(format!("no answer within {} s", limit.as_secs()))),
+            Err(_) => Err(broken(format!("timeout: no answer within {} s", limit.as_secs()))),
             Ok(Err(SendError::Broken(reason))) => Err(broken(reason)),
             Ok(Err(SendError::Alert { reason, is_expired })) => {
                 Err(ApiError::Alert { verb, url, reason, is_expired })

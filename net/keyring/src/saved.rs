@@ -29,7 +29,7 @@ impl SavedRoots {
     /// # Errors
     /// It was sealed with another key, or is damaged.
     pub fn open(key: &SnapshotKey, sealed: &Blob) -> Result<Self, KeyringError> {
-        let damaged = || KeyringError::Crypto("read the root keys of a saved state");
+        let damaged = || KeyringError::Crypto("read the root keys of a snapshot");
         let plain = key.open(&sealed.0)?;
         let (mut rest, mut roots, mut authority) = (plain.as_slice(), Vec::new(), None);
         while !rest.is_empty() {

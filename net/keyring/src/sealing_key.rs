@@ -42,7 +42,7 @@ impl SealingKey {
 
     /// Reads what was sealed for this key; `about` must be what it was sealed with.
     pub(crate) fn open(&self, about: &[u8], sealed: &[u8]) -> Result<Zeroizing<Vec<u8>>, KeyringError> {
-        let failed = || KeyringError::Crypto("open a root key that was sealed for this server");
+        let failed = || KeyringError::Crypto("decrypt a root key that was encrypted for this server");
         let (secret, bytes) = sealed.split_at_checked(KEY_BYTES).ok_or_else(failed)?;
         let secret = EncapsulatedSecret(secret.to_vec());
         let plain = SUITE.open(&secret, PURPOSE, about, bytes, &self.private).map_err(|_| failed())?;
@@ -54,6 +54,7 @@ impl SealingKey {
 pub(crate) fn seal_for(public: &[u8], about: &[u8], plain: &[u8]) -> Result<Vec<u8>, KeyringError> {
     let recipient = HpkePublicKey(public.to_vec());
     let sealed = SUITE.seal(PURPOSE, about, plain, &recipient);
-    let (secret, bytes) = sealed.map_err(|_| KeyringError::Crypto("seal a root key for another server"))?;
+    let (secret, bytes) =
+        sealed.map_err(|_| KeyringError::Crypto("encrypt a root key for another server"))?;
     Ok([secret.0, bytes].concat())
 }

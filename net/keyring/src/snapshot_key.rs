@@ -41,7 +41,7 @@ pub enum SnapshotKeyError {
     },
     /// It cannot hold enough randomness.
     #[error(
-        "{} is no key: it needs {LEAST} to {MOST} random bytes; `nomadctl operator snapshot key FILE` makes one",
+        "{} is not a valid key: it needs {LEAST} to {MOST} random bytes; `nomadctl operator snapshot key FILE` makes one",
         path.display()
     )]
     NotRandom {
@@ -108,14 +108,14 @@ impl SnapshotKey {
     }
 
     pub(crate) fn seal(&self, plain: &[u8]) -> Result<Vec<u8>, KeyringError> {
-        let failed = |_| KeyringError::Crypto("seal root keys for a saved state");
+        let failed = |_| KeyringError::Crypto("encrypt root keys for a snapshot");
         let mut bytes = plain.to_vec();
         let nonce = self.cipher().map_err(failed)?.seal_in_place_append_tag(Aad::from(PURPOSE), &mut bytes);
         Ok([nonce.map_err(failed)?.as_ref().as_slice(), &bytes].concat())
     }
 
     pub(crate) fn open(&self, sealed: &[u8]) -> Result<Zeroizing<Vec<u8>>, KeyringError> {
-        let failed = || KeyringError::Crypto("open the root keys of a saved state");
+        let failed = || KeyringError::Crypto("decrypt the root keys of a snapshot");
         let (nonce, bytes) = sealed.split_at_checked(NONCE_LEN).ok_or_else(failed)?;
         let nonce = Nonce::try_assume_unique_for_key(nonce).map_err(|_| failed())?;
         let mut bytes = Zeroizing::new(bytes.to_vec());

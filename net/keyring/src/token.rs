@@ -21,10 +21,10 @@ const SKEW: Nanos = Nanos::from_secs(60);
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TokenError {
     /// It is none, or none of ours.
-    #[error("this is no token of this cluster")]
+    #[error("this is not a token of this cluster")]
     Malformed,
     /// The signature is not right.
-    #[error("the signature of the token is not right")]
+    #[error("the signature of the token is not valid")]
     Signature,
     /// Its time is over or has not come.
     #[error("the token is not valid at this time")]

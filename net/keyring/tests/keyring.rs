@@ -80,6 +80,6 @@ fn root_keys_leave_the_cluster_sealed_and_only_their_own_key_brings_them_back() 
     assert_eq!(open("new").unseal("x", &secret).unwrap(), b"1", "also after a restart");
     for short in ["", "hunter2", "a".repeat(64).as_str()] {
         let text = key(short).unwrap_err().to_string();
-        assert!(text.contains("is no key: it needs 32 to 65536 random bytes"), "{text}");
+        assert!(text.contains("is not a valid key: it needs 32 to 65536 random bytes"), "{text}");
     }
 }

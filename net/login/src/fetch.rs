@@ -95,7 +95,7 @@ fn answer_of(url: &str, authorities: &[String], ask: Ask) -> Result<Value, Faile
     if !status.is_success() {
         return Err(Failed { status: Some(status), problem: format!("answered with {status}") });
     }
-    serde_json::from_str(&text).map_err(|error| format!("the answer is no JSON: {error}").into())
+    serde_json::from_str(&text).map_err(|error| format!("the answer is not valid JSON: {error}").into())
 }
 
 fn roots(url: &str, authorities: &[String]) -> Result<Vec<Certificate<'static>>, String> {
@@ -105,7 +105,7 @@ fn roots(url: &str, authorities: &[String]) -> Result<Vec<Certificate<'static>>,
     let given: Vec<u8> = authorities.join("\n").into_bytes();
     let pem = if given.is_empty() {
         let found = text::CA_BUNDLE_PATHS.iter().find_map(|path| std::fs::read(path).ok());
-        found.ok_or("this host has no certificates of authorities; give them in the configuration")?
+        found.ok_or("this host has no CA certificates; give them in the configuration")?
     } else {
         given
     };

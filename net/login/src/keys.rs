@@ -67,8 +67,10 @@ pub(crate) async fn keys(
         (config.jwks_url.clone(), authority.into_iter().collect())
     };
     let set = document(now, &url, &authorities).await?;
-    let set: JwkSet = serde_json::from_value(set)
-        .map_err(|error| LoginError::Issuer { url, problem: format!("the answer is no key set: {error}") })?;
+    let set: JwkSet = serde_json::from_value(set).map_err(|error| LoginError::Issuer {
+        url,
+        problem: format!("the answer is not a valid key set: {error}"),
+    })?;
     let named = set.keys.iter().filter(|key| id.is_none() || key.common.key_id.as_deref() == id);
     let keys = named.filter_map(|jwk| DecodingKey::from_jwk(jwk).ok());
     Ok(keys.map(|key| Key { family: key.family(), key }).collect())

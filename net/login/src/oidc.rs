@@ -123,9 +123,7 @@ impl Pending {
             .filter(|begun| now.since(begun.at) < PATIENCE)
             .filter(|begun| begun.method == answer.method && begun.nonce == answer.nonce)
             .filter(|begun| begun.redirect_uri == answer.redirect_uri)
-            .ok_or(LoginError::Unknown(
-                "no login was begun with this state and nonce, or it took too long",
-            ))?;
+            .ok_or(LoginError::Unknown("no login was begun with this state and nonce, or it timed out"))?;
         let document = discover(config, now).await?;
         let endpoint = |name: &str| document[name].as_str().map(str::to_owned);
         let mut form = vec![

@@ -96,7 +96,7 @@ async fn take(calls: &Calls, address: &str) -> bool {
             true
         }
         Err(error) => {
-            tracing::warn!(%error, address, "the authority of the region cannot be kept");
+            tracing::warn!(%error, address, "the CA of the region cannot be kept");
             false
         }
     }
@@ -188,7 +188,7 @@ impl Server {
             if !done {
                 tracing::debug!(
                     name = member.info.name,
-                    "the authority of the region could not be brought to a server"
+                    "the CA of the region could not be brought to a server"
                 );
             }
         }

@@ -95,9 +95,10 @@ async fn act(local: &Local, action: AutopilotAction) {
         AutopilotAction::Demote(_) => {
             ("has no vote until it has caught up", local.consensus.demote_server(server).await)
         }
-        AutopilotAction::Remove(_) => {
-            ("was gone for too long and is no member any more", local.consensus.remove_server(server).await)
-        }
+        AutopilotAction::Remove(_) => (
+            "was gone for too long and is not a member any more",
+            local.consensus.remove_server(server).await,
+        ),
         AutopilotAction::Replace { .. } => {
             ("is replaced by a new one at its address", local.consensus.remove_server(server).await)
         }

@@ -127,7 +127,7 @@ async fn enter(consensus: &Consensus, calls: &Calls, this: &Introduction, seeds:
                         );
                     }
                 }
-                Ok(_) => tracing::warn!(address, "what answers there is no server that can be joined"),
+                Ok(_) => tracing::warn!(address, "what answers there is not a server that can be joined"),
                 // An address of another region is one for gossip; this region is founded without it.
                 Err(error) if tells => tracing::warn!(address, error, "cannot join"),
                 Err(_) => {}

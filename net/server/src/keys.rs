@@ -143,9 +143,9 @@ async fn carry_out(calls: &Calls, snapshot: &Snapshot, task: KeyringTask, server
         KeyringTask::Fetch(id) => {
             let fetched = fetch(calls, id).await;
             if fetched == Fetched::Nowhere && server.lost.insert(id) {
-                tracing::warn!(key = %id, "no server has this root key: what it sealed cannot be read");
+                tracing::warn!(key = %id, "no server has this root key: what it encrypted cannot be read");
             } else if fetched == Fetched::Here && server.lost.contains(&id) {
-                tracing::info!(key = %id, "this root key was found after all: what it sealed can be read");
+                tracing::info!(key = %id, "this root key was found after all: what it encrypted can be read");
             }
             return fetched != Fetched::Unknown;
         }

@@ -22,7 +22,7 @@ pub enum SaveError {
     #[error(transparent)]
     Write(#[from] archive::WriteError),
     /// Writing it panicked.
-    #[error("saving the state was interrupted")]
+    #[error("saving the snapshot was interrupted")]
     Interrupted,
     /// The key for the root keys cannot be read.
     #[error("server.snapshot_key_file: {0}")]
@@ -63,7 +63,7 @@ pub enum RestoreError {
     Interrupted,
     /// Another key was given; nothing was changed.
     #[error(
-        "failed to restore from snapshot: its root keys are sealed with the key {sealed_with}, and the given one is \
+        "failed to restore from snapshot: its root keys are encrypted with the key {sealed_with}, and the given one is \
          {given}; nothing was changed"
     )]
     WrongKey {
@@ -75,7 +75,7 @@ pub enum RestoreError {
     /// No key was given; nothing was changed.
     #[error(
         "failed to restore from snapshot: {unreadable} of its variables cannot be read without its root keys, which \
-         are sealed with the key {sealed_with}: name that key's file with -key-file, or give these variables up with \
+         are encrypted with the key {sealed_with}: name that key's file with -key-file, or give these variables up with \
          -without-keys; nothing was changed"
     )]
     KeyNeeded {
@@ -156,7 +156,7 @@ impl Server {
         let _one = self.inner.restoring.try_lock().map_err(|_| RestoreError::Busy)?;
         let reading = tokio::task::spawn_blocking(move || -> Result<Prepared, RestoreError> {
             let Saved { meta, state } = archive::read(bytes.as_ref())?;
-            tracing::info!(id = meta.id, index = meta.index, "restoring a saved state");
+            tracing::info!(id = meta.id, index = meta.index, "restoring a snapshot");
             let commands = state.restore_commands(random())?;
             Ok(Prepared { commands, root_keys: meta.root_keys, needed: needed(&state) })
         });
@@ -173,7 +173,7 @@ impl Server {
             applied.reply.as_ref().map_err(|error| RestoreError::Refused(error.clone()))?;
             index = applied.index;
         }
-        tracing::info!(index, unreadable_variables = unreadable, "a saved state was restored");
+        tracing::info!(index, unreadable_variables = unreadable, "a snapshot was restored");
         // The pieces need not be kept in the log any longer than what they became.
         if let Err(error) = self.inner.consensus.trigger_snapshot().await {
             tracing::debug!(%error, "no snapshot follows the restore");

@@ -52,7 +52,7 @@ impl Server {
             match tokio::time::timeout(PATIENCE, fetch(calls, id)).await {
                 Ok(Fetched::Here) => ids.push(id),
                 Ok(Fetched::Nowhere) => {
-                    tracing::warn!(key = %id, "no server has this root key: it is not saved")
+                    tracing::warn!(key = %id, "no server has this root key: it is left out of the snapshot")
                 }
                 Ok(Fetched::Unknown) | Err(_) => return Err(SaveError::KeyElsewhere(id)),
             }
@@ -75,7 +75,7 @@ impl Server {
         let key = match self.snapshot_key(source).await {
             Ok(key) => key.filter(|key| given || key.name() == sealed.sealed_with),
             Err(error) => {
-                tracing::warn!(%error, "the key for saved states cannot be used");
+                tracing::warn!(%error, "the key for snapshots cannot be used");
                 None
             }
         };

@@ -124,7 +124,7 @@ impl Plan {
             let value = args.next().with_context(|| format!("{name} needs a value"))?;
             match name.as_str() {
                 "--seed" => {
-                    let seed = value.parse().with_context(|| format!("{value:?} is no seed"))?;
+                    let seed = value.parse().with_context(|| format!("{value:?} is not a valid seed"))?;
                     plan.seeds = seed..=seed;
                 }
                 "--seeds" => plan.seeds = seeds(value)?,
@@ -132,7 +132,8 @@ impl Plan {
                 "--plant" => plan.plant = plant(value)?,
                 "--plants" if value == "all" => plan.hunt = true,
                 "--threads" => {
-                    plan.threads = value.parse().with_context(|| format!("{value:?} is no number"))?;
+                    plan.threads =
+                        value.parse().with_context(|| format!("{value:?} is not a valid number"))?;
                 }
                 _ => bail!("unknown option {name:?}"),
             }
@@ -143,7 +144,8 @@ impl Plan {
 
 fn seeds(text: &str) -> Result<RangeInclusive<u64>> {
     let parsed = text.split_once("..").and_then(|(from, to)| Some((from.parse().ok()?, to.parse().ok()?)));
-    let (from, to): (u64, u64) = parsed.with_context(|| format!("{text:?} is no range such as 1..20"))?;
+    let (from, to): (u64, u64) =
+        parsed.with_context(|| format!("{text:?} is not a valid range such as 1..20"))?;
     if from > to {
         bail!("the range {text} is empty");
     }
@@ -162,5 +164,5 @@ fn duration(text: &str) -> Result<Duration> {
         number.and_then(|number| number.checked_mul(unit)).filter(|seconds| (1..=86_400).contains(seconds));
     seconds
         .map(Duration::from_secs)
-        .with_context(|| format!("{text:?} is no duration such as 30s, 1m or 10m"))
+        .with_context(|| format!("{text:?} is not a valid duration such as 30s, 1m or 10m"))
 }

@@ -57,7 +57,7 @@ pub struct Authority {
 }
 
 fn unusable(error: &(dyn std::error::Error + 'static)) -> CertificateError {
-    CertificateError::Unusable(format!("the authority of the region: {}", with_causes(error)))
+    CertificateError::Unusable(format!("the CA of the region: {}", with_causes(error)))
 }
 
 /// By what authorities are told apart.

@@ -107,7 +107,7 @@ impl AuthorityFolder {
         let is_left = |one: &String| link_to(one, &self.dir.join(KEY)).is_some();
         if !self.trusted.iter().skip(1).all(is_left) || !info(&old)?.permitted_domains.is_empty() {
             return Err(format!(
-                "{TRUSTED} is not as 'nomadctl tls init' made it: it holds further authorities, or a name constraint"
+                "{TRUSTED} is not as 'nomadctl tls init' made it: it holds further CAs, or a name constraint"
             ));
         }
         let next = new_ca().map_err(|error| with_causes(&error))?;
@@ -145,7 +145,7 @@ impl AuthorityFolder {
             before.dns_names.iter().any(|name| matches!(Role::from_dns_name(name), Some((Role::Cli, _))));
         if !is_cli || !self.knows(&before.issuer_common_name) {
             return Err(format!(
-                "{} is no command line's certificate of the authority in {}",
+                "{} is not a CLI certificate of the CA in {}",
                 file.display(),
                 self.dir.display()
             ));
@@ -209,7 +209,7 @@ mod tests {
         };
         assert!(!counts_for(&pair.cert_pem));
         let folder = AuthorityFolder::open(dir.path()).unwrap();
-        assert!(folder.renew(&dir.path().join("agent.pem")).unwrap_err().contains("no command line's"));
+        assert!(folder.renew(&dir.path().join("agent.pem")).unwrap_err().contains("not a CLI certificate"));
         folder.renew(&dir.path().join("cli.pem")).unwrap();
         assert!(counts_for(&pair.cert_pem));
 

@@ -54,7 +54,7 @@ pub fn authority_in(trusted: &str, key: &str, region: &Region) -> Result<Cluster
             return Ok(ca);
         }
     }
-    Err("the key belongs to none of these authorities, or to one that has expired".to_owned())
+    Err("the key belongs to none of these CAs, or to one that has expired".to_owned())
 }
 
 /// A new authority that lives in memory.

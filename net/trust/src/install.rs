@@ -31,7 +31,7 @@ impl Trust {
             ));
         }
         if !credentials.are_vouched_for_by(authorities, SystemTime::now()) {
-            return Err("the authorities have not signed the certificate of this agent".to_owned());
+            return Err("the CAs have not signed the certificate of this agent".to_owned());
         }
         self.belong(&next).map_err(|error| with_causes(&error))?;
         let authority = membership::fingerprint(authorities);
@@ -40,7 +40,7 @@ impl Trust {
         if is_new {
             tracing::info!(authority, %until, "this agent has got a new certificate");
         } else {
-            tracing::info!(authority, "the authorities of the region have changed");
+            tracing::info!(authority, "the CAs of the region have changed");
         }
         Ok(())
     }

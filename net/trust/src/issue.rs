@@ -59,8 +59,10 @@ impl Trust {
                 }
             }
         }
-        self.introduce()
-            .map_or_else(|| TrustResponse::Refused("this agent is no server".to_owned()), TrustResponse::This)
+        self.introduce().map_or_else(
+            || TrustResponse::Refused("this agent is not a server".to_owned()),
+            TrustResponse::This,
+        )
     }
 
     /// Resolves the addresses of the servers that the configuration names.
@@ -80,11 +82,11 @@ impl Trust {
     }
 
     async fn certify(&self, address: IpAddr, application: &Application) -> Result<Certified, String> {
-        let server = self.server.as_ref().ok_or("this agent is no server")?;
+        let server = self.server.as_ref().ok_or("this agent is not a server")?;
         let Application { region, role, .. } = application;
         if *region != self.region {
             return Err(format!(
-                "this is region {}, whose authority signs for no other region: name a server of region {region}",
+                "this is region {}, whose CA signs for no other region: name a server of region {region}",
                 self.region
             ));
         }
@@ -98,7 +100,7 @@ impl Trust {
         let failed = |error: &dyn std::error::Error| format!("this server cannot sign it: {error}");
         let keyring = server.keyring();
         let ca = Authority::kept_in(&server.keyring()).map_err(|error| failed(&error))?;
-        let ca = ca.ok_or("this server has no authority yet")?;
+        let ca = ca.ok_or("this server has no CA yet")?;
         let keys = server.gossip_keys();
         let key = match keys.understand_over(ASKED, &application.said(), &application.proofs) {
             true if keys.is_empty() => GossipKey::None,

@@ -176,7 +176,7 @@ impl Trust {
         let authority = Authority::new(crate::certificates::new_ca()?);
         tracing::info!(
             authority = membership::fingerprint(&authority.bundle()),
-            "this server has made the authority that signs the certificates of its region"
+            "this server has made the CA that signs the certificates of its region"
         );
         self.sign_own(&authority)
     }

@@ -41,9 +41,7 @@ impl Trust {
         theirs: String,
     ) -> Result<String, String> {
         if !self.federates_with(address, region) {
-            return Err(
-                "only servers of one host, without ACLs and gossip keys, exchange authorities".to_owned()
-            );
+            return Err("only servers of one host, without ACLs and gossip keys, exchange CAs".to_owned());
         }
         self.trust_guest(region, theirs)?;
         self.authority().ok_or_else(|| "this agent has no certificate yet".to_owned())

@@ -50,8 +50,8 @@ pub(crate) enum Question {
 }
 
 /// The message that a host without a certificate gets about a server with a `tls` block.
-pub(crate) const NEEDS_TOKEN: &str = "it talks only to agents that have a certificate, as with a tls block or in the first \
-                                      release: make a token there ('nomadctl tls token') and use it here ('nomadctl tls init -token')";
+pub(crate) const NEEDS_TOKEN: &str = "it talks only to agents that have a certificate, as with a tls block or in version \
+                                      0.1.0: make a token there ('nomadctl tls token') and use it here ('nomadctl tls init -token')";
 
 /// A host that wants a certificate.
 #[derive(Serialize, Deserialize)]

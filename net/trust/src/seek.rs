@@ -206,17 +206,17 @@ impl Trust {
             return Err(format!("it has signed a certificate for {}", identity.dns_name()));
         }
         if let Some(server) = &self.server {
-            let sealed = sealed.ok_or("it has not handed over the authority")?;
+            let sealed = sealed.ok_or("it has not handed over the CA")?;
             let opened = server.keyring().open_authority(sealed).map_err(|error| failed(&error))?;
             let authority = Authority::read(&opened).map_err(|error| failed(&error))?;
             if authority.bundle() != membership.authority {
-                return Err("it has handed over another authority than its own".to_owned());
+                return Err("it has handed over a CA other than its own".to_owned());
             }
             authority.keep(&server.keyring()).map_err(|error| failed(&error))?;
         }
         self.belong(&membership).map_err(|error| with_causes(&error))?;
         let (address, authority) = (met.address, fingerprint(&membership.authority));
-        tracing::info!(%address, authority, "a server has signed this agent's certificate: from now on it trusts this authority only");
+        tracing::info!(%address, authority, "a server has signed this agent's certificate: from now on it trusts this CA only");
         Ok(())
     }
 
@@ -233,7 +233,7 @@ impl Trust {
             }
         };
         format!(
-            "its region has the authority {theirs}, and this agent belongs to {ours}: the two cannot become one; {way}"
+            "its region has the CA {theirs}, and this agent belongs to {ours}: the two cannot become one; {way}"
         )
     }
 
@@ -257,7 +257,7 @@ impl Trust {
         {
             self.start_over(address);
             return Some(format!(
-                "its region has moved to the authority {theirs} while this agent was away, which asks for a new certificate"
+                "its region has moved to the CA {theirs} while this agent was away, which asks for a new certificate"
             ));
         }
         if is_home {
@@ -265,7 +265,7 @@ impl Trust {
         }
         let (here, there) = (&self.region, &met.this.region);
         Some(format!(
-            "region {there} has the authority {theirs}, region {here} has {ours}, and at least one does not know the other's: \
+            "region {there} has the CA {theirs}, region {here} has {ours}, and at least one does not know the other's: \
              'nomadctl tls ca export' on a server of each prints it; put it into a file on the servers of the other region, name \
              that in their configuration (on those of {here}: tls {{ region \"{there}\" {{ ca_file = \"…\" }} }}), and restart them"
         ))

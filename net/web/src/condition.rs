@@ -80,7 +80,7 @@ pub(crate) fn condition_of(state: &State, work: JobWork<'_>, now: Timestamp) -> 
     }
     let lacks = counts.queued > 0 || counts.running + counts.starting < counts.wanted;
     if lacks && work.is_blocked() {
-        return (Mark::Wait, "waiting for room");
+        return (Mark::Wait, "waiting for capacity");
     }
     match work.latest_deployment() {
         Some(one) if one.status.is_active() => return (Mark::Busy, "deploying"),

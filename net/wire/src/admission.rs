@@ -29,7 +29,7 @@ pub enum AdmissionError {
         own: Region,
     },
     /// It is trusted for another region only.
-    #[error("the authority that signed the certificate of {name} may not vouch for that region")]
+    #[error("the CA that signed the certificate of {name} may not vouch for that region")]
     Authority {
         /// The name in the certificate.
         name: String,

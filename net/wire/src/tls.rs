@@ -82,7 +82,7 @@ pub enum CredentialsError {
         reason: String,
     },
     /// The certificate is not that of a server of the expected region.
-    #[error("the certificate belongs to {name}, which is no server of region {region}")]
+    #[error("the certificate belongs to {name}, which is not a server of region {region}")]
     NoServer {
         /// The certificate's holder.
         name: String,

@@ -16,11 +16,11 @@ pub(crate) struct ChecksArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Allocation id or id prefix
+    /// Allocation ID or ID prefix
     #[arg(value_name = "allocation")]
     id: String,
 }

@@ -22,7 +22,7 @@ pub(crate) struct ExecArgs {
     #[arg(long, value_name = "task")]
     task: Option<String>,
 
-    /// Treat the argument as a job id and use the job's newest running allocation
+    /// Treat the argument as a job ID and use the job's newest running allocation
     #[arg(long)]
     job: bool,
 
@@ -30,7 +30,7 @@ pub(crate) struct ExecArgs {
     #[arg(long, value_name = "group")]
     group: Option<String>,
 
-    /// Allocation id or id prefix; with -job, a job id
+    /// Allocation ID or ID prefix; with -job, a job ID
     #[arg(value_name = "allocation")]
     id: String,
 

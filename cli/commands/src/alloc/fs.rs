@@ -45,7 +45,7 @@ pub(crate) struct FsArgs {
     #[arg(long = "c", value_name = "bytes")]
     bytes: Option<u64>,
 
-    /// Treat the argument as a job id and use the job's newest running allocation
+    /// Treat the argument as a job ID and use the job's newest running allocation
     #[arg(long)]
     job: bool,
 
@@ -53,11 +53,11 @@ pub(crate) struct FsArgs {
     #[arg(long, value_name = "group")]
     group: Option<String>,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Allocation id or id prefix; with -job, a job id
+    /// Allocation ID or ID prefix; with -job, a job ID
     #[arg(value_name = "allocation")]
     id: String,
 

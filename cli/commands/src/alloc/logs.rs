@@ -56,7 +56,7 @@ pub(crate) struct LogsArgs {
     #[arg(long = "task", value_name = "task", id = "task_flag")]
     task_flag: Option<String>,
 
-    /// Treat the argument as a job id and use the job's newest running allocation
+    /// Treat the argument as a job ID and use the job's newest running allocation
     #[arg(long)]
     job: bool,
 
@@ -69,11 +69,11 @@ pub(crate) struct LogsArgs {
     #[arg(long, value_name = "group")]
     group: Option<String>,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Allocation id or id prefix; with -job, a job id
+    /// Allocation ID or ID prefix; with -job, a job ID
     #[arg(value_name = "allocation")]
     id: String,
 

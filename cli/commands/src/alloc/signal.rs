@@ -23,11 +23,11 @@ pub(crate) struct SignalArgs {
     #[arg(long = "task", value_name = "task")]
     task_flag: Option<String>,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Allocation id or id prefix
+    /// Allocation ID or ID prefix
     #[arg(value_name = "allocation")]
     id: String,
 

@@ -13,7 +13,7 @@ use crate::status::DetailArgs;
 
 /// Show an allocation
 ///
-/// Shows its tasks with their resource usage and events. With -json and without an id, lists all allocations.
+/// Shows its tasks with their resource usage and events. With -json and without an ID, lists all allocations.
 #[derive(clap::Args, Debug, Default)]
 pub(crate) struct StatusArgs {
     #[command(flatten)]
@@ -29,11 +29,11 @@ pub(crate) struct StatusArgs {
     #[arg(long)]
     stats: bool,
 
-    /// Show full ids and placement metrics
+    /// Show full IDs and placement metrics
     #[arg(long)]
     verbose: bool,
 
-    /// Allocation id or id prefix
+    /// Allocation ID or ID prefix
     #[arg(value_name = "allocation")]
     id: Option<String>,
 }

@@ -24,11 +24,11 @@ pub(crate) struct StopArgs {
     #[arg(long)]
     no_shutdown_delay: bool,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Allocation id or id prefix
+    /// Allocation ID or ID prefix
     #[arg(value_name = "allocation")]
     id: String,
 }

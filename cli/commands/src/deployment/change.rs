@@ -20,11 +20,11 @@ pub(crate) struct ChangeArgs {
     #[arg(long)]
     detach: bool,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Deployment id or id prefix
+    /// Deployment ID or ID prefix
     #[arg(value_name = "deployment id")]
     id: String,
 }

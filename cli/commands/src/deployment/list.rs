@@ -18,7 +18,7 @@ pub(crate) struct ListArgs {
     #[arg(long, value_name = "expression")]
     filter: Option<String>,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 }

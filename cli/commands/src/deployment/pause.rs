@@ -13,11 +13,11 @@ pub(crate) struct PauseArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Deployment id or id prefix
+    /// Deployment ID or ID prefix
     #[arg(value_name = "deployment id")]
     id: String,
 }

@@ -24,11 +24,11 @@ pub(crate) struct PromoteArgs {
     #[arg(long = "group", value_name = "group", action = clap::ArgAction::Append)]
     groups: Vec<String>,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Deployment id or id prefix
+    /// Deployment ID or ID prefix
     #[arg(value_name = "deployment id")]
     id: String,
 }

@@ -10,7 +10,7 @@ use crate::show;
 
 /// Show a deployment
 ///
-/// Without an id all deployments are listed.
+/// Without an ID all deployments are listed.
 #[derive(clap::Args, Debug, Default)]
 pub(crate) struct StatusArgs {
     #[command(flatten)]
@@ -26,11 +26,11 @@ pub(crate) struct StatusArgs {
     #[arg(long, value_name = "duration", default_value = "2s")]
     wait: String,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Deployment id or id prefix
+    /// Deployment ID or ID prefix
     #[arg(value_name = "deployment")]
     id: Option<String>,
 }

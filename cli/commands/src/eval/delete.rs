@@ -21,7 +21,7 @@ pub(crate) struct DeleteArgs {
     #[arg(long)]
     yes: bool,
 
-    /// Ids of evaluations
+    /// IDs of evaluations
     #[arg(value_name = "evaluation id")]
     ids: Vec<String>,
 }

@@ -24,11 +24,11 @@ pub(crate) struct StatusArgs {
     #[arg(long)]
     monitor: bool,
 
-    /// Show full ids and more details
+    /// Show full IDs and more details
     #[arg(long)]
     verbose: bool,
 
-    /// Evaluation id or id prefix
+    /// Evaluation ID or ID prefix
     #[arg(value_name = "evaluation")]
     id: String,
 }

@@ -21,7 +21,7 @@ pub(crate) struct AllocArgs {
     #[command(flatten)]
     nodes: NodesArgs,
 
-    /// Allocation id or id prefix
+    /// Allocation ID or ID prefix
     #[arg(value_name = "allocation")]
     id: String,
 }

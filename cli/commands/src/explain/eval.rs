@@ -21,7 +21,7 @@ pub(crate) struct EvalArgs {
     #[command(flatten)]
     nodes: NodesArgs,
 
-    /// Evaluation id or id prefix
+    /// Evaluation ID or ID prefix
     #[arg(value_name = "evaluation")]
     id: String,
 }

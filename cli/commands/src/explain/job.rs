@@ -21,7 +21,7 @@ pub(crate) struct JobArgs {
     #[command(flatten)]
     nodes: NodesArgs,
 
-    /// Job id or id prefix
+    /// Job ID or ID prefix
     #[arg(value_name = "job")]
     job: String,
 }

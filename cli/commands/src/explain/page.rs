@@ -15,7 +15,7 @@ pub(super) struct NodesArgs {
     #[arg(long, value_name = "group")]
     group: Option<String>,
 
-    /// Show only the node with this name, or the nodes with this id prefix
+    /// Show only the node with this name, or the nodes with this ID prefix
     #[arg(long, value_name = "node")]
     node: Option<String>,
 
@@ -31,7 +31,7 @@ pub(super) struct NodesArgs {
     #[arg(long, value_name = "count")]
     page_token: Option<String>,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 }

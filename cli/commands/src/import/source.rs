@@ -21,7 +21,7 @@ pub(super) struct SourceArgs {
     #[arg(long, value_name = "region")]
     from_region: Option<String>,
 
-    /// Secret id of a token of the other cluster. Prefer NOMAD_FROM_TOKEN, which other users of this host cannot see
+    /// Secret ID of a token of the other cluster. Prefer NOMAD_FROM_TOKEN, which other users of this host cannot see
     #[arg(long, value_name = "token")]
     from_token: Option<String>,
 

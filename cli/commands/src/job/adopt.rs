@@ -32,7 +32,7 @@ pub(crate) struct AdoptArgs {
     #[arg(long)]
     dry_run: bool,
 
-    /// Id of one job
+    /// ID of one job
     #[arg(value_name = "job")]
     job: Option<String>,
 }

@@ -15,15 +15,15 @@ pub(crate) struct AllocsArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Also list allocations of earlier jobs with the same id
+    /// Also list allocations of earlier jobs with the same ID
     #[arg(long)]
     all: bool,
 
-    /// Show full ids and more details
+    /// Show full IDs and more details
     #[arg(long)]
     verbose: bool,
 
-    /// Job id or id prefix
+    /// Job ID or ID prefix
     #[arg(value_name = "job")]
     job: String,
 }

@@ -15,7 +15,7 @@ pub(crate) struct DeploymentsArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Also list deployments of earlier jobs with the same id
+    /// Also list deployments of earlier jobs with the same ID
     #[arg(long)]
     all: bool,
 
@@ -23,11 +23,11 @@ pub(crate) struct DeploymentsArgs {
     #[arg(long)]
     latest: bool,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Job id or id prefix
+    /// Job ID or ID prefix
     #[arg(value_name = "job")]
     job: String,
 }

@@ -43,7 +43,7 @@ pub(crate) struct DispatchArgs {
     #[arg(long, value_name = "token")]
     idempotency_token: Option<String>,
 
-    /// Text to include in the id of the dispatched job
+    /// Text to include in the ID of the dispatched job
     #[arg(long, value_name = "prefix")]
     id_prefix_template: Option<String>,
 
@@ -51,11 +51,11 @@ pub(crate) struct DispatchArgs {
     #[arg(long, value_name = "priority")]
     priority: Option<u32>,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Id or id prefix of a parameterized job
+    /// ID or ID prefix of a parameterized job
     #[arg(value_name = "parameterized job")]
     job: String,
 

@@ -39,7 +39,7 @@ pub(crate) struct HistoryArgs {
     #[arg(long, value_name = "version")]
     diff_version: Option<u64>,
 
-    /// Job id or id prefix
+    /// Job ID or ID prefix
     #[arg(value_name = "job")]
     job: String,
 }

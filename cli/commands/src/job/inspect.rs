@@ -36,7 +36,7 @@ pub(crate) struct InspectArgs {
     #[arg(long = "t", value_name = "template")]
     template: Option<String>,
 
-    /// Job id or id prefix
+    /// Job ID or ID prefix
     #[arg(value_name = "job")]
     job: String,
 }

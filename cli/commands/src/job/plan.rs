@@ -37,7 +37,7 @@ pub(crate) struct PlanArgs {
     #[arg(long)]
     policy_override: bool,
 
-    /// Show all fields of added blocks, full ids, and the result for every node
+    /// Show all fields of added blocks, full IDs, and the result for every node
     #[arg(long)]
     verbose: bool,
 

@@ -24,11 +24,11 @@ pub(crate) struct PromoteArgs {
     #[arg(long = "group", value_name = "group", action = clap::ArgAction::Append)]
     groups: Vec<String>,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Job id or id prefix
+    /// Job ID or ID prefix
     #[arg(value_name = "job")]
     job: String,
 }

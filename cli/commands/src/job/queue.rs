@@ -18,7 +18,7 @@ pub(crate) struct QueueArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// List only jobs with this id prefix
+    /// List only jobs with this ID prefix
     #[arg(value_name = "prefix")]
     prefix: Option<String>,
 }

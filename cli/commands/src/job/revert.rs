@@ -22,11 +22,11 @@ pub(crate) struct RevertArgs {
     #[arg(long)]
     detach: bool,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Job id or id prefix
+    /// Job ID or ID prefix
     #[arg(value_name = "job")]
     job: String,
 

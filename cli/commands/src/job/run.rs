@@ -64,7 +64,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "namespace")]
     consul_namespace: Option<String>,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 

@@ -17,7 +17,7 @@ pub(crate) struct ScalingEventsArgs {
     #[arg(long)]
     verbose: bool,
 
-    /// Job id or id prefix
+    /// Job ID or ID prefix
     #[arg(value_name = "job")]
     job: String,
 }

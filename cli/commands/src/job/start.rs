@@ -20,11 +20,11 @@ pub(crate) struct StartArgs {
     #[arg(long)]
     detach: bool,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Id or id prefix of a stopped job
+    /// ID or ID prefix of a stopped job
     #[arg(value_name = "job")]
     job: String,
 }

@@ -34,15 +34,15 @@ pub(crate) struct StatusArgs {
     #[arg(long)]
     evals: bool,
 
-    /// Also show allocations of earlier jobs with the same id
+    /// Also show allocations of earlier jobs with the same ID
     #[arg(long)]
     all_allocs: bool,
 
-    /// Show full ids and more details
+    /// Show full IDs and more details
     #[arg(long)]
     verbose: bool,
 
-    /// Job id or id prefix
+    /// Job ID or ID prefix
     #[arg(value_name = "job")]
     job: Option<String>,
 }

@@ -41,7 +41,7 @@ pub(crate) struct StopArgs {
     #[arg(long)]
     yes: bool,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
@@ -53,7 +53,7 @@ pub(crate) struct StopArgs {
     #[arg(long)]
     json: bool,
 
-    /// Job ids, id prefixes, or patterns such as 'work/*'
+    /// Job IDs, ID prefixes, or patterns such as 'work/*'
     #[arg(value_name = "job", required = true)]
     jobs: Vec<String>,
 }

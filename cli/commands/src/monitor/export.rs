@@ -16,11 +16,11 @@ pub(crate) struct ExportArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Id of the client node to read the log of
+    /// ID of the client node to read the log of
     #[arg(long, value_name = "node")]
     node_id: Option<String>,
 
-    /// Name or id of the server to read the log of, or leader
+    /// Name or ID of the server to read the log of, or leader
     #[arg(long, value_name = "server")]
     server_id: Option<String>,
 

@@ -29,11 +29,11 @@ pub(crate) struct MonitorArgs {
     #[arg(long)]
     log_include_location: bool,
 
-    /// Id of the client node to follow
+    /// ID of the client node to follow
     #[arg(long, value_name = "node")]
     node_id: Option<String>,
 
-    /// Name or id of the server to follow, or leader
+    /// Name or ID of the server to follow, or leader
     #[arg(long, value_name = "server")]
     server_id: Option<String>,
 

@@ -83,7 +83,7 @@ pub(crate) struct DrainArgs {
     #[arg(long)]
     yes: bool,
 
-    /// Node id or id prefix
+    /// Node ID or ID prefix
     #[arg(value_name = "node")]
     id: Option<String>,
 }

@@ -27,7 +27,7 @@ pub(crate) struct EligibilityArgs {
     #[arg(long = "self", id = "own")]
     own: bool,
 
-    /// Node id or id prefix
+    /// Node ID or ID prefix
     #[arg(value_name = "node")]
     id: Option<String>,
 }

@@ -61,7 +61,7 @@ pub(crate) async fn find_node(client: &Client, prefix: &str, length: Length) -> 
     }
     match nodes.as_slice() {
         [] if may_be_id => Err(CommandError::failed(format!("No node(s) with prefix {prefix:?} found"))),
-        [] => Err(CommandError::failed(format!("No node has the name {prefix:?}, nor an id that begins so"))),
+        [] => Err(CommandError::failed(format!("No node has the name or ID prefix {prefix:?}"))),
         [only] => Ok(only.id.clone()),
         several => {
             let table = show::node_list(several, length, &NodeColumns::default());

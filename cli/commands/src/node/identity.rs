@@ -31,7 +31,7 @@ pub(crate) struct GetArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Node id or id prefix
+    /// Node ID or ID prefix
     #[arg(value_name = "node")]
     id: String,
 }
@@ -75,7 +75,7 @@ pub(crate) struct RenewArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Node id or id prefix
+    /// Node ID or ID prefix
     #[arg(value_name = "node")]
     id: String,
 }

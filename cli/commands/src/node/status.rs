@@ -34,7 +34,7 @@ pub(crate) struct StatusArgs {
     #[arg(long)]
     os: bool,
 
-    /// List only the ids
+    /// List only the IDs
     #[arg(long)]
     quiet: bool,
 
@@ -50,11 +50,11 @@ pub(crate) struct StatusArgs {
     #[arg(long = "self", id = "own")]
     own: bool,
 
-    /// Show full ids and more details
+    /// Show full IDs and more details
     #[arg(long)]
     verbose: bool,
 
-    /// Node id or id prefix
+    /// Node ID or ID prefix
     #[arg(value_name = "node")]
     id: Option<String>,
 }

@@ -16,11 +16,11 @@ pub(crate) struct StopForeignArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Node id or id prefix
+    /// Node ID or ID prefix
     #[arg(value_name = "node")]
     node: Option<String>,
 
-    /// Id or id prefix of the allocation to stop. Default: all of them
+    /// ID or ID prefix of the allocation to stop. Default: all of them
     #[arg(value_name = "allocation")]
     alloc: Option<String>,
 }
@@ -38,8 +38,10 @@ impl StopForeignArgs {
                 let ids = attributes.keys().filter_map(|key| key.strip_prefix(primitives::FOREIGN_ALLOC));
                 let found: Vec<&str> = ids.filter(|id| id.starts_with(prefix)).collect();
                 let [only] = found.as_slice() else {
-                    let text =
-                        format!("{} allocations of another cluster begin with {prefix:?}", found.len());
+                    let text = format!(
+                        "{} allocations of another cluster have the ID prefix {prefix:?}",
+                        found.len()
+                    );
                     return Err(CommandError::failed(text));
                 };
                 Some((*only).to_owned())

@@ -96,7 +96,7 @@ impl ApiArgs {
         };
         let method = match (&self.method, &body) {
             (Some(name), _) => Method::from_bytes(name.to_ascii_uppercase().as_bytes())
-                .map_err(|_| CommandError::failed(format!("{name:?} is no HTTP method")))?,
+                .map_err(|_| CommandError::failed(format!("{name:?} is not a valid HTTP method")))?,
             (None, Some(_)) => Method::POST,
             (None, None) => Method::GET,
         };
@@ -106,7 +106,9 @@ impl ApiArgs {
         request.body = body.map_or(Body::Empty, Body::Bytes);
         for header in &self.headers {
             let Some((name, value)) = header.split_once(':') else {
-                return Err(CommandError::failed(format!("{header:?} is no header: expected 'Name: value'")));
+                return Err(CommandError::failed(format!(
+                    "{header:?} is not a valid header: expected 'Name: value'"
+                )));
             };
             request.headers.push((name.trim().to_owned(), value.trim().to_owned()));
         }

@@ -24,11 +24,11 @@ pub(crate) struct StatusArgs {
     #[arg(long)]
     short: bool,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Plugin id or id prefix
+    /// Plugin ID or ID prefix
     #[arg(value_name = "plugin")]
     id: Option<String>,
 }

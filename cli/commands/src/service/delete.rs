@@ -17,7 +17,7 @@ pub(crate) struct DeleteArgs {
     #[arg(value_name = "service")]
     name: String,
 
-    /// Full id of the registration, as shown by 'service info -verbose'
+    /// Full ID of the registration, as shown by 'service info -verbose'
     #[arg(value_name = "registration id")]
     id: String,
 }

@@ -37,7 +37,7 @@ pub(crate) struct VaultArgs {
     #[arg(long)]
     check: bool,
 
-    /// With -check: show full ids
+    /// With -check: show full IDs
     #[arg(long)]
     verbose: bool,
 }

@@ -77,7 +77,7 @@ fn unplaced(group: &UnplacedView, length: Length) -> String {
     } else {
         String::new()
     };
-    let mut text = format!("Job {job:?}, group {name:?}: {queued} would wait for room{before}");
+    let mut text = format!("Job {job:?}, group {name:?}: {queued} would wait for capacity{before}");
     if let Some(why) = &group.why {
         text.push_str(&format!("\n  {}", api::words::nodes_checked(&why.metric)));
         if let Some(changes) = changes(why, length) {

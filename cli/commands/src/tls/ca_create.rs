@@ -7,7 +7,7 @@ use wire::ca::{CaRequest, ClusterCa, Subject};
 
 use super::file;
 
-/// Create a certificate authority
+/// Create a certificate authority (CA)
 ///
 /// Writes its certificate and its key into the working directory. Keep the key secret: whoever has it can join the
 /// cluster as a server.
@@ -29,7 +29,7 @@ pub(crate) struct CaCreateArgs {
     #[arg(long, default_value = "nomad", value_name = "domain")]
     domain: String,
 
-    /// Restrict the authority to signing names in its domains
+    /// Restrict the CA to signing names in its domains
     #[arg(long)]
     name_constraint: bool,
 

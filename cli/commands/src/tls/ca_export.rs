@@ -19,7 +19,7 @@ impl CaExportArgs {
     pub(crate) async fn run(&self, context: &Context<'_>) -> CommandResult {
         let client = context.client(&self.global)?;
         let asked = client.json::<Value>(Request::get("/v1/tls/authority", api::Query::default())).await;
-        let reply = asked.map_err(|error| CommandError::request("reading the authority", &error))?;
+        let reply = asked.map_err(|error| CommandError::request("reading the CA", &error))?;
         context.ui.print(reply.value["CA"].as_str().unwrap_or_default().trim_end());
         Ok(Exit::OK)
     }

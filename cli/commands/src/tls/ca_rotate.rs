@@ -13,10 +13,10 @@ use super::ca_rotate_files::Move;
 /// Time between two looks.
 pub(super) const LOOK: Duration = Duration::from_millis(500);
 
-/// Move the region to a new certificate authority
+/// Move the region to a new certificate authority (CA)
 ///
-/// The cluster keeps running. There are three steps: all agents trust the new authority as well, then all get new
-/// certificates, then all stop trusting the old authority. The command waits for every server and client to complete a
+/// The cluster keeps running. There are three steps: all agents trust the new CA as well, then all get new
+/// certificates, then all stop trusting the old CA. The command waits for every server and client to complete a
 /// step before it starts the next.
 ///
 /// If the agents have tls blocks from 'nomadctl tls init', run it with -dir on the first server. It then stops before
@@ -41,7 +41,7 @@ pub(crate) struct CaRotateArgs {
     #[arg(long, value_name = "dir")]
     dir: Option<PathBuf>,
 
-    /// With -dir: stop trusting the old authority
+    /// With -dir: stop trusting the old CA
     #[arg(long, requires = "dir")]
     finish: bool,
 
@@ -66,9 +66,9 @@ impl CaRotateArgs {
         }
         loop {
             let (step, told) = match stage(&seen) {
-                "settled" => ("begin", "The servers make a new authority, and all agents come to trust it."),
+                "settled" => ("begin", "The servers make a new CA, and all agents come to trust it."),
                 "introduced" => ("renew", "All agents trust it. Now all get new certificates."),
-                _ => ("finish", "All have new certificates. Nobody trusts the old authority any more."),
+                _ => ("finish", "All have new certificates. Nobody trusts the old CA any more."),
             };
             let deadline = Instant::now() + wait.to_duration();
             let mut late = None;
@@ -84,7 +84,7 @@ impl CaRotateArgs {
             let taken = client.json::<Value>(taken).await;
             seen = taken
                 .map_err(|error| {
-                    let failed = CommandError::request("moving to a new authority", &error);
+                    let failed = CommandError::request("moving to a new CA", &error);
                     failed.hint(
                         "Run the command again to go on from here; -force goes on without those that have not followed.",
                     )
@@ -92,7 +92,7 @@ impl CaRotateArgs {
                 .value;
             context.ui.print(&format!("==> {told}"));
             if step == "finish" {
-                context.ui.print(&format!("    The region has the authority {}.", text(&seen, "Authority")));
+                context.ui.print(&format!("    The region has the CA {}.", text(&seen, "Authority")));
                 return Ok(Exit::OK);
             }
         }
@@ -101,7 +101,7 @@ impl CaRotateArgs {
 
 pub(super) async fn look(client: &Client) -> Result<Value, CommandError> {
     let asked = client.json::<Value>(Request::get("/v1/tls/rollover", api::Query::default())).await;
-    asked.map(|reply| reply.value).map_err(|error| CommandError::request("reading the authority", &error))
+    asked.map(|reply| reply.value).map_err(|error| CommandError::request("reading the CA", &error))
 }
 
 pub(super) fn text<'a>(seen: &'a Value, name: &str) -> &'a str {
@@ -132,14 +132,12 @@ pub(super) fn progress(seen: &Value) -> String {
 fn describe(seen: &Value) -> String {
     let (authority, other) = (text(seen, "Authority"), text(seen, "Other"));
     let mut lines = vec![match stage(seen) {
-        "settled" => format!("The region has the authority {authority}."),
+        "settled" => format!("The region has the CA {authority}."),
         "introduced" => {
-            format!(
-                "The region moves to the authority {other}: all come to trust it, and {authority} still signs."
-            )
+            format!("The region moves to the CA {other}: all come to trust it, and {authority} still signs.")
         }
         _ => format!(
-            "The region moves to the authority {authority}: all get new certificates, and {other} is still trusted."
+            "The region moves to the CA {authority}: all get new certificates, and {other} is still trusted."
         ),
     }];
     lines.push(format!("{}.", counts(seen)));

@@ -32,25 +32,23 @@ impl Move<'_> {
         let mut folder = AuthorityFolder::open(self.dir).map_err(file::no_authority)?;
         if !folder.fingerprints().iter().any(|one| one == text(seen, "Authority")) {
             return Err(CommandError::because(format!(
-                "the cluster has another authority than the one in {dir}"
+                "the cluster has a different CA from the one in {dir}"
             )));
         }
         if !folder.is_moving() {
             let regions =
                 self.client.json::<Vec<String>>(Request::get("/v1/regions", api::Query::default())).await;
             if regions.map_err(|error| CommandError::request("listing regions", &error))?.value.len() > 1 {
-                return Err(CommandError::because(
-                    "other regions trust this authority, and would not follow",
-                )
-                .hint("Move all of them by hand: see 'nomadctl help production'."));
+                return Err(CommandError::because("other regions trust this CA, and would not follow")
+                    .hint("Move all of them by hand: see 'nomadctl help production'."));
             }
             folder = folder.begin().map_err(CommandError::because)?;
         }
-        ui.print("==> There is a new authority. All agents come to trust it, and get new certificates.");
+        ui.print("==> There is a new CA. All agents come to trust it, and get new certificates.");
         ui.print("    Keep a copy of the new ca.pem, ca-key.pem and ca-link.pem elsewhere.");
         self.await_members(&folder).await?;
         ui.print(&format!(
-            "==> The old authority is still trusted. Next:\n    \
+            "==> The old CA is still trusted. Next:\n    \
              1. nomadctl tls cert renew -dir {dir}\n    \
              2. Copy ca.pem and cli.pem from there to whoever has the old ones.\n    \
              3. nomadctl tls ca rotate -dir {dir} -finish"
@@ -65,11 +63,8 @@ impl Move<'_> {
         if let Some(own) = shown_certificate(self.client.config())
             && folder.is_outdated(&file::read(&own.to_string_lossy())?)
         {
-            return Err(CommandError::because(format!(
-                "{} is a certificate of the old authority",
-                own.display()
-            ))
-            .hint(format!("Run 'nomadctl tls cert renew -dir {dir}' first.")));
+            return Err(CommandError::because(format!("{} is a certificate of the old CA", own.display()))
+                .hint(format!("Run 'nomadctl tls cert renew -dir {dir}' first.")));
         }
         if folder.is_moving() {
             self.await_members(&folder).await?;
@@ -77,7 +72,7 @@ impl Move<'_> {
         }
         self.await_members(&folder).await?;
         let authority = folder.fingerprints().join(" and ");
-        self.context.ui.print(&format!("==> The agents trust only the authority {authority}."));
+        self.context.ui.print(&format!("==> The agents trust only the CA {authority}."));
         self.context.ui.print("    Copy ca.pem to command lines once more, so that they do the same.");
         Ok(Exit::OK)
     }

@@ -12,7 +12,7 @@ use super::file;
 
 /// Create a certificate
 ///
-/// Signs a certificate for a server, a client or the CLI with the authority from `tls ca create`, and writes it with
+/// Signs a certificate for a server, a client or the CLI with the CA from `tls ca create`, and writes it with
 /// its key into the working directory. The CLI looks for cli.pem, cli-key.pem and ca.pem in $XDG_CONFIG_HOME/nomadctl
 /// or ~/.config/nomadctl.
 #[derive(clap::Args, Debug)]
@@ -29,11 +29,11 @@ pub(crate) struct CertCreateArgs {
     #[arg(long)]
     cli: bool,
 
-    /// Certificate of the authority. Default: DOMAIN-agent-ca.pem
+    /// Certificate of the CA. Default: DOMAIN-agent-ca.pem
     #[arg(long, value_name = "path")]
     ca: Option<String>,
 
-    /// Key of the authority. Default: DOMAIN-agent-ca-key.pem
+    /// Key of the CA. Default: DOMAIN-agent-ca-key.pem
     #[arg(long, value_name = "path")]
     key: Option<String>,
 

@@ -15,11 +15,11 @@ use super::file;
 
 /// Set up TLS certificates for this host
 ///
-/// On the first server, it creates a certificate authority, a server certificate and a CLI certificate. On every other
+/// On the first server, it creates a certificate authority (CA), a server certificate and a CLI certificate. On every other
 /// host, it takes a token from 'nomadctl tls token', creates a key that never leaves the host, and gets a certificate
 /// for it. It then prints the tls block for the agent's configuration.
 ///
-/// Back up ca.pem and ca-key.pem. If the directory already has these two files, their authority is used, which lets a
+/// Back up ca.pem and ca-key.pem. If the directory already has these two files, their CA is used, which lets a
 /// new host replace a lost first server.
 #[derive(clap::Args, Debug)]
 pub(crate) struct InitArgs {

@@ -20,7 +20,7 @@ subcommands! {
     pub(super) enum TlsCommand {
         Init(init::InitArgs),
         Token(token::TokenArgs),
-        /// Work with certificate authorities
+        /// Work with certificate authorities (CAs)
         #[command(subcommand)]
         Ca(CaCommand),
         /// Work with the certificates of agents and the CLI

@@ -52,7 +52,7 @@ impl Input {
         for item in items {
             let (name, value) =
                 item.split_once('=').filter(|(name, _)| !name.is_empty()).ok_or_else(|| {
-                    CommandError::because(format!("{item:?} is no item: write it as name=value"))
+                    CommandError::because(format!("{item:?} is not a valid item: write it as name=value"))
                 })?;
             let value = match value.strip_prefix('@') {
                 Some(file) => spec::read_exactly(context, file)?,

@@ -38,7 +38,7 @@ pub(crate) struct ListArgs {
     #[arg(long, value_name = "volume")]
     volume_name: Option<String>,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 }
@@ -66,7 +66,7 @@ pub(crate) struct DeleteArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Id of a claim
+    /// ID of a claim
     #[arg(value_name = "claim")]
     id: String,
 }

@@ -22,7 +22,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 
 /// Create a host volume or a CSI volume
 ///
-/// The input is a volume specification in HCL, or - for stdin. An existing volume with the same id is updated.
+/// The input is a volume specification in HCL, or - for stdin. An existing volume with the same ID is updated.
 #[derive(clap::Args, Debug)]
 pub(crate) struct CreateArgs {
     #[command(flatten)]
@@ -32,11 +32,11 @@ pub(crate) struct CreateArgs {
     #[arg(long)]
     detach: bool,
 
-    /// Id of the host volume to update; overrides the id in the file
+    /// ID of the host volume to update; overrides the ID in the file
     #[arg(long = "id", value_name = "id")]
     volume_id: Option<String>,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
@@ -53,7 +53,7 @@ pub(crate) struct RegisterArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Id of the host volume to update; overrides the id in the file
+    /// ID of the host volume to update; overrides the ID in the file
     #[arg(long = "id", value_name = "id")]
     volume_id: Option<String>,
 

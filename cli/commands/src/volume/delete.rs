@@ -22,7 +22,7 @@ pub(crate) struct DeleteArgs {
     #[command(flatten)]
     secrets: SecretArgs,
 
-    /// Type of the volume: host or csi. Default: that of the volume with this id
+    /// Type of the volume: host or csi. Default: that of the volume with this ID
     #[arg(long = "type", value_name = "type", value_enum)]
     kind: Option<Kind>,
 
@@ -30,7 +30,7 @@ pub(crate) struct DeleteArgs {
     #[arg(long)]
     force: bool,
 
-    /// Volume id; for a host volume, an id prefix is enough
+    /// Volume ID; for a host volume, an ID prefix is enough
     #[arg(value_name = "volume")]
     id: String,
 }

@@ -18,7 +18,7 @@ pub(crate) struct DeregisterArgs {
     #[arg(long)]
     force: bool,
 
-    /// Volume id or id prefix
+    /// Volume ID or ID prefix
     #[arg(value_name = "volume")]
     id: String,
 }

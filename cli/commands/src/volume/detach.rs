@@ -14,11 +14,11 @@ pub(crate) struct DetachArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Volume id or id prefix
+    /// Volume ID or ID prefix
     #[arg(value_name = "volume")]
     id: String,
 
-    /// Node id or id prefix
+    /// Node ID or ID prefix
     #[arg(value_name = "node")]
     node: String,
 }

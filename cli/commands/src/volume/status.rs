@@ -34,7 +34,7 @@ pub(crate) struct StatusArgs {
     #[arg(long = "type", value_name = "type", value_enum)]
     kind: Option<Kind>,
 
-    /// List only volumes on the node with this id or id prefix
+    /// List only volumes on the node with this ID or ID prefix
     #[arg(long, value_name = "node")]
     node: Option<String>,
 
@@ -46,11 +46,11 @@ pub(crate) struct StatusArgs {
     #[arg(long)]
     short: bool,
 
-    /// Show full ids, and also list the volumes that each CSI plugin reports
+    /// Show full IDs, and also list the volumes that each CSI plugin reports
     #[arg(long)]
     verbose: bool,
 
-    /// Volume id or id prefix
+    /// Volume ID or ID prefix
     #[arg(value_name = "volume")]
     id: Option<String>,
 }

@@ -14,7 +14,7 @@ pub(crate) struct AddArgs {
     #[command(flatten)]
     ask: AskArgs,
 
-    /// Name or id prefix of the node to copy
+    /// Name or ID prefix of the node to copy
     #[arg(long, value_name = "node")]
     like: Option<String>,
 

@@ -29,7 +29,7 @@ pub(super) struct AskArgs {
     #[arg(long, value_name = "file")]
     snapshot: Option<PathBuf>,
 
-    /// Show every change, and full ids
+    /// Show every change, and full IDs
     #[arg(long)]
     verbose: bool,
 }
@@ -66,7 +66,7 @@ impl AskArgs {
         namespace: Option<&str>,
     ) -> Result<Reply<WhatIfView>, CommandError> {
         let saved = archive::load(path)
-            .map_err(|error| CommandError::failed(format!("Error reading the saved state: {error}")))?;
+            .map_err(|error| CommandError::failed(format!("Error reading the snapshot: {error}")))?;
         let (state, region) = (saved.state, saved.meta.region);
         let given = namespace.or(self.global.namespace.as_deref());
         let namespace = DraftNamespace { name: given.unwrap_or("default"), given: given.is_some() };

@@ -14,7 +14,7 @@ pub(crate) struct ScaleArgs {
     #[command(flatten)]
     ask: AskArgs,
 
-    /// Id of the job
+    /// ID of the job
     #[arg(value_name = "job")]
     job: String,
 

@@ -24,7 +24,7 @@ pub(super) struct SelectArgs {
     #[arg(long, value_name = "pool")]
     node_pool: Option<String>,
 
-    /// Node names or id prefixes
+    /// Node names or ID prefixes
     #[arg(value_name = "node")]
     nodes: Vec<String>,
 }

@@ -219,7 +219,8 @@ impl AgentArgs {
             config.acl.replication_token = primitives::Secret::new(token.clone());
         }
         if let Some(text) = &self.retry_interval {
-            let wrong = |_| ConfigError::Invalid(format!("-retry-interval: {text:?} is no duration"));
+            let wrong =
+                |_| ConfigError::Invalid(format!("-retry-interval: {text:?} is not a valid duration"));
             config.server.join.retry_interval = text.parse().map_err(wrong)?;
         }
         if let Some(token) = &self.client_intro_token {

@@ -47,7 +47,7 @@ pub(crate) fn full_disk_of_a_server() {
         chance.pause(Duration::from_secs(2));
         std::fs::remove_file(data.join("filler")).unwrap();
         drop(filler);
-        eventually(SETTLE, || hosts.server_log(full).contains("has room again").then_some(()));
+        eventually(SETTLE, || hosts.server_log(full).contains("has free space again").then_some(()));
         assert!(!hosts.server_log(full).contains("raft recover"), "the others are well");
         hosts.await_health(full);
     });

@@ -67,7 +67,7 @@ pub enum WhatIfError {
     #[error("no node has the name or id {0:?}")]
     NodeNotFound(String),
     /// An id begins so for several nodes.
-    #[error("the ids of several nodes begin with {0:?}")]
+    #[error("several nodes have the ID prefix {0:?}")]
     SeveralNodes(String),
     /// Too many nodes, or none, are to be added.
     #[error("{0} nodes cannot be added: between 1 and {MAX_NODES} can")]

@@ -76,7 +76,7 @@ fn a_client_that_leaves_in_order_is_no_alarm_nor_is_a_job_without_room_once_all_
     let lines = notices(&before, &left, &applied(changes));
     assert!(lines.iter().all(|line| !line.needs_attention), "{lines:?}");
     assert_eq!(lines[0].text, format!("client {} has left", node(1).name));
-    assert!(lines[1].text.starts_with("job web finds no room"), "{lines:?}");
+    assert!(lines[1].text.starts_with("job web finds no capacity"), "{lines:?}");
 
     add_node(&mut cluster, 1);
     let back = Arc::clone(&cluster.state);
@@ -127,7 +127,7 @@ fn a_service_without_room_is_told_with_the_main_reason_and_a_queue_is_not() {
         &first,
         id(1),
         &expect![
-            "! job web finds no room for 3 of group api (memory: 9 of 42 nodes); see 'nomadctl explain job web'"
+            "! job web finds no capacity for 3 of group api (memory: 9 of 42 nodes); see 'nomadctl explain job web'"
         ],
     );
     let again = state(vec![blocked(1, JobKind::Service), blocked(2, JobKind::Service)]);
@@ -142,7 +142,7 @@ fn a_service_without_room_is_told_with_the_main_reason_and_a_queue_is_not() {
         &state(vec![Eval { failed, ..blocked(1, JobKind::Service) }]),
         id(1),
         &expect![
-            "! job web finds no room for 1 of group api (missing drivers); see 'nomadctl explain job web'"
+            "! job web finds no capacity for 1 of group api (missing drivers); see 'nomadctl explain job web'"
         ],
     );
 }

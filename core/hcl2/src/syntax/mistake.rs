@@ -166,7 +166,10 @@ fn foreign_sequence(place: &ParseFailure<'_>, from: usize) -> Option<Mistake> {
             parse_expr(inner).is_ok()
         };
         if !is_template {
-            let detail = format!("\"{}…\" opens a template sequence, and what follows is none.", &rest[..2]);
+            let detail = format!(
+                "\"{}…\" opens a template sequence, and what follows is not a valid one.",
+                &rest[..2]
+            );
             let range = start..start + 2;
             return Some(Mistake {
                 range,
@@ -255,7 +258,7 @@ fn escape(place: &ParseFailure<'_>) -> Option<Mistake> {
     let known = place.message.contains("invalid escape sequence") || place.message.contains("hex code");
     let start = place.before().rfind('\\').filter(|_| known)?;
     let sequence: String = place.text[start..].chars().take(2).collect();
-    let detail = format!("\"{sequence}\" is no escape sequence.");
+    let detail = format!("\"{sequence}\" is not a valid escape sequence.");
     let help = "write a backslash as \\\\, or the whole text as a heredoc".to_owned();
     Some(Mistake { range: start..start + sequence.len(), summary: "Invalid escape sequence", detail, help })
 }

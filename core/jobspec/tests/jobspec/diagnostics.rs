@@ -180,13 +180,13 @@ fn common_mistakes_say_what_to_write() {
           Extra characters after interpolation expression: A template sequence holds an expression, and "d" cannot stand here in one.
           write `$${` instead of `${` for text that somebody else reads, such as a shell; `%%{` for `%{`
         A = "C:\data"
-          Invalid escape sequence: "\d" is no escape sequence.
+          Invalid escape sequence: "\d" is not a valid escape sequence.
           write a backslash as \\, or the whole text as a heredoc
         A = "C:\Users"
-          Invalid escape sequence: "\U" is no escape sequence.
+          Invalid escape sequence: "\U" is not a valid escape sequence.
           write a backslash as \\, or the whole text as a heredoc
         A = "%{http_code}"
-          Invalid template sequence: "%{…" opens a template sequence, and what follows is none.
+          Invalid template sequence: "%{…" opens a template sequence, and what follows is not a valid one.
           write `$${` instead of `${` for text that somebody else reads, such as a shell; `%%{` for `%{`
         A = <<E
         ${PORT:-80}
@@ -196,12 +196,12 @@ fn common_mistakes_say_what_to_write() {
         A = <<E
         ${a} ${#B[@]}
         E
-          Invalid template sequence: "${…" opens a template sequence, and what follows is none.
+          Invalid template sequence: "${…" opens a template sequence, and what follows is not a valid one.
           write `$${` instead of `${` for text that somebody else reads, such as a shell; `%%{` for `%{`
         A = <<E
         %{ if true }curl -w '%{http_code}'%{ endif }
         E
-          Invalid template sequence: "%{…" opens a template sequence, and what follows is none.
+          Invalid template sequence: "%{…" opens a template sequence, and what follows is not a valid one.
           write `$${` instead of `${` for text that somebody else reads, such as a shell; `%%{` for `%{`
         count = 1
           Invalid label: The label of a block is plain text; it cannot hold a template sequence.

@@ -253,10 +253,10 @@ pub enum ApplyError {
         wanted: u32,
     },
     /// A restore has too many bytes.
-    #[error("the state to restore is too large")]
+    #[error("the snapshot to restore is too large")]
     RestoreTooLarge,
     /// The pieces of a restore are no state.
-    #[error("the state to restore is damaged: {0}")]
+    #[error("the snapshot to restore is damaged: {0}")]
     RestoreDamaged(String),
     /// Something that is always there cannot be changed.
     #[error("{0} cannot be modified")]

@@ -28,7 +28,7 @@ pub enum ReadError {
     #[error("cannot read snapshot")]
     Io(#[from] std::io::Error),
     /// It does not begin as snapshots do.
-    #[error("this is no snapshot of a state")]
+    #[error("this is not a valid snapshot")]
     NoSnapshot,
     /// It holds what only newer versions know.
     #[error(

@@ -51,7 +51,7 @@ impl Source {
         let (found, rest) = split_forced(&detected);
         let (rest, subdir) = split_subdir(rest);
         let mut address = Address::parse(&rest)
-            .ok_or_else(|| FetchError::Unusable(format!("{text:?} is no address to download from")))?;
+            .ok_or_else(|| FetchError::Unusable(format!("{text:?} is not a valid download URL")))?;
         let getter = getter(forced.or(found).unwrap_or(&address.scheme))?;
         // `s3` names who fetches; the other side speaks HTTP.
         if getter == Getter::S3 && address.scheme == "s3" {
@@ -66,7 +66,7 @@ impl Source {
         let named = address.take("filename").filter(|name| !name.is_empty());
         let file_name = named.unwrap_or_else(|| address.base_name());
         if file_name.contains('/') || matches!(file_name.as_str(), "." | "..") {
-            return Err(FetchError::Unusable(format!("{file_name:?} is no name of a file")));
+            return Err(FetchError::Unusable(format!("{file_name:?} is not a valid file name")));
         }
         Ok(Self { getter, address, subdir, packing, checksum, file_name })
     }
@@ -155,9 +155,9 @@ mod tests {
             ("/srv/x.xz", "File file:///srv/x.xz sub= Some(One(Xz)) sum= name=x.xz"),
             ("ftp://a/b", "download not supported for scheme \"ftp\""),
             ("hg::http://a/b", "artifacts by \"hg\" are not supported; http, https, git, s3 and file are"),
-            ("https://a.b/x?filename=../y", "\"../y\" is no name of a file"),
+            ("https://a.b/x?filename=../y", "\"../y\" is not a valid file name"),
             ("https://a.b/x?archive=rar", "archive \"rar\" is not known"),
-            ("", "\"\" is no address to download from"),
+            ("", "\"\" is not a valid download URL"),
         ] {
             assert_eq!(read(text), expected, "{text}");
         }

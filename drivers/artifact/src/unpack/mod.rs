@@ -33,7 +33,7 @@ pub(crate) fn unpack(
     let read = BufReader::with_capacity(1 << 16, file);
     match packing {
         Packing::One(coding) if mode != Mode::File => Err(FetchError::Unusable(format!(
-            "a file packed by {coding} is no directory: use mode = \"file\", or the option archive = \"false\""
+            "a file packed by {coding} is not a directory: use mode = \"file\", or the option archive = \"false\""
         ))),
         Packing::One(coding) => {
             let mut tree = Tree::create(to, limits)?;

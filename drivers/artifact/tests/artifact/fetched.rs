@@ -80,7 +80,7 @@ fn archives() {
     assert_eq!(host.fetch_as(&at("x.gz"), Mode::File, "web/local/in/y", &[]), "in/y=one");
     assert_eq!(host.fetch_as(&at("x.xz"), Mode::File, "web/local/z", &[]), "in/y=one z=hello");
     let text = host.fetch(&at("x.gz"));
-    assert!(text.starts_with("never: a file packed by gzip is no directory"), "{text}");
+    assert!(text.starts_with("never: a file packed by gzip is not a directory"), "{text}");
     let mode = std::fs::metadata(host.local().join("in/y")).expect("file").mode() & 0o7777;
     assert_eq!(mode, 0o644);
 }

@@ -69,7 +69,7 @@ impl Config {
             |text: &str| text.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'_' | b'-' | b'.'));
         for (key, value) in [("emulator", &emulator), ("machine_type", &machine_type)] {
             if !plain(value) {
-                wrong(key, format!("{value:?} is no name"));
+                wrong(key, format!("{value:?} is not a valid name"));
             }
         }
         let mut port_map = BTreeMap::new();

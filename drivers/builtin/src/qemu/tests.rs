@@ -56,7 +56,7 @@ fn mistakes_are_named_with_their_place() {
     assert_eq!(
         error(json!({ "image_path": "x", "accelerator": "xen", "machine_type": "pc,usb=on" })),
         "config.accelerator: expected one of tcg, kvm, found \"xen\"; \
-         config.machine_type: \"pc,usb=on\" is no name"
+         config.machine_type: \"pc,usb=on\" is not a valid name"
     );
     let error = QemuSettings::decode(&block(json!({ "image_path": [] }))).expect_err("a mistake").to_string();
     assert_eq!(error, "config.image_path: unknown key \"image_path\", did you mean \"image_paths\"?");

@@ -17,7 +17,7 @@ pub(crate) struct AllocPaths {
 
 /// A task's name that cannot be the name of its directory.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("task name {0:?} cannot be the name of a directory")]
+#[error("task name {0:?} is not a valid directory name")]
 pub(crate) struct BadTaskName(pub String);
 
 impl AllocPaths {

@@ -38,7 +38,9 @@ pub(crate) fn unpack(from: impl Read, into: &Path, max_bytes: u64) -> io::Result
         if !plain || path.components().count() > MAX_DEPTH + 4 {
             return Err(refused(&path, "its path leads somewhere else"));
         }
-        left = left.checked_sub(entry.size()).ok_or_else(|| refused(&path, "there is no room for it"))?;
+        left = left
+            .checked_sub(entry.size())
+            .ok_or_else(|| refused(&path, "there is not enough disk space for it"))?;
         add(&root, &path, &mut entry)?;
     }
     Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the data ends too early"))

@@ -49,7 +49,7 @@ pub(super) enum PluginError {
     Reserved(String),
     #[error("cannot run the plugin")]
     Run(#[from] std::io::Error),
-    #[error("the plugin did not finish within {TIMEOUT:?}")]
+    #[error("the plugin timed out after {TIMEOUT:?}")]
     Timeout,
     #[error("the plugin did not print the expected JSON, of at most {MAX_OUTPUT} bytes")]
     Output,

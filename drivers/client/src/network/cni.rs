@@ -181,7 +181,7 @@ async fn call(
         child.wait_with_output().await
     };
     let output = tokio::time::timeout(PATIENCE, answered).await;
-    let output = output.map_err(|_| failed(format!("no answer within {PATIENCE:?}")))?;
+    let output = output.map_err(|_| failed(format!("timeout: no answer within {PATIENCE:?}")))?;
     let output = output.map_err(|error| failed(error.to_string()))?;
     let answer: Value = serde_json::from_slice(&output.stdout).unwrap_or(Value::Null);
     if output.status.success() {

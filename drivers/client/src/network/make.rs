@@ -25,7 +25,7 @@ pub(crate) enum MakeError {
     #[error("there is no network mode {0:?}")]
     Mode(String),
     /// A port is on something that is no address.
-    #[error("port {0:?}: host address {1:?} is no IP address")]
+    #[error("port {0:?}: host address {1:?} is not a valid IP address")]
     HostAddress(String, String),
     /// A port is on an address of IPv6, and the bridge does not speak it.
     #[error(

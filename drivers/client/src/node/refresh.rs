@@ -72,8 +72,8 @@ fn without_room(mut drivers: BTreeMap<Name, DriverInfo>, why: &Name) -> BTreeMap
 /// Says why a node takes no new allocations, or that it does again.
 fn event_of_room(why: Option<&Name>) -> NodeEvent {
     let message = match why {
-        Some(why) => format!("No new allocations until there is room: {why}"),
-        None => "The disk has room again: new allocations are taken".to_owned(),
+        Some(why) => format!("No new allocations until there is disk space: {why}"),
+        None => "The disk has free space again: new allocations are taken".to_owned(),
     };
     NodeEvent {
         time: clock::now(),

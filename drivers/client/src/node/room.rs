@@ -42,12 +42,12 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
             match &now {
                 Some(why) => {
                     tracing::error!(
-                        "{why}: this node takes no new allocations, and goes on by itself once there is room"
+                        "{why}: this node takes no new allocations, and goes on by itself once there is disk space"
                     );
                     // What has ended may be all that takes room; without an engine the client ends.
                     let _ = engine.send(Message::CollectGarbage).await;
                 }
-                None => tracing::info!("the disk has room again: this node takes allocations"),
+                None => tracing::info!("the disk has free space again: this node takes allocations"),
             }
             shared.node.shortage.send_replace(now);
         }

@@ -139,7 +139,7 @@ pub(super) async fn make(shared: &Shared, alloc: AllocId, spec: &CheckSpec) -> O
             asking => ask_for(asking).await,
         }
     };
-    let late = |_| Outcome::failed(format!("no answer within {} ms", spec.timeout.as_millis()));
+    let late = |_| Outcome::failed(format!("timeout: no answer within {} ms", spec.timeout.as_millis()));
     tokio::time::timeout(spec.timeout, made).await.unwrap_or_else(late)
 }
 

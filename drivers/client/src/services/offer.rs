@@ -183,7 +183,9 @@ impl Owned<'_> {
         let service = self.service;
         let name = self.scope.text(&service.name);
         if !is_label(&name) {
-            return Err(format!("{name:?} is no name of a service: letters, digits and hyphens, at most 63"));
+            return Err(format!(
+                "{name:?} is not a valid service name: letters, digits and hyphens, at most 63"
+            ));
         }
         let label = self.scope.text(&service.port_label);
         let fixed = self.scope.text(&service.address);

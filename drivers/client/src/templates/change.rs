@@ -147,7 +147,7 @@ async fn run(shared: &Arc<Shared>, context: &AllocContext, notes: &Notes, script
             return notes.note(template_event(format!("Template successfully ran script {called}"))).await;
         }
         Ok(Err(problem)) => problem,
-        Err(_) => format!("it took longer than {}", script.timeout),
+        Err(_) => format!("it timed out after {}", script.timeout),
     };
     notes.note(hook_failure(format!("Template ran script {called} on change but {problem}"))).await;
     if script.fail_on_error {

@@ -39,7 +39,7 @@ pub enum PluginError {
     #[error("plugin mkdir: {0}")]
     Parameter(String),
     /// The id of a volume cannot be the name of a directory.
-    #[error("volume id {0:?} cannot be the name of a directory")]
+    #[error("volume id {0:?} is not a valid directory name")]
     Id(String),
     /// The directory cannot be made or removed.
     #[error("plugin mkdir: {path}", path = path.display())]
@@ -164,7 +164,7 @@ fn own_dir(settings: &VolumeSettings, volume: &DynamicVolume) -> Result<PathBuf,
 fn make_dir(path: &Path, volume: &DynamicVolume) -> Result<Made, PluginError> {
     let (mut mode, mut uid, mut gid) = (0o700, None, None);
     for (key, value) in &volume.parameters {
-        let wrong = || PluginError::Parameter(format!("{key} = {value:?} is no number"));
+        let wrong = || PluginError::Parameter(format!("{key} = {value:?} is not a valid number"));
         match key.as_str() {
             "mode" => mode = u32::from_str_radix(value, 8).map_err(|_| wrong())? & 0o7777,
             "uid" => uid = Some(value.parse().map_err(|_| wrong())?),
@@ -241,7 +241,7 @@ async fn execute(
     command.env("DHV_PLUGIN_DIR", &settings.plugin_dir);
     let output = command.stdin(Stdio::null()).kill_on_drop(true).output();
     let output = tokio::time::timeout(PATIENCE, output).await;
-    let output = output.map_err(|_| failed(format!("no answer within {PATIENCE:?}")))?;
+    let output = output.map_err(|_| failed(format!("timeout: no answer within {PATIENCE:?}")))?;
     let output = output.map_err(|error| failed(error.to_string()))?;
     if !output.status.success() {
         let text = String::from_utf8_lossy(&output.stderr);

@@ -24,7 +24,7 @@ pub enum VolumeError {
     #[error("this node has {MAX_VOLUMES} volumes already")]
     TooMany,
     /// The path to register is not a directory.
-    #[error("{path} is no directory of this node", path = path.display())]
+    #[error("{path} is not a directory of this node", path = path.display())]
     NoDirectory {
         /// The path.
         path: PathBuf,

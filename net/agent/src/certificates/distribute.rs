@@ -49,7 +49,7 @@ pub(crate) async fn run(trust: Arc<Trust>, server: Server) {
         if let Some(saved) = server.restored_authority()
             && let Err(error) = take_back(&server, &saved)
         {
-            tracing::error!(%error, "the authority of the restored state cannot be used");
+            tracing::error!(%error, "the CA of the restored snapshot cannot be used");
         }
         let is_busy = match Authority::kept_in(&server.keyring()) {
             Ok(Some(authority)) => tend(&trust, &server, &authority, &mut given).await,
@@ -77,7 +77,7 @@ fn take_back(server: &Server, saved: &[u8]) -> Result<(), CertificateError> {
     };
     tracing::info!(
         authority = fingerprint(&next.bundle()),
-        "the region goes back to the authority of the restored state; 'nomadctl tls ca rotate' ends the trust in the other one"
+        "the region goes back to the CA of the restored snapshot; 'nomadctl tls ca rotate' stops trusting the other one"
     );
     next.keep(&server.keyring())
 }
@@ -140,7 +140,7 @@ async fn tend(
                 server.change_standing(|told| told.clients.push(node));
             }
             Err(Failure { why, for_good }) => {
-                tracing::debug!(%node, why, "a client does not follow the authority of its region");
+                tracing::debug!(%node, why, "a client does not follow the CA of its region");
                 one.refused = for_good.then(|| (authority.revision, why.clone()));
                 server.change_standing(|told| told.behind.push((node, why)));
             }

@@ -13,7 +13,7 @@ use trust::{Authority, Trust, each, fingerprint};
 
 /// Members that have not followed are named up to this number.
 const NAMED: usize = 100;
-const NO_SERVER: &str = "this agent is no server";
+const NO_SERVER: &str = "this agent is not a server";
 
 /// Returns the progress of the region's rollover, as the leader knows it.
 pub(crate) async fn rollover(server: Option<&Server>) -> Result<Rollover, String> {
@@ -41,7 +41,7 @@ pub(crate) async fn step(
         let next = authority.after(step, SystemTime::now()).map_err(|error| error.to_string())?;
         next.keep(&server.keyring()).map_err(|error| error.to_string())?;
         let stage = next.authorities().stage;
-        tracing::info!(?stage, left_behind = behind.len(), "the region is moving to another authority");
+        tracing::info!(?stage, left_behind = behind.len(), "the region is moving to another CA");
         server.level_authority(next.revision).await;
         server.authority_changed();
     }
@@ -50,7 +50,7 @@ pub(crate) async fn step(
 
 fn authority_of(server: &Server) -> Result<Authority, String> {
     let authority = Authority::kept_in(&server.keyring()).map_err(|error| error.to_string())?;
-    Ok(authority.ok_or("this server has no authority yet")?)
+    Ok(authority.ok_or("this server has no CA yet")?)
 }
 
 /// Returns the members' progress in following a revision of the authorities, which are given as PEM text.

@@ -96,7 +96,7 @@ pub async fn send_order(order: &Order, http_port: Option<u16>) -> Result<String,
         stream.write_all(line.as_bytes()).await?;
         read_line(&mut stream).await
     };
-    let late = |_| io::Error::new(io::ErrorKind::TimedOut, "it took too long");
+    let late = |_| io::Error::new(io::ErrorKind::TimedOut, "it timed out");
     let answer = tokio::time::timeout(PATIENCE, talk).await.map_err(late)??;
     let answer: Result<String, String> = serde_json::from_str(&answer).map_err(io::Error::from)?;
     answer.map_err(ControlError::Refused)

@@ -58,24 +58,24 @@ impl Files {
             return Err("it is for another key, role or region".to_owned());
         }
         if !self.is_vouched_for(chain, &self.ca) {
-            return Err("no authority in tls.ca_file has signed it".to_owned());
+            return Err("no CA in tls.ca_file has signed it".to_owned());
         }
         let Some(wanted) = wanted else { return Ok(()) };
         let (chain, wanted): (Vec<String>, Vec<String>) = (each(chain).collect(), each(wanted).collect());
         let ([own, link], Some((first, others))) = (chain.as_slice(), wanted.split_first()) else {
-            return Err("no authority has vouched for a new one".to_owned());
+            return Err("no CA has vouched for a new one".to_owned());
         };
         let trusted: Vec<String> = each(&self.ca).collect();
         // If the certificate counts with the link and not without it, a trusted authority has signed the link.
         let is_vouched = is_link_to(link, first) && !self.is_vouched_for(own, &self.ca);
         if !(is_vouched || trusted.contains(first)) || !others.iter().all(|one| trusted.contains(one)) {
-            return Err("no authority in tls.ca_file has vouched for the new one".to_owned());
+            return Err("no CA in tls.ca_file has vouched for the new one".to_owned());
         }
         if !self.is_vouched_for(own, first) {
-            return Err("the new authority has not signed the certificate".to_owned());
+            return Err("the new CA has not signed the certificate".to_owned());
         }
         if !trusted.iter().all(|one| wanted.contains(one) || self.has_left(one)) {
-            return Err("tls.ca_file holds an authority that the servers do not know".to_owned());
+            return Err("tls.ca_file holds a CA that the servers do not know".to_owned());
         }
         Ok(())
     }
@@ -105,7 +105,7 @@ impl Files {
 }
 
 /// The reason that an agent that signs certificates itself does not follow others.
-pub const HAS_KEY: &str = "it has an authority's key itself: copy ca-link.pem, ca.pem and ca-key.pem there from the server that has the new ones";
+pub const HAS_KEY: &str = "it has a CA's key itself: copy ca-link.pem, ca.pem and ca-key.pem there from the server that has the new ones";
 
 #[cfg(test)]
 mod tests {

@@ -90,7 +90,7 @@ async fn renew(backend: &AgentBackend, config: &AgentConfig, wanted: Option<&str
         match install(backend, config, &certificate, wanted) {
             Ok(()) => tracing::info!(file, "this agent has got a new certificate"),
             Err(error) if wanted.is_some() => {
-                tracing::warn!(address, error, "this agent cannot follow its region to a new authority");
+                tracing::warn!(address, error, "this agent cannot follow its region to a new CA");
                 continue;
             }
             Err(error) => tracing::warn!(

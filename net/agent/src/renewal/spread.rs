@@ -60,7 +60,7 @@ pub(crate) async fn run(backend: Arc<AgentBackend>, server: Server) {
         }
         if answers.authorities != authorities {
             if let Err(error) = backend.reload.use_certificates(&config) {
-                tracing::warn!(error = with_causes(&error), "the new authority cannot be used");
+                tracing::warn!(error = with_causes(&error), "the new CA cannot be used");
                 continue;
             }
             answers = Answers { authorities, ..Answers::default() };
@@ -82,10 +82,10 @@ async fn tell_servers(backend: &AgentBackend, server: &Server, answers: &mut Ans
         match exchange::answer(backend.pass_to(&other.address, request)).await {
             Ok(_) => answers.servers.push(other.number),
             Err(Failure { why, for_good: true }) => {
-                tracing::warn!(why, "server {} does not follow the new authority", other.name)
+                tracing::warn!(why, "server {} does not follow the new CA", other.name)
             }
             Err(Failure { why, for_good: false }) => {
-                tracing::debug!(why, "server {} has yet to follow the new authority", other.name)
+                tracing::debug!(why, "server {} has yet to follow the new CA", other.name)
             }
         }
     }
@@ -158,7 +158,7 @@ pub(crate) fn hear(backend: &AgentBackend, announced: &str) -> Result<(), ApiErr
     }
     if files.is_finished_by(&authorities) {
         files.trust(&config.tls, &authorities).map_err(ApiError::internal)?;
-        tracing::info!("this agent no longer trusts the old authority of its region");
+        tracing::info!("this agent no longer trusts the old CA of its region");
     } else if !(is_known && files.has_moved()) {
         announce_here(backend, authorities);
         return Err(ApiError::new(

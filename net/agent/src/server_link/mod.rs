@@ -275,7 +275,7 @@ impl QuicLink {
                 Err(CallFailure::Unavailable(error.to_string()))
             }
             Err(_) => {
-                self.drop_connection(&connection, "a call took too long");
+                self.drop_connection(&connection, "a call timed out");
                 Err(CallFailure::Unavailable(format!("no answer within {CALL_LIMIT:?}")))
             }
         }

@@ -79,7 +79,7 @@ fn the_manual_says_who_gets_in() {
         ("member", "anywhere", "a certificate of 300 days", shows(true, DAY * 300, false)),
         ("forgotten member", "anywhere", "a certificate of 300 days", shows(false, DAY * 300, false)),
         ("anybody", "anywhere", "an expired certificate", shows(true, DAY * 400, false)),
-        ("anybody", "anywhere", "a certificate of the last authority", shows(true, DAY, true)),
+        ("anybody", "anywhere", "a certificate of the last CA", shows(true, DAY, true)),
         ("root", "the server itself", "nothing", invites(Inviter::OwnSocket)),
         ("operator", "anywhere", "a management token", ["-", invites(Inviter::Management)[1]]),
         ("anybody else", "anywhere", "nothing", invites(Inviter::Other)),

@@ -55,7 +55,7 @@ async fn handshake(
     config: &Arc<ClientConfig>,
 ) -> Result<Box<dyn Stream>, ConnectFailure> {
     let name = ServerName::try_from(name.to_owned())
-        .map_err(|_| ConnectFailure::Tls(format!("{name:?} is no server name")))?;
+        .map_err(|_| ConnectFailure::Tls(format!("{name:?} is not a valid server name")))?;
     let connecting = TlsConnector::from(config.clone()).connect(name, stream);
     match tokio::time::timeout(LIMIT, connecting).await {
         Err(_) => Err(ConnectFailure::Timeout),

@@ -168,6 +168,6 @@ fn text(what: &'static str, path: &Path) -> Result<String, TlsSetupError> {
     String::from_utf8(read(what, path)?).map_err(|_| TlsSetupError::Pem {
         what,
         path: path.to_owned(),
-        reason: "it is no text".to_owned(),
+        reason: "it is not text".to_owned(),
     })
 }

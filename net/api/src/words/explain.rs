@@ -30,7 +30,8 @@ pub fn nowhere(kind: &str, group: &GroupExplainedView) -> String {
 #[must_use]
 pub fn nodes_checked(metric: &Metric) -> String {
     let mut text = format!("{} checked", nodes_text(metric.nodes_evaluated));
-    for (nodes, what) in [(metric.nodes_filtered, "ruled out"), (metric.nodes_exhausted, "without room")] {
+    for (nodes, what) in [(metric.nodes_filtered, "ruled out"), (metric.nodes_exhausted, "without capacity")]
+    {
         if nodes > 0 {
             text.push_str(&format!(", {nodes} {what}"));
         }

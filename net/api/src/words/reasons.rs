@@ -75,7 +75,7 @@ pub fn near_reason(miss: &NearMiss) -> String {
     let mut text = if miss.exhausted && matches!(reason.as_str(), "cpu" | "cores" | "memory" | "disk") {
         format!("Not enough {} on {nodes}", dimension_name(reason))
     } else if miss.exhausted {
-        format!("No room on {nodes} ({reason})")
+        format!("No capacity on {nodes} ({reason})")
     } else {
         format!("Constraint {reason:?} rules out {nodes}")
     };
@@ -204,7 +204,7 @@ mod tests {
             "NearestMiss":null}"#);
         assert_eq!(
             text,
-            "Group \"g\": 9 nodes checked, 7 ruled out, 2 without room\n  5 nodes failed constraint \
+            "Group \"g\": 9 nodes checked, 7 ruled out, 2 without capacity\n  5 nodes failed constraint \
              \"${attr.cpu.arch} = arm64\"\n  2 nodes not enough memory (task \"t\" asks 1980000 MiB)\n  2 nodes \
              without drivers"
         );
@@ -231,12 +231,12 @@ mod tests {
                "NodeName":"client-3","HeldBy":"web"}]}"#);
         assert_eq!(
             text,
-            "Group \"g\": 9 nodes checked, 7 ruled out, 2 without room\n  Constraint \
+            "Group \"g\": 9 nodes checked, 7 ruled out, 2 without capacity\n  Constraint \
              \"${attr.kernel.name} = windows\" rules out 5 nodes; the closest is client-1, which has \
              \"linux\"; without it 4 nodes would fit\n  Constraint \"missing drivers\" rules out 2 nodes; the \
              closest is client-1, which lacks \"docker\"; this is not the only obstacle\n  \
              Not enough memory on 2 nodes; the closest is client-2, which is 120 MiB short; \
-             asking for 1928 instead of 2048 MiB would make it fit\n  No room on 1 node (network: reserved port \
+             asking for 1928 instead of 2048 MiB would make it fit\n  No capacity on 1 node (network: reserved port \
              collision http=80); the closest is client-3, which has reserved it for job \"web\""
         );
     }

@@ -12,8 +12,8 @@ pub fn what_if_summary(view: &WhatIfView) -> String {
         (view.replaced, "would be replaced where it is"),
         (view.started, "would start"),
         (view.stopped, "would end"),
-        (waiting, "would find no room"),
-        (unchanged.map(|group| group.queued).sum(), "would still wait for room"),
+        (waiting, "would find no capacity"),
+        (unchanged.map(|group| group.queued).sum(), "would still wait for capacity"),
     ];
     let lines: Vec<String> = counts
         .into_iter()

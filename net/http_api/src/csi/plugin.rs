@@ -77,7 +77,9 @@ impl<'a, C: Cluster> Plugin<'a, C> {
         let body = serde_json::to_string(&request).map_err(|error| CsiError::rejected(error.to_string()))?;
         let unreachable = |why: &str| CsiError::transient(format!("cannot reach node {node}: {why}"));
         let answer = timeout(CALL_LIMIT, ask_node(self.backend, node, "csi", body)).await;
-        answer.map_err(|_| unreachable("no answer in time"))?.map_err(|error| unreachable(error.text()))?
+        answer
+            .map_err(|_| unreachable("the request timed out"))?
+            .map_err(|error| unreachable(error.text()))?
     }
 
     /// Sends a request to a node, and retries while that may help.

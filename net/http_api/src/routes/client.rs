@@ -159,7 +159,7 @@ fn changes(meta: Option<&Value>) -> Result<BTreeMap<String, Option<String>>, Api
         let value = match value {
             Value::Null => None,
             Value::String(text) => Some(text.clone()),
-            _ => return Err(ApiError::bad_request(format!("the value of {key:?} is no text"))),
+            _ => return Err(ApiError::bad_request(format!("the value of {key:?} is not a string"))),
         };
         changes.insert(key.clone(), value);
     }

@@ -233,13 +233,13 @@ async fn greet<C: Cluster>(call: &mut Call<C>, socket: &mut WebSocket) -> Result
     let first = tokio::time::timeout(HANDSHAKE_LIMIT, socket.recv()).await;
     let text = match first {
         Ok(Some(Ok(Message::Text(text)))) => text,
-        Ok(_) => return Err(ApiError::bad_request("the first message is no handshake")),
-        Err(_) => return Err(ApiError::bad_request("the handshake took too long")),
+        Ok(_) => return Err(ApiError::bad_request("the first message is not a handshake")),
+        Err(_) => return Err(ApiError::bad_request("the handshake timed out")),
     };
     let token = handshake(text.as_bytes()).map_err(ApiError::bad_request)?;
     if let Some(token) = Token::new(&token) {
         let value = HeaderValue::try_from(token.secret())
-            .map_err(|_| ApiError::bad_request("the token is no header value"))?;
+            .map_err(|_| ApiError::bad_request("the token is not a valid header value"))?;
         call.parts.headers.insert(HeaderName::from_static(TOKEN_HEADER), value);
         call.authorized = call.authorized.again(&*call.backend, Some(token)).await?;
     }

@@ -94,7 +94,8 @@ async fn report<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     if let Some(reply) = answered_elsewhere(&mut call).await? {
         return Ok(reply);
     }
-    let client = call.backend.local_client().ok_or_else(|| ApiError::internal("this agent is no client"))?;
+    let client =
+        call.backend.local_client().ok_or_else(|| ApiError::internal("this agent is not a client"))?;
     let allocs = client.foreign_allocs().await.map_err(ApiError::internal)?;
     let bytes = codec::encode_allocs(&allocs).map_err(|error| ApiError::internal(error.to_string()))?;
     Ok(Reply::new(ReplyBody::Bytes("application/msgpack", bytes.into())))

@@ -147,7 +147,8 @@ async fn carry_out<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     if let Some(reply) = answered_elsewhere(&mut call).await? {
         return Ok(reply);
     }
-    let client = call.backend.local_client().ok_or_else(|| ApiError::internal("this agent is no client"))?;
+    let client =
+        call.backend.local_client().ok_or_else(|| ApiError::internal("this agent is not a client"))?;
     if call.param("action") == "csi" {
         let request = serde_json::from_slice(&call.take_body().await?);
         let request = request.map_err(|error| ApiError::bad_request(error.to_string()))?;

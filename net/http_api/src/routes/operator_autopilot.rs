@@ -46,8 +46,9 @@ async fn configuration<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 /// `PUT /v1/operator/autopilot/configuration`: what is not given stays as it is.
 async fn configure<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let body = call.take_json().await?;
-    let fields =
-        body.as_object().ok_or_else(|| ApiError::bad_request("Error parsing autopilot config: no object"))?;
+    let fields = body
+        .as_object()
+        .ok_or_else(|| ApiError::bad_request("Error parsing autopilot config: not an object"))?;
     let mut config = AutopilotConfig::clone(&call.backend.snapshot().autopilot);
     change(&mut config, fields)?;
     let cas = call.query.raw.get("cas").map(str::parse).transpose();

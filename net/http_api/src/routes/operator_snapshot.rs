@@ -40,7 +40,7 @@ fn key_source<C: Cluster>(call: &Call<C>) -> Result<KeySource, ApiError> {
     }
     let Some(secret) = call.parts.headers.get(KEY) else { return Ok(KeySource::Configured) };
     let key = STANDARD.decode(secret.as_bytes()).ok().and_then(|secret| SnapshotKey::from_secret(&secret));
-    let unreadable = || ApiError::bad_request(format!("header {KEY} is no secret of 32 bytes in base64"));
+    let unreadable = || ApiError::bad_request(format!("header {KEY} is not a secret of 32 bytes in base64"));
     key.map(KeySource::Given).ok_or_else(unreadable)
 }
 

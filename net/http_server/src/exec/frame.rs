@@ -55,7 +55,7 @@ impl ClientFrame {
 impl Stdin {
     pub(super) fn bytes(&self) -> Result<Vec<u8>, String> {
         let data = self.data.as_deref().unwrap_or_default();
-        STANDARD.decode(data).map_err(|error| format!("the input is no base64: {error}"))
+        STANDARD.decode(data).map_err(|error| format!("the input is not valid base64: {error}"))
     }
 }
 

@@ -131,7 +131,9 @@ fn walk<'a>(
                     Some(found) => found,
                     None => return failed(format!("index is out of range: {index} is >= {}", entries.len())),
                 },
-                Err(_) => return failed(format!("couldn't convert value: index {part:?} is no number")),
+                Err(_) => {
+                    return failed(format!("couldn't convert value: index {part:?} is not a valid number"));
+                }
             },
             Value::Null if is_map && is_last => return Ok(Selected::NotPresent),
             Value::Null => return invalid_kind(selector, first + at, "invalid"),

@@ -217,7 +217,7 @@ fn a_missing_key_of_a_map_is_a_mismatch_and_a_missing_field_an_error() {
             TaskGroups.9.Name == x
                 error finding value in datum: /TaskGroups/9/Name at part 1: index is out of range: 9 is >= 2
             TaskGroups.x == 1
-                error finding value in datum: /TaskGroups/x at part 1: couldn't convert value: index "x" is no number
+                error finding value in datum: /TaskGroups/x at part 1: couldn't convert value: index "x" is not a valid number
         "#]],
     );
 }

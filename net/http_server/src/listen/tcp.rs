@@ -87,7 +87,7 @@ async fn converse(
                 tracing::debug!(target: "http_api::listen::tcp", %error, peer = ?peer_of(&via), "a TLS handshake failed")
             }
             Err(_) => {
-                tracing::debug!(target: "http_api::listen::tcp", peer = ?peer_of(&via), "a TLS handshake took too long")
+                tracing::debug!(target: "http_api::listen::tcp", peer = ?peer_of(&via), "a TLS handshake timed out")
             }
         }
     });

@@ -167,7 +167,7 @@ impl<Rt: AsyncRuntime> Lives<Rt> {
             return self.stage.show(node, RunStatus::Ended(reason));
         }
         tracing::error!(
-            "the disk of this server is full: it takes no part in its cluster, and goes on by itself once there is room"
+            "the disk of this server is full: it takes no part in its cluster, and goes on by itself once there is disk space"
         );
         self.stage.show(Arc::clone(&node), RunStatus::Waiting);
         node.halt().await;
@@ -187,7 +187,7 @@ impl<Rt: AsyncRuntime> Lives<Rt> {
         }
         match start::<Rt>(self.parts.clone(), Some(Arc::clone(&last.snapshots))).await {
             Ok(node) => {
-                tracing::info!("the disk of this server has room again: it takes part in its cluster");
+                tracing::info!("the disk of this server has free space again: it takes part in its cluster");
                 self.stage.show(Arc::new(node), RunStatus::Running);
             }
             Err(error) if self.parts.disk.has_filled() == Some(true) => {

@@ -102,7 +102,7 @@ impl<Rt: AsyncRuntime> Network<Rt> {
         deadline: Duration,
     ) -> Result<Result<T, Refusal>, Unreachable> {
         let answer = Rt::timeout(deadline, self.transport.call(target, request)).await;
-        let answer = answer.map_err(|_| Unreachable::new("no answer in time"))??;
+        let answer = answer.map_err(|_| Unreachable::new("the request timed out"))??;
         let answer = decode_answer(&answer);
         // Another server may run at its address by now.
         if !matches!(answer, Err(Refusal::WrongServer | Refusal::WrongGroup | Refusal::Malformed)) {

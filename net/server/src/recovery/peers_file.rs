@@ -38,7 +38,7 @@ enum Problem {
     TooLong,
     #[error("{0}")]
     Json(serde_json::Error),
-    #[error("entry {number} ({address}) is no server of this cluster, which has {known}")]
+    #[error("entry {number} ({address}) is not a server of this cluster, which has {known}")]
     Unknown { number: usize, address: String, known: String },
     #[error("it does not name this server, {0}")]
     NotThis(Member),
@@ -211,7 +211,10 @@ mod tests {
             ("[\n  \"10.0.0.1:4647\",\n  7\n]", "expected an address such as \"10.0.0.1:4647\""),
             ("[\n  \"10.0.0.1:4647\",\n  7\n]", "at line 3 column 3"),
             (r#"[{"id": "1"}]"#, "missing field `address`"),
-            (r#"["10.0.0.1:4647", "10.0.0.7:4647"]"#, "entry 2 (10.0.0.7:4647) is no server of this cluster"),
+            (
+                r#"["10.0.0.1:4647", "10.0.0.7:4647"]"#,
+                "entry 2 (10.0.0.7:4647) is not a server of this cluster",
+            ),
             (r#"["10.0.0.2:4647"]"#, "it does not name this server, s1"),
             ("[]", "it does not name this server, s1"),
             (r#"[{"address": "10.0.0.1:4647", "non_voter": true}]"#, "no server that has a vote"),

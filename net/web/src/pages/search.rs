@@ -38,9 +38,9 @@ pub fn search(state: &State, reader: &Reader<'_>, question: &Question) -> Page {
     let main = html! {
         h1 { "Search" }
         form #filter .filter data-input="filter" { (field::search("Search", "q", question.text("q"))) }
-        @if text.is_empty() { p .none { "Type a part of a name, or the beginning of an id, into the field above." } }
+        @if text.is_empty() { p .none { "Type a part of a name, or an ID prefix, into the field above." } }
         @else if nothing {
-            p .none { "Nothing has " b { (question.text("q")) } " in its name or at the beginning of its id." }
+            p .none { "Nothing has " b { (question.text("q")) } " in its name or as its ID prefix." }
         }
         div .results.excerpt {
             @for (kind, found) in &kinds {

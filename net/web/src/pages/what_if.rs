@@ -128,7 +128,7 @@ fn outcome(view: &WhatIfView) -> Markup {
     let (before, after) = (&view.before, &view.after);
     html! {
         section class={ "card " (mark.name()) } {
-            h2 { (shape(mark)) @if fits { "There is enough room" } @else { "There is not enough room" } }
+            h2 { (shape(mark)) @if fits { "There is enough capacity" } @else { "There is not enough capacity" } }
             p .text { (with_clients(&words::what_if_summary(view))) }
             @for group in view.unplaced.iter().take(MAX_UNPLACED) { (unplaced(group)) }
             @if !view.awaits_promotion.is_empty() { p { "Waiting for promotion: " (view.awaits_promotion.join(", ")) } }

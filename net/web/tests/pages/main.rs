@@ -128,11 +128,11 @@ fn jobs_that_need_attention_come_first_with_the_reason() {
         expect![[r#"
             Jobs
             Run a job
-            All 3 ✕1 failing ◆1 waiting for room ●1 running
-            Status: all failing (1) running (1) waiting for room (1)
+            All 3 ✕1 failing ◆1 waiting for capacity ●1 running
+            Status: all failing (1) running (1) waiting for capacity (1)
             Status Job Type Pool Priority Running Submitted
             ✕failing billing task "web" exited with code 1 service default 50 0 of 1 –
-            ◆waiting for room render Not enough memory on client n1; that client is 96 MiB short service default 50 0 of 1 –
+            ◆waiting for capacity render Not enough memory on client n1; that client is 96 MiB short service default 50 0 of 1 –
             ●running web service default 50 1 of 1 –
             Restart Start Stop Scale
             Selected rows that left this page and are not included: Dismiss

@@ -14,7 +14,7 @@ pub enum CaError {
         source: rcgen::Error,
     },
     /// The given PEM text is no CA certificate with its key.
-    #[error("cannot use the given certificate authority")]
+    #[error("cannot use the given CA")]
     Load {
         /// The library's complaint.
         source: rcgen::Error,

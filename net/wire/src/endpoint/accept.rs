@@ -36,7 +36,7 @@ pub struct Listener {
 enum RejectError {
     #[error("the handshake failed: {0}")]
     Handshake(#[from] quinn::ConnectionError),
-    #[error("the handshake took too long")]
+    #[error("the handshake timed out")]
     Slow,
     #[error("no protocol was negotiated")]
     NoProtocol,
@@ -192,7 +192,7 @@ fn in_plain_words(code: quinn::TransportErrorCode) -> Option<&'static str> {
     const UNKNOWN_CA: u8 = 48;
     const NO_APPLICATION_PROTOCOL: u8 = 120;
     if code == quinn::TransportErrorCode::crypto(UNKNOWN_CA) {
-        Some("the two have certificates of different authorities; compare ca_file in the tls blocks of both")
+        Some("the two have certificates of different CAs; compare ca_file in the tls blocks of both")
     } else if code == quinn::TransportErrorCode::crypto(NO_APPLICATION_PROTOCOL) {
         Some("it asks for a protocol that is not spoken here, as an agent does whose tls block is missing")
     } else {
@@ -323,7 +323,7 @@ mod tests {
     #[test]
     fn another_authority_and_a_missing_tls_block_are_named() {
         let said = |alert| super::in_plain_words(quinn::TransportErrorCode::crypto(alert));
-        assert!(said(48).is_some_and(|text| text.contains("different authorities")));
+        assert!(said(48).is_some_and(|text| text.contains("different CAs")));
         assert!(said(120).is_some_and(|text| text.contains("tls block is missing")));
         assert_eq!(said(45), None, "an expired certificate has its own words");
     }

@@ -22,7 +22,7 @@ const CERTIFICATE_ALERTS: std::ops::RangeInclusive<u64> = 0x12a..=0x130;
 const UNKNOWN_AUTHORITY: u64 = 0x130;
 
 /// The message for the case that one side does not know the other's authority.
-const TWO_AUTHORITIES: &str = "the two have certificates of different authorities; agents join with those of one, \
+const TWO_AUTHORITIES: &str = "the two have certificates of different CAs; agents join with those of one, \
                                made by `nomadctl tls init` on the first host and `nomadctl tls token` for others";
 
 /// The placeholder name for a server of unknown region; no certificate is compared with it.

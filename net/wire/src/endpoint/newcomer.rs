@@ -56,7 +56,7 @@ pub enum AskError {
     #[error(transparent)]
     Call(#[from] CallError),
     /// It took too long.
-    #[error("no answer within {} s", LIMIT.as_secs())]
+    #[error("timeout: no answer within {} s", LIMIT.as_secs())]
     Slow,
 }
 

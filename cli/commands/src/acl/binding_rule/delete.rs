@@ -10,7 +10,7 @@ pub(crate) struct DeleteArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Id of a binding rule
+    /// ID of a binding rule
     #[arg(value_name = "rule")]
     id: String,
 }

@@ -12,7 +12,7 @@ pub(crate) struct InfoArgs {
     #[command(flatten)]
     answer: AnswerArgs,
 
-    /// Id of a binding rule
+    /// ID of a binding rule
     #[arg(value_name = "rule")]
     id: String,
 }

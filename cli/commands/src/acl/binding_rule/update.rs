@@ -36,7 +36,7 @@ pub(crate) struct UpdateArgs {
     #[arg(long)]
     no_merge: bool,
 
-    /// Id of a binding rule
+    /// ID of a binding rule
     #[arg(value_name = "rule")]
     id: String,
 }

@@ -10,7 +10,7 @@ pub(crate) struct DeleteArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Id of a role
+    /// ID of a role
     #[arg(value_name = "role")]
     id: String,
 }

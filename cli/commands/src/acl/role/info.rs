@@ -12,11 +12,11 @@ pub(crate) struct InfoArgs {
     #[command(flatten)]
     answer: AnswerArgs,
 
-    /// Look up the role by name instead of by id
+    /// Look up the role by name instead of by ID
     #[arg(long)]
     by_name: bool,
 
-    /// Id of a role
+    /// ID of a role
     #[arg(value_name = "role")]
     id: String,
 }

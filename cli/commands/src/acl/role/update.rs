@@ -34,7 +34,7 @@ pub(crate) struct UpdateArgs {
     #[arg(long)]
     no_merge: bool,
 
-    /// Id of a role
+    /// ID of a role
     #[arg(value_name = "role")]
     id: String,
 }

@@ -34,7 +34,7 @@ pub(crate) struct CreateArgs {
     #[arg(long = "role-name", value_name = "role")]
     role_names: Vec<String>,
 
-    /// Id of a role of the token; may be repeated
+    /// ID of a role of the token; may be repeated
     #[arg(long = "role-id", value_name = "id")]
     role_ids: Vec<String>,
 
@@ -42,7 +42,7 @@ pub(crate) struct CreateArgs {
     #[arg(long, value_name = "duration", default_value = "")]
     ttl: String,
 
-    /// Accessor id of an existing token to overwrite
+    /// Accessor ID of an existing token to overwrite
     #[arg(long, value_name = "id", default_value = "")]
     accessor: String,
 }

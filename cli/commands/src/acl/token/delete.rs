@@ -10,7 +10,7 @@ pub(crate) struct DeleteArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Accessor id of a token
+    /// Accessor ID of a token
     #[arg(value_name = "accessor")]
     id: String,
 }

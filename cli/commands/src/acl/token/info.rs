@@ -12,7 +12,7 @@ pub(crate) struct InfoArgs {
     #[command(flatten)]
     answer: AnswerArgs,
 
-    /// Accessor id of a token
+    /// Accessor ID of a token
     #[arg(value_name = "accessor")]
     id: String,
 }

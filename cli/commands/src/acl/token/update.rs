@@ -34,11 +34,11 @@ pub(crate) struct UpdateArgs {
     #[arg(long = "role-name", value_name = "role")]
     role_names: Vec<String>,
 
-    /// Id of a role that replaces the current roles; may be repeated
+    /// ID of a role that replaces the current roles; may be repeated
     #[arg(long = "role-id", value_name = "id")]
     role_ids: Vec<String>,
 
-    /// Accessor id of a token
+    /// Accessor ID of a token
     #[arg(value_name = "accessor")]
     id: String,
 }

@@ -20,11 +20,11 @@ pub(crate) struct ForceArgs {
     #[arg(long)]
     detach: bool,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Id or id prefix of a periodic job
+    /// ID or ID prefix of a periodic job
     #[arg(value_name = "job")]
     job: String,
 }

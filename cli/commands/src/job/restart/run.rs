@@ -69,11 +69,11 @@ pub(crate) struct RestartArgs {
     #[arg(long)]
     yes: bool,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Job id or id prefix
+    /// Job ID or ID prefix
     #[arg(value_name = "job")]
     job: String,
 }

@@ -27,7 +27,7 @@ pub(crate) struct ApplyArgs {
     #[arg(long, value_name = "version")]
     version: Option<u64>,
 
-    /// Job id or id prefix
+    /// Job ID or ID prefix
     #[arg(value_name = "job")]
     job: String,
 }

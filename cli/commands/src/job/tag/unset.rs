@@ -16,7 +16,7 @@ pub(crate) struct UnsetArgs {
     #[arg(long, value_name = "name")]
     name: Option<String>,
 
-    /// Job id or id prefix
+    /// Job ID or ID prefix
     #[arg(value_name = "job")]
     job: String,
 }

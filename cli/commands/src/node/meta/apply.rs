@@ -17,7 +17,7 @@ pub(crate) struct ApplyArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Node id or id prefix. Default: the node of the agent that the command connects to
+    /// Node ID or ID prefix. Default: the node of the agent that the command connects to
     #[arg(long, value_name = "id")]
     node_id: Option<String>,
 

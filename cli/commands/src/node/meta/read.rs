@@ -18,7 +18,7 @@ pub(crate) struct ReadArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Node id or id prefix. Default: the node of the agent that the command connects to
+    /// Node ID or ID prefix. Default: the node of the agent that the command connects to
     #[arg(long, value_name = "id")]
     node_id: Option<String>,
 }

@@ -6,7 +6,7 @@ use super::rule::{Rule, unless};
 pub(super) const RULES: [Rule; 5] = [
     Rule {
         id: "figures-are-published",
-        reason: "without figures in a monitoring system trouble is noticed by its victims",
+        reason: "without metrics in a monitoring system trouble is noticed by its victims",
         fix: "telemetry { prometheus_metrics = true }, and have Prometheus read /v1/metrics?format=prometheus",
         check: |facts| {
             let published = facts.config()?["Telemetry"]["PrometheusMetrics"] == true;
@@ -37,7 +37,7 @@ pub(super) const RULES: [Rule; 5] = [
     },
     Rule {
         id: "connections-are-limited",
-        reason: "one host with a fault, or without good will, can take all connections",
+        reason: "one faulty or compromised host can take all connections",
         fix: "remove limits.http_max_conns_per_client = 0: the default is 100",
         check: |facts| {
             let limited = facts.config()?["Limits"]["HTTPMaxConnsPerClient"] != 0;

@@ -20,7 +20,7 @@ pub(super) const RULES: [Rule; 4] = [
     },
     Rule {
         id: "nothing-waits-for-room",
-        reason: "allocations that wait are missing, and the next failure of a node finds no room either",
+        reason: "allocations that wait are missing, and the next failure of a node finds no capacity either",
         fix: "nomadctl explain job <job> says what would help; add nodes or ask for less",
         check: |facts| {
             let waits = |job: &&Value| {

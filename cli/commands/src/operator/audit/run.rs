@@ -118,7 +118,7 @@ mod tests {
         facts.push(("tokens", json!([token("ann"), token("")])));
 
         let report = report(&check(&Facts::of(&facts)));
-        assert!(report.contains("without an end: ann, 3b540e77\n"), "{report}");
+        assert!(report.contains("never expiring: ann, 3b540e77\n"), "{report}");
     }
 
     #[test]

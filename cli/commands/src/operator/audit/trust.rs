@@ -32,7 +32,7 @@ pub(super) const RULES: [Rule; 12] = [
     },
     Rule {
         id: "agents-have-certificates",
-        reason: "agents without certificates of a common authority cannot tell friend from foe",
+        reason: "agents without certificates of a common CA cannot tell friend from foe",
         fix: "nomadctl tls init on the first server, nomadctl tls token there, nomadctl tls init -token on the others",
         check: |facts| {
             let has_some = facts.config()?["TLSConfig"]["EnableRPC"] == true;
@@ -41,9 +41,9 @@ pub(super) const RULES: [Rule; 12] = [
     },
     Rule {
         id: "certificates-last",
-        reason: "an agent whose certificate has ended drops out at its next restart, all of one day together",
+        reason: "an agent whose certificate has expired drops out at its next restart, all of one day together",
         fix: "make new ones with nomadctl tls cert create, put them in place and send the agents SIGHUP; without a tls block, \
-              nomadctl tls ca rotate gives the region a new authority",
+              nomadctl tls ca rotate gives the region a new CA",
         check: |facts| {
             let gauges = facts.get("metrics")?["Gauges"].as_array().map(Vec::as_slice).unwrap_or_default();
             let days = |gauge: &Value| gauge["Value"].as_f64().unwrap_or(f64::MAX) / 86_400.0;
@@ -58,7 +58,7 @@ pub(super) const RULES: [Rule; 12] = [
     },
     Rule {
         id: "no-debug-endpoints",
-        reason: "profiles and stacks tell strangers what the process does, and taking them slows it down",
+        reason: "profiles and stacks tell attackers what the process does, and taking them slows it down",
         fix: "remove enable_debug; a token with agent:write may read them all the same",
         check: |facts| Ok(unless(facts.config()?["EnableDebug"] != true, "enable_debug is on")),
     },
@@ -85,14 +85,14 @@ pub(super) const RULES: [Rule; 12] = [
     },
     Rule {
         id: "tokens-end",
-        reason: "a token that never ends is still good when its owner has left",
+        reason: "a token that never expires is still valid when its owner has left",
         fix: "create tokens with -ttl, or have people log in: nomadctl acl auth-method create",
         check: |facts| {
             let endless = token_labels(tokens(facts)?, |token| {
                 token["Type"] == "client"
                     && matches!(text(token, "ExpirationTime"), "" | "0001-01-01T00:00:00Z")
             });
-            Ok(unless_any(&endless, "without an end"))
+            Ok(unless_any(&endless, "never expiring"))
         },
     },
     Rule {
@@ -106,7 +106,7 @@ pub(super) const RULES: [Rule; 12] = [
     },
     Rule {
         id: "young-root-key",
-        reason: "the longer a key seals variables and signs identities, the more is lost with it",
+        reason: "the longer a key encrypts variables and signs identities, the more is lost with it",
         fix: "nomadctl operator root keyring rotate -full",
         check: |facts| {
             let active = facts.list("keys")?.iter().find(|key| text(key, "State") == "active");

@@ -45,11 +45,11 @@ pub(crate) struct DebugArgs {
     #[arg(long)]
     pub(super) log_file_export: bool,
 
-    /// Names or ids of the servers to capture, separated by commas; or leader, or all of the region
+    /// Names or IDs of the servers to capture, separated by commas; or leader, or all of the region
     #[arg(long, value_name = "servers", value_delimiter = ',', default_value = "all")]
     pub(super) server_id: Vec<String>,
 
-    /// Ids or id prefixes of the client nodes to capture, separated by commas; or all
+    /// IDs or ID prefixes of the client nodes to capture, separated by commas; or all
     #[arg(long, value_name = "nodes", value_delimiter = ',', default_value = "all")]
     pub(super) node_id: Vec<String>,
 
@@ -103,7 +103,7 @@ impl DebugArgs {
     pub(super) fn times(&self) -> Result<Times, CommandError> {
         let time = |flag: &str, text: &str| {
             span(text).ok_or_else(|| {
-                CommandError::failed(format!("Error parsing -{flag}: {text:?} is no duration"))
+                CommandError::failed(format!("Error parsing -{flag}: {text:?} is not a valid duration"))
             })
         };
         let duration = time("duration", &self.duration)?;

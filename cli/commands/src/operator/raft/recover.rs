@@ -35,7 +35,7 @@ pub(crate) struct RecoverArgs {
     #[arg(long, value_name = "dir", conflicts_with = "config")]
     data_dir: Option<PathBuf>,
 
-    /// Name, id or address of another surviving server; may be repeated
+    /// Name, ID or address of another surviving server; may be repeated
     #[arg(long, value_name = "server")]
     keep: Vec<String>,
 
@@ -119,7 +119,7 @@ fn describe(recovery: &Recovery, peers: &[AskedPeer], context: &Context<'_>) -> 
     if !recovery.lost_keys.is_empty() {
         let keys = recovery.lost_keys.join(", ");
         text += &format!(
-            "\nOnly the lost servers had the root keys {keys}: what these seal cannot be read any more.\n"
+            "\nOnly the lost servers had the root keys {keys}: what these encrypt cannot be read any more.\n"
         );
     }
     text

@@ -11,7 +11,7 @@ pub(crate) struct RemovePeerArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Id of the server, as list-peers shows it
+    /// ID of the server, as list-peers shows it
     #[arg(long, value_name = "id")]
     peer_id: Option<String>,
 }

@@ -8,7 +8,7 @@ pub(crate) struct TransferLeadershipArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Id of the server, as list-peers shows it
+    /// ID of the server, as list-peers shows it
     #[arg(long, value_name = "id")]
     peer_id: Option<String>,
 

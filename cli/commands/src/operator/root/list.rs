@@ -11,7 +11,7 @@ pub(crate) struct ListArgs {
     #[command(flatten)]
     global: GlobalArgs,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 }

@@ -16,7 +16,7 @@ pub(crate) struct RemoveArgs {
     #[arg(long)]
     force: bool,
 
-    /// Full id of the key, as shown by 'list -verbose'
+    /// Full ID of the key, as shown by 'list -verbose'
     #[arg(value_name = "key")]
     id: String,
 }

@@ -28,7 +28,7 @@ pub(crate) struct RotateArgs {
     #[arg(long, value_name = "duration", conflicts_with = "full")]
     prepublish: Option<String>,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 }

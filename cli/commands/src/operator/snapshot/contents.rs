@@ -10,7 +10,7 @@ pub(super) fn snapshot_contents(inspected: &Inspected) -> String {
     let root_keys = meta.root_keys.as_ref();
     let root_keys = root_keys.map_or_else(
         || "none".to_owned(),
-        |keys| format!("{}, sealed with the key {}", keys.count, keys.sealed_with),
+        |keys| format!("{}, encrypted with the key {}", keys.count, keys.sealed_with),
     );
     let head = KeyValue::new()
         .add("Created", go_time("2006-01-02T15:04:05Z07:00", meta.created.0))

@@ -12,7 +12,7 @@ use super::keys::KeyArgs;
 /// The current state of the servers is lost. Nodes that are not in the snapshot register again; nodes that exist only
 /// in the snapshot count as lost if they stay silent. A damaged file is rejected and changes nothing.
 ///
-/// Clients need not be stopped: the allocations of the saved cluster keep running, even while the new servers do not
+/// Clients need not be stopped: the allocations of the snapshot's cluster keep running, even while the new servers do not
 /// know them yet. After the restore, the ACL tokens in the snapshot are valid again.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RestoreArgs {

@@ -16,11 +16,11 @@ pub(crate) struct InfoArgs {
     #[command(flatten)]
     output: OutputArgs,
 
-    /// Show the full id
+    /// Show the full ID
     #[arg(long)]
     verbose: bool,
 
-    /// Id or id prefix of a scaling policy
+    /// ID or ID prefix of a scaling policy
     #[arg(value_name = "policy")]
     id: String,
 }

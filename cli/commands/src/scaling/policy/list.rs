@@ -26,7 +26,7 @@ pub(crate) struct ListArgs {
     #[arg(long = "type", value_name = "type")]
     kind: Option<String>,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 }

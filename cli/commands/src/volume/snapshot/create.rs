@@ -19,11 +19,11 @@ pub(crate) struct CreateArgs {
     #[arg(long, value_name = "key=value")]
     parameter: Vec<String>,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 
-    /// Volume id or id prefix
+    /// Volume ID or ID prefix
     #[arg(value_name = "volume")]
     id: String,
 

@@ -14,11 +14,11 @@ pub(crate) struct DeleteArgs {
     #[command(flatten)]
     secrets: SecretArgs,
 
-    /// Id of a plugin
+    /// ID of a plugin
     #[arg(value_name = "plugin")]
     plugin: String,
 
-    /// Id of a snapshot
+    /// ID of a snapshot
     #[arg(value_name = "snapshot")]
     snapshot: String,
 }

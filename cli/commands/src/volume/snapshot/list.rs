@@ -16,7 +16,7 @@ pub(crate) struct ListArgs {
     #[command(flatten)]
     secrets: SecretArgs,
 
-    /// Id of the plugin
+    /// ID of the plugin
     #[arg(long, value_name = "plugin")]
     plugin: Option<String>,
 
@@ -28,7 +28,7 @@ pub(crate) struct ListArgs {
     #[arg(long, value_name = "token")]
     page_token: Option<String>,
 
-    /// Show full ids
+    /// Show full IDs
     #[arg(long)]
     verbose: bool,
 }

@@ -104,7 +104,7 @@ pub(super) fn check_secrets(task: &Task, problems: &mut Problems) {
             format!("secret {name:?} cannot have config: its provider is a plugin")
         });
         problems.add_if(!plugin && !secret.env.is_empty(), || {
-            format!("secret {name:?} cannot have env: its provider is no plugin")
+            format!("secret {name:?} cannot have env: its provider is not a plugin")
         });
     }
 }
