@@ -17,7 +17,7 @@ mod remove;
 mod sticky;
 mod unpack;
 
-pub(crate) use browse::FileEntry;
+pub use browse::FileEntry;
 pub(crate) use browse::{list, open, stat};
 pub(crate) use create::{CreateError, create_alloc, create_task, open_inside, write_payload};
 pub(crate) use inside::{Outside, inside};
