@@ -11,7 +11,7 @@ use std::path::Path;
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 use sandbox::isolate::{Entrance, Isolated};
 use sandbox::pidfd::Exit;
-use sandbox::spawn::{Inherited, Spawn, spawn as spawn_plainly};
+use sandbox::spawn::{Spawn, spawn as spawn_plainly};
 use text::with_causes;
 
 use crate::protocol::{Command, CommandExit};
@@ -99,8 +99,6 @@ fn plain(
         join,
         identity: spec.identity.clone(),
         oom_score_adj: spec.oom_score_adj,
-        // An operator may have changed the executor's score since its start.
-        inherited: Inherited::default(),
     });
     started.map(|child| child.pid()).map_err(|error| format!("cannot run {}: {error}", program.display()))
 }

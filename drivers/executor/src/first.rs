@@ -7,7 +7,7 @@ use std::os::fd::OwnedFd;
 use std::path::Path;
 
 use sandbox::isolate::{self, Isolated, SpawnError};
-use sandbox::spawn::{Inherited, Spawn, spawn as spawn_plainly};
+use sandbox::spawn::{Spawn, spawn as spawn_plainly};
 use text::with_causes;
 
 use crate::spec::{Isolation, LaunchSpec};
@@ -17,24 +17,14 @@ use crate::start::StartFailure;
 pub(crate) type Streams = [Option<OwnedFd>; 3];
 
 /// Starts it; returns its pid as this process sees it.
-pub(crate) fn spawn(
-    spec: &LaunchSpec,
-    streams: Streams,
-    join: Vec<File>,
-    inherited: Inherited,
-) -> Result<i32, StartFailure> {
+pub(crate) fn spawn(spec: &LaunchSpec, streams: Streams, join: Vec<File>) -> Result<i32, StartFailure> {
     match &spec.isolation {
-        None => plain(spec, streams, join, inherited),
+        None => plain(spec, streams, join),
         Some(isolation) => isolated(spec, isolation, streams, join),
     }
 }
 
-fn plain(
-    spec: &LaunchSpec,
-    streams: Streams,
-    join: Vec<File>,
-    inherited: Inherited,
-) -> Result<i32, StartFailure> {
+fn plain(spec: &LaunchSpec, streams: Streams, join: Vec<File>) -> Result<i32, StartFailure> {
     let started = spawn_plainly(Spawn {
         program: Path::new(&spec.program),
         args: &args(spec),
@@ -45,7 +35,6 @@ fn plain(
         join,
         identity: spec.identity.clone(),
         oom_score_adj: spec.oom_score_adj,
-        inherited,
     });
     match started {
         Ok(child) => Ok(child.pid()),

@@ -25,13 +25,10 @@ mod spec;
 mod start;
 mod state_file;
 mod supervise;
-mod template;
 mod usage;
 
 use std::ffi::OsString;
 use std::path::PathBuf;
-
-use sandbox::spawn::Inherited;
 
 pub use collector::{Collector, Pipes};
 pub use logs::RotatingFiles;
@@ -44,8 +41,6 @@ pub use usage::{ProcessUsage, Usage};
 
 /// Name of the subcommand, as the first argument of the binary.
 pub const SUBCOMMAND: &str = "executor";
-/// Name of the program in the command line of an executor.
-const NAME: &str = "nomadctl";
 
 /// Returns whether these arguments (with the program's name first) ask for an executor.
 ///
@@ -61,10 +56,7 @@ pub fn is_executor(mut args: impl Iterator<Item = OsString>) -> bool {
 pub fn main(args: impl Iterator<Item = OsString>) -> i32 {
     let rest: Vec<OsString> = args.skip(2).collect();
     match rest.as_slice() {
-        [state_dir] => start::run(&PathBuf::from(state_dir), Inherited::default()),
-        [mode, _room] if mode == template::MODE => {
-            template::serve().map_or(1, |(dir, inherited)| start::run(&dir, inherited))
-        }
+        [state_dir] => start::run(&PathBuf::from(state_dir)),
         [mode, args @ ..] if mode == collector::MODE => collector::run(args).map_or(2, |()| 0),
         _ => 2,
     }

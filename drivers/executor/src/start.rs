@@ -9,7 +9,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use rustix::stdio;
 use sandbox::cgroup::{CgroupError, Group, GroupName, Hierarchies, Limits};
 use sandbox::session::{self, Signals};
-use sandbox::spawn::{Inherited, NO_INTERPRETER};
+use sandbox::spawn::NO_INTERPRETER;
 use sandbox::{open_files, pidfd, proc_stat};
 use serde::{Deserialize, Serialize};
 use text::with_causes;
@@ -70,11 +70,11 @@ type Input = (LaunchSpec, Option<Hierarchies>, Option<u64>);
 pub(crate) type Reply = Result<State, StartFailure>;
 
 /// Runs an executor in `state_dir`; see [`crate::main`].
-pub(crate) fn run(state_dir: &Path, inherited: Inherited) -> i32 {
+pub(crate) fn run(state_dir: &Path) -> i32 {
     session::close_inherited();
     // `ps` and systemd would show "exe". Not "nomadctl": `pkill nomadctl` is meant for the agent.
     let _ = rustix::thread::set_name(c"executor");
-    let started = prepare(state_dir).and_then(|prepared| prepared.start(inherited));
+    let started = prepare(state_dir).and_then(Prepared::start);
     let reply: Reply = started.as_ref().map(|task| task.state.clone()).map_err(Clone::clone);
     // An agent that has died meanwhile finds the task by the state file.
     let _ = protocol::send(Unbuffered(stdio::stdout()), &reply, envelope::MAX_BYTES);
@@ -158,8 +158,8 @@ fn not_recorded(error: &StateError) -> StartFailure {
 }
 
 impl Prepared {
-    fn start(mut self, inherited: Inherited) -> Result<Task, StartFailure> {
-        let started = self.output().and_then(|output| self.spawn(output, inherited));
+    fn start(mut self) -> Result<Task, StartFailure> {
+        let started = self.output().and_then(|output| self.spawn(output));
         let (pid, streams) = match started {
             Ok(started) => started,
             Err(error) => {
@@ -183,10 +183,10 @@ impl Prepared {
     }
 
     /// Starts the task's first process; returns its pid with the streams to supervise.
-    fn spawn(&self, output: Output, inherited: Inherited) -> Result<(i32, Vec<Stream>), StartFailure> {
+    fn spawn(&self, output: Output) -> Result<(i32, Vec<Stream>), StartFailure> {
         let Output { streams, stdout, stderr } = output;
         let join = join_files(self.group.as_ref(), &self.spec.cgroup)?;
-        let pid = first::spawn(&self.spec, [None, stdout, stderr], join, inherited)?;
+        let pid = first::spawn(&self.spec, [None, stdout, stderr], join)?;
         Ok((pid, streams))
     }
 

@@ -18,7 +18,6 @@ pub mod proc_stat;
 pub mod relay;
 pub mod secrets;
 pub mod session;
-pub mod sibling;
 pub mod spawn;
 pub mod streams;
 mod texts;

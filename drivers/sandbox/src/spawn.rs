@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::ffi::{CString, OsString, c_int, c_void};
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, Read};
 use std::mem::MaybeUninit;
 use std::ops::Range;
@@ -61,41 +61,11 @@ pub struct Spawn<'a> {
     /// Value for `oom_score_adj`, -1000 to 1000. Even 0 is set: that of the agent may keep the kernel from ever
     /// killing what it starts.
     pub oom_score_adj: i32,
-    /// What the child is known to start with, and need not set.
-    pub inherited: Inherited,
 }
 
 /// The explanation for a file that exists although the kernel answers "no such file" when it is executed.
 pub const NO_INTERPRETER: &str = "the file exists, but its interpreter does not: \
     check the #! line of a script (it must not end in a Windows line break) or the C library of a program";
-
-/// Settings that a process hands on to its children. To look costs as much as to set them, so it is for a process that
-/// is forked many times; the default knows nothing.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Inherited {
-    /// A bit for each signal that has its default action, by its number.
-    default_signals: u32,
-    oom_score_adj: Option<i32>,
-}
-
-impl Inherited {
-    /// Looks at this process. The result holds for its forks too, until somebody changes their settings.
-    #[must_use]
-    pub fn of_this_process() -> Self {
-        let default_signals =
-            SIGNALS.filter(|number| has_default_action(*number)).map(|number| 1_u32 << number).sum();
-        let score = fs::read_to_string("/proc/self/oom_score_adj").unwrap_or_default();
-        Self { default_signals, oom_score_adj: score.trim().parse().ok() }
-    }
-}
-
-fn has_default_action(signal: c_int) -> bool {
-    // SAFETY: numbers and an optional function, of which zeros are valid values.
-    let mut action: libc::sigaction = unsafe { std::mem::zeroed() };
-    // SAFETY: without a new action it only writes the present one to `action`.
-    let found = unsafe { libc::sigaction(signal, std::ptr::null(), &raw mut action) };
-    found == 0 && action.sa_sigaction == libc::SIG_DFL
-}
 
 /// A started process, for its parent to collect.
 #[derive(Debug)]
@@ -159,9 +129,7 @@ struct Child {
     terminal: bool,
     join: Vec<File>,
     identity: Option<Identity>,
-    /// `None` when the child inherits the right one.
-    oom_score: Option<Vec<u8>>,
-    inherited: Inherited,
+    oom_score: Vec<u8>,
     /// Gets the errno of a failure.
     report: OwnedFd,
 }
@@ -174,7 +142,6 @@ impl Child {
         for (key, value) in spawn.env {
             env.insert(key.as_bytes(), value.as_bytes());
         }
-        let other_score = spawn.inherited.oom_score_adj != Some(spawn.oom_score_adj);
         if let Some(identity) = &spawn.identity {
             streams::set_owner(&spawn.streams, identity.uid);
         }
@@ -188,8 +155,7 @@ impl Child {
             terminal: spawn.terminal,
             join: spawn.join,
             identity: spawn.identity,
-            oom_score: other_score.then(|| oom_score(spawn.oom_score_adj)),
-            inherited: spawn.inherited,
+            oom_score: oom_score(spawn.oom_score_adj),
             report,
         })
     }
@@ -204,10 +170,8 @@ impl Child {
         for file in &self.join {
             join_group(file.as_raw_fd())?;
         }
-        if let Some(score) = &self.oom_score {
-            write_oom_score(score)?;
-        }
-        default_signals(self.inherited);
+        write_oom_score(&self.oom_score)?;
+        default_signals();
         new_session()?;
         if self.terminal {
             take_terminal()?;
@@ -266,10 +230,9 @@ fn try_oom_score(score: &[u8]) -> io::Result<()> {
 
 /// Gives every signal its default action and blocks none: an agent under `nohup` would otherwise hand on what it ignores,
 /// and the executor its blocked SIGCHLD.
-pub(crate) fn default_signals(inherited: Inherited) {
+pub(crate) fn default_signals() {
     for number in SIGNALS {
-        let is_default = inherited.default_signals & (1_u32 << number) != 0;
-        if !is_default && number != libc::SIGKILL && number != libc::SIGSTOP {
+        if number != libc::SIGKILL && number != libc::SIGSTOP {
             // SAFETY: sets the default action of a valid signal number; async-signal-safe.
             unsafe { libc::signal(number, libc::SIG_DFL) };
         }
@@ -285,7 +248,7 @@ pub(crate) fn default_signals(inherited: Inherited) {
 /// Has a command start with the default action for every signal, whatever this process ignores.
 pub fn default_signals_in(command: &mut Command) {
     let reset = || {
-        default_signals(Inherited::default());
+        default_signals();
         Ok(())
     };
     // SAFETY: between fork and exec the closure makes only async-signal-safe calls.
@@ -321,6 +284,8 @@ pub(crate) fn oom_score(value: i32) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     fn base<'a>(args: &'a [OsString], cwd: &'a Path) -> Spawn<'a> {
@@ -334,7 +299,6 @@ mod tests {
             join: Vec::new(),
             identity: None,
             oom_score_adj: 0,
-            inherited: Inherited::default(),
         }
     }
 

@@ -9,7 +9,7 @@ use sandbox::cgroup::{DeviceRule, Group, GroupName, Hierarchies, Limits, sweep, 
 use sandbox::descendants;
 use sandbox::pidfd::{Exit, PidFd};
 use sandbox::proc_stat;
-use sandbox::spawn::{Inherited, Spawn, Spawned, spawn};
+use sandbox::spawn::{Spawn, Spawned, spawn};
 
 const DEADLINE: Duration = Duration::from_secs(10);
 
@@ -45,7 +45,6 @@ fn shell_in(script: &str, join: Vec<File>) -> Spawned {
         join,
         identity: None,
         oom_score_adj: 0,
-        inherited: Inherited::default(),
     })
     .expect("spawn")
 }

@@ -2,12 +2,10 @@
 
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::Duration;
 
 use sandbox::pidfd::{self, PidFd};
 
-use super::fork::Place;
 use super::{LinkError, RunningCommand, command, leftovers, request};
 use crate::protocol::{Command, Request, Response};
 use crate::state_file::{self, Phase, ProcessId, State, TaskExit};
@@ -46,8 +44,6 @@ pub struct Executor {
     pidfd: Option<PidFd>,
     task: Option<ProcessId>,
     started_ns: u64,
-    /// Keeps the template that it came from for the starts that follow.
-    _template: Option<Arc<Place>>,
 }
 
 /// Looks into `state_dir` after a restart of the agent.
@@ -92,12 +88,7 @@ impl Executor {
             }
             Phase::Starting => (None, 0),
         };
-        Self { state_dir: state_dir.to_path_buf(), pidfd: None, task, started_ns, _template: None }
-    }
-
-    /// Returns it with the template that it came from.
-    pub(super) fn keeping(self, template: Option<Arc<Place>>) -> Self {
-        Self { _template: template, ..self }
+        Self { state_dir: state_dir.to_path_buf(), pidfd: None, task, started_ns }
     }
 
     /// Returns the descriptor to wait on; `None` when the executor has ended already.

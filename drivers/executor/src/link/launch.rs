@@ -2,22 +2,26 @@
 
 use std::ffi::OsString;
 use std::fs;
+use std::io::{self, Read};
 use std::os::unix::fs::DirBuilderExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{Child, ChildStdout, Command, Stdio};
+use std::time::{Duration, Instant};
 
+use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use sandbox::cgroup::Hierarchies;
 use sandbox::open_files;
 
 use super::attach::Executor;
-use super::fork::fork;
-use super::process::Process;
 use super::{LaunchError, LinkError, leftovers};
 use crate::envelope;
 use crate::protocol::{self, ProtocolError};
 use crate::spec::LaunchSpec;
 use crate::start::Reply;
+
+/// The timeout for an executor's report: it creates a cgroup and starts one program.
+const REPORT_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The program that is an executor: in production this very binary with [`crate::SUBCOMMAND`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,13 +43,6 @@ impl Program {
     #[must_use]
     pub fn current() -> Self {
         Self::subcommand_of(PathBuf::from("/proc/self/exe"))
-    }
-
-    /// Returns the command, still without its last arguments, its input and its output.
-    pub(super) fn command(&self) -> Command {
-        let mut command = Command::new(&self.path);
-        command.arg0(crate::NAME).args(&self.args).env_clear().stderr(Stdio::null());
-        command
     }
 }
 
@@ -77,39 +74,66 @@ fn create_state_dir(path: &Path) -> Result<(), LaunchError> {
 }
 
 fn start(program: &Program, state_dir: &Path, spec: &LaunchSpec) -> Result<Executor, LaunchError> {
-    let failed = |source| LaunchError::Executor { program: program.path.clone(), source };
-    let (mut process, template) = match fork(program, state_dir) {
-        Some((process, template)) => (process, Some(template)),
-        None => (Process::execute(program, state_dir).map_err(failed)?, None),
-    };
-    let state = match exchange(&mut process, spec) {
+    let mut child = Command::new(&program.path)
+        .arg0("nomadctl")
+        .args(&program.args)
+        .arg(state_dir)
+        .env_clear()
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null())
+        .spawn()
+        .map_err(|source| LaunchError::Executor { program: program.path.clone(), source })?;
+
+    let state = match exchange(&mut child, spec) {
         Ok(Ok(state)) => state,
         Ok(Err(failure)) => {
-            process.collect();
+            let _ = child.wait();
             return Err(LaunchError::Task(failure));
         }
         Err(error) => {
             // What it may have started is found by its state file.
-            process.kill();
-            process.collect();
+            let _ = child.kill();
+            let _ = child.wait();
             return Err(LaunchError::NoReport(error));
         }
     };
-    let executor = match Executor::open(state_dir, &state) {
-        Ok(executor) => executor,
+
+    match Executor::open(state_dir, &state) {
+        Ok(executor) => Ok(executor),
         // A short task: its executor has recorded the end and is gone; it is still ours to collect.
         Err(LinkError::Ended) => {
-            process.collect();
-            Executor::ended(state_dir, &state)
+            let _ = child.wait();
+            Ok(Executor::ended(state_dir, &state))
         }
-        Err(error) => return Err(LaunchError::Vanished(error)),
-    };
-    Ok(executor.keeping(template))
+        Err(error) => Err(LaunchError::Vanished(error)),
+    }
 }
 
-fn exchange(process: &mut Process, spec: &LaunchSpec) -> Result<Reply, ProtocolError> {
+fn exchange(child: &mut Child, spec: &LaunchSpec) -> Result<Reply, ProtocolError> {
+    let stdin = child.stdin.take().expect("standard input is piped");
+    let stdout = child.stdout.take().expect("standard output is piped");
+    let deadline = Instant::now() + REPORT_TIMEOUT;
+
     // Without hierarchies the executor looks for itself, and reports why there are none.
     let input = (spec, Hierarchies::recent().ok(), open_files::original());
-    protocol::send(&process.input, &input, envelope::MAX_BYTES)?;
-    protocol::receive(&mut process.output, envelope::MAX_BYTES)
+    protocol::send(stdin, &input, envelope::MAX_BYTES)?;
+    protocol::receive(DeadlineReader { stdout, deadline }, envelope::MAX_BYTES)
+}
+
+/// The standard output of an executor; reading fails with `TimedOut` after the deadline.
+struct DeadlineReader {
+    stdout: ChildStdout,
+    deadline: Instant,
+}
+
+impl Read for DeadlineReader {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let remaining = self.deadline.saturating_duration_since(Instant::now());
+        let timeout = Timespec::try_from(remaining).map_err(io::Error::other)?;
+        match poll(&mut [PollFd::new(&self.stdout, PollFlags::IN)], Some(&timeout))? {
+            0 => Err(io::ErrorKind::TimedOut.into()),
+            _ => self.stdout.read(buffer),
+        }
+    }
 }

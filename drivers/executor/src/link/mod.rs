@@ -6,10 +6,8 @@
 mod attach;
 mod command;
 mod error;
-mod fork;
 mod launch;
 mod leftovers;
-mod process;
 mod request;
 
 pub use attach::{Attached, Executor, Outcome, attach};

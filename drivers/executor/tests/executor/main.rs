@@ -1,6 +1,6 @@
 //! Real executors with real tasks. This binary is also the executor that it starts, hence its own `main`.
 
-mod forked;
+mod inherited;
 mod isolated;
 mod kill;
 mod run;
@@ -22,12 +22,12 @@ fn main() {
         std::process::exit(executor::main(std::env::args_os()));
     }
     if let [_, mode, case] = std::env::args().collect::<Vec<_>>().as_slice()
-        && mode == forked::MODE
+        && mode == inherited::MODE
     {
-        return forked::run(case);
+        return inherited::run(case);
     }
     let mut trials = Vec::new();
-    trials.extend(forked::TESTS.iter().map(trial));
+    trials.extend(inherited::TESTS.iter().map(trial));
     trials.extend(run::TESTS.iter().map(trial));
     trials.extend(isolated::TESTS.iter().map(trial));
     trials.extend(kill::TESTS.iter().map(trial));

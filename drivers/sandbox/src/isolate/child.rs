@@ -20,9 +20,7 @@ use rustix::mount::{
 use super::mounts::{self, READ_ONLY};
 use super::plan::{Rights, Share};
 use super::prepare::Prepared;
-use crate::spawn::{
-    Identity, Inherited, default_signals, join_group, new_session, take_terminal, write_oom_score,
-};
+use crate::spawn::{Identity, default_signals, join_group, new_session, take_terminal, write_oom_score};
 use crate::texts::Texts;
 
 /// Steps by number, as errors name them.
@@ -101,7 +99,7 @@ impl Program {
             at(1, join_group(fd))?;
         }
         at(2, write_oom_score(&self.oom_score))?;
-        default_signals(Inherited::default());
+        default_signals();
         at(0, new_session())?;
         if self.terminal { at(15, take_terminal()) } else { Ok(()) }
     }
