@@ -100,7 +100,7 @@ fn plain(
         identity: spec.identity.clone(),
         oom_score_adj: spec.oom_score_adj,
     });
-    started.map(|child| child.pid()).map_err(|error| format!("cannot run {}: {error}", program.display()))
+    started.map(|child| pid_of(&child)).map_err(|error| format!("cannot run {}: {error}", program.display()))
 }
 
 fn isolated(

@@ -37,7 +37,7 @@ fn plain(spec: &LaunchSpec, streams: Streams, join: Vec<File>) -> Result<i32, St
         oom_score_adj: spec.oom_score_adj,
     });
     match started {
-        Ok(child) => Ok(child.pid()),
+        Ok(child) => Ok(child.id().cast_signed()),
         // The error is the same for a missing directory as for a missing program.
         Err(_) if !Path::new(&spec.cwd).is_dir() => Err(StartFailure::DirectoryNotFound(spec.cwd.clone())),
         Err(error)
@@ -75,7 +75,7 @@ fn isolated(
         world,
     );
     let child = started.map_err(|error| isolated_failure(spec, isolation, error))?;
-    Ok(i32::try_from(child.id()).unwrap_or(0))
+    Ok(child.id().cast_signed())
 }
 
 fn isolated_failure(spec: &LaunchSpec, isolation: &Isolation, error: SpawnError) -> StartFailure {

@@ -1,28 +1,19 @@
 //! Starting a task's process: in its cgroup, its own session, as its user, with default signals.
 //!
-//! The child borrows the caller's memory until it execs, as after `vfork`: copying the page tables only to drop them is a
-//! twentieth of a task's start. So it only makes system calls, and changes nothing but its own stack. Meant for the
-//! executor, which has one thread, its three standard streams open, and no handlers of signals.
+//! The steps between fork and exec only make system calls: they allocate nothing and take no lock.
 
-use std::collections::BTreeMap;
-use std::ffi::{CString, OsString, c_int, c_void};
+use std::ffi::{OsString, c_int};
 use std::fs::File;
-use std::io::{self, Read};
+use std::io;
 use std::mem::MaybeUninit;
 use std::ops::Range;
 use std::os::fd::{AsRawFd, OwnedFd, RawFd};
-use std::os::unix::ffi::OsStrExt;
-use std::os::unix::process::{CommandExt as _, ExitStatusExt};
+use std::os::unix::process::CommandExt as _;
 use std::path::Path;
-use std::process::{Command, ExitStatus};
-
-use rustix::process::{Pid, WaitOptions, waitpid};
+use std::process::{Child, Command, Stdio};
 
 use crate::streams;
-use crate::texts::{Texts, text};
 
-/// Bytes of the child's stack, besides a word for each argument: the C library copies their list for a script.
-const STACK: usize = 64 << 10;
 /// The numbers of the standard signals.
 const SIGNALS: Range<c_int> = 1..32;
 /// The default OOM score adjustment of a process.
@@ -67,139 +58,38 @@ pub struct Spawn<'a> {
 pub const NO_INTERPRETER: &str = "the file exists, but its interpreter does not: \
     check the #! line of a script (it must not end in a Windows line break) or the C library of a program";
 
-/// A started process, for its parent to collect.
-#[derive(Debug)]
-pub struct Spawned(Pid);
-
-impl Spawned {
-    /// Returns its pid.
-    #[must_use]
-    pub fn pid(&self) -> i32 {
-        self.0.as_raw_nonzero().get()
-    }
-
-    /// Waits for its end and collects it.
-    ///
-    /// # Errors
-    /// `ECHILD` when it has been collected already.
-    pub fn wait(self) -> io::Result<ExitStatus> {
-        let ended = rustix::io::retry_on_intr(|| waitpid(Some(self.0), WaitOptions::empty()))?;
-        let (_, status) = ended.ok_or(io::ErrorKind::WouldBlock)?;
-        Ok(ExitStatus::from_raw(status.as_raw()))
-    }
-}
-
 /// Starts the process. Its session and process group have its own pid. Of variables with one name the last counts.
+/// A script without `#!` is run by the shell.
 ///
 /// # Errors
 /// The failure of fork, of a step in the child, or of exec (`NotFound`, `PermissionDenied`).
-pub fn spawn(spawn: Spawn<'_>) -> io::Result<Spawned> {
-    let words = STACK / size_of::<usize>() + spawn.args.len();
-    // A process of another user must never have our memory.
-    let memory = if spawn.identity.is_none() { libc::CLONE_VM } else { 0 };
-    let (mut notes, report) = io::pipe()?;
-    let child = Child::new(spawn, report.into())?;
-    // Allocated last and never initialised, so that only the pages which the child uses become resident.
-    let mut stack: Vec<usize> = Vec::with_capacity(words);
-    let top = stack.as_mut_ptr().wrapping_add(words).map_addr(|address| address & !15);
-    let flags = memory | libc::CLONE_VFORK | libc::SIGCHLD;
-    // SAFETY: this thread stands still until the child has execed or ended, so `child` and the stack outlive their use.
-    // `enter` allocates nothing, takes no lock and writes only to that stack, whose top is aligned, and to `errno`.
-    let pid = unsafe { libc::clone(enter, top.cast(), flags, (&raw const child).cast_mut().cast()) };
-    check(pid.into())?;
-    // With it goes our end for writing: the pipe ends without a note once the program runs.
-    drop(child);
-    let spawned = Spawned(Pid::from_raw(pid).ok_or(io::ErrorKind::InvalidData)?);
-    let mut errno = [0; size_of::<i32>()];
-    if notes.read_exact(&mut errno).is_err() {
-        return Ok(spawned);
-    }
-    // It ends right after its note.
-    let _ = spawned.wait();
-    Err(io::Error::from_raw_os_error(i32::from_ne_bytes(errno)))
-}
-
-/// All that the child needs.
-struct Child {
-    program: CString,
-    args: Texts,
-    env: Texts,
-    cwd: CString,
-    streams: [OwnedFd; 3],
-    terminal: bool,
-    join: Vec<File>,
-    identity: Option<Identity>,
-    oom_score: Vec<u8>,
-    /// Gets the errno of a failure.
-    report: OwnedFd,
-}
-
-impl Child {
-    fn new(spawn: Spawn<'_>, report: OwnedFd) -> io::Result<Self> {
-        let program = spawn.program.as_os_str().as_bytes();
-        let args = std::iter::once(program).chain(spawn.args.iter().map(|arg| arg.as_bytes()));
-        let mut env = BTreeMap::new();
-        for (key, value) in spawn.env {
-            env.insert(key.as_bytes(), value.as_bytes());
-        }
-        if let Some(identity) = &spawn.identity {
-            streams::set_owner(&spawn.streams, identity.uid);
-        }
-        let [stdin, stdout, stderr] = spawn.streams;
-        Ok(Self {
-            program: text(program)?,
-            args: Texts::arguments(args)?,
-            env: Texts::variables(env.iter().map(|(key, value)| (*key, *value)))?,
-            cwd: text(spawn.cwd.as_os_str().as_bytes())?,
-            streams: [or_null(stdin)?, or_null(stdout)?, or_null(stderr)?],
-            terminal: spawn.terminal,
-            join: spawn.join,
-            identity: spawn.identity,
-            oom_score: oom_score(spawn.oom_score_adj),
-            report,
-        })
+pub fn spawn(spawn: Spawn<'_>) -> io::Result<Child> {
+    let Spawn { program, args, env, cwd, streams, terminal, join, identity, oom_score_adj } = spawn;
+    if let Some(identity) = &identity {
+        streams::set_owner(&streams, identity.uid);
     }
 
-    /// Becomes the program; returns only with the reason why not.
-    fn run(&self) -> io::Result<()> {
-        let [stdin, stdout, stderr] = &self.streams;
-        rustix::stdio::dup2_stdin(stdin)?;
-        rustix::stdio::dup2_stdout(stdout)?;
-        rustix::stdio::dup2_stderr(stderr)?;
-        rustix::process::chdir(self.cwd.as_c_str())?;
-        for file in &self.join {
+    let [stdin, stdout, stderr] = streams.map(|stream| stream.map_or_else(Stdio::null, Stdio::from));
+    let mut command = Command::new(program);
+    command.args(args).env_clear().envs(env.iter().cloned()).current_dir(cwd);
+    command.stdin(stdin).stdout(stdout).stderr(stderr);
+
+    let score = oom_score(oom_score_adj);
+    let set_up = move || {
+        for file in &join {
             join_group(file.as_raw_fd())?;
         }
-        write_oom_score(&self.oom_score)?;
+        write_oom_score(&score)?;
         default_signals();
         new_session()?;
-        if self.terminal {
+        if terminal {
             take_terminal()?;
         }
-        if let Some(identity) = &self.identity {
-            become_user(identity)?;
-        }
-        // SAFETY: both lists end in a null pointer and lead to texts that are alive. Unlike `execve` it gives a script
-        // without `#!` to the shell.
-        check(unsafe { libc::execvpe(self.program.as_ptr(), self.args.as_ptr(), self.env.as_ptr()) }.into())
-    }
-}
-
-/// The child's first function; the C library ends the child with its result, and runs nothing of the parent's.
-extern "C" fn enter(child: *mut c_void) -> c_int {
-    // SAFETY: `spawn` passes its `Child`, which it neither changes nor drops while this runs.
-    let child = unsafe { &*child.cast::<Child>() };
-    let errno = child.run().err().and_then(|error| error.raw_os_error()).unwrap_or(libc::EINVAL);
-    // Without the note the parent sees a task that ended with this code.
-    let _ = rustix::io::write(&child.report, &errno.to_ne_bytes());
-    127
-}
-
-fn or_null(stream: Option<OwnedFd>) -> io::Result<OwnedFd> {
-    match stream {
-        Some(stream) => Ok(stream),
-        None => Ok(File::options().read(true).write(true).open("/dev/null")?.into()),
-    }
+        identity.as_ref().map_or(Ok(()), become_user)
+    };
+    // SAFETY: between fork and exec the closure makes only async-signal-safe calls.
+    unsafe { command.pre_exec(set_up) };
+    command.spawn()
 }
 
 fn check(result: libc::c_long) -> io::Result<()> {
@@ -285,6 +175,7 @@ pub(crate) fn oom_score(value: i32) -> Vec<u8> {
 #[cfg(test)]
 mod tests {
     use std::fs;
+    use std::io::Read as _;
 
     use super::*;
 
@@ -310,7 +201,7 @@ mod tests {
         let mut request = base(&args, dir.path());
         request.streams[1] = Some(write.into());
         change(&mut request);
-        let child = spawn(request).expect("spawn");
+        let mut child = spawn(request).expect("spawn");
         let mut text = String::new();
         read.read_to_string(&mut text).expect("output");
         assert!(child.wait().expect("wait").success(), "{text}");
@@ -373,6 +264,18 @@ mod tests {
         let args = [OsString::from("a\0b")];
         let refused = spawn(base(&args, Path::new("/"))).expect_err("error");
         assert_eq!(refused.kind(), io::ErrorKind::InvalidInput);
+    }
+
+    #[test]
+    fn a_script_without_an_interpreter_line_is_run_by_the_shell() {
+        let dir = tempfile::tempdir().expect("directory");
+        // Written by a child: a descriptor of ours could leak into another test's fork and keep the file busy.
+        let write = ["-c", "echo 'exit $1' >script && chmod +x script"].map(OsString::from);
+        assert!(spawn(base(&write, dir.path())).expect("spawn").wait().expect("wait").success());
+
+        let (script, args) = (dir.path().join("script"), [OsString::from("7")]);
+        let request = Spawn { program: &script, ..base(&args, dir.path()) };
+        assert_eq!(spawn(request).expect("spawn").wait().expect("wait").code(), Some(7));
     }
 
     #[test]

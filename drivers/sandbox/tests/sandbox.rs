@@ -3,13 +3,14 @@
 use std::ffi::OsString;
 use std::fs::File;
 use std::path::Path;
+use std::process::Child;
 use std::time::{Duration, Instant};
 
 use sandbox::cgroup::{DeviceRule, Group, GroupName, Hierarchies, Limits, sweep, v2};
 use sandbox::descendants;
 use sandbox::pidfd::{Exit, PidFd};
 use sandbox::proc_stat;
-use sandbox::spawn::{Spawn, Spawned, spawn};
+use sandbox::spawn::{Spawn, spawn};
 
 const DEADLINE: Duration = Duration::from_secs(10);
 
@@ -29,11 +30,11 @@ fn group(name: &GroupName, limits: &Limits) -> Option<(Hierarchies, Group)> {
     }
 }
 
-fn shell(script: &str, group: Option<&Group>) -> Spawned {
+fn shell(script: &str, group: Option<&Group>) -> Child {
     shell_in(script, group.map(|group| group.join_files().expect("join files")).unwrap_or_default())
 }
 
-fn shell_in(script: &str, join: Vec<File>) -> Spawned {
+fn shell_in(script: &str, join: Vec<File>) -> Child {
     let args = [OsString::from("-c"), OsString::from(script)];
     spawn(Spawn {
         program: Path::new("/bin/sh"),
@@ -67,7 +68,7 @@ fn no_directory_is_left(hierarchies: &Hierarchies, name: &GroupName) {
 fn a_kill_reaches_descendants_that_left_the_session() {
     let name = own_name("kill");
     let Some((hierarchies, group)) = group(&name, &Limits::default()) else { return };
-    let child =
+    let mut child =
         shell("for i in 1 2 3; do setsid sh -c 'while :; do sleep 1; done' & done; wait", Some(&group));
     eventually("four shells and their sleeps", || group.pids().len() >= 7);
     group.destroy(DEADLINE).expect("destroy");
@@ -84,7 +85,7 @@ fn without_a_unified_hierarchy_the_list_is_killed_until_it_is_empty() {
     let Some(hierarchies) = Hierarchies::from_mountinfo(&v1) else { return };
     let name = own_name("v1");
     let Ok(group) = Group::create(&hierarchies, &name, &Limits::default()) else { return };
-    let child = shell("while :; do setsid sleep 60 & sleep 0.01; done", Some(&group));
+    let mut child = shell("while :; do setsid sleep 60 & sleep 0.01; done", Some(&group));
     eventually("some sleeps", || group.pids().len() >= 5);
     group.destroy(DEADLINE).expect("destroy");
     assert_eq!(child.wait().expect("wait").code(), None);
@@ -97,7 +98,7 @@ fn too_much_memory_is_an_oom_kill_and_is_counted() {
     let limits =
         Limits { memory: Some(32 << 20), cpu_shares: Some(500), pids: Some(50), ..Limits::default() };
     let Some((hierarchies, group)) = group(&name, &limits) else { return };
-    let child = shell("exec head -c 200000000 /dev/zero | tail", Some(&group));
+    let mut child = shell("exec head -c 200000000 /dev/zero | tail", Some(&group));
     child.wait().expect("wait");
     assert!(group.events().oom_kills >= 1, "{:?}", group.events());
     let stats = group.stats();
@@ -112,8 +113,8 @@ fn pinned_cores_bind_the_task() {
     let name = own_name("cpuset");
     let limits = Limits { cpuset: Some("0".to_owned()), ..Limits::default() };
     let Some((hierarchies, group)) = group(&name, &limits) else { return };
-    let child = shell("exec sleep 60", Some(&group));
-    let status = std::fs::read_to_string(format!("/proc/{}/status", child.pid())).expect("status");
+    let mut child = shell("exec sleep 60", Some(&group));
+    let status = std::fs::read_to_string(format!("/proc/{}/status", child.id())).expect("status");
     assert!(status.lines().any(|line| line == "Cpus_allowed_list:\t0"), "{status}");
     group.destroy(DEADLINE).expect("destroy");
     child.wait().expect("wait");
@@ -128,7 +129,7 @@ fn only_the_devices_of_the_list_can_be_opened() {
     let name = own_name("devices");
     let limits = Limits { devices: Some(DeviceRule::usual()), ..Limits::default() };
     let Some((hierarchies, group)) = group(&name, &limits) else { return };
-    let child = shell(OPEN, Some(&group));
+    let mut child = shell(OPEN, Some(&group));
     assert_eq!(child.wait().expect("wait").code(), Some(0));
     group.destroy(DEADLINE).expect("destroy");
     no_directory_is_left(&hierarchies, &name);
@@ -151,7 +152,7 @@ fn the_unified_hierarchy_has_a_program_that_looks_at_devices() {
         else {
             return;
         };
-        let child = shell_in(OPEN, group.join_files().expect("join files"));
+        let mut child = shell_in(OPEN, group.join_files().expect("join files"));
         assert_eq!(child.wait().expect("wait").code(), Some(code));
         group.kill(DEADLINE).expect("kill");
         group.remove().expect("removed");
@@ -166,7 +167,7 @@ fn a_sweep_removes_only_what_nobody_keeps() {
     let stale = owner.child("stale").expect("name");
     let Some((hierarchies, kept)) = group(&keep, &Limits::default()) else { return };
     let (_, old) = group(&stale, &Limits::default()).expect("group");
-    let child = shell("sleep 60 & wait", Some(&old));
+    let mut child = shell("sleep 60 & wait", Some(&old));
     let report = sweep(&hierarchies, &owner, |name| name == "keep", DEADLINE);
     assert_eq!(report.removed, ["stale"]);
     assert!(report.failed.is_empty(), "{:?}", report.failed);
@@ -180,8 +181,8 @@ fn a_sweep_removes_only_what_nobody_keeps() {
 
 #[test]
 fn the_session_of_an_orphaned_task_can_be_killed() {
-    let child = shell("sleep 60 & sleep 60 & wait", None);
-    let pid = child.pid();
+    let mut child = shell("sleep 60 & sleep 60 & wait", None);
+    let pid = child.id().cast_signed();
     let start = proc_stat::read(pid).expect("stat").start_ticks;
     let members = || proc_stat::read_all().iter().filter(|s| s.session == pid && !s.is_zombie()).count();
     eventually("a shell and two sleeps", || members() == 3);
@@ -194,8 +195,8 @@ fn the_session_of_an_orphaned_task_can_be_killed() {
 
 #[test]
 fn descendants_are_found_below_a_process() {
-    let child = shell("sh -c 'sleep 60 & wait' & wait", None);
-    let pid = child.pid();
+    let mut child = shell("sh -c 'sleep 60 & wait' & wait", None);
+    let pid = child.id().cast_signed();
     eventually("a shell and a sleep", || descendants::of(pid).len() == 2);
     assert_eq!(descendants::kill_all(pid, DEADLINE, || {}), 0);
     let pidfd = PidFd::open(pid).expect("pidfd");
