@@ -1,7 +1,7 @@
 //! The single-threaded child process that owns one task, and the agent's side of it.
 //!
 //! `nomadctl executor <state-dir>` starts a task, owns its cgroup and its log pipes, and survives the agent. It has no
-//! runtime, no threads and no dependency that allocates at start: 100 of them must stay below 0.5 MB each.
+//! async runtime and no threads, since a host runs one for every task.
 //! [`link`] is what the agent uses: launch, attach after a restart, ask, stop.
 //!
 //! The life of an executor is the life of its task: it records how the task ended in its state file, then exits. So
@@ -52,7 +52,7 @@ pub fn is_executor(mut args: impl Iterator<Item = OsString>) -> bool {
 /// Runs an executor to its end and returns the exit code of the process: 0 when the task was started and recorded,
 /// 1 when it could not be started, 2 for wrong arguments.
 ///
-/// `args` start with the program's name. Call it before anything else, while the process has one thread.
+/// `args` start with the program's name. Call it first in `main`, while the process has one thread.
 pub fn main(args: impl Iterator<Item = OsString>) -> i32 {
     let rest: Vec<OsString> = args.skip(2).collect();
     match rest.as_slice() {

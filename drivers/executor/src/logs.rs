@@ -10,7 +10,6 @@ use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::path::Path;
 use std::sync::Arc;
 
-use rustix::buffer::spare_capacity;
 use rustix::io::Errno;
 use rustix::pipe::{PipeFlags, pipe_with};
 use sandbox::beneath::Root;
@@ -43,14 +42,12 @@ impl Stream {
 
     /// Moves what the pipe holds now into the files.
     pub(crate) fn drain(&mut self) {
-        // Never initialised and not on the stack, whose pages are probed: only output makes it resident.
-        let mut buffer: Vec<u8> = Vec::with_capacity(BUFFER);
+        let mut buffer = [0_u8; BUFFER];
         for _ in 0..READS {
             let Some(pipe) = &self.pipe else { return };
-            buffer.clear();
-            match rustix::io::read(pipe, spare_capacity(&mut buffer)) {
+            match rustix::io::read(pipe, &mut buffer) {
                 Ok(0) => self.pipe = None,
-                Ok(_) => self.files.append(&buffer),
+                Ok(read) => self.files.append(&buffer[..read]),
                 Err(Errno::AGAIN) => return,
                 Err(Errno::INTR) => {}
                 Err(_) => self.pipe = None,

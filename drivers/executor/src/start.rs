@@ -1,8 +1,8 @@
 //! From an empty process to a supervised task, and the answer to the agent that waits for it.
 
 use std::fs::File;
-use std::io::{self, Read, Write};
-use std::os::fd::{BorrowedFd, OwnedFd};
+use std::io::{self, Write as _};
+use std::os::fd::OwnedFd;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -77,7 +77,8 @@ pub(crate) fn run(state_dir: &Path) -> i32 {
     let started = prepare(state_dir).and_then(Prepared::start);
     let reply: Reply = started.as_ref().map(|task| task.state.clone()).map_err(Clone::clone);
     // An agent that has died meanwhile finds the task by the state file.
-    let _ = protocol::send(Unbuffered(stdio::stdout()), &reply, envelope::MAX_BYTES);
+    let _ = protocol::send(io::stdout(), &reply, envelope::MAX_BYTES);
+    let _ = io::stdout().flush();
     detach_standard_streams();
     match started {
         Ok(task) => {
@@ -112,9 +113,8 @@ fn other(step: &'static str) -> impl Fn(io::Error) -> StartFailure {
 }
 
 fn prepare(state_dir: &Path) -> Result<Prepared, StartFailure> {
-    let (spec, hierarchies, file_limit): Input =
-        protocol::receive(Unbuffered(stdio::stdin()), envelope::MAX_BYTES)
-            .map_err(|error| StartFailure::Other(format!("cannot read the launch spec: {error}")))?;
+    let (spec, hierarchies, file_limit): Input = protocol::receive(io::stdin(), envelope::MAX_BYTES)
+        .map_err(|error| StartFailure::Other(format!("cannot read the launch spec: {error}")))?;
     if let Some(limit) = file_limit {
         // The task inherits it, and so do commands that run in the task.
         open_files::set(limit).map_err(other("cannot set the limit of open files"))?;
@@ -249,25 +249,6 @@ fn own_group(plan: &CgroupPlan, known: Option<Hierarchies>) -> Result<Option<Gro
 
 fn process_id(pid: i32) -> io::Result<ProcessId> {
     Ok(ProcessId { pid, start_ticks: proc_stat::read(pid)?.start_ticks })
-}
-
-/// A standard stream without the buffer and the lock of `std`, whose pages every executor would touch for one message.
-struct Unbuffered(BorrowedFd<'static>);
-
-impl Read for Unbuffered {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        Ok(rustix::io::read(self.0, buffer)?)
-    }
-}
-
-impl Write for Unbuffered {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        Ok(rustix::io::write(self.0, bytes)?)
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
 }
 
 /// Lets go of the agent's pipes, so that it sees their end. The agent gives every executor `/dev/null` for its errors.

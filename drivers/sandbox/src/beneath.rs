@@ -6,7 +6,6 @@
 use std::ffi::OsString;
 use std::fs::{File, Permissions};
 use std::io;
-use std::mem::MaybeUninit;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use std::os::unix::ffi::OsStringExt;
 use std::os::unix::fs::PermissionsExt;
@@ -14,12 +13,9 @@ use std::os::unix::net::UnixListener;
 use std::path::Path;
 
 use rustix::fs::{
-    AtFlags, CWD, FileType, Mode, OFlags, RawDir, ResolveFlags, fstat, mkdirat, openat, openat2, unlinkat,
+    AtFlags, CWD, Dir, FileType, Mode, OFlags, ResolveFlags, fstat, mkdirat, openat, openat2, unlinkat,
 };
 use rustix::io::Errno;
-
-/// Bytes of a directory that are read at once: several times what the longest name takes.
-const LISTING: usize = 2_048;
 
 /// Whether inner symbolic links may be followed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -144,20 +140,12 @@ impl Root {
     /// # Errors
     /// As `readdir`.
     pub fn entries(&self, limit: usize) -> io::Result<Vec<OsString>> {
-        // Opened again, because a descriptor remembers how far it was read.
-        let dir =
-            openat(&self.dir, ".", OFlags::DIRECTORY | OFlags::CLOEXEC | OFlags::RDONLY, Mode::empty())?;
-        let mut buffer = [MaybeUninit::<u8>::uninit(); LISTING];
-        let mut entries = RawDir::new(dir, &mut buffer);
         let mut names = Vec::new();
-        while names.len() < limit {
-            let name = match entries.next() {
-                Some(Ok(entry)) => entry.file_name().to_bytes().to_vec(),
-                // A directory that has been removed is empty.
-                None | Some(Err(Errno::NOENT)) => break,
-                Some(Err(Errno::INTR)) => continue,
-                Some(Err(error)) => return Err(error.into()),
-            };
+        for entry in Dir::read_from(&self.dir)? {
+            if names.len() == limit {
+                break;
+            }
+            let name = entry?.file_name().to_bytes().to_vec();
             if !matches!(&*name, b"." | b"..") {
                 names.push(OsString::from_vec(name));
             }
