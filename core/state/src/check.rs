@@ -137,8 +137,8 @@ impl State {
         for key in self.job_records.keys().filter(|key| !self.jobs.contains_key(*key)) {
             found.require(false, key, "something is remembered of a job that is forgotten");
         }
-        for (parent, tokens) in self.dispatch_tokens.iter() {
-            for (token, child) in tokens.iter() {
+        for (parent, tokens) in &self.dispatch_tokens {
+            for (token, child) in tokens {
                 let same = self.job(child).is_some_and(|child| {
                     child.parent_id == *parent.id && child.dispatch_idempotency_token == **token
                 });
@@ -147,7 +147,7 @@ impl State {
         }
         let system = self.jobs.iter().filter(|(_, job)| job.kind().is_system()).map(|(key, _)| key);
         found.require(system.eq(self.system_jobs.iter()), "system jobs", "index differs from the jobs");
-        for (parent, children) in self.job_children.iter() {
+        for (parent, children) in &self.job_children {
             for child in children {
                 let named = self.job(child).is_some_and(|child| child.parent_id == *parent.id);
                 found.require(named, child, "job is listed as a child of another than its parent");
@@ -226,11 +226,11 @@ impl State {
     }
 
     fn check_volumes(&self, found: &mut Violations) {
-        for (id, volume) in self.volumes.iter() {
+        for (id, volume) in &self.volumes {
             let known = self.namespace(&volume.namespace).is_some();
             found.require(known, id, "volume is of a namespace that is not there");
         }
-        for (id, claim) in self.volume_claims.iter() {
+        for (id, claim) in &self.volume_claims {
             let known = self.volume(&claim.volume_id).is_some();
             found.require(known, id, "claim is on a volume that is not there");
         }

@@ -79,10 +79,10 @@ impl State {
                     self.allocs_by_node.insert(*id, last.id);
                 }
             }
-            Change::NodePool(name) => self.node_pools.copy_from(&from.node_pools, name),
+            Change::NodePool(name) => copy(&from.node_pools, &mut self.node_pools, name),
             Change::Variable(key) => copy(&from.variables, &mut self.variables, key),
-            Change::Volume(id) => self.volumes.copy_from(&from.volumes, id),
-            Change::Quota(name) => self.quotas.copy_from(&from.quotas, name),
+            Change::Volume(id) => copy(&from.volumes, &mut self.volumes, id),
+            Change::Quota(name) => copy(&from.quotas, &mut self.quotas, name),
             Change::CsiVolume((namespace, id)) => {
                 from.csi()
                     .volume(namespace, id)
@@ -108,16 +108,16 @@ impl State {
     fn take_over_acl(&mut self, from: &Self, change: &AclChange) {
         let (from, to) = (&from.acl, &mut self.acl);
         match change {
-            AclChange::Policy(name) => to.policies.copy_from(&from.policies, name),
-            AclChange::Role(id) => to.roles.copy_from(&from.roles, id),
+            AclChange::Policy(name) => copy(&from.policies, &mut to.policies, name),
+            AclChange::Role(id) => copy(&from.roles, &mut to.roles, id),
             AclChange::Token(accessor) => {
-                to.tokens.copy_from(&from.tokens, accessor);
+                copy(&from.tokens, &mut to.tokens, accessor);
                 // A token is shown with the names of its roles.
                 let links = from.tokens.get(accessor).into_iter().flat_map(|token| &token.roles);
-                links.for_each(|link| to.roles.copy_from(&from.roles, &Arc::from(link.id.as_str())));
+                links.for_each(|link| copy(&from.roles, &mut to.roles, &Arc::from(link.id.as_str())));
             }
-            AclChange::AuthMethod(name) => to.auth_methods.copy_from(&from.auth_methods, name),
-            AclChange::BindingRule(id) => to.binding_rules.copy_from(&from.binding_rules, id),
+            AclChange::AuthMethod(name) => copy(&from.auth_methods, &mut to.auth_methods, name),
+            AclChange::BindingRule(id) => copy(&from.binding_rules, &mut to.binding_rules, id),
         }
     }
 }

@@ -11,7 +11,6 @@
 #![warn(clippy::wildcard_enum_match_arm)]
 #![warn(missing_docs)]
 
-mod any_map;
 pub mod apply;
 mod builder;
 mod check;

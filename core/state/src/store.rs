@@ -10,7 +10,6 @@ use model::{
 };
 
 use crate::Table;
-use crate::any_map::AnyMap;
 use crate::apply::Restoring;
 use crate::columns::NodeColumns;
 use crate::id_set::AllocIndex;
@@ -43,23 +42,23 @@ pub struct State {
     pub autopilot: Arc<AutopilotConfig>,
 
     pub(crate) acl: AclTables,
-    pub(crate) namespaces: AnyMap<Name, Arc<Namespace>>,
-    pub(crate) node_pools: AnyMap<Name, Arc<NodePool>>,
-    pub(crate) quotas: AnyMap<Name, Arc<Quota>>,
+    pub(crate) namespaces: OrdMap<Name, Arc<Namespace>>,
+    pub(crate) node_pools: OrdMap<Name, Arc<NodePool>>,
+    pub(crate) quotas: OrdMap<Name, Arc<Quota>>,
     /// The allocations' usage of each quota.
-    pub(crate) quota_uses: AnyMap<Name, QuotaUse>,
+    pub(crate) quota_uses: OrdMap<Name, QuotaUse>,
     pub(crate) nodes: OrdMap<NodeId, Arc<Node>>,
     pub(crate) jobs: OrdMap<JobKey, Arc<Job>>,
     /// Jobs that run on every feasible node: each node that comes has them looked at.
     pub(crate) system_jobs: OrdSet<JobKey>,
     /// Every version that is kept, the current one included.
-    pub(crate) job_versions: AnyMap<JobKey, Versions<Job>>,
-    pub(crate) job_children: AnyMap<JobKey, OrdSet<JobKey>>,
-    pub(crate) job_records: AnyMap<JobKey, Arc<JobRecord>>,
+    pub(crate) job_versions: OrdMap<JobKey, Versions<Job>>,
+    pub(crate) job_children: OrdMap<JobKey, OrdSet<JobKey>>,
+    pub(crate) job_records: OrdMap<JobKey, Arc<JobRecord>>,
     /// Children by parent and idempotency token.
-    pub(crate) dispatch_tokens: AnyMap<JobKey, AnyMap<Name, JobKey>>,
+    pub(crate) dispatch_tokens: OrdMap<JobKey, OrdMap<Name, JobKey>>,
     pub(crate) job_summaries: OrdMap<JobKey, Arc<JobSummary>>,
-    pub(crate) submissions: AnyMap<JobKey, Versions<JobSubmission>>,
+    pub(crate) submissions: OrdMap<JobKey, Versions<JobSubmission>>,
     pub(crate) evals: OrdMap<EvalId, Arc<Eval>>,
     pub(crate) allocs: OrdMap<AllocId, Arc<Alloc>>,
     pub(crate) allocs_by_node: AllocIndex<NodeId>,
@@ -70,8 +69,8 @@ pub struct State {
     pub(crate) deployments: OrdMap<DeploymentId, Arc<Deployment>>,
     pub(crate) services: OrdMap<AllocId, Arc<Vec<ServiceRegistration>>>,
     pub(crate) services_by_name: OrdSet<NameKey>,
-    pub(crate) volumes: AnyMap<Name, Arc<DynamicVolume>>,
-    pub(crate) volume_claims: AnyMap<Name, Arc<VolumeClaim>>,
+    pub(crate) volumes: OrdMap<Name, Arc<DynamicVolume>>,
+    pub(crate) volume_claims: OrdMap<Name, Arc<VolumeClaim>>,
     pub(crate) csi: CsiTable,
     pub(crate) job_links: OrdMap<JobKey, JobLinks>,
     pub(crate) variables: OrdMap<VariableKey, Arc<Variable>>,
@@ -134,9 +133,9 @@ impl State {
             description: "Default shared namespace".to_owned(),
             ..Namespace::default()
         };
-        let mut namespaces = AnyMap::default();
+        let mut namespaces = OrdMap::new();
         namespaces.insert(Name::from("default"), Arc::new(namespace));
-        let mut node_pools = AnyMap::default();
+        let mut node_pools = OrdMap::new();
         for (name, description) in
             [("all", "Node pool with all nodes in the cluster."), ("default", "Default node pool.")]
         {
@@ -161,17 +160,17 @@ impl State {
             acl: AclTables::default(),
             namespaces,
             node_pools,
-            quotas: AnyMap::default(),
-            quota_uses: AnyMap::default(),
+            quotas: OrdMap::new(),
+            quota_uses: OrdMap::new(),
             nodes: OrdMap::new(),
             jobs: OrdMap::new(),
             system_jobs: OrdSet::new(),
-            job_versions: AnyMap::default(),
-            job_children: AnyMap::default(),
-            job_records: AnyMap::default(),
-            dispatch_tokens: AnyMap::default(),
+            job_versions: OrdMap::new(),
+            job_children: OrdMap::new(),
+            job_records: OrdMap::new(),
+            dispatch_tokens: OrdMap::new(),
             job_summaries: OrdMap::new(),
-            submissions: AnyMap::default(),
+            submissions: OrdMap::new(),
             evals: OrdMap::new(),
             allocs: OrdMap::new(),
             allocs_by_node: AllocIndex::default(),
@@ -181,8 +180,8 @@ impl State {
             deployments: OrdMap::new(),
             services: OrdMap::new(),
             services_by_name: OrdSet::new(),
-            volumes: AnyMap::default(),
-            volume_claims: AnyMap::default(),
+            volumes: OrdMap::new(),
+            volume_claims: OrdMap::new(),
             csi: CsiTable::default(),
             job_links: OrdMap::new(),
             variables: OrdMap::new(),

@@ -100,7 +100,7 @@ impl State {
     fn write_jobs(&self, out: &mut dyn Write) -> Result<BTreeMap<VersionKey, u32>, WriteError> {
         let mut positions = BTreeMap::new();
         let mut rows = FrameWriter::new(Kind::JobVersions);
-        for (key, versions) in self.job_versions.iter() {
+        for (key, versions) in &self.job_versions {
             let current = self.jobs.get(key).map(|job| job.version);
             for job in versions.values() {
                 let place = if current == Some(job.version) { JobPlace::Current } else { JobPlace::Kept };

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use acl::{Rules, SecretHash};
+use imbl::OrdMap;
 use model::{AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken, Name, OneTimeToken, Timestamp};
 
-use crate::any_map::AnyMap;
 use crate::{State, Table};
 
 /// A policy with what its text says.
@@ -20,14 +20,14 @@ pub struct StoredPolicy {
 /// The tables about who may do what.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct AclTables {
-    pub(crate) policies: AnyMap<Name, Arc<StoredPolicy>>,
-    pub(crate) roles: AnyMap<Name, Arc<AclRole>>,
-    pub(crate) tokens: AnyMap<Name, Arc<AclToken>>,
+    pub(crate) policies: OrdMap<Name, Arc<StoredPolicy>>,
+    pub(crate) roles: OrdMap<Name, Arc<AclRole>>,
+    pub(crate) tokens: OrdMap<Name, Arc<AclToken>>,
     /// Public ids of tokens by the hash of their secret.
-    pub(crate) by_secret: AnyMap<SecretHash, Name>,
-    pub(crate) one_time: AnyMap<SecretHash, Arc<OneTimeToken>>,
-    pub(crate) auth_methods: AnyMap<Name, Arc<AclAuthMethod>>,
-    pub(crate) binding_rules: AnyMap<Name, Arc<AclBindingRule>>,
+    pub(crate) by_secret: OrdMap<SecretHash, Name>,
+    pub(crate) one_time: OrdMap<SecretHash, Arc<OneTimeToken>>,
+    pub(crate) auth_methods: OrdMap<Name, Arc<AclAuthMethod>>,
+    pub(crate) binding_rules: OrdMap<Name, Arc<AclBindingRule>>,
     /// Index at which the first token was made; 0 before.
     pub(crate) bootstrapped: u64,
 }

@@ -10,7 +10,6 @@ use imbl::{OrdMap, OrdSet};
 use model::{Alloc, AllocId, CsiPublication, CsiVolume, Job, Name, NodeId, Sealed, TaskGroup, VolumeRequest};
 use serde::{Deserialize, Serialize};
 
-use crate::any_map::AnyMap;
 use crate::{State, Table};
 
 /// Namespace and id of a volume.
@@ -51,8 +50,8 @@ static NO_DETAILS: CsiDetails =
 /// Volumes of storage plugins with their uses.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct CsiTable {
-    volumes: AnyMap<CsiKey, Arc<CsiVolume>>,
-    details: AnyMap<CsiKey, Arc<CsiDetails>>,
+    volumes: OrdMap<CsiKey, Arc<CsiVolume>>,
+    details: OrdMap<CsiKey, Arc<CsiDetails>>,
     uses: OrdMap<(CsiKey, AllocId), CsiUse>,
     on_nodes: OrdSet<(NodeId, CsiKey, AllocId)>,
 }

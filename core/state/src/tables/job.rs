@@ -54,7 +54,7 @@ impl State {
     /// Stores a job as the current version. Indexes on the document are the caller's.
     pub(crate) fn put_job(&mut self, job: Arc<Job>) {
         let key = self.key_of(&job);
-        self.job_versions.get_or_default(&key).insert(job.version, Arc::clone(&job));
+        self.job_versions.entry(key.clone()).or_default().insert(job.version, Arc::clone(&job));
         let parent = parent_of(&key, &job);
         let known = self.jobs.get(&key).and_then(|known| parent_of(&key, known));
         if let Some(known) = known.filter(|known| parent.as_ref() != Some(known)) {
@@ -62,12 +62,12 @@ impl State {
         }
         if let Some(parent) = parent {
             if let Some(token) = token_of(&job) {
-                let tokens = self.dispatch_tokens.get_or_default(&parent);
+                let tokens = self.dispatch_tokens.entry(parent.clone()).or_default();
                 if !tokens.contains_key(token) {
                     tokens.insert(Name::from(token), key.clone());
                 }
             }
-            self.job_children.get_or_default(&parent).insert(key.clone());
+            self.job_children.entry(parent).or_default().insert(key.clone());
         }
         if job.kind().is_system() {
             self.system_jobs.insert(key.clone());
@@ -118,13 +118,13 @@ impl State {
 
     pub(crate) fn put_submission(&mut self, key: JobKey, submission: JobSubmission) {
         let version = submission.version;
-        self.submissions.get_or_default(&key).insert(version, Arc::new(submission));
+        self.submissions.entry(key).or_default().insert(version, Arc::new(submission));
         self.indexes.set(Table::Jobs, self.index);
     }
 
     /// Stores a version that is kept beside the current one.
     pub(crate) fn put_job_version(&mut self, key: JobKey, job: Arc<Job>) {
-        self.job_versions.get_or_default(&key).insert(job.version, job);
+        self.job_versions.entry(key).or_default().insert(job.version, job);
         self.indexes.set(Table::Jobs, self.index);
     }
 

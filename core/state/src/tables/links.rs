@@ -57,7 +57,7 @@ impl State {
         if let Some((known, _)) = self.jobs.get_key_value(key) {
             return known.clone();
         }
-        let namespace = self.namespaces.get_key(key.namespace);
+        let namespace = self.namespaces.get_key_value(key.namespace).map(|(name, _)| name);
         JobKey::new(namespace.map_or_else(|| Name::from(key.namespace), Name::clone), key.id)
     }
 

@@ -59,7 +59,7 @@ impl State {
 
     pub(crate) fn put_quota(&mut self, quota: Quota) {
         let name = Name::from(quota.spec.name.as_str());
-        let is_new = self.quotas.insert(Name::clone(&name), Arc::new(quota));
+        let is_new = self.quotas.insert(Name::clone(&name), Arc::new(quota)).is_none();
         self.indexes.set(Table::Quotas, self.index);
         if is_new {
             self.recount_quota(&name);

@@ -4,9 +4,9 @@
 
 use std::sync::Arc;
 
-/// Records by version.
+/// Records by version. Clones share the list, since a table clones the neighbours of each entry that changes.
 #[derive(Debug)]
-pub(crate) struct Versions<T>(Vec<(u64, Arc<T>)>);
+pub(crate) struct Versions<T>(Arc<Vec<(u64, Arc<T>)>>);
 
 impl<T> Versions<T> {
     fn find(&self, version: u64) -> Result<usize, usize> {
@@ -24,27 +24,27 @@ impl<T> Versions<T> {
 
     pub(crate) fn insert(&mut self, version: u64, record: Arc<T>) {
         match self.find(version) {
-            Ok(at) => self.0[at].1 = record,
-            Err(at) => self.0.insert(at, (version, record)),
+            Ok(at) => Arc::make_mut(&mut self.0)[at].1 = record,
+            Err(at) => Arc::make_mut(&mut self.0).insert(at, (version, record)),
         }
     }
 
     pub(crate) fn remove(&mut self, version: u64) {
         if let Ok(at) = self.find(version) {
-            self.0.remove(at);
+            Arc::make_mut(&mut self.0).remove(at);
         }
     }
 }
 
 impl<T> Default for Versions<T> {
     fn default() -> Self {
-        Self(Vec::new())
+        Self(Arc::default())
     }
 }
 
 impl<T> Clone for Versions<T> {
     fn clone(&self) -> Self {
-        Self(self.0.clone())
+        Self(Arc::clone(&self.0))
     }
 }
 
