@@ -7,9 +7,7 @@
 
 mod any_service;
 mod connection;
-mod direct;
 mod quic;
-mod rewind;
 mod task;
 mod tcp;
 mod tls;

@@ -18,7 +18,6 @@ use wire::limit::{Counter, Limits, Permit};
 
 use super::any_service::AnyService;
 use super::connection;
-use super::rewind::Rewind;
 use crate::{Api, Backend};
 
 /// Pause after `accept` failed, typically for want of file descriptors.
@@ -77,12 +76,12 @@ async fn converse(
     // Only costs latency where it fails.
     let _ = stream.set_nodelay(true);
     let Some(acceptor) = acceptor else {
-        return connection::serve(Rewind::boxed(stream), service, via).await;
+        return connection::serve(stream, service, via).await;
     };
     // On the heap, or every plain connection would have room for the state of TLS.
     let secured = Box::pin(async move {
         match tokio::time::timeout(limit, handshake(&acceptor, stream)).await {
-            Ok(Ok(stream)) => connection::serve(Rewind::boxed(stream), service, via).await,
+            Ok(Ok(stream)) => connection::serve(stream, service, via).await,
             Ok(Err(error)) => {
                 tracing::debug!(target: "http_api::listen::tcp", %error, peer = ?peer_of(&via), "a TLS handshake failed")
             }

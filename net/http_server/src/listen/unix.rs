@@ -15,7 +15,6 @@ use wire::http::ListenerKind;
 
 use super::any_service::AnyService;
 use super::connection;
-use super::rewind::Rewind;
 use crate::{Api, Backend};
 
 /// Connections served at a time; further ones wait in the kernel's queue.
@@ -72,7 +71,7 @@ pub(super) async fn accept(listener: UnixListener, service: AnyService) {
             accepted = listener.accept() => if let Ok((stream, _)) = accepted {
                 let service = service.clone();
                 connections.spawn(async move {
-                    connection::serve(Rewind::boxed(stream), service, ListenerKind::Unix).await;
+                    connection::serve(stream, service, ListenerKind::Unix).await;
                     drop(slot);
                 });
             },
