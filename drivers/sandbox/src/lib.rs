@@ -12,6 +12,7 @@ pub mod landlock;
 pub mod mount_table;
 pub mod network;
 pub mod open_files;
+pub mod own_limits;
 pub mod pidfd;
 pub mod proc_stat;
 #[cfg(feature = "tokio")]

@@ -9,7 +9,9 @@ use std::os::unix::process::CommandExt as _;
 use std::process::Command;
 use std::sync::OnceLock;
 
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use rustix::process::{Resource, Rlimit, getrlimit};
+
+use crate::own_limits;
 
 static ORIGINAL: OnceLock<u64> = OnceLock::new();
 
@@ -34,14 +36,12 @@ pub fn original() -> Option<u64> {
 /// # Errors
 /// As `setrlimit`.
 pub fn set(soft: u64) -> io::Result<()> {
-    let maximum = getrlimit(Resource::Nofile).maximum;
-    let current = Some(soft.min(maximum.unwrap_or(u64::MAX)));
-    Ok(setrlimit(Resource::Nofile, Rlimit { current, maximum })?)
+    own_limits::set_soft(Resource::Nofile, soft)
 }
 
 /// Has a command start with the limit that this process was started with.
 pub fn restore_in(command: &mut Command) {
     let Some(soft) = original() else { return };
-    // SAFETY: between fork and exec the closure makes two system calls; it allocates nothing and takes no lock.
+    // SAFETY: between fork and exec the closure only makes system calls; it allocates nothing and takes no lock.
     unsafe { command.pre_exec(move || set(soft)) };
 }

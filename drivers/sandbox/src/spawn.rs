@@ -12,12 +12,12 @@ use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
-use crate::streams;
+use crate::{own_limits, streams};
 
 /// The numbers of the standard signals.
 const SIGNALS: Range<c_int> = 1..32;
 /// The default OOM score adjustment of a process.
-const USUAL_OOM_SCORE: &[u8] = b"0";
+const USUAL_OOM_SCORE: i32 = 0;
 
 /// The user and groups that a task runs as.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -74,12 +74,11 @@ pub fn spawn(spawn: Spawn<'_>) -> io::Result<Child> {
     command.args(args).env_clear().envs(env.iter().cloned()).current_dir(cwd);
     command.stdin(stdin).stdout(stdout).stderr(stderr);
 
-    let score = oom_score(oom_score_adj);
     let set_up = move || {
         for file in &join {
             join_group(file.as_raw_fd())?;
         }
-        write_oom_score(&score)?;
+        write_oom_score(oom_score_adj)?;
         default_signals();
         new_session()?;
         if terminal {
@@ -102,20 +101,9 @@ pub(crate) fn join_group(fd: RawFd) -> io::Result<()> {
 }
 
 /// Writes the score. The usual one is no reason to fail: an agent without rights may not lower what it was started with.
-pub(crate) fn write_oom_score(score: &[u8]) -> io::Result<()> {
-    let written = try_oom_score(score);
+pub(crate) fn write_oom_score(score: i32) -> io::Result<()> {
+    let written = own_limits::set_oom_score(score);
     if score == USUAL_OOM_SCORE { Ok(()) } else { written }
-}
-
-fn try_oom_score(score: &[u8]) -> io::Result<()> {
-    // SAFETY: the path is a static C string; open is async-signal-safe.
-    let fd = unsafe { libc::open(c"/proc/self/oom_score_adj".as_ptr(), libc::O_WRONLY | libc::O_CLOEXEC) };
-    check(fd.into())?;
-    // SAFETY: the buffer is alive for its length, and `fd` was just opened.
-    let written = unsafe { libc::write(fd, score.as_ptr().cast(), score.len()) };
-    // SAFETY: `fd` is ours and not used again.
-    unsafe { libc::close(fd) };
-    check(written as libc::c_long)
 }
 
 /// Gives every signal its default action and blocks none: an agent under `nohup` would otherwise hand on what it ignores,
@@ -167,11 +155,6 @@ pub(crate) fn become_user(identity: &Identity) -> io::Result<()> {
     check(unsafe { libc::syscall(libc::SYS_setresuid, identity.uid, identity.uid, identity.uid) })
 }
 
-/// Returns a value for `oom_score_adj` as text.
-pub(crate) fn oom_score(value: i32) -> Vec<u8> {
-    value.clamp(-1000, 1000).to_string().into_bytes()
-}
-
 #[cfg(test)]
 mod tests {
     use std::fs;
@@ -221,10 +204,8 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs root"]
     fn user_groups_and_oom_score_are_set() {
-        if !rustix::process::getuid().is_root() {
-            return;
-        }
         let text = output("id -u; id -g; id -G; cat /proc/$$/oom_score_adj", |spawn| {
             spawn.identity = Some(Identity { uid: 65_534, gid: 65_534, groups: vec![65_534, 12_345] });
             spawn.oom_score_adj = 321;

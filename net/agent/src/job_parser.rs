@@ -11,7 +11,8 @@ use std::os::unix::process::ExitStatusExt as _;
 use std::process::{ExitCode, Stdio};
 
 use http_api::{ParseJobError, ParseRequest};
-use rustix::process::{Resource, Rlimit, Signal, getrlimit, setrlimit};
+use rustix::process::Signal;
+use sandbox::own_limits::{self, Resource};
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
 
@@ -65,18 +66,11 @@ fn limit_resources() -> io::Result<()> {
     let memory = std::env::args().nth(2).and_then(|bytes| bytes.parse().ok());
     let memory = memory.ok_or(io::ErrorKind::InvalidInput)?;
 
-    // If the host runs out of memory first, the kernel is to take this process, and neither the agent nor a task.
-    let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
-    // Running into a limit is no crash to collect, and a core size of 0 does not stop a collector behind a pipe.
-    rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable)?;
-
-    for (resource, limit) in [(Resource::Data, memory), (Resource::Cpu, CPU_SECONDS)] {
-        let inherited = getrlimit(resource).maximum.unwrap_or(u64::MAX);
-        // The hard limit lies above the soft one, so that SIGXCPU comes before SIGKILL.
-        let maximum = inherited.min(u64::saturating_add(limit, 1));
-        setrlimit(resource, Rlimit { current: Some(limit.min(maximum)), maximum: Some(maximum) })?;
-    }
-    Ok(())
+    own_limits::make_expendable()?;
+    own_limits::set_hard(Resource::Data, memory)?;
+    // The hard limit lies above the soft one, so that SIGXCPU comes before SIGKILL.
+    own_limits::set_hard(Resource::Cpu, CPU_SECONDS + 1)?;
+    own_limits::set_soft(Resource::Cpu, CPU_SECONDS)
 }
 
 fn answer() -> io::Result<ExitCode> {

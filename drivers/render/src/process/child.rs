@@ -19,12 +19,7 @@ pub const SUBCOMMAND: &str = "template-renderer";
 /// has reserved in advance.
 #[must_use]
 pub fn main() -> i32 {
-    // An uncaught panic may abort, which the parent would take for a failed allocation.
-    match std::panic::catch_unwind(serve) {
-        Ok(Ok(())) => 0,
-        Ok(Err(_)) => 1,
-        Err(_) => 101,
-    }
+    serve().map_or(1, |()| 0)
 }
 
 fn serve() -> io::Result<()> {

@@ -62,7 +62,7 @@ pub(super) struct Program {
     pub(super) rights: Rights,
     pub(super) filter: Vec<libc::sock_filter>,
     pub(super) join: Vec<RawFd>,
-    pub(super) oom_score: Vec<u8>,
+    pub(super) oom_score: i32,
     pub(super) terminal: bool,
     /// Gets the number of the step that failed.
     pub(super) report: OwnedFd,
@@ -98,7 +98,7 @@ impl Program {
         for &fd in &self.join {
             at(1, join_group(fd))?;
         }
-        at(2, write_oom_score(&self.oom_score))?;
+        at(2, write_oom_score(self.oom_score))?;
         default_signals();
         at(0, new_session())?;
         if self.terminal { at(15, take_terminal()) } else { Ok(()) }

@@ -11,7 +11,7 @@ use std::process::{Child, Command, Stdio};
 use super::child::{self, Failed, INTERPRET, Program, RUN, STEPS, WORK_DIR};
 use super::plan::{Rights, Share};
 use super::prepare::Prepared;
-use crate::spawn::{Identity, NO_INTERPRETER, oom_score};
+use crate::spawn::{Identity, NO_INTERPRETER};
 use crate::streams;
 use crate::texts::{Texts, text};
 
@@ -108,7 +108,7 @@ pub(super) fn start(
         rights,
         filter,
         join: child::raw(&isolated.join),
-        oom_score: oom_score(isolated.oom_score_adj),
+        oom_score: isolated.oom_score_adj,
         terminal: isolated.terminal,
         report: report.into(),
     };
