@@ -5,6 +5,9 @@ use std::net::{SocketAddr, TcpStream};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
+use harness::Need;
+use rustix::process::{Resource, getrlimit};
+
 use crate::cluster::{SETTLE, free_port};
 use crate::process::{Running, eventually, run};
 use crate::work_dir::WorkDir;
@@ -20,10 +23,14 @@ const PATIENCE: Duration = Duration::from_millis(500);
 /// Memory in kB that may stay after the last of them has gone.
 const KEPT: u64 = 16 << 10;
 
-/// Memory of a process in kB.
+pub(crate) const ENOUGH_FILES: Need = Need::Host("a limit of 11,000 open files", || {
+getrlimit(Resource::Nofile).maximum.is_none_or(|limit| limit >= FILES as u64)
+});
+
+/// Memory of a process in kB, without the program's own pages, which stay once they were used.
 fn memory(pid: u32) -> u64 {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap();
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap();
+    let line = status.lines().find_map(|line| line.strip_prefix("RssAnon:")).unwrap();
     line.split_whitespace().next().unwrap().parse().unwrap()
 }
 

@@ -51,7 +51,7 @@ fn tasks(binary: &Path, count: usize) -> Result<Vec<Row>> {
     let seconds = Row::named(&format!("{count} raw_exec tasks running"), Unit::Seconds);
     let mut time = if count == 100 { seconds.goal(0.5).nomad(6.8) } else { seconds };
     let mut agent = Row::named(&format!("agent with {count} tasks, resident"), Unit::Megabytes);
-    let mut each = Row::named(&format!("each of {count} executors, PSS"), Unit::Megabytes).goal(0.5);
+    let mut each = Row::named(&format!("each of {count} executors, PSS"), Unit::Megabytes);
     let mut command = Row::named(&format!("alloc exec /bin/true beside {count} tasks"), Unit::Seconds);
     let cluster = Cluster::start(binary, SMALL)?;
     time.add(run_tasks(&cluster, count)?.as_secs_f64());

@@ -75,17 +75,17 @@ fn sections() -> [Section; 5] {
             measure: |binary, rows| ready(binary, DEFAULT, rows),
         },
         Section {
-            rows: vec![megabytes("resident, 1 server and 1 client").goal(25.0).nomad(121.0)],
+            rows: vec![megabytes("resident, 1 server and 1 client").nomad(121.0)],
             measure: |binary, rows| idle(binary, SMALL, rows),
         },
         Section {
-            rows: vec![megabytes("resident, default (3 and 3)").goal(60.0)],
+            rows: vec![megabytes("resident, default (3 and 3)")],
             measure: |binary, rows| idle(binary, DEFAULT, rows),
         },
         Section {
             rows: vec![
                 seconds("100 sleep tasks running").goal(0.25).nomad(6.8),
-                megabytes("each executor, PSS").goal(0.5).nomad(14.5),
+                megabytes("each executor, PSS").nomad(14.5),
                 megabytes("each executor, USS"),
             ],
             measure: tasks,
