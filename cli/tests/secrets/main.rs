@@ -12,6 +12,7 @@
 )]
 
 mod agent;
+mod artifacts;
 mod changes;
 mod consul;
 mod equal_bytes;
@@ -30,59 +31,53 @@ mod work_dir;
 
 use std::time::{Duration, Instant};
 
-use libtest_mimic::{Arguments, Trial};
+use harness::Need::{self, Installed, Nightly, Program, Root};
+use harness::{Group, POSTGRES, Suite, tests};
 
 /// The timeout for any step, on a busy machine.
 const PATIENCE: Duration = Duration::from_mins(2);
 
-macro_rules! trials {
-    ($programs:expr; $($module:ident::$test:ident),* $(,)?) => {
-        vec![$(trial(concat!(stringify!($module), "::", stringify!($test)), &$programs, $module::$test)),*]
-    };
-}
+const BAO: Need = Installed("OpenBao", || servers::program("bao").exists());
+const CONSUL: Need = Nightly("secrets", || servers::program("consul").exists());
+const CONSUL_TEMPLATE: Need = Nightly("secrets", || servers::program("consul-template").exists());
 
-fn main() -> std::process::ExitCode {
-    let mut all = trials![["bao"];
+const GROUPS: &[Group] = &[
+(&[BAO], tests![
         tokens::each_change_mode_follows_a_new_login,
         tokens::a_token_lives_as_long_as_its_task,
         tokens::mistakes_are_named,
         outages::tasks_outlive_a_stopped_sealed_and_emptied_server,
         outages::a_backlog_logs_in_at_a_steady_pace,
-        reading::credentials_are_shared_and_survive_restarts,
         reading::secret_blocks_read_each_provider,
-        reading::a_lease_is_renewed_while_its_template_is_held_up,
         reading::failures_show_no_secret,
-        manual::the_ten_commands_work_as_written,
-    ];
-    all.extend(trials![[];
+]),
+(&[BAO, POSTGRES, Program("openssl")], tests![
+        reading::credentials_are_shared_and_survive_restarts,
+        reading::a_lease_is_renewed_while_its_template_is_held_up,
+]),
+(&[BAO, Root, Program("ip"), Program("bash")], tests![manual::the_ten_commands_work_as_written]),
+(&[], tests![
         template_limits::each_limit_fails_only_its_task,
         template_limits::syntax_as_large_as_a_job_fails_only_its_task,
         template_limits::many_large_results_do_not_add_up,
         template_limits::a_command_names_the_limit,
         template_limits::artifacts_are_fetched_under_the_agents_limit,
-    ]);
-    all.extend(trials![["consul"];
+]),
+(&[CONSUL], tests![
         consul::templates_follow_keys_health_snapshots_and_acls,
         consul::workloads_have_tokens_of_their_own,
         consul::a_task_that_lists_its_own_service_restarts_with_it,
         consul::agents_find_each_other,
-    ]);
-    all.extend(trials![["bao", "consul", "consul-template"];
-        equal_bytes::templates_render_as_in_consul_template,
-        changes::files_stay_right_and_no_lease_is_lost_or_leaked,
-    ]);
-    let mut arguments = Arguments::from_args();
-    // They mostly wait.
-    arguments.test_threads.get_or_insert(3);
-    libtest_mimic::run(&arguments, all).exit_code()
-}
+]),
+(&[CONSUL, CONSUL_TEMPLATE, BAO], tests![equal_bytes::templates_render_as_in_consul_template]),
+(&[CONSUL, CONSUL_TEMPLATE, BAO, POSTGRES], tests![changes::files_stay_right_and_no_lease_is_lost_or_leaked]),
+];
 
-fn trial(name: &str, programs: &[&str], test: fn()) -> Trial {
-    let run = move || {
-        test();
-        Ok(())
-    };
-    Trial::test(name, run).with_ignored_flag(!programs.iter().all(|name| servers::program(name).exists()))
+fn main() -> std::process::ExitCode {
+    let mut suite = Suite::new(GROUPS);
+    // They mostly wait.
+    suite.arguments.test_threads.get_or_insert(3);
+    suite.run().exit_code()
 }
 
 /// The size of something in an ordinary run, or in a night.

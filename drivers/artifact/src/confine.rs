@@ -4,14 +4,16 @@
 //! and by Landlock nothing of the host but programs, libraries and what resolving names and certificates needs.
 //! Limits: where Landlock is missing the user alone confines it; the network is open, since it is there to download.
 
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use landlock::{ABI, Access, AccessFs, Ruleset, RulesetAttr, RulesetCreatedAttr, path_beneath_rules};
 use nix::mount::{MsFlags, mount};
 use nix::sched::{CloneFlags, unshare};
 use nix::unistd::{Gid, Uid, setgroups, setresgid, setresuid};
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use rustix::thread::set_no_new_privs;
+use sandbox::own_limits::{self, Resource};
 
 use crate::error::FetchError;
 use crate::request::Request;
@@ -49,14 +51,12 @@ const MAX_MEMORY: u64 = 4 << 30;
 /// Gives up all rights that fetching does not need.
 pub(crate) fn enter(request: &Request) -> Result<(), FetchError> {
     // The agent may be one that the kernel never kills. An agent without rights may not lower its score, nor need to.
-    let _ = std::fs::write("/proc/self/oom_score_adj", "0");
-    let failed = |what: &'static str| move |error: nix::Error| FetchError::io(what)(error.into());
-    for (resource, most) in [(Resource::Core, 0), (Resource::Data, MAX_MEMORY)] {
-        // A lower limit of the agent stays: raising it needs a privilege, and would defeat it.
-        let most = getrlimit(resource).maximum.map_or(most, |inherited| inherited.min(most));
-        let limit = Rlimit { current: Some(most), maximum: Some(most) };
-        setrlimit(resource, limit).map_err(|error| FetchError::io("cannot set a limit")(error.into()))?;
+    let _ = own_limits::set_oom_score(0);
+    for (resource, limit) in [(Resource::Core, 0), (Resource::Data, MAX_MEMORY)] {
+        own_limits::set_hard(resource, limit).map_err(FetchError::io("cannot set a limit"))?;
     }
+
+    let failed = |what: &'static str| move |error: nix::Error| FetchError::io(what)(error.into());
     if let Some((uid, gid)) = request.identity {
         show_staging(&request.extra_paths)?;
         let (uid, gid) = (Uid::from_raw(uid), Gid::from_raw(gid));
@@ -78,8 +78,11 @@ fn show_staging(extra: &[PathBuf]) -> Result<(), FetchError> {
     let hides = |place: &&&str| extra.iter().any(|path| path.starts_with(place));
     let place = Path::new(PLACES.iter().find(|place| !hides(place)).unwrap_or(&PLACES[0]));
     match unshare(CloneFlags::CLONE_NEWNS) {
-        // A container without the right to mount: what needs no path from the root on still works.
-        Err(nix::Error::EPERM) => return Ok(()),
+        // A container without the right to mount: the real path has to do.
+        Err(nix::Error::EPERM) => {
+            return fs::set_permissions("..", fs::Permissions::from_mode(0o711))
+                .map_err(FetchError::io("cannot open the way to the staging directory"));
+        }
         other => {
             other.map_err(|error| FetchError::io("cannot leave the mounts of the host")(error.into()))?
         }

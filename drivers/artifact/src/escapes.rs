@@ -6,7 +6,7 @@
 use std::fs;
 use std::io::{Cursor, Write};
 use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use tar::{EntryType, Header};
 use zip::write::SimpleFileOptions;
@@ -165,7 +165,7 @@ fn wrong(dir: &Path) -> Vec<String> {
 fn no_archive_reaches_anything_outside_of_its_destination() {
     let outer = tempfile::tempdir().expect("directory");
     let alloc = outer.path().join("alloc");
-    let (local, staging) = (alloc.join("web/local"), PathBuf::from("web/.artifact"));
+    let (local, staging) = (alloc.join("web/local"), alloc.join("web/staging"));
     fs::create_dir_all(&local).expect("directory");
     for secret in [outer.path().join("secret"), alloc.join("secret"), alloc.join("web/secret")] {
         fs::write(&secret, "secret").expect("file");
@@ -176,9 +176,9 @@ fn no_archive_reaches_anything_outside_of_its_destination() {
     let mut refused = 0;
     for path in PATHS {
         for (number, (packing, bytes)) in archives(path).into_iter().enumerate() {
-            let result = alloc.join(&staging).join(RESULT);
-            fs::create_dir_all(alloc.join(&staging)).expect("directory");
-            let archive = alloc.join(&staging).join("download");
+            let result = staging.join(RESULT);
+            fs::create_dir_all(&staging).expect("directory");
+            let archive = staging.join("download");
             fs::write(&archive, bytes).expect("archive");
             let done = unpack(packing, &archive, &result, (Mode::Any, ""), &Limits::default())
                 .map_err(|error| error.to_string())
@@ -187,7 +187,7 @@ fn no_archive_reaches_anything_outside_of_its_destination() {
                         .map_err(|error| error.to_string())
                 });
             refused += usize::from(done.is_err());
-            fs::remove_dir_all(alloc.join(&staging)).expect("removed");
+            fs::remove_dir_all(&staging).expect("removed");
             assert_eq!(snapshot(outer.path(), &local), before, "{path:?} in archive {number}: {done:?}");
             assert_eq!(wrong(&local), Vec::<String>::new(), "{path:?} in archive {number}: {done:?}");
         }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io;
+use std::os::unix::fs::DirBuilderExt as _;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -47,14 +48,15 @@ pub struct Artifact {
     pub insecure: bool,
 }
 
-/// The destination of an artifact. All paths are relative to the allocation's directory and stay below it.
+/// The destination of an artifact.
 #[derive(Clone, Debug)]
 pub struct Target {
     /// The allocation's directory, by a name that only we control.
     pub root: PathBuf,
-    /// A directory to work in, whose parent only we can write to.
+    /// A directory to work in, on the file system of `root` but outside of it. Its parent is for such directories only: it is
+    /// created as needed, and where the agent may not mount, every user may pass through it.
     pub staging: PathBuf,
-    /// The destination: a directory, and in mode [`Mode::File`] the file.
+    /// The destination, relative to `root` and below it: a directory, and in mode [`Mode::File`] the file.
     pub destination: PathBuf,
 }
 
@@ -122,7 +124,7 @@ pub async fn fetch(
         unconfined: getter.unconfined,
         extra_paths: getter.extra_paths.clone(),
     };
-    let staging = target.root.join(&target.staging);
+    let staging = target.staging.clone();
     let identity = getter.identity;
     let made = staging.clone();
     blocking(move || prepare(&made, identity)).await?.map_err(InstallError::io("the staging directory"))?;
@@ -152,7 +154,7 @@ async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) 
 fn prepare(staging: &Path, identity: Option<(u32, u32)>) -> io::Result<()> {
     match std::fs::remove_dir_all(staging) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-        _ => std::fs::create_dir(staging)?,
+        _ => std::fs::DirBuilder::new().recursive(true).mode(0o700).create(staging)?,
     }
     let staging = Root::open(staging)?;
     fchmod(&staging, Permissions::from_raw_mode(0o700))?;

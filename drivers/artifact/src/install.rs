@@ -1,7 +1,8 @@
 //! Taking over what the child left, as plain files. Blocks.
 //!
-//! Every step goes through directories that were opened below the allocation's, and no link is followed. Taken over are
-//! files, directories, and links that stay within what was fetched; they lose setuid bits and the child as their owner.
+//! Every step goes through directories that were opened below the staging directory or the allocation's, and no link is followed.
+//! Taken over are files, directories, and links that stay within what was fetched; they lose setuid bits and the child as
+//! their owner.
 
 use std::ffi::OsStr;
 use std::io;
@@ -52,7 +53,7 @@ impl InstallError {
     }
 }
 
-/// Moves the result in `staging` into the directory `destination`; both are below `root`.
+/// Moves the result in `staging` into the directory `destination` below `root`.
 pub(crate) fn take_over(
     root: &Path,
     staging: &Path,
@@ -62,7 +63,7 @@ pub(crate) fn take_over(
     let us = Owner { uid: rustix::process::getuid().as_raw(), gid: rustix::process::getgid().as_raw() };
     let open = || {
         let root = Root::open(root)?;
-        let staging = root.open_dir(staging, Links::Refused)?;
+        let staging = Root::open(staging)?;
         // From here on nobody else can reach what is in it.
         own(&staging, us, 0o700)?;
         let result = staging.open_dir(Path::new(RESULT), Links::Refused)?;

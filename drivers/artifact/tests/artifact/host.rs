@@ -53,10 +53,7 @@ impl Host {
             Ok(()) => tree(&self.local()),
             Err(error) => {
                 let kind = if error.is_recoverable() { "again" } else { "never" };
-                assert!(
-                    !self.dir.path().join("alloc/web/.artifact").exists(),
-                    "the staging directory is left"
-                );
+                assert!(!self.dir.path().join("staging/web").exists(), "the staging directory is left");
                 format!("{kind}: {error}")
             }
         }
@@ -70,7 +67,7 @@ impl Host {
     ) -> Result<(), ArtifactError> {
         let target = Target {
             root: self.dir.path().join("alloc"),
-            staging: PathBuf::from("web/.artifact"),
+            staging: self.dir.path().join("staging/web"),
             destination: PathBuf::from(to),
         };
         fetch(&self.getter, artifact, target, owner).await

@@ -151,6 +151,7 @@ mod tests {
         remove_secrets(&paths, &["web".into()]);
         assert!(!paths.root.join("web/secrets").exists() && paths.root.join("web/local").exists());
         create_task(&paths, "web", None, 1).expect("task");
+        fs::create_dir_all(paths.downloads().join("web")).expect("an interrupted download");
         remove_alloc(&paths).expect("removed");
         assert!(fs::read_dir(dir.path()).expect("list").next().is_none());
     }
@@ -158,7 +159,7 @@ mod tests {
     #[test]
     fn a_failure_says_its_cause_once() {
         let error = io_error("web")(rustix::io::Errno::ACCESS.into());
-        assert_eq!(executor::chain(&error), "cannot make web: Permission denied (os error 13)");
+        assert_eq!(text::with_causes(&error), "cannot make web: Permission denied (os error 13)");
     }
 
     #[test]

@@ -36,6 +36,13 @@ impl AllocPaths {
         self.root.join("alloc/logs")
     }
 
+    /// Returns the directory in which artifacts are staged. It lies beside the allocation's, which is closed to the user
+    /// who downloads.
+    pub(crate) fn downloads(&self) -> PathBuf {
+        let id = self.root.file_name().unwrap_or_default();
+        self.root.with_file_name(format!(".{}.downloads", id.display()))
+    }
+
     /// Returns the paths at which data from another node is staged until it is complete. No task runs yet, so nobody sees it.
     pub(crate) fn moved(&self) -> Self {
         Self { root: self.root.join("alloc/.moved") }

@@ -4,6 +4,7 @@
 //!  <alloc_dir>/<id>                            closed to other users of the host
 //!  <alloc_dir>/<id>/alloc/{data,logs,tmp}      shared by the tasks
 //!  <alloc_dir>/<id>/<task>/{local,secrets,tmp} secrets is a tmpfs of mode 0700
+//!  <alloc_dir>/.<id>.downloads/<task>          an artifact while it is fetched
 //! ```
 //!
 //! Must never do: know a job; follow a link that a task made out of its allocation.

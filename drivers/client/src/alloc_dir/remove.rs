@@ -19,6 +19,11 @@ pub(crate) fn remove_secrets(paths: &AllocPaths, tasks: &[Name]) {
 
 /// Removes everything of an allocation; one that is gone is fine. It fails if anything but secrets is mounted there.
 pub(crate) fn remove_alloc(paths: &AllocPaths) -> io::Result<()> {
+    let downloads = paths.downloads();
+    if downloads.is_dir() {
+        remove_tree(&downloads)?;
+    }
+
     let entries = match fs::read_dir(&paths.root) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
         entries => entries?,

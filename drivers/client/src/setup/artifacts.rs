@@ -1,19 +1,15 @@
 //! The artifacts of a task, one after another: a later one may lie over an earlier one.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use artifact::{Artifact, Getter, Mode, Owner, Target};
-use executor::chain;
 use model::{Name, TaskEventKind};
+use text::with_causes;
 
 use crate::alloc_dir::inside;
 use crate::setup_error::SetupError;
 use crate::shared::Shared;
 use crate::task::{AllocContext, Scene, Scope};
-
-/// The getter's working directory, below the task's directory.
-const STAGING: &str = ".artifact";
 
 /// Fetches every artifact.
 pub(super) async fn fetch(
@@ -32,8 +28,11 @@ pub(super) async fn fetch(
     let getter = getter(shared);
     for wanted in &spec.artifacts {
         let failed = |error: &dyn std::error::Error, recoverable| {
-            let message =
-                format!("failed to download artifact {:?}: {}", without_user(&wanted.source), chain(error));
+            let message = format!(
+                "failed to download artifact {:?}: {}",
+                without_user(&wanted.source),
+                with_causes(error)
+            );
             SetupError { kind: TaskEventKind::ArtifactFailure { message: Name::from(message) }, recoverable }
         };
         let destination =
@@ -52,8 +51,7 @@ pub(super) async fn fetch(
             },
             insecure: wanted.insecure,
         };
-        let target =
-            Target { root: paths.root.clone(), staging: PathBuf::from(task).join(STAGING), destination };
+        let target = Target { root: paths.root.clone(), staging: paths.downloads().join(task), destination };
         let owner = if wanted.chown { owner(shared, &scene, &scope.text(&spec.user)).await? } else { None };
         artifact::fetch(&getter, artifact, target, owner)
             .await

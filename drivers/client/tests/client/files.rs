@@ -78,7 +78,8 @@ fn fetched() {
         assert_eq!(text(&client, alloc, "alloc/logs/web.stdout.0"), "hello".repeat(4));
         assert_eq!(site.asked.load(Ordering::SeqCst), 2, "{events}");
         assert_eq!(events.matches("DownloadingArtifacts").count(), 1, "{events}");
-        assert!(!host.path(alloc, "web/.artifact").exists());
+        let downloads = host.path(alloc, &format!("../.{alloc}.downloads"));
+        assert_eq!(std::fs::read_dir(downloads).expect("directory").count(), 0);
     });
 }
 
