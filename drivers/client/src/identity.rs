@@ -1,9 +1,7 @@
 //! Identity of this node: id and secret, in a file of their own so that a lost state file changes neither.
 
-use std::fs::{self, OpenOptions};
-use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use model::{NodeId, SecretId};
 
@@ -75,13 +73,7 @@ impl Identity {
     }
 
     fn store(&self, state_dir: &Path) -> io::Result<()> {
-        let temporary = state_dir.join("node-id.new");
-        let mut file =
-            OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&temporary)?;
-        writeln!(file, "{}\n{}", self.id, self.secret)?;
-        file.sync_all()?;
-        fs::rename(&temporary, state_dir.join(FILE))?;
-        fs::File::open(state_dir)?.sync_all()
+        files::write_atomic(&state_dir.join(FILE), format!("{}\n{}\n", self.id, self.secret), 0o600)
     }
 }
 

@@ -163,7 +163,7 @@ impl Copier {
     fn save(&mut self) {
         self.unsaved = 0;
         self.record.positions = self.positions();
-        if let Err(error) = self.records.put(&self.record) {
+        if let Err(error) = self.records.checkpoint(&self.record) {
             tracing::warn!(task = %self.record.task, error = chain(&error), "cannot save the position in the output");
         }
     }

@@ -72,13 +72,19 @@ impl Records {
         &self.dir
     }
 
-    /// Writes a record in place of an earlier one.
+    /// Writes a record in place of an earlier one, and waits for the disk. Needs the multi-threaded runtime.
     pub(crate) fn put(&self, record: &Record) -> io::Result<()> {
-        fs::create_dir_all(&self.dir)?;
-        let path = self.path(&record.task);
-        let new = path.with_extension("new");
-        fs::write(&new, serde_json::to_vec(record)?)?;
-        fs::rename(&new, &path)
+        // With `spawn_blocking` the write could outlive a cancelled caller, and bring back a removed record.
+        tokio::task::block_in_place(|| {
+            fs::create_dir_all(&self.dir)?;
+            files::write_atomic(&self.path(&record.task), serde_json::to_vec(record)?, 0o600)
+        })
+    }
+
+    /// Saves new log positions without waiting for the disk, which would throttle the output. The log files are not
+    /// synced either, and by now the task's handle has a copy of the rest.
+    pub(crate) fn checkpoint(&self, record: &Record) -> io::Result<()> {
+        files::write_atomic_unsynced(&self.path(&record.task), serde_json::to_vec(record)?, 0o600)
     }
 
     /// Returns the record of a task; `None` without a readable one.
@@ -96,10 +102,7 @@ impl Records {
 
     /// Removes a record; a missing one is fine.
     pub(crate) fn remove(&self, task: &TaskId) -> io::Result<()> {
-        match fs::remove_file(self.path(task)) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
-            _ => Ok(()),
-        }
+        files::remove(&self.path(task))
     }
 
     fn path(&self, task: &TaskId) -> PathBuf {

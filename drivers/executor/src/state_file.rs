@@ -14,7 +14,6 @@ use serde::{Deserialize, Serialize};
 use crate::envelope::{self, EnvelopeError};
 
 const FILE: &str = "state";
-const TEMPORARY: &str = "state.new";
 /// More than any state takes.
 const ROOM: usize = 4_096;
 
@@ -124,10 +123,7 @@ pub(crate) fn create(state_dir: &Path, state: &State) -> Result<(), StateError> 
     let path = state_dir.join(FILE);
     let mut bytes = encode(&path, state)?;
     bytes.resize(bytes.len().max(ROOM), 0);
-    let temporary = state_dir.join(TEMPORARY);
-    fs::write(&temporary, bytes)
-        .and_then(|()| fs::rename(&temporary, &path))
-        .map_err(|source| StateError::Io { path, source })
+    files::write_atomic_unsynced(&path, bytes, 0o600).map_err(|source| StateError::Io { path, source })
 }
 
 /// Records the next phase of the state in `state_dir`; in a new file if the present one is gone or cannot be changed.

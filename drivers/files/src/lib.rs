@@ -5,6 +5,8 @@
 #![forbid(unsafe_code)]
 #![warn(missing_docs)]
 
+mod atomic;
 mod lock;
 
+pub use atomic::{AtomicFile, PARTIAL_SUFFIX, remove, write_atomic, write_atomic_unsynced};
 pub use lock::{DirLock, LockError};

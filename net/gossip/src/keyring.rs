@@ -6,8 +6,7 @@
 //! Limits: at most [`MAX_KEYS`] keys; without any, only messages without a seal are taken.
 
 use std::fs;
-use std::io::{self, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::io;
 use std::path::Path;
 
 use aws_lc_rs::{constant_time, hmac};
@@ -103,14 +102,9 @@ impl Keyring {
     /// Writes the ring to a file that only its owner can read, one key a line.
     ///
     /// # Errors
-    /// It cannot be written; the old file is then as it was.
+    /// It cannot be written.
     pub fn save(&self, path: &Path) -> io::Result<()> {
-        let fresh = path.with_extension("new");
-        let mut file =
-            fs::OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&fresh)?;
-        file.write_all(self.keys.join("\n").as_bytes())?;
-        file.sync_all()?;
-        fs::rename(&fresh, path)
+        files::write_atomic(path, self.keys.join("\n"), 0o600)
     }
 
     /// Carries an order out and returns the keys that there are, the one in use first.

@@ -93,16 +93,6 @@ pub fn read_text(path: &Path) -> Result<String, String> {
 
 /// Writes a file whole or not at all.
 pub fn replace_file(path: &Path, text: &str, mode: u32) -> Result<(), CertificateError> {
-    use std::io::Write as _;
-    use std::os::unix::fs::OpenOptionsExt as _;
-    let mut new = path.as_os_str().to_owned();
-    new.push(".new");
-    let write = || {
-        let mut file =
-            fs::OpenOptions::new().write(true).create(true).truncate(true).mode(mode).open(&new)?;
-        file.write_all(text.as_bytes())?;
-        file.sync_all()?;
-        fs::rename(&new, path)
-    };
-    write().map_err(|source| CertificateError::File { path: path.to_owned(), source })
+    files::write_atomic(path, text, mode)
+        .map_err(|source| CertificateError::File { path: path.to_owned(), source })
 }

@@ -6,13 +6,11 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use files::AtomicFile;
 use redb::Database;
 
 use super::open::{FILE, FORMAT, FORMAT_KEY, StateError, create_private, open, open_error};
 use super::read::{TABLE, entries};
-
-/// The file that takes the place of a failed one.
-const NEW: &str = "client.redb.new";
 
 /// Values by key.
 pub(super) type Entries = BTreeMap<String, Vec<u8>>;
@@ -50,32 +48,21 @@ impl StateFile {
                 commit(&self.database, changes)
             }
             Writes::Everything(entries) => {
-                let new = self.dir.join(NEW);
-                let written = write_new(&new, entries).and_then(|database| {
-                    std::fs::rename(&new, self.dir.join(FILE))?;
-                    std::fs::File::open(&self.dir)?.sync_all()?;
-                    Ok(database)
-                });
-                if written.is_err() {
-                    // Half a file would keep the disk full. There is none if it could not be made.
-                    let _ = std::fs::remove_file(&new);
-                }
-                self.database = written?;
+                self.database = write_new(&self.dir.join(FILE), entries)?;
                 Ok(())
             }
         }
     }
 }
 
-/// Makes a file that holds `entries`.
+/// Replaces the file with one that holds `entries`.
 fn write_new(path: &Path, entries: &Entries) -> Result<Database, redb::Error> {
-    match std::fs::remove_file(path) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error.into()),
-        _ => {}
-    }
-    let database = create_private(path)?;
+    let file = AtomicFile::create(path, 0o600)?;
+    let database = create_private(file.path())?;
     let all = entries.iter().map(|(key, value)| (key.as_str(), Some(value.as_slice())));
     commit(&database, all.chain([(FORMAT_KEY, Some(FORMAT))]))?;
+
+    file.commit()?;
     Ok(database)
 }
 

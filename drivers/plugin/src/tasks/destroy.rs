@@ -41,8 +41,8 @@ pub(super) async fn destroy(plugin: &Plugin, mut record: Record) -> Result<(), S
         record.discarded = true;
         record.update(&plugin.dir);
     } else {
-        // There is no file if the start failed early.
-        let _ = std::fs::remove_file(Record::path(&plugin.dir, &record.task));
+        // A record that stays is removed as a leftover later.
+        let _ = files::remove(&Record::path(&plugin.dir, &record.task));
         plugin.context.users.lock().retain(|user| Some(*user) != record.dynamic_user);
     }
     outcome.or_else(|status| if is_unknown(&status) { Ok(()) } else { Err(status.message) })

@@ -256,12 +256,17 @@ impl Driver for ExternalDriver {
         let deadline_ns =
             now_ns().saturating_add(u64::try_from(request.timeout.as_nanos()).unwrap_or(u64::MAX));
         let note = move |State { record, .. }: &mut State| {
-            if record.stop.as_ref().is_none_or(|earlier| deadline_ns < earlier.deadline_ns) {
+            let is_sooner = record.stop.as_ref().is_none_or(|earlier| deadline_ns < earlier.deadline_ns);
+            if is_sooner && !record.discarded {
                 record.stop = Some(Stop { signal, deadline_ns });
                 record.update(&self.plugin.dir);
             }
         };
-        Box::pin(async move { self.with_task(id, |task| task.state.send_modify(note)) })
+        Box::pin(async move {
+            // Other tasks must not wait for the disk behind the lock of `tracked`.
+            self.with_task(id, |task| task.state.clone())?.send_modify(note);
+            Ok(())
+        })
     }
 
     fn parse_signal(&self, name: &str) -> Result<Signal, UnknownSignal> {
@@ -313,8 +318,9 @@ impl Driver for ExternalDriver {
         Box::pin(async move {
             let task = self.tracked.lock().remove(id);
             if let Some(mut task) = task {
-                // Otherwise the monitor could write the record again.
+                // Otherwise the monitor or a concurrent stop could write the record again.
                 task.monitor.shutdown().await;
+                task.state.send_modify(|state| state.record.discarded = true);
             }
             let Some(record) = Record::get(&self.plugin.dir, id) else { return Ok(()) };
             destroy::destroy(&self.plugin, record).await.map_err(|reason| failed(id, reason))

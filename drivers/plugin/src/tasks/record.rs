@@ -7,9 +7,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use driver::{ExitResult, TaskId};
-use executor::{Collector, chain};
+use executor::Collector;
 use sandbox::cgroup::{Group, GroupName, Hierarchies};
 use serde::{Deserialize, Serialize};
+use text::with_causes;
 
 const EXTENSION: &str = "task";
 /// The time to wait for the killed processes of a cgroup to exit.
@@ -65,10 +66,11 @@ impl Record {
         serde_json::from_slice(&fs::read(path).ok()?).ok()
     }
 
+    /// Writes the record and waits for the disk. Async callers need the multi-threaded runtime.
     pub(crate) fn save(&self, dir: &Path) -> io::Result<()> {
-        let path = Self::path(dir, &self.task);
-        fs::write(path.with_extension("new"), serde_json::to_vec(self)?)?;
-        fs::rename(path.with_extension("new"), path)
+        let json = serde_json::to_vec(self)?;
+        // With `spawn_blocking` the write could outlive a cancelled caller, and bring back a removed record.
+        tokio::task::block_in_place(|| files::write_atomic(&Self::path(dir, &self.task), json, 0o600))
     }
 
     /// Saves a change that must take effect even if the disk is full.
@@ -82,7 +84,7 @@ impl Record {
     pub(crate) fn release(&self) {
         let open = |name| Group::open(&Hierarchies::detect().ok()?, &GroupName::new(name).ok()?).ok();
         if let Some(Err(error)) = self.cgroup.as_deref().and_then(open).map(|group| group.destroy(KILL)) {
-            tracing::warn!(task = %self.task, error = chain(&error), "cannot remove the cgroup of a task");
+            tracing::warn!(task = %self.task, error = with_causes(&error), "cannot remove the cgroup of a task");
         }
         self.finish_logs();
     }

@@ -64,9 +64,11 @@ impl Generations {
     }
 
     fn save(&self, met: &Newest) -> io::Result<()> {
-        let new = self.path.with_extension("new");
-        std::fs::write(&new, format!("{} {} {}\n", met.generation, met.cluster, met.restored))?;
-        std::fs::rename(new, &self.path)
+        files::write_atomic(
+            &self.path,
+            format!("{} {} {}\n", met.generation, met.cluster, met.restored),
+            0o600,
+        )
     }
 }
 

@@ -1,9 +1,9 @@
 //! Taking the root keys out of an archive.
 
-use std::fs::{self, OpenOptions};
-use std::io::{BufWriter, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
-use std::path::{Path, PathBuf};
+use std::io::{BufWriter, IntoInnerError};
+use std::path::Path;
+
+use files::AtomicFile;
 
 use super::{Origin, RedactError, Saved, load, write};
 
@@ -17,22 +17,13 @@ pub fn redact(path: &Path) -> Result<bool, RedactError> {
     if meta.root_keys.is_none() {
         return Ok(false);
     }
-    let mut name = path.as_os_str().to_owned();
-    name.push(".redacted");
-    let unfinished = PathBuf::from(name);
+
     let origin = Origin { region: meta.region, term: meta.term, created: meta.created };
-    let written = || -> Result<(), RedactError> {
-        let mut options = OpenOptions::new();
-        let file = options.write(true).create(true).truncate(true).mode(0o600).open(&unfinished)?;
-        let mut out = BufWriter::new(file);
-        write(&state, &origin, None, &mut out)?;
-        out.flush()?;
-        out.get_ref().sync_all()?;
-        Ok(fs::rename(&unfinished, path)?)
-    };
-    written().inspect_err(|_| {
-        // What cannot be removed was never made.
-        let _ = fs::remove_file(&unfinished);
-    })?;
+    let file = AtomicFile::create(path, 0o600)?;
+    let mut out = BufWriter::new(file.as_file());
+    write(&state, &origin, None, &mut out)?;
+    out.into_inner().map_err(IntoInnerError::into_error)?;
+
+    file.commit()?;
     Ok(true)
 }

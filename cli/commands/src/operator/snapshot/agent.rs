@@ -103,20 +103,44 @@ impl AgentArgs {
 
     fn remove_old(&self, context: &Context<'_>) {
         let Ok(entries) = fs::read_dir(&self.dir) else { return };
-        let is_ours = |name: &str| {
-            let number = name.strip_prefix(PREFIX).and_then(|rest| rest.strip_suffix(SUFFIX));
-            number
-                .is_some_and(|number| number.len() == 20 && number.bytes().all(|byte| byte.is_ascii_digit()))
-        };
         let names = entries.flatten().filter_map(|entry| entry.file_name().into_string().ok());
-        let mut ours: Vec<String> = names.filter(|name| is_ours(name)).collect();
-        ours.sort_unstable();
-        let surplus = ours.len().saturating_sub(self.retain);
-        for name in &ours[..surplus] {
+        for name in expired(names, self.retain) {
             let path = self.dir.join(name);
             if let Err(error) = fs::remove_file(&path) {
                 context.ui.warn(&format!("Error removing {}: {error}", path.display()));
             }
         }
+    }
+}
+
+/// Returns the snapshots beyond the newest `retain`, and the interrupted downloads of their time.
+fn expired(names: impl Iterator<Item = String>, retain: usize) -> Vec<String> {
+    let (mut snapshots, others): (Vec<_>, Vec<_>) = names.partition(|name| is_snapshot(name));
+    snapshots.sort_unstable();
+    let kept = snapshots.split_off(snapshots.len().saturating_sub(retain));
+
+    let interrupted = others
+        .into_iter()
+        .filter(|name| name.strip_suffix(files::PARTIAL_SUFFIX).is_some_and(is_snapshot))
+        .filter(|name| kept.first().is_some_and(|oldest| name < oldest));
+    snapshots.into_iter().chain(interrupted).collect()
+}
+
+fn is_snapshot(name: &str) -> bool {
+    let number = name.strip_prefix(PREFIX).and_then(|rest| rest.strip_suffix(SUFFIX));
+    number.is_some_and(|number| number.len() == 20 && number.bytes().all(|byte| byte.is_ascii_digit()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn interrupted_downloads_expire_with_the_snapshots_of_their_time() {
+        let whole = |time: u64| format!("{PREFIX}{time:020}{SUFFIX}");
+        let partial = |time| whole(time) + files::PARTIAL_SUFFIX;
+        let names = [whole(3), whole(1), partial(2), partial(4), "another.partial".to_owned()];
+
+        assert_eq!(expired(names.into_iter(), 1), [whole(1), partial(2)]);
     }
 }

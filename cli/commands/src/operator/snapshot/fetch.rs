@@ -2,13 +2,12 @@
 //!
 //! Limits: an archive of at most [`MAX_ARCHIVE`] bytes.
 
-use std::fs::{self, File, OpenOptions};
 use std::io::Write;
-use std::os::unix::fs::OpenOptionsExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use api::{Client, SnapshotKeys};
 use base64::Engine as _;
+use files::AtomicFile;
 use frontend::CommandError;
 use server::archive;
 use server::archive::Inspected;
@@ -24,34 +23,12 @@ pub(super) async fn fetch(
     keys: &SnapshotKeys,
     path: &Path,
 ) -> Result<Inspected, CommandError> {
-    let mut name = path.as_os_str().to_owned();
-    name.push(".unverified");
-    let unverified = PathBuf::from(name);
-    let fetched = fetch_unverified(client, stale, keys, &unverified).await;
-    let kept = fetched.and_then(|inspected| {
-        fs::rename(&unverified, path).map_err(|error| failed("writing", path, &error))?;
-        Ok(inspected)
-    });
-    if kept.is_err() {
-        // What cannot be removed was never made.
-        let _ = fs::remove_file(&unverified);
-    }
-    kept
-}
-
-async fn fetch_unverified(
-    client: &Client,
-    stale: bool,
-    keys: &SnapshotKeys,
-    path: &Path,
-) -> Result<Inspected, CommandError> {
     let doing = "generating snapshot";
     let asked = client.operator().save_snapshot(stale, keys).await;
     let mut response = asked.map_err(|error| CommandError::request(doing, &error))?;
     let digest = response.headers.get("digest").and_then(|value| value.to_str().ok()).map(str::to_owned);
-    let mut options = OpenOptions::new();
-    let file = options.write(true).create(true).truncate(true).mode(0o600).open(path);
-    let mut file: File = file.map_err(|error| failed("creating", path, &error))?;
+
+    let file = AtomicFile::create(path, 0o600).map_err(|error| failed("creating", path, &error))?;
     let mut sum = Sha256::new();
     let mut length = 0_u64;
     while let Some(bytes) = response.chunk().await.map_err(|error| CommandError::request(doing, &error))? {
@@ -60,20 +37,22 @@ async fn fetch_unverified(
             return Err(CommandError::failed(format!("Error {doing}: more than {MAX_ARCHIVE} bytes")));
         }
         sum.update(&bytes);
-        file.write_all(&bytes).map_err(|error| failed("writing", path, &error))?;
+        file.as_file().write_all(&bytes).map_err(|error| failed("writing", path, &error))?;
     }
-    file.sync_all().map_err(|error| failed("writing", path, &error))?;
+
     let found = format!("sha-256={}", base64::engine::general_purpose::STANDARD.encode(sum.finalize()));
     if digest.is_some_and(|digest| digest != found) {
         return Err(CommandError::failed(format!("Error {doing}: what arrived is not what was sent")));
     }
-    let inspected = archive::inspect(path);
+    let inspected = archive::inspect(file.path());
     let inspected = inspected.map_err(|error| CommandError::failed(format!("Error {doing}: {error}")))?;
     if matches!(keys, SnapshotKeys::SealedWith(_)) && inspected.meta.root_keys.is_none() {
         return Err(CommandError::failed(format!(
             "Error {doing}: the servers are too old to put root keys into it; upgrade them, or save without -key-file"
         )));
     }
+
+    file.commit().map_err(|error| failed("writing", path, &error))?;
     Ok(inspected)
 }
 
