@@ -1,7 +1,7 @@
 //! Errors of the steps that set a task up.
 
-use executor::chain;
 use model::{Name, TaskEventKind};
+use text::with_causes;
 
 /// An error from a setup step.
 #[derive(Debug)]
@@ -15,7 +15,7 @@ pub(crate) struct SetupError {
 impl SetupError {
     /// A failure of the setup itself.
     pub(crate) fn new(error: &dyn std::error::Error, recoverable: bool) -> Self {
-        Self { kind: TaskEventKind::SetupFailure { message: Name::from(chain(error)) }, recoverable }
+        Self { kind: TaskEventKind::SetupFailure { message: Name::from(with_causes(error)) }, recoverable }
     }
 
     /// The step was cut short by the end of the client.

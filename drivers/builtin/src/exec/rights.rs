@@ -1,9 +1,9 @@
 //! Capabilities and user of a task.
 
 use driver::StartError;
-use executor::chain;
 use sandbox::isolate::{CapabilitySet, Rights};
 use sandbox::spawn::Identity;
+use text::with_causes;
 
 use super::ExecOptions;
 use super::config::Config;
@@ -57,7 +57,7 @@ pub(super) fn identity(options: &ExecOptions, user: Option<&str>) -> Result<Iden
         let same = match sandbox::user::lookup(name) {
             Ok(denied) => denied.uid == identity.uid,
             Err(sandbox::user::UserError::NotFound(_)) => false,
-            Err(error) => return Err(StartError::Recoverable(chain(&error))),
+            Err(error) => return Err(StartError::Recoverable(with_causes(&error))),
         };
         if same || name == user {
             return Err(StartError::Fatal(format!("running as user {user:?} is disallowed")));

@@ -4,10 +4,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use driver::{ExitResult, TaskError, TaskId, exit_code};
+use executor::TaskExit;
 use executor::link::{Executor, LinkError, Outcome};
-use executor::{TaskExit, chain};
 use sandbox::watch::Watch;
 use serde::{Deserialize, Serialize};
+use text::with_causes;
 use tokio::sync::OnceCell;
 
 /// The driver's part of a handle: the executor's state file has everything else.
@@ -80,7 +81,7 @@ impl Task {
 
     /// Returns an error about this task, with its causes.
     pub(super) fn failed(&self, error: &dyn std::error::Error) -> TaskError {
-        TaskError::Failed { id: self.id.clone(), reason: chain(error) }
+        TaskError::Failed { id: self.id.clone(), reason: with_causes(error) }
     }
 }
 

@@ -13,9 +13,10 @@ use driver::{
     TaskStats,
 };
 use executor::link::{self, Attached, LaunchError, Program};
-use executor::{LaunchSpec, LogSpec, ProcessUsage, StartFailure, Usage, chain};
+use executor::{LaunchSpec, LogSpec, ProcessUsage, StartFailure, Usage};
 use parking_lot::Mutex;
 use sandbox::network::Entry;
+use text::with_causes;
 use tokio::sync::Semaphore;
 
 use super::command;
@@ -94,7 +95,8 @@ impl Tasks {
         let attached = tokio::task::spawn_blocking(move || link::attach(&state_dir)).await;
         match attached.map_err(|error| lost(error.to_string()))? {
             Ok(Attached::Running(executor)) => {
-                let task = Task::new(handle.id.clone(), executor).map_err(|error| lost(chain(&error)))?;
+                let task =
+                    Task::new(handle.id.clone(), executor).map_err(|error| lost(with_causes(&error)))?;
                 self.track(handle.id.clone(), task);
                 Ok(())
             }
@@ -103,7 +105,7 @@ impl Tasks {
                 Ok(())
             }
             Ok(Attached::Lost) => Err(lost("its executor is gone and recorded no end".to_owned())),
-            Err(error) => Err(lost(chain(&error))),
+            Err(error) => Err(lost(with_causes(&error))),
         }
     }
 
@@ -168,7 +170,7 @@ impl Tasks {
         let state_dir = self.state_dir(id);
         let destroyed = tokio::task::spawn_blocking(move || link::destroy(&state_dir)).await;
         let failed = |reason: String| TaskError::Failed { id: id.clone(), reason };
-        destroyed.map_err(|error| failed(error.to_string()))?.map_err(|error| failed(chain(&error)))
+        destroyed.map_err(|error| failed(error.to_string()))?.map_err(|error| failed(with_causes(&error)))
     }
 
     fn state_dir(&self, id: &TaskId) -> PathBuf {
@@ -222,7 +224,7 @@ fn start_error(error: LaunchError) -> StartError {
             | StartFailure::NotPermitted { .. }
             | StartFailure::DirectoryNotFound(_)),
         ) => StartError::Fatal(failure.to_string()),
-        other => StartError::Recoverable(chain(&other)),
+        other => StartError::Recoverable(with_causes(&other)),
     }
 }
 

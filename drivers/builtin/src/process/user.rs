@@ -1,8 +1,8 @@
 //! Users that a task may run as.
 
 use driver::StartError;
-use executor::chain;
 use sandbox::spawn::Identity;
+use text::with_causes;
 
 use super::denied::IdRanges;
 /// User and group ids that no task may have, as the agent's configuration has them: `0,10-20`.
@@ -32,7 +32,9 @@ pub(crate) fn check(denied: &DeniedIds<'_>, user: Option<&str>) -> Result<Identi
     }
     let ranges = |text: &str| IdRanges::parse(text).unwrap_or_default();
     let wanted = match user {
-        Some(user) => sandbox::user::lookup(user).map_err(|error| StartError::Recoverable(chain(&error)))?,
+        Some(user) => {
+            sandbox::user::lookup(user).map_err(|error| StartError::Recoverable(with_causes(&error)))?
+        }
         None => sandbox::user::current(),
     };
     if ranges(denied.uids).contains(wanted.uid) {

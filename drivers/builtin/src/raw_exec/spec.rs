@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use driver::{StartError, TaskConfig};
-use executor::{CgroupPlan, LaunchSpec, chain};
+use executor::{CgroupPlan, LaunchSpec};
 use sandbox::cgroup::Hierarchies;
 use sandbox::spawn::Identity;
 use text::matches_wildcard;
+use text::with_causes;
 
 use super::RawExecOptions;
 use super::config::{CgroupOverride, Config};
@@ -58,7 +59,7 @@ fn identity(options: &RawExecOptions, user: Option<&str>) -> Result<Option<Ident
 }
 
 fn cgroup(config: &Config, task: &TaskConfig) -> Result<CgroupPlan, StartError> {
-    let mounted = || Hierarchies::detect().map_err(|error| StartError::Fatal(chain(&error)));
+    let mounted = || Hierarchies::detect().map_err(|error| StartError::Fatal(with_causes(&error)));
     match &config.cgroup {
         CgroupOverride::V2(path) => match mounted()?.directory(None, path) {
             Some(dir) => Ok(CgroupPlan::Join { dirs: vec![text(&dir)] }),

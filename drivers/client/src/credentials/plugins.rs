@@ -77,7 +77,7 @@ pub(crate) async fn describe(config: &Config, node: &mut Node) {
         {
             Ok(version) => node.attributes.extend([(attribute(&plugin), version)]),
             Err(error) => {
-                tracing::warn!(plugin, error = executor::chain(&error), "a secrets plugin is left out")
+                tracing::warn!(plugin, error = text::with_causes(&error), "a secrets plugin is left out")
             }
         }
     }

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use executor::chain;
 use lifecycle::task::Event;
 use model::{Identity, Name, Nanos, Task, TaskEventKind, Timestamp};
+use text::with_causes;
 
 use super::identities::renew;
 use super::socket;
@@ -41,7 +41,8 @@ pub(crate) async fn follow(shared: Arc<Shared>, context: Arc<AllocContext>, note
         match renew(&shared, &context, task, &[identity.name.as_str()]).await {
             Ok(()) => change(&shared, &context, &notes, identity).await,
             Err(error) => {
-                let message = format!("identity {:?} was not renewed: {}", identity.name, chain(&error));
+                let message =
+                    format!("identity {:?} was not renewed: {}", identity.name, with_causes(&error));
                 notes.note(TaskEventKind::Setup { message: Name::from(message) }).await;
                 tokio::time::sleep(RETRY).await;
             }

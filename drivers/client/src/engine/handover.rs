@@ -5,8 +5,8 @@
 
 use std::io;
 
-use executor::chain;
 use model::{AllocId, Name};
+use text::with_causes;
 use tokio::sync::oneshot;
 
 use crate::alloc_dir::{AllocPaths, has_disk, mark_occupied, mark_vacant, remove_alloc, take_data};
@@ -129,8 +129,11 @@ impl Handover {
     }
 
     async fn start_empty(&self, shared: &Shared, predecessor: AllocId, error: &HandoverError) {
-        let message =
-            format!("Starting without the data of allocation {}: {}", predecessor.short(), chain(error));
+        let message = format!(
+            "Starting without the data of allocation {}: {}",
+            predecessor.short(),
+            with_causes(error)
+        );
         tracing::warn!(alloc = %self.heir, "{message}");
         for notes in &self.tasks {
             notes.hook("Ephemeral Disk", message.clone()).await;

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use driver::signal::Signal;
 use driver::{Driver, ExitResult, StopRequest, TaskId};
-use executor::chain;
 use lifecycle::alloc::Event;
 use lifecycle::task::{self, Exit, Step};
 use model::{Name, Nanos, TaskEventKind};
+use text::with_causes;
 use tokio::sync::oneshot;
 
 use super::handover::Handover;
@@ -55,7 +55,7 @@ pub(super) async fn prepare_alloc(
                 Err(error) => failed(error.to_string()),
             }
         }
-        Some(Err(error)) => failed(chain(&error)),
+        Some(Err(error)) => failed(with_causes(&error)),
         None => failed("the client is shutting down".to_owned()),
     }
 }
@@ -122,7 +122,7 @@ pub(super) async fn start(shared: &Arc<Shared>, context: &AllocContext, notes: &
                 message: format!("failed to parse config: {errors}").into(),
             };
         }
-        Err(error) => return failed(chain(&error), error.is_recoverable()),
+        Err(error) => return failed(with_causes(&error), error.is_recoverable()),
     }
     drop(starting);
     learn_address(shared, context, task, &*driver).await;
@@ -145,7 +145,7 @@ pub(super) async fn learn_address(shared: &Shared, context: &AllocContext, task:
 
 /// Waits for the end of a task.
 pub(super) async fn wait(driver: &dyn Driver, id: &TaskId) -> Exit {
-    let result = driver.wait(id).await.unwrap_or_else(|error| ExitResult::unknown(chain(&error), 0));
+    let result = driver.wait(id).await.unwrap_or_else(|error| ExitResult::unknown(with_causes(&error), 0));
     Exit {
         code: result.exit_code,
         signal: result.signal,
@@ -174,7 +174,7 @@ pub(super) async fn stop(
     let request = StopRequest { signal, timeout: timeout.to_duration() };
     if let Err(error) = driver.stop(&context.task_id(task), request).await {
         // The machine destroys it when nothing happens.
-        tracing::warn!(alloc = %context.id, %task, error = chain(&error), "cannot stop the task");
+        tracing::warn!(alloc = %context.id, %task, error = with_causes(&error), "cannot stop the task");
     }
 }
 
@@ -206,7 +206,7 @@ pub(super) async fn forget(shared: &Shared, context: &AllocContext, task: &Name)
 
 async fn destroy_with(driver: &dyn Driver, id: &TaskId) {
     if let Err(error) = driver.destroy(id).await {
-        tracing::warn!(task = %id, error = chain(&error), "cannot destroy the task");
+        tracing::warn!(task = %id, error = with_causes(&error), "cannot destroy the task");
     }
 }
 

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use driver::{RecoverError, TaskHandle};
-use executor::chain;
 use futures::FutureExt as _;
 use lifecycle::AllocMachine;
 use lifecycle::alloc::{Action, Event};
 use lifecycle::reattach::{self, TaskRecovery};
 use model::{AllocId, Name};
+use text::with_causes;
 
 use super::operate::{learn_address, wait};
 use super::push::{context, prepare};
@@ -68,7 +68,7 @@ pub(super) async fn recover_task(shared: &Shared, handle: &TaskHandle) -> TaskRe
     match driver.recover(handle).await {
         Ok(()) => TaskRecovery::Recovered,
         Err(RecoverError::Lost { reason, .. }) => lost(reason),
-        Err(error @ RecoverError::Handle(_)) => lost(chain(&error)),
+        Err(error @ RecoverError::Handle(_)) => lost(with_causes(&error)),
     }
 }
 

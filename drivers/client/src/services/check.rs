@@ -4,11 +4,11 @@
 
 use std::time::Duration;
 
-use executor::chain;
 use hyper::StatusCode;
 use integrations::http::{self, AskError};
 use integrations::tls::Tls;
 use model::{AllocId, Name};
+use text::with_causes;
 use tokio::net::TcpStream;
 
 use super::digest::digest;
@@ -153,7 +153,7 @@ async fn ask_for(kind: &CheckKind) -> Outcome {
         },
         CheckKind::Http { address, .. } => match ask(kind, address).await {
             Ok(outcome) => outcome,
-            Err(error) => Outcome::failed(format!("http {address}: {}", chain(&error))),
+            Err(error) => Outcome::failed(format!("http {address}: {}", with_causes(&error))),
         },
         CheckKind::Grpc { address, service, tls } => match grpc::ask(address, service, tls.as_ref()).await {
             Ok(None) => passed("grpc"),

@@ -110,7 +110,7 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
         if let Err(error) = &synced
             && !silent
         {
-            tracing::warn!(error = executor::chain(error), "services are not registered with Consul now");
+            tracing::warn!(error = text::with_causes(error), "services are not registered with Consul now");
         }
         silent = synced.is_err();
         let served = if silent { HashSet::new() } else { shared.consul.told.lock().await.served() };

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use executor::chain;
 use model::{Name, Nanos, TaskEventKind};
 use render::{Need, Rendered};
+use text::with_causes;
 
 use super::MAX_ROUNDS;
 use super::answers::TemplateData;
@@ -32,7 +32,7 @@ pub(crate) async fn render_first(
     rendered.map_err(|error| {
         // Another task may still write the source, so the restart policy applies.
         if matches!(error, TemplateError::Source { .. }) {
-            let kind = hook_failure(format!("template: {}", chain(&error)));
+            let kind = hook_failure(format!("template: {}", with_causes(&error)));
             return SetupError { kind, recoverable: true };
         }
         let recoverable = error.is_recoverable();
@@ -40,7 +40,7 @@ pub(crate) async fn render_first(
         if recoverable {
             return SetupError::new(&failed, true);
         }
-        let reason = Name::from(chain(&failed));
+        let reason = Name::from(with_causes(&failed));
         let kind = TaskEventKind::Killing { kill_timeout: Nanos::ZERO, reason };
         SetupError { kind, recoverable }
     })

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use executor::chain;
 use lifecycle::task::Event;
 use render::{Need, Rendered};
+use text::with_causes;
 
 use super::answers::TemplateData;
 use super::change::{Change, carry_out, owe, owed, run_first};
@@ -40,7 +40,7 @@ pub(crate) async fn watch(shared: Arc<Shared>, context: Arc<AllocContext>, notes
         Ok(Some(plan)) => Arc::new(plan),
         Ok(None) => return,
         Err(error) => {
-            return tracing::warn!(alloc = %context.id, error = chain(&error), "cannot follow templates");
+            return tracing::warn!(alloc = %context.id, error = with_causes(&error), "cannot follow templates");
         }
     };
     let mut owed = owed(&shared, &context, notes.task(), started).await;
@@ -55,11 +55,11 @@ pub(crate) async fn watch(shared: Arc<Shared>, context: Arc<AllocContext>, notes
             // Nothing that they show can change, or the task restarts.
             Ok(false) => return,
             Err(error @ TemplateError::Exhausted(..)) => {
-                let reason = format!("Template failed: {}", chain(&error)).into();
+                let reason = format!("Template failed: {}", with_causes(&error)).into();
                 return notes.tell(Event::Fail { reason }).await;
             }
             Err(error) => {
-                let text = format!("Template cannot be rendered again: {}", chain(&error));
+                let text = format!("Template cannot be rendered again: {}", with_causes(&error));
                 notes.note(template_event(text)).await;
                 tokio::time::sleep(RETRY).await;
                 // What it failed on may have been corrected meanwhile.

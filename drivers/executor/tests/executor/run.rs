@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use executor::link::{LaunchError, LinkError, launch};
 use executor::{CgroupPlan, Phase, StartFailure, TaskExit};
+use sandbox::secrets::Secrets;
 
-use super::{Host, Test, ended, eventually, no_group_is_left};
+use super::{Host, Test, ended, wait_for, no_group_is_left};
 
 pub(crate) const TESTS: &[Test] = &[
     ("an_exit_code_and_the_output_are_recorded", an_exit_code_and_the_output_are_recorded),
@@ -14,8 +15,6 @@ pub(crate) const TESTS: &[Test] = &[
     ("environment_and_directory_are_exactly_as_given", environment_and_directory_are_exactly_as_given),
     ("a_task_starts_with_no_signal_blocked", a_task_starts_with_no_signal_blocked),
     ("a_flood_of_output_is_rotated_and_bounded", a_flood_of_output_is_rotated_and_bounded),
-    ("a_full_disk_costs_output_and_not_the_task", a_full_disk_costs_output_and_not_the_task),
-    ("a_start_on_a_full_disk_leaves_no_group", a_start_on_a_full_disk_leaves_no_group),
     ("without_logs_output_is_discarded", without_logs_output_is_discarded),
     ("what_cannot_start_is_named_and_leaves_nothing", what_cannot_start_is_named_and_leaves_nothing),
     ("status_and_stats_are_answered", status_and_stats_are_answered),
@@ -24,6 +23,11 @@ pub(crate) const TESTS: &[Test] = &[
         "a_long_state_directory_is_no_problem_for_the_socket",
         a_long_state_directory_is_no_problem_for_the_socket,
     ),
+];
+
+pub(crate) const ON_A_FULL_DISK: &[Test] = &[
+    ("a_full_disk_costs_output_and_not_the_task", a_full_disk_costs_output_and_not_the_task),
+    ("a_start_on_a_full_disk_leaves_no_group", a_start_on_a_full_disk_leaves_no_group),
 ];
 
 fn an_exit_code_and_the_output_are_recorded() {
@@ -91,7 +95,7 @@ fn a_flood_of_output_is_rotated_and_bounded() {
 fn a_full_disk_costs_output_and_not_the_task() {
     let host = Host::new();
     let logs = host.path("small");
-    let made = sandbox::secrets::create(&logs, 1).expect("directory");
+    assert_eq!(sandbox::secrets::create(&logs, 1).expect("directory"), Secrets::Tmpfs);
     let mut spec = host.shell("head -c 3000000 /dev/zero; rm small/filler; echo END >&2; exit 5");
     spec.logs.as_mut().expect("logs").dir = logs.to_string_lossy().into_owned();
     std::fs::write(logs.join("filler"), vec![0_u8; 100_000]).expect("filler");
@@ -100,23 +104,19 @@ fn a_full_disk_costs_output_and_not_the_task() {
     let rotated = std::fs::metadata(logs.join("t.stdout.1")).map_or(0, |log| log.len());
     sandbox::secrets::remove(&logs).expect("remove");
     assert_eq!(exit.code, 5);
-    if made == sandbox::secrets::Secrets::Tmpfs {
         assert!(exit.output_lost > 1_000_000, "{exit:?}");
         assert!(written + rotated + exit.output_lost >= 3_000_000, "{written} {rotated} {exit:?}");
-    }
 }
 
 fn a_start_on_a_full_disk_leaves_no_group() {
     let host = Host::new();
     let (disk, spec) = (host.path("small"), host.shell("true"));
-    if sandbox::secrets::create(&disk, 1).expect("directory") != sandbox::secrets::Secrets::Tmpfs {
-        return;
-    }
+    assert_eq!(sandbox::secrets::create(&disk, 1).expect("directory"), Secrets::Tmpfs);
     std::fs::write(disk.join("filler"), vec![1; 2 << 20]).expect_err("the disk is full");
     let started = launch(&host.program, &disk.join("state"), &spec);
     sandbox::secrets::remove(&disk).expect("remove");
     let error = started.expect_err("nothing can be recorded");
-    assert!(executor::chain(&error).contains("No space left"), "{error:?}");
+    assert!(text::with_causes(&error).contains("No space left"), "{error:?}");
     no_group_is_left(&spec);
 }
 
@@ -175,11 +175,11 @@ fn status_and_stats_are_answered() {
     let Phase::Running { task, started_ns } = state.phase else { panic!("{state:?}") };
     assert_eq!((Some(task), started_ns), (executor.task(), executor.started_ns()));
     assert_eq!(Some(state.executor.pid), executor.pid());
-    eventually("CPU time", || executor.stats().expect("stats").stats.cpu_ns > 10_000_000);
+    wait_for("CPU time", || executor.stats().expect("stats").stats.cpu_ns > 10_000_000);
     let usage = executor.stats().expect("stats");
     assert!(usage.stats.pids >= 1 && usage.stats.memory_usage > 0, "{usage:?}");
     // A process's times are rounded down to whole ticks, each by itself, so they lag behind the cgroup's nanoseconds.
-    eventually("a tick of the process", || {
+    wait_for("a tick of the process", || {
         let own = executor.processes(9).into_iter().find(|process| process.pid == task.pid);
         own.is_some_and(|own| own.user_ns + own.system_ns > 0 && own.rss > 0)
     });
@@ -194,7 +194,7 @@ fn a_signal_reaches_the_first_process() {
     let host = Host::new();
     let executor =
         host.launch(&host.shell("trap 'echo got; exit 5' USR1; echo ready; while :; do sleep 0.01; done"));
-    eventually("ready", || host.log("t.stdout.0") == "ready\n");
+    wait_for("ready", || host.log("t.stdout.0") == "ready\n");
     assert!(matches!(executor.signal(999), Err(LinkError::Refused(_))));
     executor.signal(10).expect("signal");
     assert_eq!(ended(&executor).code, 5);

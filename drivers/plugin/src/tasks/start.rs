@@ -6,12 +6,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use driver::{StartError, TaskConfig};
-use executor::{Collector, Pipes, chain, now_ns};
+use executor::{Collector, Pipes, now_ns};
 use grpc::Status;
 use primitives::Core;
 use prost::Message;
 use sandbox::acl;
 use sandbox::cgroup::{CgroupError, Group, GroupName, Hierarchies, Mode};
+use text::with_causes;
 
 use super::Record;
 use super::describe::describe;
@@ -135,7 +136,7 @@ fn prepare(plugin: &Plugin, session: &Session, task: &TaskConfig, record: &mut R
         record.cgroup.as_deref().map(|name| create_cgroup(name, task, &plugin.context.host.cores))
     {
         // Most drivers make their own, so they also work where the agent may not.
-        tracing::debug!(task = %task.id, error = chain(&error), "the task gets no cgroup from the agent");
+        tracing::debug!(task = %task.id, error = with_causes(&error), "the task gets no cgroup from the agent");
         record.cgroup = None;
     }
     collect_logs(plugin, record)
