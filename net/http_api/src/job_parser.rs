@@ -1,6 +1,6 @@
 //! The interface to the parser of job files, which the agent runs in a process of its own.
 //!
-//! Limits: types only, so that this crate is compiled beside `jobspec` and not after it.
+//! Limits: types only; this crate never parses a job file itself.
 
 use serde::{Deserialize, Serialize};
 

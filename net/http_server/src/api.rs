@@ -37,6 +37,8 @@ use crate::{
 /// The time limit for resolving the token of a request that is audited.
 const WHO_ASKS: Duration = Duration::from_secs(2);
 
+pub(crate) type ResponseFuture = BoxFuture<'static, Result<Response, Infallible>>;
+
 /// Settings of the API.
 #[derive(Clone, Debug, Default)]
 pub struct ApiConfig {
@@ -75,7 +77,7 @@ impl<B: ?Sized> std::fmt::Debug for Api<B> {
 impl<B: Backend + ?Sized> Service<Request> for Api<B> {
     type Response = Response;
     type Error = Infallible;
-    type Future = BoxFuture<'static, Result<Response, Infallible>>;
+    type Future = ResponseFuture;
 
     fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
         Poll::Ready(Ok(()))
@@ -139,7 +141,7 @@ impl<B: Backend + ?Sized> Api<B> {
 
     /// Answers a request. What a blocking query keeps during its wait is out of the processor's cache when it is woken,
     /// so this future is small: the steps before and after the handler are on the heap, each for a moment.
-    pub(crate) fn answer(&self, request: Request) -> BoxFuture<'static, Result<Response, Infallible>> {
+    pub(crate) fn answer(&self, request: Request) -> ResponseFuture {
         let (start, method) = (Instant::now(), request.method().clone());
         let target = Target::new(request.uri().path_and_query().map_or("", PathAndQuery::as_str));
         let is_events = request.uri().path() == EVENT_STREAM;

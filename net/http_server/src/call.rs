@@ -150,8 +150,8 @@ impl<B: ?Sized> Call<B> {
     }
 
     /// Waits for memory to work on the body. It replaces what was reserved before, so drop the decoded JSON first.
-    pub fn reserve_memory(&mut self, bytes: usize) -> BoxFuture<'_, Result<(), ApiError>> {
-        Box::pin(self.lease().reserve(bytes))
+    pub async fn reserve_memory(&mut self, bytes: usize) -> Result<(), ApiError> {
+        self.lease().reserve(bytes).await
     }
 
     /// Replies with JSON that was made from the body and may be far larger. It counts as the body did until it has been read.

@@ -58,7 +58,7 @@ pub async fn pass_on<P: CarriesHttp>(
 ) -> Result<Response, ApiError> {
     seal(&mut request)?;
     wire::http::proxy(connection, request).await.map_err(|error| {
-        tracing::debug!(target: "http_api::forward", %error, peer = %connection.peer().dns_name(), "a forwarded request failed");
+        tracing::debug!(%error, peer = %connection.peer().dns_name(), "a forwarded request failed");
         ApiError::internal(format!("rpc error: {}", wire::with_causes(&error)))
     })
 }

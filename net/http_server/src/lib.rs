@@ -8,13 +8,11 @@
 //! ```
 //!
 //! Limits: holds no state and knows no job or node; what it needs of the agent comes through [`Backend`]. No route exists outside
-//! the table ([`RouteTable`]), and no handler runs without a check of its capability. Lines of the log name `http_api` as their
-//! module, which is what operators filter by.
+//! the table ([`RouteTable`]), and no handler runs without a check of its capability.
 #![forbid(unsafe_code)]
 
 pub mod answer;
 mod api;
-pub mod aside;
 pub mod audit;
 pub mod authorize;
 mod backend;

@@ -181,7 +181,7 @@ pub(crate) fn count(method: &Method) {
 
 /// Notes a request that was answered.
 pub(crate) fn note(method: &Method, target: &Target, status: StatusCode, start: Instant) {
-    tracing::debug!(target: "http_api::requests", %method, path = target.as_str(), status = status.as_u16(), duration = ?start.elapsed(), "request complete");
+    tracing::debug!(%method, path = target.as_str(), status = status.as_u16(), duration = ?start.elapsed(), "request complete");
     if status.is_server_error() {
         metrics::count("nomad.nomad.rpc.request_error", 1);
     }

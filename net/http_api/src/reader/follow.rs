@@ -16,7 +16,6 @@ use bytes::Bytes;
 use model::AllocId;
 
 use super::{Position, frame};
-use crate::aside::aside;
 use crate::cluster::LocalClient;
 
 /// The interval at which a followed file is polled.
@@ -58,7 +57,7 @@ pub(crate) enum Source {
 /// What keeps the file from being read.
 pub(crate) async fn stream(local: Arc<dyn LocalClient>, wanted: Follow) -> io::Result<Body> {
     let open = move || Reader::open(local, wanted);
-    let reader = aside(open).await.map_err(io::Error::other)??;
+    let reader = tokio::task::spawn_blocking(open).await.map_err(io::Error::other)??;
     let pieces = futures::stream::try_unfold(Some(reader), |reader| async move {
         let Some(reader) = reader else { return Ok(None) };
         reader.next().await
@@ -108,7 +107,8 @@ impl Reader {
                 let found = self.look();
                 (self, found, goes_on)
             };
-            let (reader, found, goes_on) = aside(look).await.map_err(io::Error::other)?;
+            let (reader, found, goes_on) =
+                tokio::task::spawn_blocking(look).await.map_err(io::Error::other)?;
             self = reader;
             match found? {
                 ReadOutcome::Piece(piece) => {

@@ -56,7 +56,7 @@ async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let by_prefix = !call.query.prefix.is_empty();
     let listing = Listing { call: &call, tables: &[Table::Allocs], order: Order::of(&call.query) };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let mut allocs: Vec<&Arc<Alloc>> = state
                 .allocs()
                 .filter(|alloc| in_namespace(&call, &alloc.job.namespace))
@@ -84,7 +84,7 @@ async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
 /// `GET /v1/allocation/:id`
 async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let id: AllocId = reading::id(call.param("id"), "alloc")?;
-    object(&call, &[Table::Allocs], &mut |state| {
+    object(&call, &[Table::Allocs], |state| {
         let alloc = found(&call, state.alloc(id), state.indexes.of(Table::Allocs), "alloc not found")?;
         // Whoever may not read it is told that there is none.
         let unknown = |_| ApiError::internal(format!("Unknown allocation \"{id}\""));

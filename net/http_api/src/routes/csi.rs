@@ -71,7 +71,7 @@ pub(super) async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         in_namespace(&call, namespace) && call.authorized.allows(LIST[0], On::Namespace(namespace))
     };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let plugins = views::csi_plugins(state);
             let is_on = |volume: &CsiVolume| {
                 let mut uses = state.csi().uses_of(volume);
@@ -96,7 +96,7 @@ pub(super) async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 
 /// `GET /v1/volume/csi/:id`
 async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    object(&call, &SHOWN, &mut |state| {
+    object(&call, &SHOWN, |state| {
         let volume = state.csi().volume(&call.query.namespace, call.param("id"));
         let volume = found(&call, volume, state.indexes.of(Table::CsiVolumes), "volume not found")?;
         Ok(Read { index: state.indexes.newest(&SHOWN), value: views::csi_volume(state, volume) })
@@ -144,7 +144,7 @@ async fn plugins<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     }
     let listing = Listing { call: &call, tables: &[Table::Nodes], order: Order::of(&call.query) };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let plugins = views::csi_plugins(state).into_iter();
             let entry = |(id, nodes): (&str, _)| {
                 let stub = views::csi_plugin_stub(id, &nodes);
@@ -157,7 +157,7 @@ async fn plugins<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 
 /// `GET /v1/plugin/csi/:id`
 async fn one_plugin<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    object(&call, &[Table::Nodes], &mut |state| {
+    object(&call, &[Table::Nodes], |state| {
         let plugins = views::csi_plugins(state);
         let nodes = plugins.get(call.param("id"));
         let missing = || ApiError::not_found("plugin not found").with_meta(call.read_meta(0));

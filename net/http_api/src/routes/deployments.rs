@@ -65,7 +65,7 @@ async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let by_prefix = !call.query.prefix.is_empty();
     let listing = Listing { call: &call, tables: &[Table::Deployments], order: Order::of(&call.query) };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let mut deployments: Vec<&Arc<Deployment>> = state
                 .deployments()
                 .filter(|one| in_namespace(&call, &one.job.namespace))
@@ -92,7 +92,7 @@ async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
 /// `GET /v1/deployment/:id`
 async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let id: DeploymentId = reading::id(call.param("id"), "deployment")?;
-    object(&call, &[Table::Deployments], &mut |state| {
+    object(&call, &[Table::Deployments], |state| {
         let table = state.indexes.of(Table::Deployments);
         let one = found(&call, state.deployment(id), table, "deployment not found")?;
         call.authorized.require(On::Namespace(&one.job.namespace))?;
@@ -104,7 +104,7 @@ async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 /// `GET /v1/deployment/allocations/:id`
 async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let id: DeploymentId = reading::id(call.param("id"), "deployment")?;
-    object(&call, &[Table::Allocs], &mut |state| {
+    object(&call, &[Table::Allocs], |state| {
         let table = state.indexes.of(Table::Deployments);
         let one = found(&call, state.deployment(id), table, "deployment not found")?;
         call.authorized.require(On::Namespace(&one.job.namespace))?;

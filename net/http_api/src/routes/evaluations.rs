@@ -58,7 +58,7 @@ async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let by_prefix = !call.query.prefix.is_empty();
     let listing = Listing { call: &call, tables: &[Table::Evals], order: Order::of(&call.query) };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let mut evals: Vec<&Arc<Eval>> = wanted(&call, state)
                 .filter(|eval| status.is_empty() || eval.status.as_str() == status)
                 .filter(|eval| job.is_empty() || *eval.job.id == *job)
@@ -93,7 +93,7 @@ fn wanted<'a, C: Cluster>(call: &'a Call<C>, state: &'a Snapshot) -> impl Iterat
 /// `GET /v1/evaluations/count`
 async fn count<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     call.query.prefix = uuid_prefix(&call.query.prefix, "eval")?;
-    object(&call, &[Table::Evals], &mut |state| {
+    object(&call, &[Table::Evals], |state| {
         // Compiled for each read, so that a query holds no patterns while it waits.
         let filter = crate::filter::Filter::parse_optional(&call.query.filter)
             .map_err(|error| ApiError::bad_request(format!("failed to create result paginator: {error}")))?;
@@ -214,7 +214,7 @@ fn related_evals(state: &Snapshot, eval: &Eval) -> Vec<Value> {
 /// `GET /v1/evaluation/:id/allocations`
 async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let id: EvalId = reading::id(call.param("id"), "eval")?;
-    object(&call, &[Table::Allocs], &mut |state| {
+    object(&call, &[Table::Allocs], |state| {
         let mut stubs = Vec::new();
         let mut indexes = Vec::new();
         let mut placing = views::Placing::new(state);

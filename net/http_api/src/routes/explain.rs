@@ -14,7 +14,6 @@ use state::Snapshot;
 use tokio::sync::Semaphore;
 
 use super::reading::{self, job_key};
-use crate::aside::aside;
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
@@ -212,7 +211,7 @@ async fn beside<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) ->
         || ApiError::new(StatusCode::TOO_MANY_REQUESTS, "too many explanations are worked out already");
     let permit = RUNNING.try_acquire().map_err(|_| busy())?;
     // The work goes on when its caller leaves, and counts until it ends.
-    let done = aside(move || {
+    let done = tokio::task::spawn_blocking(move || {
         let _permit = permit;
         work()
     });

@@ -14,7 +14,6 @@ use serde_json::{Value, json};
 use super::locate::{CallTarget, alloc_id, namespace_of, place};
 use super::logs::switch;
 use crate::answer::ReplyBody;
-use crate::aside::aside;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::{Cluster, FileInfo, LocalClient};
 use crate::query::parse_int;
@@ -95,7 +94,7 @@ pub(super) fn lasting<C: Cluster>(call: &Call<C>, id: AllocId, mut reply: Reply)
 pub(super) async fn on_disk<T: Send + 'static>(
     read: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> Result<T, ApiError> {
-    aside(read)
+    tokio::task::spawn_blocking(read)
         .await
         .map_err(|error| ApiError::internal(error.to_string()))?
         .map_err(|error| file_error(&error))
@@ -110,7 +109,7 @@ pub(super) fn pieces(from: impl io::Read + Send + 'static) -> Body {
             piece.truncate(length);
             Ok::<_, io::Error>((piece, from))
         };
-        let (piece, from) = aside(read).await.map_err(io::Error::other)??;
+        let (piece, from) = tokio::task::spawn_blocking(read).await.map_err(io::Error::other)??;
         Ok::<_, io::Error>((!piece.is_empty()).then(|| (Bytes::from(piece), from)))
     }))
 }

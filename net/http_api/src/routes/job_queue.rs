@@ -27,7 +27,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
             && in_namespace(&call, &job.namespace)
             && call.authorized.allows(READ[0], On::Namespace(&job.namespace))
     };
-    object(&call, &[Table::Evals], &mut |state| {
+    object(&call, &[Table::Evals], |state| {
         let mut entries = Vec::new();
         for (awaited, queue) in queues(state) {
             let waits_for = match awaited {

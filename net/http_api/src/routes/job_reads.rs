@@ -14,7 +14,7 @@ use crate::{ApiError, Call, Read, Reply, views};
 /// `GET /v1/job/*id`
 pub(super) async fn job<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
-    object(&call, &[Table::Jobs], &mut |state| {
+    object(&call, &[Table::Jobs], |state| {
         let job = found(&call, state.job(&key), state.indexes.of(Table::Jobs), "job not found")?;
         let mut value = job.to_json();
         value["Status"] = views::job_status(state, job).into();
@@ -27,7 +27,7 @@ pub(super) async fn job<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 pub(super) async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
     let all = call.query.raw.boolean("all")?.unwrap_or(false);
-    object(&call, &[Table::Allocs], &mut |state| {
+    object(&call, &[Table::Allocs], |state| {
         let created = state.job(&key).map(|job| job.create_index);
         let wanted = |alloc: &Alloc| all || created.is_none_or(|created| alloc.job.create_index == created);
         let allocs: Vec<_> = state.allocs_of_job(&key).filter(|alloc| wanted(alloc)).collect();
@@ -43,7 +43,7 @@ pub(super) async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiE
 /// `GET /v1/job/*id/evaluations`
 pub(super) async fn evaluations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
-    object(&call, &[Table::Evals], &mut |state| {
+    object(&call, &[Table::Evals], |state| {
         let mut evals: Vec<_> = state.evals_of_job(&key).collect();
         evals.sort_by_key(|eval| std::cmp::Reverse((eval.create_index, eval.id)));
         let index = newest(evals.iter().map(|eval| eval.modify_index), state.indexes.of(Table::Evals));
@@ -55,7 +55,7 @@ pub(super) async fn evaluations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiE
 /// `/v1/job/*id/summary`
 pub(super) async fn summary<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
-    object(&call, &[Table::JobSummaries], &mut |state| {
+    object(&call, &[Table::JobSummaries], |state| {
         let table = state.indexes.of(Table::JobSummaries);
         let summary = found(&call, state.job_summary(&key), table, "job not found")?;
         Ok(Read { index: summary.modify_index, value: views::summary(&key, summary) })
@@ -66,7 +66,7 @@ pub(super) async fn summary<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError
 /// `GET /v1/job/*id/deployment`: the newest one, or null.
 pub(super) async fn deployment<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
-    object(&call, &[Table::Deployments], &mut |state| {
+    object(&call, &[Table::Deployments], |state| {
         let latest = state.latest_deployment(&key);
         let index =
             newest(latest.iter().map(|one| one.modify_index), state.indexes.of(Table::Deployments)).max(1);
@@ -79,7 +79,7 @@ pub(super) async fn deployment<C: Cluster>(call: Call<C>) -> Result<Reply, ApiEr
 pub(super) async fn deployments<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
     let all = call.query.raw.boolean("all")?.unwrap_or(false);
-    object(&call, &[Table::Deployments], &mut |state| {
+    object(&call, &[Table::Deployments], |state| {
         let created = state.job(&key).map(|job| job.create_index);
         let mut deployments: Vec<_> = state
             .deployments_of_job(&key)
@@ -99,7 +99,7 @@ pub(super) async fn versions<C: Cluster>(call: Call<C>) -> Result<Reply, ApiErro
     let key = job_key(&call);
     let with_diffs = call.query.raw.boolean("diffs")?.unwrap_or(false);
     let against = Against::of(&call.query.raw)?;
-    object(&call, &[Table::Jobs], &mut |state| {
+    object(&call, &[Table::Jobs], |state| {
         let versions: Vec<_> = state.job_versions(&key).rev().collect();
         if versions.is_empty() {
             let index = state.indexes.of(Table::Jobs);
@@ -164,7 +164,7 @@ pub(super) async fn submission<C: Cluster>(call: Call<C>) -> Result<Reply, ApiEr
         .get("version")
         .and_then(|text| text.parse().ok())
         .ok_or_else(|| ApiError::bad_request("Unable to parse job submission version parameter"))?;
-    object(&call, &[Table::Jobs], &mut |state: &Snapshot| {
+    object(&call, &[Table::Jobs], |state: &Snapshot| {
         let submission = found(&call, state.submission(&key, version), 0, "job source not found")?;
         let mut submission = submission.as_ref().clone();
         for value in submission.variable_flags.values_mut() {

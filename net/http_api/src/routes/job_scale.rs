@@ -41,7 +41,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 /// `GET /v1/job/*id/scale`
 async fn status<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
-    object(&call, &[Table::Jobs, Table::Allocs], &mut |state| {
+    object(&call, &[Table::Jobs, Table::Allocs], |state| {
         let table = state.indexes.of(Table::Jobs);
         let job = found(&call, state.job(&key), table, "job not found")?;
         let allocs = state.allocs_of_job(&key).map(|alloc| alloc.modify_index).max().unwrap_or(0);

@@ -75,7 +75,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let listing =
         Listing { call: &call, tables: &[Table::Jobs, Table::JobSummaries], order: Order::of(&call.query) };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let wanted = state
                 .jobs()
                 .filter(|job| in_namespace(&call, &job.namespace) && job.id.starts_with(&call.query.prefix));

@@ -37,7 +37,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 
 /// `GET /v1/operator/keyring/keys`
 async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    object(&call, &[Table::RootKeys], &mut |state| {
+    object(&call, &[Table::RootKeys], |state| {
         let keys = state.root_keys().map(|key| views::root_key(key)).collect();
         Ok(Read { index: state.indexes.of(Table::RootKeys).max(1), value: Value::Array(keys) })
     })
@@ -92,7 +92,7 @@ async fn public_keys<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let now = call.backend.now();
     let lifetime = call.backend.root_key_lifetime();
     let mut age = SHORTEST_AGE;
-    let reply = object(&call, &[Table::RootKeys], &mut |state| {
+    let reply = object(&call, &[Table::RootKeys], |state| {
         if let Some(active) = state.active_root_key() {
             let left = lifetime.0 - now.since(active.create_time.max(active.publish_time)).0;
             age = SHORTEST_AGE.max(Nanos(left / 2));

@@ -46,7 +46,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let listing = Listing { call: &call, tables: &[Table::Namespaces], order: Order::of(&call.query) };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let wanted = state.namespaces().filter(|one| one.name.starts_with(&call.query.prefix));
             let entry = |one: &Arc<Namespace>| Entry {
                 namespace: Some(one.name.clone()),
@@ -62,7 +62,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 /// `GET /v1/namespace/:name`
 async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     call.authorized.require(On::Namespace(call.param("name")))?;
-    object(&call, &[Table::Namespaces], &mut |state| {
+    object(&call, &[Table::Namespaces], |state| {
         let table = state.indexes.of(Table::Namespaces);
         let one = found(&call, state.namespace(call.param("name")), table, "Namespace not found")?;
         Ok(Read { index: one.modify_index.max(1), value: views::namespace(one) })

@@ -66,7 +66,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let listing = Listing { call: &call, tables: &[Table::NodePools], order: Order::of(&call.query) };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let seen = |name: &str| call.authorized.allows(READ, On::NodePool(name));
             let pools = state.node_pools().filter(|pool| pool.name.starts_with(&call.query.prefix));
             let pools = pools.filter(|pool| seen(&pool.name));
@@ -84,7 +84,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 /// `GET /v1/node/pool/:name`
 async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     call.authorized.require(On::NodePool(call.param("name")))?;
-    object(&call, &[Table::NodePools], &mut |state| {
+    object(&call, &[Table::NodePools], |state| {
         let table = state.indexes.of(Table::NodePools);
         let pool = found(&call, state.node_pool(call.param("name")), table, "node pool not found")?;
         Ok(Read { index: pool.modify_index.max(1), value: views::node_pool(pool) })
@@ -119,7 +119,7 @@ async fn pool_jobs<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let listing =
         Listing { call: &call, tables: &[Table::Jobs, Table::JobSummaries], order: Order::of(&call.query) };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let jobs =
                 state.jobs().filter(|job| in_namespace(&call, &job.namespace) && job.node_pool == name);
             let entry = |job: &Arc<model::Job>| Entry {

@@ -12,7 +12,6 @@ use serde::{Deserialize, Serialize};
 
 use super::forward_agent::answered_elsewhere;
 use super::volume_paths::ForeignPaths;
-use crate::aside::aside;
 use crate::authorize::Scope;
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
@@ -164,7 +163,7 @@ async fn carry_out<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
         let foreign =
             ForeignPaths(paths.iter().filter_map(|path| path.as_str().map(str::to_owned)).collect());
         let path = volume.host_path.clone();
-        let checked = aside(move || foreign.check_on_disk(&path)).await;
+        let checked = tokio::task::spawn_blocking(move || foreign.check_on_disk(&path)).await;
         checked.map_err(|_| ApiError::internal("cannot resolve the host path"))??;
     }
 

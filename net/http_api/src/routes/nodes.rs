@@ -66,7 +66,7 @@ pub(super) async fn answer_with<C: Cluster>(
     let with_os = call.query.raw.boolean("os")?.unwrap_or(false);
     let listing = Listing { call, tables: &[Table::Nodes], order: Order::Rising };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let nodes = state.nodes().filter(|node| {
                 wanted(node) && (prefix.is_empty() || node.id.to_string().starts_with(&prefix))
             });
@@ -92,7 +92,7 @@ pub(super) fn whole(state: &state::State, node: &model::Node) -> Value {
 /// `GET /v1/node/:id`
 async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let id: NodeId = reading::id(call.param("id"), "node")?;
-    object(&call, &[Table::Nodes], &mut |state| {
+    object(&call, &[Table::Nodes], |state| {
         let node = found(&call, state.node(id), state.indexes.of(Table::Nodes), "node not found")?;
         Ok(Read { index: node.modify_index, value: whole(state, node) })
     })

@@ -37,7 +37,7 @@ pub(super) async fn no_such_method<C: Cluster>(_: Call<C>) -> Result<Reply, ApiE
 
 /// `GET /v1/operator/scheduler/configuration`
 async fn scheduler<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    object(&call, &[Table::Config], &mut |state| {
+    object(&call, &[Table::Config], |state| {
         let index = state.indexes.of(Table::Config);
         let contact = call.backend.contact();
         let value = json!({

@@ -76,7 +76,7 @@ async fn answer<C: Cluster>(
 
     let listing = Listing { call, tables, order: Order::of(&call.query) };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let wanted = state.quotas().filter(|one| one.spec.name.starts_with(&call.query.prefix));
             let seen = wanted.filter(|quota| is_visible(call, state, quota));
             let entry = |one: &Arc<Quota>| {
@@ -105,7 +105,7 @@ async fn answer_one<C: Cluster>(
     tables: &[Table],
     show: fn(&State, &Quota) -> Value,
 ) -> Result<Reply, ApiError> {
-    object(call, tables, &mut |state| {
+    object(call, tables, |state| {
         let index = state.indexes.newest(tables).max(1);
         let quota = state.quota(call.param("name"));
         let is_allowed = match quota {

@@ -15,16 +15,11 @@ use crate::authorize::On;
 use crate::cluster::Cluster;
 use crate::{ApiError, Call, PageKey, Read, Reply, blocking, paginate};
 
-/// Reads an object out of a snapshot. It is `dyn`, so that all routes share one copy of the code that waits.
-type ReadObject<'a> = dyn FnMut(&Snapshot) -> Result<Read<Value>, ApiError> + Send + 'a;
-/// The same for the entries of a list.
-type CollectEntries<'a> = dyn Fn(&Snapshot) -> Result<Vec<Entry>, ApiError> + Sync + 'a;
-
 /// Answers with one object at its index.
 pub(super) async fn object<C: Cluster>(
     call: &Call<C>,
     topics: &[impl Clone + Into<WatchKey>],
-    read: &mut ReadObject<'_>,
+    read: impl FnMut(&Snapshot) -> Result<Read<Value>, ApiError>,
 ) -> Result<Reply, ApiError> {
     let encode = |found: Read<Value>| -> Result<Reply, ApiError> {
         Ok(Reply::json(&found.value)?.with_meta(call.read_meta(found.index)))
@@ -156,7 +151,10 @@ pub(super) struct Entry {
 
 impl<C: Cluster> Listing<'_, C> {
     /// Answers with the entries that `collect` finds in a snapshot, in order.
-    pub(super) async fn answer(&self, collect: &CollectEntries<'_>) -> Result<Reply, ApiError> {
+    pub(super) async fn answer(
+        &self,
+        collect: impl Fn(&Snapshot) -> Result<Vec<Entry>, ApiError>,
+    ) -> Result<Reply, ApiError> {
         let read = |state: &Snapshot| -> Result<Read<Vec<Entry>>, ApiError> {
             Ok(Read { index: index_of(state, self.tables), value: collect(state)? })
         };

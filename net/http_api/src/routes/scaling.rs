@@ -79,7 +79,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     };
     let listing = Listing { call: &call, tables: &[Table::Jobs], order: Order::of(&call.query) };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let found = policies(state)
                 .filter(|(job, _)| in_namespace(&call, &job.namespace))
                 .filter(|(job, policy)| wanted("job", &job.id) && wanted("type", &policy.scaling_type));
@@ -100,7 +100,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 /// `GET /v1/scaling/policy/:id`
 async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let id = call.param("id");
-    object(&call, &[Table::Jobs], &mut |state| {
+    object(&call, &[Table::Jobs], |state| {
         let missing = || {
             let index = state.indexes.of(Table::Jobs);
             ApiError::not_found("policy not found").with_meta(call.read_meta(index))

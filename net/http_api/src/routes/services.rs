@@ -90,7 +90,7 @@ async fn named<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let choice = Choice::parse(call.query.raw.text("choose"))?;
     let listing = Listing { call: &call, tables: &[Table::Services], order: Order::of(&call.query) };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let mut services: Vec<_> = namespaces(&call, state)
                 .iter()
                 .flat_map(|namespace| state.services_named(namespace, call.param("name")))
@@ -164,7 +164,7 @@ impl Choice {
 /// `GET /v1/job/*id/services`
 async fn of_job<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key: JobKey = job_key(&call);
-    object(&call, &[Table::Services], &mut |state| {
+    object(&call, &[Table::Services], |state| {
         found(&call, state.job(&key), 0, "job not found")?;
         let allocs = state.allocs_of_job(&key);
         let views = allocs.flat_map(|alloc| views(state, alloc)).collect();
@@ -176,7 +176,7 @@ async fn of_job<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 /// `GET /v1/allocation/:id/services`
 async fn of_alloc<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let id: AllocId = reading::id(call.param("id"), "alloc")?;
-    object(&call, &[Table::Services], &mut |state| {
+    object(&call, &[Table::Services], |state| {
         let alloc = found(&call, state.alloc(id), 0, "allocation not found")?;
         call.authorized.require(On::Namespace(&alloc.job.namespace))?;
         let index = state.indexes.of(Table::Services).max(1);

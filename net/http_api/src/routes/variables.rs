@@ -101,7 +101,7 @@ async fn read<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = key_of(&call);
     call.authorized.require(on(&key))?;
     let lock_ids = LockIds::for_reader(&call.authorized);
-    object(&call, &[WatchKey::Variable(key.clone())], &mut |state| {
+    object(&call, &[WatchKey::Variable(key.clone())], |state| {
         let table = state.indexes.of(Table::Variables).max(1);
         let missing = || ApiError::not_found("variable not found").with_meta(call.read_meta(table));
         let variable = state.variable(&key).ok_or_else(missing)?;

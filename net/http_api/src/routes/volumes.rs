@@ -97,7 +97,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
             && asked("node_pool", &volume.node_pool)
     };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let mut volumes: Vec<&Arc<DynamicVolume>> = state.volumes().filter(wanted).collect();
             volumes.sort_by_key(|volume| (&volume.namespace, &volume.id));
             let entry = |volume: &Arc<DynamicVolume>| Entry {
@@ -122,7 +122,7 @@ fn stub(volume: &DynamicVolume) -> Value {
 
 /// `GET /v1/volume/host/:id`
 async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    object(&call, &[Table::Volumes], &mut |state| {
+    object(&call, &[Table::Volumes], |state| {
         let volume = state.volume(call.param("id")).filter(|volume| in_namespace(&call, &volume.namespace));
         let volume =
             volume.filter(|volume| call.authorized.allows(READ[0], On::Namespace(&volume.namespace)));
@@ -262,7 +262,7 @@ async fn claims<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
             && asked("volume_name", &claim.volume_name)
     };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let mut claims: Vec<&Arc<VolumeClaim>> = state.volume_claims().filter(wanted).collect();
             claims.sort_by_key(|claim| (&claim.namespace, &claim.id));
             let entry = |claim: &Arc<VolumeClaim>| Entry {

@@ -13,7 +13,6 @@ use http::{HeaderMap, HeaderValue, header};
 
 use super::{Reply, ReplyBody};
 use crate::ApiError;
-use crate::aside::aside;
 
 /// Smallest body in bytes that is compressed.
 const WORTH: usize = 1024;
@@ -64,7 +63,7 @@ pub(super) async fn gzip(body: &Bytes) -> Option<Bytes> {
         return deflate(body, Compression::fast());
     }
     let body = body.clone();
-    aside(move || deflate(&body, Compression::fast())).await.ok().flatten()
+    tokio::task::spawn_blocking(move || deflate(&body, Compression::fast())).await.ok().flatten()
 }
 
 fn deflate(body: &[u8], level: Compression) -> Option<Bytes> {

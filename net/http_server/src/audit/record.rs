@@ -111,11 +111,11 @@ impl Recording {
         let written = audit.file.lock().write(&line);
         match written {
             Err(error) if audit.enforced => {
-                tracing::error!(target: "http_api::audit::record", %error, "the audit log cannot be written: requests are refused");
+                tracing::error!(%error, "the audit log cannot be written: requests are refused");
                 Err(ApiError::internal("the request cannot be recorded in the audit log"))
             }
             Err(error) => {
-                tracing::warn!(target: "http_api::audit::record", %error, "the audit log cannot be written");
+                tracing::warn!(%error, "the audit log cannot be written");
                 Ok(())
             }
             Ok(()) => Ok(()),

@@ -15,7 +15,7 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::io::{AsyncRead, AsyncWrite};
 use wire::http::ListenerKind;
 
-use super::any_service::AnyService;
+use crate::api::ResponseFuture;
 
 /// Largest request head in bytes.
 const MAX_HEAD: usize = 64 << 10;
@@ -25,14 +25,14 @@ const HEAD_TIMEOUT: Duration = Duration::from_secs(120);
 /// Serves a connection until it ends.
 pub(super) async fn serve(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    service: AnyService,
+    answer: impl Fn(Request<Body>) -> ResponseFuture,
     via: ListenerKind,
 ) {
     let service = service_fn(move |mut request: Request<Incoming>| {
         request.extensions_mut().insert(via.clone());
         let is_chunked = request.headers().contains_key(header::TRANSFER_ENCODING);
 
-        service.answer(request.map(Body::new)).map_ok(move |mut response| {
+        answer(request.map(Body::new)).map_ok(move |mut response| {
             if is_chunked {
                 response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
             }
@@ -47,7 +47,7 @@ pub(super) async fn serve(
         .serve_connection(TokioIo::new(stream), service)
         .with_upgrades();
     if let Err(error) = connection.await {
-        tracing::debug!(target: "http_api::listen::connection", %error, "a connection has ended early");
+        tracing::debug!(%error, "a connection has ended early");
     }
 }
 
@@ -66,12 +66,12 @@ mod tests {
     async fn connect(requests: &str) -> (DuplexStream, mpsc::UnboundedReceiver<oneshot::Sender<Body>>) {
         let (mut client, server) = tokio::io::duplex(1_024);
         let (started, handlers) = mpsc::unbounded_channel();
-        let service = AnyService::new(move |_| {
+        let answer = move |_| -> ResponseFuture {
             let (sender, body) = oneshot::channel();
             started.send(sender).unwrap();
             Box::pin(async move { Ok(Response::new(body.await.unwrap())) })
-        });
-        tokio::spawn(serve(server, service, ListenerKind::Unix));
+        };
+        tokio::spawn(serve(server, answer, ListenerKind::Unix));
 
         client.write_all(requests.as_bytes()).await.unwrap();
         (client, handlers)

@@ -5,17 +5,15 @@
 //! Limits: connections are capped in total and per address; a request's head has 64 KiB and 120 s, which is also
 //! how long an idle connection is kept. A listener ends, with all its connections, when its future is dropped.
 
-mod any_service;
 mod connection;
-mod quic;
 mod task;
 mod tcp;
 mod tls;
 mod unix;
 
-pub use quic::serve_quic;
 pub use task::serve_task;
 pub use tcp::{TcpConfig, serve_tcp};
 pub use tls::{TlsError, TlsFiles, tls_config};
 pub use unix::{UnixError, bind_unix, serve_unix};
+pub use wire::http::accept_loop as serve_quic;
 pub use wire::limit::Limits;

@@ -5,15 +5,14 @@
 
 use tokio::net::UnixListener;
 
-use super::any_service::AnyService;
 use super::unix::accept;
 use crate::{Api, Backend};
 
 /// Serves the socket of a task for ever.
 pub async fn serve_task<B: Backend + ?Sized>(listener: UnixListener, api: Api<B>) {
-    let service = AnyService::new(move |request| {
+    accept(listener, move |request| {
         let api = api.clone();
         Box::pin(async move { Ok(api.answer_task(request).await) })
-    });
-    accept(listener, service).await;
+    })
+    .await;
 }

@@ -16,7 +16,6 @@ use tokio_rustls::server::TlsStream;
 use wire::http::ListenerKind;
 use wire::limit::{Counter, Limits, Permit};
 
-use super::any_service::AnyService;
 use super::connection;
 use crate::{Api, Backend};
 
@@ -38,7 +37,6 @@ pub struct TcpConfig {
 
 /// Serves a TCP listener for ever.
 pub async fn serve_tcp<B: Backend + ?Sized>(listener: TcpListener, config: TcpConfig, api: Api<B>) {
-    let service = AnyService::new(move |request| api.answer(request));
     let counter = Counter::default();
     let mut connections = JoinSet::new();
     loop {
@@ -49,10 +47,10 @@ pub async fn serve_tcp<B: Backend + ?Sized>(listener: TcpListener, config: TcpCo
                     let via = ListenerKind::Tcp { peer };
                     let acceptor = config.tls.as_ref().map(|tls| TlsAcceptor::from(tls.borrow().clone()));
                     let limit = config.limits.handshake;
-                    connections.spawn(converse(stream, permit, (acceptor, limit), via, service.clone()));
+                    connections.spawn(converse(stream, permit, (acceptor, limit), via, api.clone()));
                 }
                 Err(error) => {
-                    tracing::warn!(target: "http_api::listen::tcp", %error, "cannot accept a connection");
+                    tracing::warn!(%error, "cannot accept a connection");
                     tokio::time::sleep(ACCEPT_PAUSE).await;
                 }
             },
@@ -61,12 +59,12 @@ pub async fn serve_tcp<B: Backend + ?Sized>(listener: TcpListener, config: TcpCo
     }
 }
 
-async fn converse(
+async fn converse<B: Backend + ?Sized>(
     mut stream: TcpStream,
     permit: Option<Permit>,
     (acceptor, limit): (Option<TlsAcceptor>, Duration),
     via: ListenerKind,
-    service: AnyService,
+    api: Api<B>,
 ) {
     let Some(_permit) = permit else {
         // The client is told if it listens; if not, the closed connection says the same.
@@ -75,18 +73,19 @@ async fn converse(
     };
     // Only costs latency where it fails.
     let _ = stream.set_nodelay(true);
+    let answer = move |request| api.answer(request);
     let Some(acceptor) = acceptor else {
-        return connection::serve(stream, service, via).await;
+        return connection::serve(stream, answer, via).await;
     };
     // On the heap, or every plain connection would have room for the state of TLS.
     let secured = Box::pin(async move {
         match tokio::time::timeout(limit, handshake(&acceptor, stream)).await {
-            Ok(Ok(stream)) => connection::serve(stream, service, via).await,
+            Ok(Ok(stream)) => connection::serve(stream, answer, via).await,
             Ok(Err(error)) => {
-                tracing::debug!(target: "http_api::listen::tcp", %error, peer = ?peer_of(&via), "a TLS handshake failed")
+                tracing::debug!(%error, peer = ?peer_of(&via), "a TLS handshake failed")
             }
             Err(_) => {
-                tracing::debug!(target: "http_api::listen::tcp", peer = ?peer_of(&via), "a TLS handshake timed out")
+                tracing::debug!(peer = ?peer_of(&via), "a TLS handshake timed out")
             }
         }
     });

@@ -8,13 +8,14 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use axum::extract::Request;
 use tokio::net::UnixListener;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use wire::http::ListenerKind;
 
-use super::any_service::AnyService;
 use super::connection;
+use crate::api::ResponseFuture;
 use crate::{Api, Backend};
 
 /// Connections served at a time; further ones wait in the kernel's queue.
@@ -59,19 +60,22 @@ pub fn bind_unix(path: &Path) -> Result<UnixListener, UnixError> {
 
 /// Serves a unix socket for ever.
 pub async fn serve_unix<B: Backend + ?Sized>(listener: UnixListener, api: Api<B>) {
-    accept(listener, AnyService::new(move |request| api.answer(request))).await;
+    accept(listener, move |request| api.answer(request)).await;
 }
 
-pub(super) async fn accept(listener: UnixListener, service: AnyService) {
+pub(super) async fn accept(
+    listener: UnixListener,
+    answer: impl Fn(Request) -> ResponseFuture + Clone + Send + 'static,
+) {
     let slots = Arc::new(Semaphore::new(MAX_CONNECTIONS));
     let mut connections = JoinSet::new();
     loop {
         let slot = slots.clone().acquire_owned().await.expect("the semaphore is never closed");
         tokio::select! {
             accepted = listener.accept() => if let Ok((stream, _)) = accepted {
-                let service = service.clone();
+                let answer = answer.clone();
                 connections.spawn(async move {
-                    connection::serve(stream, service, ListenerKind::Unix).await;
+                    connection::serve(stream, answer, ListenerKind::Unix).await;
                     drop(slot);
                 });
             },

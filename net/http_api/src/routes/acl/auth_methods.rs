@@ -58,7 +58,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 
 /// `GET /v1/acl/auth-method/:name`
 async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    object(&call, &[Table::AclAuthMethods], &mut |state| {
+    object(&call, &[Table::AclAuthMethods], |state| {
         let table = state.indexes.of(Table::AclAuthMethods);
         let method = state.acl_auth_method(call.param("name"));
         let method = found(&call, method, table, "ACL auth-method not found")?;

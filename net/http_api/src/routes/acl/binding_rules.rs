@@ -31,7 +31,7 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let listing = Listing { call: &call, tables: &[Table::AclBindingRules], order: Order::of(&call.query) };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let entry = |rule: &Arc<AclBindingRule>| {
                 let document = rule.to_json();
                 let stub = stub(&document, &STUB);
@@ -44,7 +44,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 
 /// `GET /v1/acl/binding-rule/:id`
 async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    object(&call, &[Table::AclBindingRules], &mut |state| {
+    object(&call, &[Table::AclBindingRules], |state| {
         let table = state.indexes.of(Table::AclBindingRules);
         let rule =
             found(&call, state.acl_binding_rule(call.param("id")), table, "ACL binding rule not found")?;

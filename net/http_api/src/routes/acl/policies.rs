@@ -50,7 +50,7 @@ async fn answer<C: Cluster>(
     let tables = [Table::AclPolicies];
     let listing = Listing { call, tables: &tables, order: Order::of(&call.query) };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let wanted = |stored: &&Arc<StoredPolicy>| {
                 stored.policy.name.starts_with(&call.query.prefix) && seen(state, stored)
             };
@@ -77,7 +77,7 @@ async fn mine<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 
 /// `GET /v1/acl/policy/:name`
 async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    object(&call, &[Table::AclPolicies], &mut |state| {
+    object(&call, &[Table::AclPolicies], |state| {
         let all = call.authorized.is_management();
         let found = state.acl_policy(call.param("name"));
         let stored = match found.filter(|stored| all || is_own(&call, state, stored)) {

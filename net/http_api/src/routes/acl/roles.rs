@@ -38,7 +38,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let prefix = as_id(&call.query.prefix);
     let listing = Listing { call: &call, tables: &[Table::AclRoles], order: Order::of(&call.query) };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let wanted = |role: &&Arc<AclRole>| role.id.starts_with(&prefix) && may_see(&call, state, role);
             let entry = |role: &Arc<AclRole>| Entry {
                 namespace: None,
@@ -55,7 +55,7 @@ async fn one<C: Cluster>(
     call: &Call<C>,
     find: impl Fn(&State) -> Option<&Arc<AclRole>> + Sync,
 ) -> Result<Reply, ApiError> {
-    object(call, &[Table::AclRoles], &mut |state| match find(state) {
+    object(call, &[Table::AclRoles], |state| match find(state) {
         Some(role) if may_see(call, state, role) => {
             Ok(Read { index: role.modify_index, value: role.to_json() })
         }

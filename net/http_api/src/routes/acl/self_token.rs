@@ -48,7 +48,7 @@ async fn mine<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         let nobody = nobody(ANONYMOUS, "Anonymous Token", &json!([ANONYMOUS]));
         return Ok(Reply::json(&nobody)?.with_meta(call.read_meta(0)));
     }
-    object(&call, &[Table::AclTokens], &mut |state| {
+    object(&call, &[Table::AclTokens], |state| {
         let token = state.acl_token(&access.accessor).ok_or_else(ApiError::permission_denied)?;
         Ok(Read { index: token.modify_index, value: view(state, token) })
     })

@@ -120,7 +120,7 @@ async fn list<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let by_prefix = !call.query.prefix.is_empty();
     let listing = Listing { call: &call, tables: &[Table::AclTokens], order: Order::of(&call.query) };
     listing
-        .answer(&|state| {
+        .answer(|state| {
             let mut tokens: Vec<&Arc<AclToken>> =
                 state.acl_tokens().filter(|token| token.accessor_id.starts_with(&prefix)).collect();
             if !by_prefix {
@@ -148,7 +148,7 @@ async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     if !is_own && !call.authorized.is_management() {
         return Err(ApiError::permission_denied());
     }
-    object(&call, &[Table::AclTokens], &mut |state| {
+    object(&call, &[Table::AclTokens], |state| {
         let missing = || {
             let meta = call.read_meta(state.indexes.of(Table::AclTokens));
             ApiError::not_found("ACL token not found").with_meta(meta)

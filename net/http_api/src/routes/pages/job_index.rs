@@ -13,7 +13,6 @@ use state::State;
 use tokio::time::{Instant, sleep};
 use web::JobIndex;
 
-use crate::aside::aside;
 use crate::cluster::Cluster;
 
 const MANY: usize = 10_000;
@@ -61,7 +60,7 @@ pub async fn keep_job_index<C: Cluster>(cluster: Arc<C>) {
             let cluster = Arc::clone(&cluster);
             let update = move || drop(cluster.job_index().updated(&cluster.snapshot(), cluster.now()));
             // A page that needs the index reports the failure.
-            let _ = aside(update).await;
+            let _ = tokio::task::spawn_blocking(update).await;
         } else {
             cluster.job_index().clear();
         }

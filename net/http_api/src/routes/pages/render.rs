@@ -12,7 +12,6 @@ use web::{Missing, Page, Question, Reader, Record, Right};
 use super::Source;
 use super::cache::Address;
 use crate::answer::Compressed;
-use crate::aside::aside;
 use crate::authorize::{Capability, On};
 use crate::cluster::{Cluster, ServerInfo};
 use crate::filter::Filter;
@@ -48,7 +47,7 @@ pub(super) async fn render<C: Cluster>(
     let (backend, authorized) = (call.backend.clone(), call.authorized.clone());
     let (state, address) = (state.clone(), address.clone());
     let permit = RUNNING.acquire().await;
-    let work = aside(move || {
+    let work = tokio::task::spawn_blocking(move || {
         let _permit = permit;
         let now = backend.now();
         let jobs = matches!(source, Source::Jobs(_)).then(|| backend.job_index().for_page(&state, now));
