@@ -4,13 +4,12 @@
 //! servers of level 0 do not know, so that it needs [`PARTS_LEVEL`] whatever its command. A reader refuses an entry beyond
 //! its own level, even where it could decode it: the fields that it does not know would be lost.
 
-use std::fmt;
-use std::marker::PhantomData;
+use std::collections::BTreeMap;
 
 use model::link::AllocPush;
 use model::{Job, Placement};
-use serde::de::{self, DeserializeOwned, IgnoredAny, MapAccess, Visitor};
-use serde::{Deserialize, Deserializer};
+use serde::Deserialize;
+use serde::de::{DeserializeOwned, IgnoredAny};
 
 use crate::{Command, Entry, FEATURE_LEVEL};
 
@@ -56,11 +55,8 @@ pub enum DecodeError {
         found: u8,
     },
     /// Bytes follow the entry.
-    #[error("{bytes} bytes follow the log entry")]
-    Trailing {
-        /// The number of trailing bytes.
-        bytes: usize,
-    },
+    #[error("unexpected bytes follow the log entry")]
+    Trailing,
     /// They are damaged, or hold a command that this version does not know.
     #[error("cannot decode log entry")]
     Format(#[from] msgpack::Error),
@@ -97,8 +93,7 @@ fn bytes_of_placements(command: &Command) -> usize {
 /// Returns the size of a job in the log, in bytes.
 #[must_use]
 pub fn size_of(job: &Job) -> usize {
-    // Into a vector, as entries are: another kind of writer would have all of a job's encoding compiled again.
-    let mut bytes: Vec<u8> = Vec::with_capacity(USUAL_BYTES);
+    let mut bytes = Vec::with_capacity(USUAL_BYTES);
     // What has no such form is refused when it is to be written.
     let _ = msgpack::write(&mut bytes, job);
     bytes.len()
@@ -122,12 +117,10 @@ pub fn decode(bytes: &[u8]) -> Result<Entry, DecodeError> {
     if level > FEATURE_LEVEL {
         return Err(DecodeError::Newer { found: level });
     }
-    let mut reader = msgpack::Deserializer::new(rest);
-    let entry = serde::Deserialize::deserialize(&mut reader)?;
-    match reader.rest().len() {
-        0 => Ok(entry),
-        bytes => Err(DecodeError::Trailing { bytes }),
-    }
+
+    let mut reader = msgpack::Reader::new(rest);
+    let entry = reader.read()?;
+    if reader.has_trailing_bytes() { Err(DecodeError::Trailing) } else { Ok(entry) }
 }
 
 /// Encodes the allocations that a client offers for adoption.
@@ -174,39 +167,24 @@ const GROUPS: [&str; 6] = ["Acl", "Variables", "Keyring", "Volume", "Quota", "Cs
 
 /// The name of the command in an entry of any version; in a group that of its member, too: `Acl.UpsertRoles`.
 fn name_of(bytes: &[u8]) -> String {
-    let variant = peek::<Variant<IgnoredAny>>(bytes);
-    let name = variant.map(|Variant(name, _)| name).or_else(|| peek::<String>(bytes)).map(|name| {
-        let group = GROUPS.contains(&name.as_str()).then(|| peek::<Variant<Variant<IgnoredAny>>>(bytes));
-        let member = group.flatten().map(|Variant(_, member)| member);
-        member.map_or_else(|| name.clone(), |Variant(member, _)| format!("{name}.{member}"))
-    });
-    name.map_or_else(|| "its command cannot be read".to_owned(), |name| format!("command {name}"))
+    let Some(name) = peek(bytes).and_then(variant_name).or_else(|| peek(bytes)) else {
+        return "its command cannot be read".to_owned();
+    };
+
+    if GROUPS.contains(&name.as_str())
+        && let Some(mut group) = peek::<Variant<_>>(bytes)
+        && let Some(member) = group.remove(&name).and_then(variant_name)
+    {
+        return format!("command {name}.{member}");
+    }
+    format!("command {name}")
 }
 
-/// The name and the content of a variant of any enum.
-struct Variant<T>(String, T);
+/// A variant of any enum: a map of one entry, from its name to its content.
+type Variant<T> = BTreeMap<String, T>;
 
-impl<'de, T: Deserialize<'de>> Deserialize<'de> for Variant<T> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_map(VariantVisitor(PhantomData))
-    }
-}
-
-struct VariantVisitor<T>(PhantomData<T>);
-
-impl<'de, T: Deserialize<'de>> Visitor<'de> for VariantVisitor<T> {
-    type Value = Variant<T>;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a map of one entry")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Variant<T>, A::Error> {
-        match map.next_entry()? {
-            Some((name, content)) => Ok(Variant(name, content)),
-            None => Err(de::Error::custom("a variant has no name")),
-        }
-    }
+fn variant_name(variant: Variant<IgnoredAny>) -> Option<String> {
+    variant.into_keys().next()
 }
 
 /// Reads the command of an entry as something simpler.

@@ -15,7 +15,6 @@ use model::{
 use serde::de::DeserializeOwned;
 
 use super::alloc_row::AllocRow;
-use super::frame::next_value;
 use crate::texts::Texts;
 
 /// Values of one kind that are remembered; each is compared with what comes.
@@ -56,7 +55,7 @@ impl AllocDecoder {
             *rest = input.0;
             return Ok(row);
         }
-        let mut row: AllocRow = next_value(rest)?;
+        let mut row: AllocRow = msgpack::take(rest)?;
         row.share_texts(&mut self.texts);
         Ok(row)
     }
@@ -158,7 +157,7 @@ impl<T: Clone + DeserializeOwned> Recent<T> {
     /// Decodes a value and remembers it.
     fn decode(&mut self, input: &mut Input<'_>) -> Option<&mut T> {
         let before = input.0;
-        let value: T = next_value(&mut input.0).ok()?;
+        let value: T = msgpack::take(&mut input.0).ok()?;
         let fresh = (before[..before.len() - input.0.len()].to_vec(), value);
         let place = self.oldest;
         self.oldest = (place + 1) % RECENT;
@@ -259,7 +258,7 @@ impl Input<'_> {
         if self.0.first() == Some(&NIL) {
             return self.byte().map(|_| T::default());
         }
-        next_value(&mut self.0).ok()
+        msgpack::take(&mut self.0).ok()
     }
 }
 
@@ -338,7 +337,7 @@ mod tests {
                 let (mut ours, mut theirs) = (bytes.as_slice(), bytes.as_slice());
                 let read = decoder.next_row(&mut ours).ok().map(|row| (encoded(&row), ours.len()));
                 let expected =
-                    next_value::<AllocRow>(&mut theirs).ok().map(|row| (encoded(&row), theirs.len()));
+                    msgpack::take::<AllocRow>(&mut theirs).ok().map(|row| (encoded(&row), theirs.len()));
                 assert_eq!(read, expected, "byte {at}");
             }
         }

@@ -215,7 +215,12 @@ impl Frame {
 
     /// Decodes the rows ahead of [`Self::each`], which has to take them as the same type.
     pub(super) fn decoded<T: DeserializeOwned + Send + 'static>(self) -> Result<Self, ReadError> {
-        self.decoded_by(next_value::<T>)
+        let Rows::Bytes { count, .. } = self.rows else { return Ok(self) };
+        let kind = self.kind;
+
+        let mut rows = Vec::with_capacity((count as usize).min(RESERVED_ROWS));
+        self.every(|row: T| rows.push(row))?;
+        Ok(Self { kind, rows: Rows::Decoded(Box::new(rows)) })
     }
 
     /// As [`Self::decoded`], with a function that takes one row from the beginning of some bytes.
@@ -229,7 +234,9 @@ impl Frame {
         for _ in 0..*count {
             rows.push(next_row(&mut rest)?);
         }
-        nothing_follows(rest)?;
+        if !rest.is_empty() {
+            return Err(ReadError::Trailing);
+        }
         Ok(Self { kind: self.kind, rows: Rows::Decoded(Box::new(rows)) })
     }
 
@@ -264,22 +271,11 @@ impl Frame {
                 return rows.into_iter().try_for_each(take);
             }
         };
-        let mut rest = bytes.as_slice();
+
+        let mut reader = msgpack::Reader::new(&bytes);
         for _ in 0..count {
-            take(next_value(&mut rest)?)?;
+            take(reader.read()?)?;
         }
-        nothing_follows(rest)
+        if reader.has_trailing_bytes() { Err(ReadError::Trailing) } else { Ok(()) }
     }
-}
-
-/// Takes a value from the beginning of `rest`.
-pub(super) fn next_value<T: DeserializeOwned>(rest: &mut &[u8]) -> Result<T, msgpack::Error> {
-    let mut reader = msgpack::Deserializer::new(rest);
-    let value = T::deserialize(&mut reader)?;
-    *rest = reader.rest();
-    Ok(value)
-}
-
-fn nothing_follows(rest: &[u8]) -> Result<(), ReadError> {
-    if rest.is_empty() { Ok(()) } else { Err(ReadError::Trailing { bytes: rest.len() }) }
 }

@@ -55,11 +55,8 @@ pub enum ReadError {
         bytes: usize,
     },
     /// Bytes follow the rows of a frame.
-    #[error("{bytes} bytes follow the rows of a snapshot frame")]
-    Trailing {
-        /// The number of trailing bytes.
-        bytes: usize,
-    },
+    #[error("unexpected bytes follow the rows of a snapshot frame")]
+    Trailing,
     /// A row is damaged.
     #[error("cannot decode snapshot")]
     Format(#[from] msgpack::Error),

@@ -67,7 +67,7 @@ fn damage_is_refused_with_its_kind() {
     assert!(matches!(decode(&other), Err(DecodeError::Newer { found: 9 })));
     let mut longer = good;
     longer.push(0);
-    assert!(matches!(decode(&longer), Err(DecodeError::Trailing { bytes: 1 })));
+    assert!(matches!(decode(&longer), Err(DecodeError::Trailing)));
 }
 
 #[test]

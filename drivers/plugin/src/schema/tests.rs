@@ -35,7 +35,7 @@ fn check(config: Value) -> Result<Value, String> {
     ]);
     let bytes = super::encode(spec.as_ref(), config.as_object().expect("block"))
         .map_err(|errors| errors.to_string())?;
-    Ok(rmp_serde::from_slice(&bytes).expect("MessagePack"))
+    Ok(msgpack::from_slice(&bytes).expect("MessagePack"))
 }
 
 #[test]
