@@ -1,6 +1,4 @@
 //! The JSON of documents and drafts, written and read by their tables of fields.
-//!
-//! The work for a field is a function that is never inlined, so that it is compiled once for each type of field.
 
 use std::slice;
 
@@ -38,7 +36,6 @@ impl DraftWriter {
     }
 
     /// Writes the next field.
-    #[inline(never)]
     pub fn field<T: Field>(&mut self, value: &Drafted<T>) {
         let Some(field) = self.fields.next() else { return };
         let json = match (value, field.draft) {
@@ -65,16 +62,15 @@ pub struct Entry<'a> {
 
 impl Entry<'_> {
     /// Reads the value into a field of a draft.
-    #[inline(never)]
     pub fn read<T: Field>(self, field: &mut Drafted<T>) -> Result<(), DecodeError> {
         *field = self.path.step(self.key, |path| T::from_json(self.json, path))?;
         Ok(())
     }
 }
 
-/// Reads a draft; `null` is none. `read` gets each entry whose key is one of `names` in any case, with that name.
+/// Reads a draft; `null` is none. `read` gets each entry whose key names one of `fields` in any case, with that name.
 pub fn read_draft<D: Default>(
-    names: &[&str],
+    fields: &[FieldDef],
     json: &Value,
     path: &mut JsonPath,
     read: impl Fn(&mut D, &str, Entry<'_>) -> Result<(), DecodeError>,
@@ -84,21 +80,12 @@ pub fn read_draft<D: Default>(
     }
     let Some(object) = json.as_object() else { return Err(path.wrong_type("an object", json)) };
     path.draft(size_of::<D>())?;
-    let mut draft = D::default();
-    read_entries(names, object, path, &mut |name, entry| read(&mut draft, name, entry))?;
-    Ok(Some(draft))
-}
 
-fn read_entries(
-    names: &[&str],
-    object: &Map<String, Value>,
-    path: &mut JsonPath,
-    read: &mut dyn FnMut(&str, Entry<'_>) -> Result<(), DecodeError>,
-) -> Result<(), DecodeError> {
+    let mut draft = D::default();
     for (key, json) in object {
-        if let Some(name) = names.iter().find(|name| key.eq_ignore_ascii_case(name)) {
-            read(name, Entry { key, json, path })?;
+        if let Some(field) = fields.iter().find(|field| key.eq_ignore_ascii_case(field.go)) {
+            read(&mut draft, field.go, Entry { key, json, path })?;
         }
     }
-    Ok(())
+    Ok(Some(draft))
 }

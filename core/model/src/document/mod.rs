@@ -12,7 +12,6 @@
 //!
 //! Limits: documents nest at most [`MAX_DEPTH`] deep and take at most [`MAX_DRAFT_BYTES`] when read; unknown keys are ignored, as the API does.
 
-mod compact;
 mod declare;
 mod decode;
 #[doc(hidden)]
