@@ -9,8 +9,8 @@ use imbl::OrdMap;
 use model::{Alloc, DeploymentId, Job, JobKey, Name, RootKeyState};
 
 use crate::State;
+use crate::alloc_index::AllocIndex;
 use crate::columns::NodeColumns;
-use crate::id_set::AllocIndex;
 use crate::tables::{JobLinks, JobSummary, fails_in};
 
 /// Violations reported at most.

@@ -11,13 +11,13 @@
 #![warn(clippy::wildcard_enum_match_arm)]
 #![warn(missing_docs)]
 
+mod alloc_index;
 pub mod apply;
 mod builder;
 mod check;
 pub mod codec;
 pub mod columns;
 mod excerpt;
-mod id_set;
 mod over_committed;
 mod shared_metrics;
 mod snapshot;

@@ -41,6 +41,10 @@ impl<T: Ord + Copy> SortedSet<T> {
         self.len
     }
 
+    pub(crate) const fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+
     pub(crate) fn contains(&self, item: T) -> bool {
         self.run_of(item).1.binary_search(&item).is_ok()
     }

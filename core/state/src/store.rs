@@ -10,9 +10,9 @@ use model::{
 };
 
 use crate::Table;
+use crate::alloc_index::AllocIndex;
 use crate::apply::Restoring;
 use crate::columns::NodeColumns;
-use crate::id_set::AllocIndex;
 use crate::tables::{AclTables, CsiTable, JobLinks, JobRecord, JobSummary, NameKey, Versions};
 use crate::texts::Texts;
 

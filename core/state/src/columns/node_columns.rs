@@ -6,7 +6,7 @@ use imbl::{OrdMap, OrdSet};
 use model::{Alloc, Node, NodeId};
 
 use super::{CHUNK, ExclusiveResources, Memo, NodeChunk, Room};
-use crate::id_set::IdSet;
+use crate::sorted_set::SortedSet;
 
 /// The columns of all nodes of a region. Cheap to clone: chunks are shared until they change.
 #[derive(Debug, Clone, Default)]
@@ -16,7 +16,7 @@ pub struct NodeColumns {
     free: OrdSet<u32>,
     held: OrdMap<NodeId, Arc<ExclusiveResources>>,
     /// Nodes on which something is held twice.
-    contested: IdSet<NodeId>,
+    contested: SortedSet<NodeId>,
     memo: Memo,
 }
 

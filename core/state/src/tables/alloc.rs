@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use model::{Alloc, AllocId, ClientStatus, DeploymentId, EvalId, JobKey, NodeId};
 
-use crate::id_set::{AllocIndex, Id, IdSet};
+use crate::alloc_index::AllocIndex;
+use crate::sorted_set::SortedSet;
 use crate::{State, Table};
 
 impl State {
@@ -33,7 +34,7 @@ impl State {
     /// The allocations of a job, by id.
     pub fn allocs_of_job(&self, key: &JobKey) -> impl Iterator<Item = &Arc<Alloc>> {
         let ids = self.job_links.get(key).map(|links| &links.allocs);
-        ids.into_iter().flat_map(IdSet::iter).filter_map(|id| self.allocs.get(&id))
+        ids.into_iter().flat_map(SortedSet::iter).filter_map(|id| self.allocs.get(&id))
     }
 
     /// The allocations on a node, by id.
@@ -120,13 +121,12 @@ impl State {
     fn enter_by_id(&mut self, key: &JobKey, allocs: &[Arc<Alloc>]) {
         let live = allocs.iter().filter(|alloc| !alloc.is_terminal()).count();
         let links = self.links_mut(key);
-        links.allocs.insert_all(allocs.iter().map(|alloc| alloc.id));
+        links.allocs.insert_all(&mut Vec::from_iter(allocs.iter().map(|alloc| alloc.id)));
         links.live += u32::try_from(live).unwrap_or(u32::MAX);
-        let mut entries: Vec<_> = allocs.iter().map(|alloc| (alloc.eval.number(), alloc.id)).collect();
+        let mut entries: Vec<_> = allocs.iter().map(|alloc| (alloc.eval, alloc.id)).collect();
         self.allocs_by_eval.insert_all(&mut entries);
-        entries.clear();
         let deployed = allocs.iter().filter(|alloc| !alloc.deployment.is_none());
-        entries.extend(deployed.map(|alloc| (alloc.deployment.number(), alloc.id)));
+        let mut entries: Vec<_> = deployed.map(|alloc| (alloc.deployment, alloc.id)).collect();
         self.allocs_by_deployment.insert_all(&mut entries);
         for alloc in filling(allocs) {
             self.follow_quota(None, Some(alloc));

@@ -5,10 +5,9 @@
 
 use std::sync::Arc;
 
-use model::{Alloc, AllocId, Job, JobKey};
+use model::{Alloc, AllocId, DeploymentId, EvalId, Job, JobKey, NodeId};
 
 use crate::State;
-use crate::id_set::{Id, OwnedAlloc};
 
 /// Allocations whose index entries are inserted together.
 const BATCH: usize = 32_768;
@@ -16,9 +15,9 @@ const BATCH: usize = 32_768;
 /// Index entries of allocations that are in their table already. The state is whole again after [`AllocLoader::flush`].
 #[derive(Default)]
 pub(crate) struct AllocLoader {
-    by_node: Vec<OwnedAlloc>,
-    by_eval: Vec<OwnedAlloc>,
-    by_deployment: Vec<OwnedAlloc>,
+    by_node: Vec<(NodeId, AllocId)>,
+    by_eval: Vec<(EvalId, AllocId)>,
+    by_deployment: Vec<(DeploymentId, AllocId)>,
     /// The position of the job version, the allocation, and whether it is live.
     by_job: Vec<(usize, AllocId, bool)>,
 }
@@ -34,10 +33,10 @@ impl AllocLoader {
         alloc: Alloc,
     ) -> bool {
         let id = alloc.id;
-        self.by_node.push((alloc.node.number(), id));
-        self.by_eval.push((alloc.eval.number(), id));
+        self.by_node.push((alloc.node, id));
+        self.by_eval.push((alloc.eval, id));
         if !alloc.deployment.is_none() {
-            self.by_deployment.push((alloc.deployment.number(), id));
+            self.by_deployment.push((alloc.deployment, id));
         }
         self.by_job.push((job, id, !alloc.is_terminal()));
         state.follow_alloc(None, Some(&alloc));
@@ -59,7 +58,7 @@ impl AllocLoader {
         self.by_job.sort_by_key(|entry| entry.0);
         for of_job in self.by_job.chunk_by(|one, next| one.0 == next.0) {
             let links = state.links_mut(&jobs[of_job[0].0].0);
-            links.allocs.insert_all(of_job.iter().map(|&(_, id, _)| id));
+            links.allocs.insert_all(&mut Vec::from_iter(of_job.iter().map(|&(_, id, _)| id)));
             links.live += of_job.iter().map(|&(_, _, live)| u32::from(live)).sum::<u32>();
         }
         self.by_node.clear();

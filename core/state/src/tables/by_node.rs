@@ -9,8 +9,8 @@ use model::{Alloc, NodeId};
 
 use super::hand_over::{PARALLEL_FROM, hand_over};
 use crate::State;
+use crate::alloc_index::AllocIndex;
 use crate::columns::{NodeColumns, Room};
-use crate::id_set::{AllocIndex, Id};
 
 /// The tables that are taken out of the state, and the allocations that they still lack.
 #[derive(Default)]
@@ -46,7 +46,7 @@ fn enter_lacking(Lent { columns, index, lacking }: &mut Lent) {
 
 fn enter(columns: &mut NodeColumns, index: &mut AllocIndex<NodeId>, mut allocs: Vec<Arc<Alloc>>) {
     allocs.sort_unstable_by_key(|alloc| (alloc.node, alloc.id));
-    index.insert_all(&mut Vec::from_iter(allocs.iter().map(|alloc| (alloc.node.number(), alloc.id))));
+    index.insert_all(&mut Vec::from_iter(allocs.iter().map(|alloc| (alloc.node, alloc.id))));
     for alloc in allocs.iter().filter(|alloc| !alloc.client_terminal()) {
         columns.hold(alloc, Room::of_alloc(alloc));
     }

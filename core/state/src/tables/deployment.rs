@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use model::{Deployment, DeploymentId, JobKey};
 
-use crate::id_set::IdSet;
+use crate::sorted_set::SortedSet;
 use crate::{State, Table};
 
 impl State {
@@ -22,7 +22,7 @@ impl State {
     /// The deployments of a job, by id.
     pub fn deployments_of_job(&self, key: &JobKey) -> impl Iterator<Item = &Arc<Deployment>> {
         let ids = self.job_links.get(key).map(|links| &links.deployments);
-        ids.into_iter().flat_map(IdSet::iter).filter_map(|id| self.deployments.get(&id))
+        ids.into_iter().flat_map(SortedSet::iter).filter_map(|id| self.deployments.get(&id))
     }
 
     /// The newest deployment of a job.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use model::{Eval, EvalId, JobKey};
 
-use crate::id_set::IdSet;
+use crate::sorted_set::SortedSet;
 use crate::{State, Table};
 
 impl State {
@@ -22,7 +22,7 @@ impl State {
     /// The evaluations of a job, by id.
     pub fn evals_of_job(&self, key: &JobKey) -> impl Iterator<Item = &Arc<Eval>> {
         let ids = self.job_links.get(key).map(|links| &links.evals);
-        ids.into_iter().flat_map(IdSet::iter).filter_map(|id| self.evals.get(&id))
+        ids.into_iter().flat_map(SortedSet::iter).filter_map(|id| self.evals.get(&id))
     }
 
     /// Stores an evaluation. Indexes on the record are the caller's.

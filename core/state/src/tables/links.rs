@@ -6,14 +6,14 @@ use equivalent::{Comparable, Equivalent};
 use model::{AllocId, DeploymentId, EvalId, Job, JobKey, Name};
 
 use crate::State;
-use crate::id_set::IdSet;
+use crate::sorted_set::SortedSet;
 
 /// The objects that belong to a job, whether or not the job itself still exists.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct JobLinks {
-    pub(crate) allocs: IdSet<AllocId>,
-    pub(crate) evals: IdSet<EvalId>,
-    pub(crate) deployments: IdSet<DeploymentId>,
+    pub(crate) allocs: SortedSet<AllocId>,
+    pub(crate) evals: SortedSet<EvalId>,
+    pub(crate) deployments: SortedSet<DeploymentId>,
     /// Allocations that neither side is done with.
     pub(crate) live: u32,
     /// Evaluations that are not terminal.
