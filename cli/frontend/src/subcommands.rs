@@ -2,8 +2,6 @@
 //!
 //! Limits: the `run` of such a group blocks, so the group above it must be declared in the same way.
 
-use std::pin::Pin;
-
 use crate::{CommandError, CommandResult};
 
 /// Declares an enum of subcommands, and its `run`, which calls the `run` of the chosen variant.
@@ -46,13 +44,8 @@ impl Finish<false> for CommandResult {
 
 impl<F: Future<Output = CommandResult>> Finish<true> for F {
     fn finish(self) -> CommandResult {
-        block_on(Box::pin(self))
+        one_thread()?.block_on(self)
     }
-}
-
-/// Takes a box, so that the runtime's code is compiled once for all commands.
-fn block_on(command: Pin<Box<dyn Future<Output = CommandResult> + '_>>) -> CommandResult {
-    one_thread()?.block_on(command)
 }
 
 /// A runtime of one thread, for commands that ask an agent.

@@ -19,7 +19,6 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 
 use crate::alloc_dir::FileEntry;
-use crate::background::spawn_blocking;
 use crate::message::{ControlError, Message};
 use crate::node::metadata::Metadata;
 use crate::node::{self};
@@ -431,7 +430,7 @@ impl Client {
     async fn clean_up(&self) {
         let roots = Roots::of(&self.shared.config);
         let ephemeral = self.shared.config.ephemeral;
-        let swept = spawn_blocking(move || {
+        let swept = tokio::task::spawn_blocking(move || {
             if ephemeral {
                 return sweep_leftovers(&roots);
             }

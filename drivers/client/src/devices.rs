@@ -14,7 +14,6 @@ use parking_lot::Mutex;
 use plugin::{DeviceStats, Plugins};
 
 use crate::DeviceSettings;
-use crate::background::spawn_blocking;
 use crate::drivers::Drivers;
 
 /// A device that a task was given and cannot use.
@@ -73,7 +72,7 @@ impl Devices {
     /// Looks at what is there. Takes milliseconds, and some seconds where a driver sleeps.
     pub(crate) async fn find(&self) -> Option<Vec<Gpu>> {
         let gpus = Arc::clone(&self.gpus);
-        spawn_blocking(move || gpus.find()).await.ok()
+        tokio::task::spawn_blocking(move || gpus.find()).await.ok()
     }
 
     /// Describes the devices of a node that is being set up.
@@ -130,7 +129,7 @@ impl Devices {
             return Vec::new();
         }
         let gpus = Arc::clone(&self.gpus);
-        spawn_blocking(move || gpus.usage(&own)).await.unwrap_or_default()
+        tokio::task::spawn_blocking(move || gpus.usage(&own)).await.unwrap_or_default()
     }
 }
 

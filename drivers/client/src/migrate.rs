@@ -19,7 +19,6 @@ use model::{AllocId, Name, RunState};
 use rustix::pipe::{PipeFlags, pipe_with};
 
 use crate::alloc_dir::{AllocPaths, pack, remove_alloc, unpack};
-use crate::background::spawn_blocking;
 use crate::server_link::{DataAnswer, DataRequest, LinkError};
 use crate::shared::{Shared, SharedAlloc};
 use crate::stats;
@@ -55,7 +54,7 @@ pub(crate) fn send(shared: &Shared, alloc: AllocId, paths: AllocPaths) -> io::Re
     let Ok(permit) = Arc::clone(&shared.throttles.packing).try_acquire_owned() else { return Ok(None) };
     let tasks: Vec<Name> = view.tasks.into_iter().map(|(name, _)| name).collect();
     let (from, to) = pipe_with(PipeFlags::CLOEXEC)?;
-    spawn_blocking(move || {
+    tokio::task::spawn_blocking(move || {
         // Whoever reads sees that the end is missing.
         if let Err(error) = pack(&paths, &tasks, BufWriter::with_capacity(64 << 10, File::from(to))) {
             tracing::warn!(%alloc, %error, "the data of an allocation was not sent as a whole");
@@ -98,7 +97,7 @@ async fn once(
     let moved = paths.moved();
     // What is free is for others, too.
     let room = stats::disk(&shared.config.alloc_dir).map_or(0, |disk| disk.available / 10 * 9);
-    let unpacked = spawn_blocking(move || {
+    let unpacked = tokio::task::spawn_blocking(move || {
         // What an earlier try left.
         remove_alloc(&moved)?;
         std::fs::create_dir(&moved.root)?;

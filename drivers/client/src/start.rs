@@ -12,7 +12,6 @@ use model::{Name, Node};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
-use crate::background::spawn_blocking;
 use crate::client::{Client, Loops};
 use crate::devices::Devices;
 use crate::drivers::Drivers;
@@ -157,7 +156,7 @@ async fn open_and_describe(config: &Config, drivers: &Drivers) -> Result<(Opened
         sandbox::cgroup::GroupName::new(parent).map_err(StartError::CgroupParent)?;
     }
     let owned = config.clone();
-    let (opened, found) = spawn_blocking(move || {
+    let (opened, found) = tokio::task::spawn_blocking(move || {
         let opened = open(&owned)?;
         let found = fingerprint::collect(&node::host::options(&owned))?;
         Ok::<_, StartError>((opened, found))

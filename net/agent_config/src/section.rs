@@ -220,15 +220,6 @@ impl<'a> Section<'a> {
         key: &'static str,
         mut read: impl FnMut(&mut Section<'a>) -> Result<(), ConfigError>,
     ) -> Result<(), ConfigError> {
-        self.each_block(key, &mut read)
-    }
-
-    /// The work of [`Self::block`], compiled once for all readers.
-    fn each_block(
-        &mut self,
-        key: &'static str,
-        read: &mut dyn FnMut(&mut Section<'a>) -> Result<(), ConfigError>,
-    ) -> Result<(), ConfigError> {
         for item in self.take(key) {
             for items in bodies(&item.value).ok_or_else(|| self.wrong(&item, "a block"))? {
                 let mut section = Section::new(self.file, self.name(key), items.to_vec());

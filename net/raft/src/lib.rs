@@ -2,7 +2,7 @@
 //!
 //! Commands are opaque bytes ([`Encoded`]); what they mean is the [`Machine`]'s business, how they travel the
 //! [`Transport`]'s, where they are kept the [`Disk`]'s. Nothing of openraft shows in the public interface, so that
-//! only this crate has to be compiled with it.
+//! a change of its API concerns only this crate.
 //!
 //! Limits: a command is at most [`MAX_COMMAND_BYTES`] long, and travels in parts where one entry cannot hold it; proposals
 //! in flight are bounded in bytes by [`Config::in_flight_bytes`], and every directory belongs to one region, one cluster and

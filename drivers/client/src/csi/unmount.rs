@@ -18,7 +18,6 @@ use tokio::time::Instant;
 use super::mount::inspect;
 use super::node::NodeService;
 use super::{layout, plugins};
-use crate::background::spawn_blocking;
 use crate::shared::Shared;
 use crate::shared::context::AllocContext;
 use crate::state_db::{MountProgress, MountRecord};
@@ -150,7 +149,7 @@ fn undone(answer: Result<(), CsiError>) -> Result<(), CsiError> {
 /// Unmounts what is left at a path and removes the empty directories.
 async fn clear(record: &MountRecord, path: &str) -> Result<(), CsiError> {
     let (base, path) = (record.base.clone(), record.base.join(path));
-    let cleared = spawn_blocking(move || {
+    let cleared = tokio::task::spawn_blocking(move || {
         unmount_below(&path)?;
         // The target of a block device is a file. Anything with content stays.
         if fs::symlink_metadata(&path)

@@ -10,11 +10,10 @@ use std::sync::Arc;
 
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::oneshot;
+use tokio::task::spawn_blocking;
 
-use crate::background::{Erased, Work, erase, restore, spawn_blocking};
-
-/// Work, and where its result goes.
-type Chore = (Work, oneshot::Sender<Erased>);
+/// Work that sends its own result.
+type Chore = Box<dyn FnOnce() + Send>;
 
 /// The work that waits for a thread.
 #[derive(Clone, Default)]
@@ -34,8 +33,8 @@ impl Chores {
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Option<T> {
         let (done, result) = oneshot::channel();
-        self.add((erase(work), done));
-        result.await.ok().map(restore)
+        self.add(Box::new(move || drop(done.send(work()))));
+        result.await.ok()
     }
 
     fn add(&self, chore: Chore) {
@@ -58,9 +57,9 @@ impl Chores {
     fn work(&self) {
         let mut queue = self.0.lock();
         queue.summoned = false;
-        while let Some((work, done)) = queue.waiting.pop_front() {
+        while let Some(chore) = queue.waiting.pop_front() {
             self.summon(queue);
-            drop(done.send(work()));
+            chore();
             queue = self.0.lock();
         }
     }

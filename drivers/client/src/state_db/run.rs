@@ -15,7 +15,6 @@ use tokio::time::Instant;
 use super::file::Writes;
 use super::pace::PACE;
 use super::write::{Inner, NotRecorded, StateDb, Waiting};
-use crate::background::spawn_blocking;
 
 /// The longest delay for writes that nobody waits for.
 const LAZY: Duration = Duration::from_millis(50);
@@ -57,7 +56,7 @@ impl Inner {
     /// Writes where that may block, and notes whether it is possible.
     async fn write(&self, writes: Writes) -> Result<(), NotRecorded> {
         let file = Arc::clone(&self.file);
-        let written = spawn_blocking(move || file.lock().write(&writes));
+        let written = tokio::task::spawn_blocking(move || file.lock().write(&writes));
         let problem = match written.await {
             Ok(written) => written.err().map(|error| error.to_string()),
             Err(error) => Some(error.to_string()),

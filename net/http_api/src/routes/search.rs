@@ -221,12 +221,7 @@ struct PrefixQuery<'a> {
 }
 
 impl PrefixQuery<'_> {
-    /// A plain loop, since `collect` is much code for each type of iterator.
     fn take(&self, ids: impl Iterator<Item = String>) -> Vec<String> {
-        let mut found = Vec::new();
-        for id in ids.filter(|id| id.starts_with(self.prefix)).take(self.most) {
-            found.push(id);
-        }
-        found
+        ids.filter(|id| id.starts_with(self.prefix)).take(self.most).collect()
     }
 }

@@ -1,7 +1,7 @@
 //! One server of the group, as its owner uses it.
 //!
-//! [`Consensus`] hides the runtime and everything of openraft behind one object-safe interface, so that crates that use
-//! it need not be compiled with openraft; [`Consensus::start_on`] takes any runtime, production's is tokio.
+//! [`Consensus`] hides the runtime and everything of openraft behind one object-safe interface.
+//! [`Consensus::start_on`] takes any runtime, production's is tokio.
 mod core;
 mod handle;
 mod leadership;

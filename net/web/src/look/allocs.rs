@@ -24,12 +24,8 @@ pub(crate) enum Of {
 
 /// Orders allocations: those that are to run first, then the newest.
 pub(crate) fn newest_first<'a>(allocs: impl Iterator<Item = &'a Arc<Alloc>>) -> Vec<&'a Arc<Alloc>> {
-    // With a closure, the sort would be compiled again for each type of iterator.
-    fn rank(alloc: &&Arc<Alloc>) -> impl Ord + use<> {
-        (alloc.is_terminal(), Reverse(alloc.create_index), alloc.index, alloc.id)
-    }
     let mut allocs: Vec<_> = allocs.collect();
-    allocs.sort_by_key(rank);
+    allocs.sort_by_key(|alloc| (alloc.is_terminal(), Reverse(alloc.create_index), alloc.index, alloc.id));
     allocs
 }
 
