@@ -254,6 +254,11 @@ fn links_to_deleted_policies_are_left_out_with_a_note() {
     assert_eq!(body_sent_to(&new, "/v1/acl/token")["Roles"], json!([{ "Name": "team" }]));
     assert!(plan.contains(r#"team (without policy "gone", which was deleted there)"#), "{plan}");
     assert!(plan.contains("former: all its policies were deleted there"), "{plan}");
+
+    let requests = old.asked();
+    for list in ["GET /v1/acl/policies", "GET /v1/acl/roles"] {
+        assert_eq!(requests.iter().filter(|request| request.starts_with(list)).count(), 1, "{requests:?}");
+    }
 }
 
 #[test]

@@ -3,7 +3,8 @@
 //! Limits: what a cluster does not know, such as quotas of Nomad's open edition, is no error; all answers together are
 //! bounded ([`MAX_READ`]).
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 
 use api::{ApiError, Client, Query, Request};
 use serde_json::Value;
@@ -14,7 +15,11 @@ pub(super) const MAX_READ: usize = 1 << 30;
 /// Entries of one page.
 const PAGE: u32 = 500;
 
+/// Lists that are read once and kept, since roles and tokens are checked against them.
+const CACHED_LISTS: [&str; 2] = ["/v1/acl/policies", "/v1/acl/roles"];
+
 /// The result of reading a list.
+#[derive(Clone)]
 pub(super) enum Listed {
     /// Its entries.
     Entries(Vec<Value>),
@@ -27,16 +32,30 @@ pub(super) struct Reader<'a> {
     pub(super) client: Client,
     /// Bytes that may still be read.
     left: &'a Cell<usize>,
+    /// Those of [`CACHED_LISTS`] that were read, by path.
+    cache: RefCell<BTreeMap<String, Listed>>,
 }
 
 impl<'a> Reader<'a> {
     pub(super) fn new(client: &Client, left: &'a Cell<usize>) -> Reader<'a> {
         // Lists are asked for all namespaces, whatever the environment says.
-        Reader { client: client.scoped(None, Some("*")), left }
+        Reader { client: client.scoped(None, Some("*")), left, cache: RefCell::default() }
     }
 
     /// Reads all pages of a list.
     pub(super) async fn list(&self, path: &str) -> Result<Listed, ApiError> {
+        if let Some(listed) = self.cache.borrow().get(path) {
+            return Ok(listed.clone());
+        }
+
+        let listed = self.read_pages(path).await?;
+        if CACHED_LISTS.contains(&path) {
+            self.cache.borrow_mut().insert(path.to_owned(), listed.clone());
+        }
+        Ok(listed)
+    }
+
+    async fn read_pages(&self, path: &str) -> Result<Listed, ApiError> {
         let mut entries = Vec::new();
         let mut next_token = None;
         loop {
