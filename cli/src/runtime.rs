@@ -21,7 +21,7 @@ thread_local! {
 ///
 /// # Errors
 /// The system gives no threads.
-pub fn many_threads() -> Result<tokio::runtime::Runtime, CommandError> {
+pub(crate) fn many_threads() -> Result<tokio::runtime::Runtime, CommandError> {
     // No other thread can give back what this one has freed.
     collect_heap(true);
     executor::link::raise_file_limit();

@@ -24,7 +24,7 @@ const DEFAULT_PORT: u16 = 4646;
 /// off from each other, 'dev kill server-2' kills an agent, 'dev slow client-1 200ms' delays its traffic, and 'dev
 /// heal' ends all faults.
 #[derive(clap::Args, Debug)]
-pub struct DevArgs {
+pub(crate) struct DevArgs {
     /// Number of servers in each region
     #[arg(long, value_name = "count", default_value_t = 3)]
     servers: usize,
@@ -63,7 +63,7 @@ impl DevArgs {
     ///
     /// # Errors
     /// An argument is wrong, or the cluster does not start or answer.
-    pub fn run(&self, context: &Context<'_>) -> CommandResult {
+    pub(crate) fn run(&self, context: &Context<'_>) -> CommandResult {
         if let Some(order) = order(&self.jobs)? {
             let said = one_thread()?.block_on(send_order(&order, self.http_port));
             context.ui.print(&said.map_err(CommandError::caused_by)?);

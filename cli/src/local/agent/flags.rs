@@ -16,7 +16,7 @@ use super::vault::VaultFlags;
 /// files. Without a tls block, agents on private networks may join: see 'nomadctl help production'. The exit code is 0
 /// after a graceful leave and 1 otherwise.
 #[derive(clap::Args, Clone, Debug)]
-pub struct AgentArgs {
+pub(crate) struct AgentArgs {
     /// Configuration file or folder; may be repeated
     #[arg(long, value_name = "path")]
     config: Vec<PathBuf>,
@@ -165,7 +165,7 @@ pub struct AgentArgs {
 impl AgentArgs {
     /// Returns the flags with what the environment overrides.
     #[must_use]
-    pub fn with_environment(&self, env: &Environment) -> Self {
+    pub(crate) fn with_environment(&self, env: &Environment) -> Self {
         let mut args = self.clone();
         if let Some(token) = env.get("NOMAD_CLIENT_INTRO_TOKEN") {
             args.client_intro_token = Some(token.to_owned());
@@ -174,13 +174,13 @@ impl AgentArgs {
     }
 
     /// Returns a note for each flag that was given and has no effect.
-    pub fn notes(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn notes(&self) -> impl Iterator<Item = String> {
         self.ignored_flags.notes()
     }
 
     /// Returns the temporary data directory, if this is a development agent.
     #[must_use]
-    pub fn dev_dir(&self) -> Option<PathBuf> {
+    pub(crate) fn dev_dir(&self) -> Option<PathBuf> {
         self.dev.then(|| std::env::temp_dir().join(format!("nomadctl-agent-{}", std::process::id())))
     }
 
@@ -188,7 +188,7 @@ impl AgentArgs {
     ///
     /// # Errors
     /// A file or a flag is wrong.
-    pub fn configuration(&self) -> Result<AgentConfig, ConfigError> {
+    pub(crate) fn configuration(&self) -> Result<AgentConfig, ConfigError> {
         let mut config = self.dev_dir().map_or_else(AgentConfig::default, |dir| AgentConfig::dev(&dir));
         load(&self.config, &mut config)?;
         overlay(&mut config.bind_addr, self.bind.as_ref());

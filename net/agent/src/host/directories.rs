@@ -8,18 +8,18 @@ use std::path::Path;
 use crate::host::HostError;
 
 /// Makes a directory that only its owner gets into.
-pub fn make_dir(dir: &Path) -> Result<(), HostError> {
+pub(crate) fn make_dir(dir: &Path) -> Result<(), HostError> {
     make(dir, 0o700)
 }
 
 /// Makes a directory above those of tasks: tasks with users of their own pass through it, and see no names in it. What
 /// is not for them has modes of its own. A directory that exists keeps its mode.
-pub fn make_passable_dir(dir: &Path) -> Result<(), HostError> {
+pub(crate) fn make_passable_dir(dir: &Path) -> Result<(), HostError> {
     make(dir, 0o711)
 }
 
 /// Makes the directory of a development agent. Its name can be guessed, so one that another user has put there is refused.
-pub fn make_temporary_dir(dir: &Path) -> Result<(), HostError> {
+pub(crate) fn make_temporary_dir(dir: &Path) -> Result<(), HostError> {
     make_passable_dir(dir)?;
     if dir.symlink_metadata().is_ok_and(|found| found.uid() == rustix::process::geteuid().as_raw()) {
         return Ok(());

@@ -28,7 +28,7 @@ const VIRTUAL: [&str; 14] = [
 ];
 
 /// Everything, as `/v1/agent/host` shows it.
-pub fn read() -> Value {
+pub(crate) fn read() -> Value {
     let uname = rustix::system::uname();
     let part = |text: &std::ffi::CStr| text.to_string_lossy().into_owned();
     let system = [uname.machine(), uname.nodename(), uname.release(), uname.sysname(), uname.version()];

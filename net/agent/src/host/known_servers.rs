@@ -21,13 +21,13 @@ const FIRST_PAUSE: Duration = Duration::from_millis(200);
 const LONGEST_PAUSE: Duration = Duration::from_secs(30);
 
 /// Returns the path of the file; none for an agent whose data does not outlast it.
-pub fn file(config: &AgentConfig) -> Option<PathBuf> {
+pub(crate) fn file(config: &AgentConfig) -> Option<PathBuf> {
     let data_dir = config.data_dir.as_deref().filter(|_| !config.ephemeral)?;
     Some(config.server_dir(data_dir).join("known-servers"))
 }
 
 /// Joins the servers in `file` and keeps it up to date until gossip ends. `region` is this server's, in lower case.
-pub async fn run(gossip: Gossip, trust: Option<Arc<Trust>>, region: String, file: PathBuf) {
+pub(crate) async fn run(gossip: Gossip, trust: Option<Arc<Trust>>, region: String, file: PathBuf) {
     if let Some(trust) = &trust {
         trust.settled().await;
     }

@@ -1,14 +1,14 @@
 //! An agent's dealings with its host: ports, directories, the files that it keeps, signals, and the service manager.
 
-pub mod directories;
+pub(crate) mod directories;
 mod error;
-pub mod facts;
-pub mod known_servers;
-pub mod names;
-pub mod notify;
-pub mod ports;
-pub mod reset_file;
-pub mod signals;
-pub mod tls_files;
+pub(crate) mod facts;
+pub(crate) mod known_servers;
+pub(crate) mod names;
+pub(crate) mod notify;
+pub(crate) mod ports;
+pub(crate) mod reset_file;
+pub(crate) mod signals;
+pub(crate) mod tls_files;
 
-pub use error::HostError;
+pub(crate) use error::HostError;

@@ -8,12 +8,12 @@ use wire::{Region, Role};
 
 /// The name of this host.
 #[must_use]
-pub fn host_name() -> String {
+pub(crate) fn host_name() -> String {
     rustix::system::uname().nodename().to_string_lossy().into_owned()
 }
 
 /// The names, without ports, in lower case.
-pub fn of(config: &AgentConfig) -> Vec<String> {
+pub(crate) fn of(config: &AgentConfig) -> Vec<String> {
     let mut names = vec![host_name(), config.name.clone()];
     names.extend(config.advertise.get("http").map(|address| {
         let (host, port) = address.rsplit_once(':').unwrap_or((address, ""));

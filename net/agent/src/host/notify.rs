@@ -9,7 +9,7 @@ const AGAIN: Duration = Duration::from_secs(10);
 const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Has the service manager wait for as long as `work` takes, such as a drain; an agent that hangs is still killed in time.
-pub async fn patiently<T>(work: impl Future<Output = T>) -> T {
+pub(crate) async fn patiently<T>(work: impl Future<Output = T>) -> T {
     extend_timeout(work, AGAIN, tell).await
 }
 
@@ -24,7 +24,7 @@ async fn extend_timeout<T>(work: impl Future<Output = T>, again: Duration, tell:
 }
 
 /// Sends a state such as `READY=1`; nothing happens without a service manager that wants to know.
-pub fn tell(state: &str) {
+pub(crate) fn tell(state: &str) {
     if let Some(path) = std::env::var_os("NOTIFY_SOCKET") {
         send(&path.to_string_lossy(), state);
     }

@@ -11,7 +11,7 @@ use crate::host::HostError;
 ///
 /// # Errors
 /// The address is taken; the error names the process that has it where that can be found out.
-pub async fn listen(address: &str) -> Result<TcpListener, HostError> {
+pub(crate) async fn listen(address: &str) -> Result<TcpListener, HostError> {
     TcpListener::bind(address).await.map_err(|source| {
         let owner = address.parse().ok().and_then(owner_of);
         HostError::Port { address: address.to_owned(), owner, source }

@@ -9,28 +9,28 @@ const NAME: &str = "acl-bootstrap-reset";
 
 /// The possible paths of the file: beside the log's folder, as in Nomad, and inside it, as in the first release.
 #[derive(Debug, Default)]
-pub struct ResetFile(Vec<PathBuf>);
+pub(crate) struct ResetFile(Vec<PathBuf>);
 
 impl ResetFile {
     /// The file of a server that keeps its log in a folder; without a server there is none.
-    pub fn new(log_dir: Option<&Path>) -> Self {
+    pub(crate) fn new(log_dir: Option<&Path>) -> Self {
         let folders = log_dir.into_iter().flat_map(|folder| folder.parent().into_iter().chain([folder]));
         Self(folders.map(|folder| folder.join(NAME)).collect())
     }
 
     /// Returns the preferred path.
-    pub fn path(&self) -> Option<&Path> {
+    pub(crate) fn path(&self) -> Option<&Path> {
         self.0.first().map(PathBuf::as_path)
     }
 
     /// The index that an operator wrote into it; 0 without one.
-    pub fn index(&self) -> u64 {
+    pub(crate) fn index(&self) -> u64 {
         let read = |path: &PathBuf| std::fs::read_to_string(path).ok()?.trim().parse().ok();
         self.0.iter().find_map(read).unwrap_or(0)
     }
 
     /// Removes it.
-    pub fn remove(&self) {
+    pub(crate) fn remove(&self) {
         for path in &self.0 {
             match std::fs::remove_file(path) {
                 Err(error) if error.kind() != ErrorKind::NotFound => {

@@ -12,7 +12,7 @@ pub enum StopSignal {
 }
 
 /// Waits for the first interrupt or request to terminate.
-pub async fn stop_requested() -> StopSignal {
+pub(crate) async fn stop_requested() -> StopSignal {
     let (Ok(mut interrupt), Ok(mut terminate)) =
         (signal(SignalKind::interrupt()), signal(SignalKind::terminate()))
     else {
@@ -26,7 +26,7 @@ pub async fn stop_requested() -> StopSignal {
 }
 
 /// Waits until the terminal is closed. Under `nohup` that is never.
-pub async fn terminal_closed() {
+pub(crate) async fn terminal_closed() {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     if ignores_hangups(&status) { std::future::pending().await } else { Hangups::catch().next().await }
 }
@@ -39,17 +39,17 @@ fn ignores_hangups(status: &str) -> bool {
 
 /// The signals that ask to read the configuration again. One that comes while nobody waits is kept.
 #[derive(Debug)]
-pub struct Hangups(Option<Signal>);
+pub(crate) struct Hangups(Option<Signal>);
 
 impl Hangups {
     /// From now on SIGHUP does not end the process.
     #[must_use]
-    pub fn catch() -> Self {
+    pub(crate) fn catch() -> Self {
         Self(signal(SignalKind::hangup()).ok())
     }
 
     /// Waits for the next signal; several that came meanwhile count as one.
-    pub async fn next(&mut self) {
+    pub(crate) async fn next(&mut self) {
         match &mut self.0 {
             Some(signals) => {
                 signals.recv().await;

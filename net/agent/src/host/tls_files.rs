@@ -15,30 +15,30 @@ use wire::ca::CertInfo;
 use wire::{Credentials, with_causes};
 
 /// The contents of the files.
-pub struct Files {
+pub(crate) struct Files {
     ca: String,
     cert: String,
     key: String,
 }
 
 impl Files {
-    pub fn read(tls: &TlsSection) -> Result<Self, String> {
+    pub(crate) fn read(tls: &TlsSection) -> Result<Self, String> {
         let read = |path: &str| read_text(Path::new(path));
         Ok(Self { ca: read(&tls.ca_file)?, cert: read(&tls.cert_file)?, key: read(&tls.key_file)? })
     }
 
     /// The certificates of the trusted authorities, PEM, without anything else that their file holds.
-    pub fn authorities(&self) -> String {
+    pub(crate) fn authorities(&self) -> String {
         each(&self.ca).collect()
     }
 
     /// Whether the agent's certificate is of its first authority, and that one came by `tls ca rotate`.
-    pub fn has_moved(&self) -> bool {
+    pub(crate) fn has_moved(&self) -> bool {
         each(&self.cert).nth(1).is_some_and(|link| is_link_to(&link, &self.ca))
     }
 
     /// Whether these authorities are the agent's without the one that it has moved away from.
-    pub fn is_finished_by(&self, authorities: &str) -> bool {
+    pub(crate) fn is_finished_by(&self, authorities: &str) -> bool {
         self.has_moved()
             && each(&self.ca).count() == 2
             && each(&self.ca).next().as_deref() == Some(authorities)
@@ -50,7 +50,7 @@ impl Files {
     }
 
     /// Checks a new certificate, and the authorities that are to be trusted with it.
-    pub fn check(&self, chain: &str, wanted: Option<&str>) -> Result<(), String> {
+    pub(crate) fn check(&self, chain: &str, wanted: Option<&str>) -> Result<(), String> {
         let load = |chain: &str| {
             Credentials::from_pem(&self.ca, chain, &self.key).map_err(|error| with_causes(&error))
         };
@@ -87,7 +87,7 @@ impl Files {
     }
 
     /// Writes the authorities that are trusted from now on.
-    pub fn trust(&self, tls: &TlsSection, authorities: &str) -> Result<(), String> {
+    pub(crate) fn trust(&self, tls: &TlsSection, authorities: &str) -> Result<(), String> {
         let authorities: String = each(authorities).collect();
         if authorities == self.authorities() {
             return Ok(());
@@ -99,13 +99,13 @@ impl Files {
     }
 
     /// Writes the certificate that is shown from now on.
-    pub fn show(&self, tls: &TlsSection, chain: &str) -> Result<(), String> {
+    pub(crate) fn show(&self, tls: &TlsSection, chain: &str) -> Result<(), String> {
         overwrite(Path::new(&tls.cert_file), &with_chain(&self.cert, chain))
     }
 }
 
 /// The reason that an agent that signs certificates itself does not follow others.
-pub const HAS_KEY: &str = "it has a CA's key itself: copy ca-link.pem, ca.pem and ca-key.pem there from the server that has the new ones";
+pub(crate) const HAS_KEY: &str = "it has a CA's key itself: copy ca-link.pem, ca.pem and ca-key.pem there from the server that has the new ones";
 
 #[cfg(test)]
 mod tests {
