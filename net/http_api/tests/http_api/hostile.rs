@@ -23,11 +23,10 @@ async fn listen() -> SocketAddr {
     addr
 }
 
-/// Sends bytes, ends the sending side, and returns the status lines of all answers.
-async fn statuses(addr: SocketAddr, bytes: &str) -> Vec<String> {
-    let mut stream = TcpStream::connect(addr).await.unwrap();
-    stream.write_all(bytes.as_bytes()).await.unwrap();
-    stream.shutdown().await.unwrap();
+/// Sends bytes, and returns the status lines of all answers until the agent hangs up.
+async fn statuses(mut stream: TcpStream, bytes: &str) -> Vec<String> {
+    // The agent may refuse a request before all of it is sent.
+    let _ = stream.write_all(bytes.as_bytes()).await;
     let mut answer = Vec::new();
     // What is left unread when the agent hangs up may end the connection with a reset.
     let _ = tokio::time::timeout(DEADLINE, stream.read_to_end(&mut answer)).await.expect("it hangs up");
@@ -56,50 +55,53 @@ async fn a_request_in_the_body_of_another_is_never_answered() {
         ("transfer-encoding: chunked", format!("-0\r\n\r\n{hidden}")),
     ] {
         let request = format!("PUT /v1/who HTTP/1.1\r\nhost: localhost\r\n{framing}\r\n\r\n{body}");
-        let answers = statuses(addr, &request).await;
-        assert!(answers.len() <= 1, "{framing:?} led to {answers:?}");
+        let answers = statuses(TcpStream::connect(addr).await.unwrap(), &request).await;
+        assert_eq!(answers.len(), 1, "{framing:?} led to {answers:?}");
     }
 }
 
 #[tokio::test]
-async fn heads_that_are_none_are_refused() {
+async fn malformed_and_oversized_heads_are_refused() {
+    const MALFORMED: &str = "400 Bad Request";
+    const TOO_LARGE: &str = "431 Request Header Fields Too Large";
+
     let addr = listen().await;
-    for head in [
-        "\x16\x03\x01\x02\x00\x01\x00\x01".to_owned(),
-        "GET\r\n\r\n".to_owned(),
-        "GET /v1/who HTTP/9.9\r\n\r\n".to_owned(),
-        "GET /v1/who HTTP/1.1\r\nhost: localhost\r\na\0b: c\r\n\r\n".to_owned(),
-        format!("GET /v1/who?{} HTTP/1.1\r\nhost: localhost\r\n\r\n", "x".repeat(80 << 10)),
-        format!("GET /v1/who HTTP/1.1\r\nhost: localhost\r\n{}\r\n", "a: b\r\n".repeat(5_000)),
+    for (head, status) in [
+        ("\x16\x03\x01\x02\x00\x01\x00\x01", MALFORMED),
+        ("GET\r\n\r\n", MALFORMED),
+        ("GET /v1/who HTTP/9.9\r\n\r\n", MALFORMED),
+        ("GET /v1/who HTTP/1.1\r\nhost: localhost\r\na\0b: c\r\n\r\n", MALFORMED),
+        (&format!("GET /v1/who?{}", "x".repeat(80 << 10)), TOO_LARGE),
+        (&format!("GET /v1/who HTTP/1.1\r\n{}\r\n", "a: b\r\n".repeat(5_000)), TOO_LARGE),
     ] {
-        let answers = statuses(addr, &head).await;
-        assert!(
-            answers.iter().all(|status| status.starts_with('4')),
-            "{:?}: {answers:?}",
-            &head[..20.min(head.len())]
-        );
+        let stream = TcpStream::connect(addr).await.unwrap();
+        assert_eq!(statuses(stream, head).await, [status], "{head:.40}");
     }
 }
 
 #[tokio::test]
 async fn idle_and_slow_clients_hold_up_nobody() {
+    const REQUEST: &str =
+        "PUT /v1/who HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\ncontent-length: 4\r\n\r\nslow";
+
     let addr = listen().await;
     let mut held = Vec::new();
-    for number in 0..IDLE {
+    // They pause before the request, within its head, or within its body.
+    for pause_at in [0, 14, REQUEST.len() - 2].into_iter().cycle().take(IDLE) {
+        let (begun, rest) = REQUEST.split_at(pause_at);
         let mut stream = TcpStream::connect(addr).await.unwrap();
-        let begun: &[u8] = match number % 3 {
-            0 => b"",
-            1 => b"GET /v1/who HT",
-            _ => b"PUT /v1/who HTTP/1.1\r\nhost: localhost\r\ncontent-length: 100\r\n\r\nslow",
-        };
-        stream.write_all(begun).await.unwrap();
-        held.push(stream);
+        stream.write_all(begun.as_bytes()).await.unwrap();
+        held.push((stream, rest));
     }
+
     let mut good = TcpStream::connect(addr).await.unwrap();
     for _ in 0..20 {
         let answer = ask(&mut good, "GET /v1/who HTTP/1.1\r\nhost: localhost", "");
         let answer = tokio::time::timeout(DEADLINE, answer).await.expect("others do not hold it up");
         assert!(answer.starts_with("HTTP/1.1 200 OK"), "{answer}");
     }
-    assert_eq!(held.len(), IDLE);
+
+    for (stream, rest) in held {
+        assert_eq!(statuses(stream, rest).await, ["200 OK"], "a slow client is answered too");
+    }
 }
