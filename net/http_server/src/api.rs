@@ -9,11 +9,11 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
-use axum::body::Body;
+use axum::body::{Body, HttpBody as _};
 use axum::extract::Request;
 use axum::response::Response;
 use futures::StreamExt;
-use futures::future::{BoxFuture, Either};
+use futures::future::BoxFuture;
 use http::request::Parts;
 use http::uri::PathAndQuery;
 use http::{Extensions, HeaderName, HeaderValue, Method, StatusCode, header};
@@ -21,7 +21,7 @@ use telemetry::metrics;
 use tower::Service;
 use wire::http::ListenerKind;
 
-use crate::answer::{ResponseFormat, SharedAnswers, render, render_error};
+use crate::answer::{AnswerBudget, Charge, Owner, ResponseFormat, SharedAnswers, render, render_error};
 use crate::audit::{Audit, Recording};
 use crate::authorize::{Authorized, Caller, Nothing, Permit, Scope, Token, authorize};
 use crate::body::BodyMemory;
@@ -58,6 +58,7 @@ struct Shared<B: ?Sized> {
     routes: RouteTable<B>,
     streams: Streams,
     answers: Arc<SharedAnswers>,
+    answer_budget: Arc<AnswerBudget>,
     body_memory: Arc<BodyMemory>,
     backend: Arc<B>,
 }
@@ -97,6 +98,7 @@ impl<B: Backend + ?Sized> Api<B> {
             routes,
             streams: Streams::default(),
             answers: Arc::default(),
+            answer_budget: Arc::default(),
             body_memory: Arc::default(),
             backend,
         }))
@@ -135,7 +137,9 @@ impl<B: Backend + ?Sized> Api<B> {
                 let Ok(response) = self.answer(request).await;
                 response
             }
-            Err(error) => render_error(&error, ResponseFormat::of(request.headers())).await,
+            Err(error) => {
+                render_error(&error, ResponseFormat::of(request.headers()), Charge::default()).await
+            }
         }
     }
 
@@ -146,7 +150,7 @@ impl<B: Backend + ?Sized> Api<B> {
         let target = Target::new(request.uri().path_and_query().map_or("", PathAndQuery::as_str));
         let is_events = request.uri().path() == EVENT_STREAM;
         requests::count(&method);
-        let mut format = ResponseFormat::of(request.headers());
+        let format = ResponseFormat::of(request.headers());
         let below_v1 = request.uri().path().starts_with("/v1/");
         let follows = request.uri().query().is_some_and(|query| query.contains("follow=true"));
         let streams_to_browser = follows && crate::guard::may_be_browser(request.headers());
@@ -154,13 +158,14 @@ impl<B: Backend + ?Sized> Api<B> {
         let api = self.clone();
         Box::pin(async move {
             let mut recording: Option<Box<Recording>> = None;
-            let routed = Box::pin(api.route_request(request, &mut format, &mut recording)).await;
+            let mut charge = Charge::default();
+            let routed = Box::pin(api.route_request(request, &mut recording)).await;
             let outcome = match routed {
-                Ok(Routed::Running(running, measured)) => api.finish(running, measured).await,
+                Ok(Routed::Running(running, measured)) => api.finish(running, &mut charge, measured).await,
                 Ok(Routed::Replied(reply)) => Ok(reply),
                 Err(error) => Err(error),
             };
-            let mut response = Box::pin(respond(outcome, recording, format)).await;
+            let mut response = Box::pin(respond(outcome, recording, format, charge)).await;
             if let Some(sharing) = sharing {
                 sharing.put(&mut response);
             }
@@ -201,7 +206,6 @@ impl<B: Backend + ?Sized> Api<B> {
     async fn route_request(
         &self,
         mut request: Request,
-        format: &mut ResponseFormat,
         recording: &mut Option<Box<Recording>>,
     ) -> Result<Routed<'_, B>, ApiError> {
         *recording = self.record(&request).await?.map(Box::new);
@@ -235,7 +239,6 @@ impl<B: Backend + ?Sized> Api<B> {
         let RouteMatch { route, params } = self.0.routes.find(request.method(), &path)?;
         let measured = Measured::new(request.method(), route.path);
         let query = Query::parse(request.uri().query().unwrap_or_default())?;
-        format.pretty = query.pretty;
 
         let backend = &self.0.backend;
         let unchecked =
@@ -275,19 +278,44 @@ impl<B: Backend + ?Sized> Api<B> {
         if is_known { Ok(()) } else { Err(ApiError::new(StatusCode::FORBIDDEN, refusal.to_string())) }
     }
 
-    /// Waits for the reply of a handler. What waits or goes on ends with the rights of its caller.
+    /// Waits for the reply of a handler, and leaves the charge for it or its error in `charge`. What waits or goes on ends
+    /// with the rights of its caller.
     async fn finish<'a>(
         &'a self,
         mut running: Running<'a, B>,
+        charge: &mut Charge,
         _measured: Option<Measured>,
     ) -> Result<Reply, ApiError> {
+        let mut account = self.0.answer_budget.account(running.owner);
+        let mut has_queued = false;
         loop {
-            let Running { route, answer, revoked, again } = running;
-            let Some(again) = again else { return Ok(end_with(checked(route, answer.await?), revoked)) };
-            if let Either::Left((reply, revoked)) = futures::future::select(answer, revoked).await {
-                return Ok(end_with(checked(route, reply?), revoked));
+            let Running { route, answer, mut revoked, mut again, pretty, .. } = running;
+            let blocks = again.as_ref().is_some_and(|request| request.query.index > 0);
+            let outcome = tokio::select! {
+                biased;
+                outcome = answer => Some(outcome),
+                () = &mut revoked, if blocks => None,
+            };
+
+            if let Some(outcome) = outcome {
+                let outcome = if pretty { outcome.map(Reply::indented) } else { outcome };
+                let shortage = match account.charge_outcome(&outcome) {
+                    Ok(granted) => {
+                        *charge = granted;
+                        return Ok(end_with(checked(route, outcome?), revoked));
+                    }
+                    Err(shortage) => shortage,
+                };
+                drop(outcome);
+
+                let request = again.as_mut().filter(|_| !has_queued).ok_or(shortage)?;
+                request.query.wait = Duration::ZERO;
+                Box::pin(account.reserve(shortage)).await?;
+                has_queued = true;
             }
-            running = Box::pin(self.begin(route, *again, Body::empty())).await?;
+
+            let request = again.expect("only reads block or queue");
+            running = Box::pin(self.begin(route, *request, Body::empty())).await?;
         }
     }
 
@@ -299,8 +327,15 @@ impl<B: Backend + ?Sized> Api<B> {
         body: Body,
     ) -> Result<Running<'a, B>, ApiError> {
         let authorized = self.check(route, &asked).await?;
-        let waits = asked.parts.method == Method::GET && asked.query.index > 0;
-        let again = (waits && authorized.access().is_some()).then(|| Box::new(asked.clone()));
+        let is_read = asked.parts.method == Method::GET && (asked.query.index > 0 || body.is_end_stream());
+        let again = is_read.then(|| Box::new(asked.clone()));
+        let pretty = asked.query.pretty;
+        let owner = match &asked.caller.token {
+            _ if asked.caller.is_agent() => Owner::Agents,
+            Some(token) if !is_open(route) => Owner::Token(token.clone()),
+            _ => Owner::Anonymous,
+        };
+
         let call = Call {
             backend: Arc::clone(&self.0.backend),
             params: asked.params,
@@ -308,20 +343,20 @@ impl<B: Backend + ?Sized> Api<B> {
             authorized,
             parts: asked.parts,
             body: body.into(),
+            account: self.0.answer_budget.account(owner.clone()),
             answers: Arc::clone(&self.0.answers),
             scope: route.scope,
             body_memory: Arc::clone(&self.0.body_memory),
             lease: None,
         };
         let revoked = call.revoked();
-        Ok(Running { route, answer: (route.handler)(call), revoked, again })
+        Ok(Running { route, answer: (route.handler)(call), revoked, again, owner, pretty })
     }
 
     /// Finds out who asks, and whether they may.
     async fn check(&self, route: &Route<B>, asked: &MatchedRequest) -> Result<Authorized, ApiError> {
         let backend = &self.0.backend;
-        // What anybody may ask is answered whatever token comes along.
-        let open = route.scope == Scope::Open && route.capability.is_empty();
+        let open = is_open(route);
         let start = Instant::now();
         let permit: Arc<dyn Permit> =
             if open { Arc::new(Nothing) } else { backend.authenticate(&asked.caller).await? };
@@ -381,8 +416,10 @@ struct Running<'a, B: ?Sized> {
     answer: HandlerFuture,
     /// Completes when the rights of the caller change.
     revoked: BoxFuture<'static, ()>,
-    /// A read that waits has no body: it is checked and begun anew when the rights of its token change.
+    /// A read starts over when the rights of its token change while it blocks, or after it has queued for memory.
     again: Option<Box<MatchedRequest>>,
+    owner: Owner,
+    pretty: bool,
 }
 
 /// Records what became of a request, and makes its response.
@@ -390,14 +427,20 @@ async fn respond(
     mut outcome: Result<Reply, ApiError>,
     recording: Option<Box<Recording>>,
     format: ResponseFormat,
+    charge: Charge,
 ) -> Response {
     if let Some(recording) = recording {
         outcome = recording.complete(outcome);
     }
     match outcome {
-        Ok(reply) => render(reply, format).await,
-        Err(error) => render_error(&error, format).await,
+        Ok(reply) => render(reply, format, charge).await,
+        Err(error) => render_error(&error, format, charge).await,
     }
+}
+
+/// Tells whether anybody may use a route, whatever token comes along.
+fn is_open<B: ?Sized>(route: &Route<B>) -> bool {
+    route.scope == Scope::Open && route.capability.is_empty()
 }
 
 /// Checks that a list was filtered.

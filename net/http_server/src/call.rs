@@ -12,11 +12,11 @@ use futures::future::BoxFuture;
 use http::request::Parts;
 use parking_lot::Mutex;
 
-use crate::answer::{Asker, JSON, ReplyBody, SharedAnswers, indent};
+use crate::answer::{AnswerAccount, Asker, SharedAnswers};
 use crate::authorize::Scope;
 use crate::body::{BodyMemory, Lease, MAX_BODY, MAX_RESTRICTED_BODY, MeasuredJson, Sender};
 use crate::route::Params;
-use crate::{ApiError, Authorized, Backend, Meta, Query, Reply, body};
+use crate::{ApiError, Authorized, Backend, Meta, Query, body};
 
 /// A request that has been routed and checked.
 #[derive(Debug)]
@@ -33,6 +33,8 @@ pub struct Call<B: ?Sized> {
     pub parts: Parts,
     /// The body, unread; behind a lock only so that a call can be shared between threads.
     pub body: Mutex<Body>,
+    /// The caller's budget for answers. A whole reply is charged to it when the handler returns.
+    pub account: AnswerAccount,
     pub(crate) answers: Arc<SharedAnswers>,
     pub(crate) scope: Scope,
     pub(crate) body_memory: Arc<BodyMemory>,
@@ -152,16 +154,6 @@ impl<B: ?Sized> Call<B> {
     /// Waits for memory to work on the body. It replaces what was reserved before, so drop the decoded JSON first.
     pub async fn reserve_memory(&mut self, bytes: usize) -> Result<(), ApiError> {
         self.lease().reserve(bytes).await
-    }
-
-    /// Replies with JSON that was made from the body and may be far larger. It counts as the body did until it has been read.
-    pub fn into_leased_reply(self, json: Vec<u8>) -> Result<Reply, ApiError> {
-        let json = if self.query.pretty { indent(&json) } else { json };
-        let bytes = match self.lease {
-            Some(lease) => lease.into_answer(json)?,
-            None => json.into(),
-        };
-        Ok(Reply::new(ReplyBody::Bytes(JSON, bytes)))
     }
 
     fn lease(&mut self) -> &mut Lease {

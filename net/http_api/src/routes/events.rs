@@ -18,7 +18,7 @@ use state::apply::ServiceChange;
 use state::{Cause, Change, Snapshot};
 
 use super::acl::{AclEvent, TOPICS};
-use crate::answer::ReplyBody;
+use crate::answer::{AnswerAccount, OverBudgetError, ReplyBody};
 use crate::authorize::{Authorized, Capability, On, Scope};
 use crate::cluster::{Cluster, Events};
 use crate::query::parse_int;
@@ -85,7 +85,15 @@ async fn stream<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     // Index 0 and 1 ask for as much as there is.
     let first = missed.filter(|_| index > 0).map_or(HEARTBEAT, |missed| incomplete(index, missed));
     let (authorized, namespace) = (call.authorized.clone(), call.query.namespace.clone());
-    let feed = Feed { authorized, namespace, wanted, entries: events, lines: VecDeque::new() };
+    let feed = Feed {
+        authorized,
+        namespace,
+        wanted,
+        entries: events,
+        account: call.account,
+        postponed: None,
+        lines: VecDeque::new(),
+    };
     let lines = futures::stream::unfold(Some(feed), |feed| async move {
         let mut feed = feed?;
         match feed.next().await {
@@ -149,6 +157,9 @@ struct Feed {
     namespace: String,
     wanted: Vec<TopicFilter>,
     entries: Events,
+    account: AnswerAccount,
+    /// An entry that waits for memory.
+    postponed: Option<LoggedEvent>,
     /// Lines of the last entry that are still to be sent.
     lines: VecDeque<Bytes>,
 }
@@ -162,26 +173,46 @@ impl Feed {
             if let Some(line) = self.lines.pop_front() {
                 return Ok(line);
             }
-            let next = tokio::select! {
-                next = self.entries.next() => next,
-                () = &mut silent => return Ok(HEARTBEAT),
+
+            let next = match self.postponed.take() {
+                Some(logged) => Some(Ok(logged)),
+                None => tokio::select! {
+                    next = self.entries.next() => next,
+                    () = &mut silent => return Ok(HEARTBEAT),
+                },
             };
             // The log of events is there as long as the server.
             let Some(next) = next else { return std::future::pending().await };
             let logged = next?;
-            let index = logged.applied.index;
-            // Clients count on one evaluation a line, since Nomad stores each by itself.
-            let is_eval = |event: &Value| event["Topic"] == "Evaluation";
-            let mut events = self.events(&logged);
-            while let Some(last) = events.iter().rposition(is_eval)
-                && events.iter().position(is_eval) != Some(last)
-            {
-                self.lines.push_front(line(&json!({ "Index": index, "Events": [events.remove(last)] })));
-            }
-            if !events.is_empty() {
-                self.lines.push_front(line(&json!({ "Index": index, "Events": events })));
+
+            if let Err(shortage) = self.queue_lines(&logged) {
+                self.postponed = Some(logged);
+                if self.account.reserve(shortage).await.is_err() {
+                    return Ok(HEARTBEAT);
+                }
             }
         }
+    }
+
+    /// Encodes the events of an entry, and queues them if the reader's budget allows.
+    fn queue_lines(&mut self, logged: &LoggedEvent) -> Result<(), OverBudgetError> {
+        let mut lines = VecDeque::new();
+        let index = logged.applied.index;
+        // Clients count on one evaluation a line, since Nomad stores each by itself.
+        let is_eval = |event: &Value| event["Topic"] == "Evaluation";
+        let mut events = self.events(logged);
+        while let Some(last) = events.iter().rposition(is_eval)
+            && events.iter().position(is_eval) != Some(last)
+        {
+            lines.push_front(line(&json!({ "Index": index, "Events": [events.remove(last)] })));
+        }
+        if !events.is_empty() {
+            lines.push_front(line(&json!({ "Index": index, "Events": events })));
+        }
+
+        let charge = self.account.charge(lines.iter().map(Bytes::len).sum())?;
+        self.lines.extend(lines.into_iter().map(|line| charge.attach(line)));
+        Ok(())
     }
 
     fn events(&self, logged: &LoggedEvent) -> Vec<Value> {

@@ -5,7 +5,7 @@ use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
 
-use super::{job_reads, job_writes};
+use super::{job_history, job_plan, job_reads, job_writes};
 
 const READ: &[Capability] = &[Capability::Namespace("read-job")];
 const SUBMIT: &[Capability] = &[Capability::Namespace("submit-job"), Capability::Namespace("register-job")];
@@ -25,7 +25,7 @@ fn reads<C: Cluster>() -> Vec<Route<C>> {
         read("/v1/job/*id/summary", Method::Any, handler(job_reads::summary::<C>)),
         read("/v1/job/*id/deployment", Method::Get, handler(job_reads::deployment::<C>)),
         read("/v1/job/*id/deployments", Method::Get, handler(job_reads::deployments::<C>)),
-        read("/v1/job/*id/versions", Method::Any, handler(job_reads::versions::<C>)),
+        read("/v1/job/*id/versions", Method::Any, handler(job_history::versions::<C>)),
         read("/v1/job/*id/submission", Method::Get, handler(job_reads::submission::<C>)),
     ]
 }
@@ -39,7 +39,7 @@ fn writes<C: Cluster>() -> Vec<Route<C>> {
     vec![
         by_body(write("/v1/job/*id", Method::Write, SUBMIT, handler(job_writes::update::<C>))),
         write("/v1/job/*id", Method::Delete, STOP, handler(job_writes::stop::<C>)),
-        by_body(write("/v1/job/*id/plan", Method::Write, PLAN, handler(job_writes::plan::<C>))),
+        by_body(write("/v1/job/*id/plan", Method::Write, PLAN, handler(job_plan::plan::<C>))),
         write("/v1/job/*id/evaluate", Method::Write, EVALUATE, handler(job_writes::evaluate::<C>)),
     ]
 }

@@ -5,6 +5,7 @@
 use serde_json::Value;
 
 use super::body::field;
+use crate::answer::ReplyBody;
 use crate::body::WORKING_MEMORY;
 use crate::cluster::Cluster;
 use crate::{ApiError, Call, ParseJobError, ParseRequest, Reply};
@@ -25,7 +26,7 @@ pub(super) async fn parse<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiErr
         call.reserve_memory(WORKING_MEMORY).await?;
         parsed = call.backend.parse_job(&request, WORKING_MEMORY).await;
     }
-    call.into_leased_reply(parsed?)
+    Ok(Reply::new(ReplyBody::Json(parsed?)))
 }
 
 fn parse_request(body: &Value) -> ParseRequest {

@@ -1,4 +1,4 @@
-//! Changing one job: register, stop, plan, evaluate.
+//! Changing one job: register, stop, evaluate.
 
 use std::borrow::Cow;
 
@@ -11,8 +11,8 @@ use state::{Command, Entry, codec};
 
 use super::body::field;
 use super::errors::{not_applied, refused};
+use super::job_region;
 use super::reading::job_key;
-use super::{explain, job_region};
 use crate::authorize::On;
 use crate::cluster::Cluster;
 use crate::query::parse_bool;
@@ -118,57 +118,6 @@ pub(super) async fn evaluate<C: Cluster>(mut call: Call<C>) -> Result<Reply, Api
     let mut body = answer.body();
     body["Warnings"] = "".into();
     Ok(Reply::json(&body)?.with_meta(Meta::write(answer.index)))
-}
-
-/// `PUT /v1/job/*id/plan`
-pub(super) async fn plan<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
-    let body = take_job(&mut call).await?;
-    let mut draft = job_draft(&body)?;
-    if draft.id.as_deref() != Some(call.param("id")) {
-        return Err(ApiError::bad_request("Job ID does not match"));
-    }
-    if let Some(reply) = job_region::elsewhere(&mut call, &mut draft, &body).await? {
-        return Ok(reply);
-    }
-    let with_diff = field(&body, "Diff").and_then(Value::as_bool).unwrap_or(false);
-    let with_nodes = field(&body, "Explain").and_then(Value::as_bool).unwrap_or(false);
-
-    let state = call.backend.snapshot();
-    let job = with_defaults(&call, draft)?;
-    call.authorized.require(On::Namespace(&job.namespace))?;
-    let job = request::admit(&state, job, Operation::Plan(&submitter(&call))).map_err(refused)?;
-
-    let seed = call.backend.random_id();
-    let old = state.job(&job.key()).cloned();
-    let report = request::plan_job(&state, call.backend.now(), job.clone(), seed).map_err(refused)?;
-    let annotations = report.annotations.as_ref();
-    let launch = job.periodic.as_ref().filter(|periodic| periodic.enabled).and_then(|periodic| {
-        // Times of day without a zone of their own are those of UTC, on every server alike.
-        let schedule = periodic.schedule("").ok()?;
-        schedule.show(schedule.next_after(call.backend.now())?)
-    });
-    let diff = with_diff.then(|| model::diff::job_diff(old.as_deref(), Some(&*job), annotations));
-    let failed: serde_json::Map<String, Value> = report
-        .failed
-        .iter()
-        .map(|(group, metric)| (group.to_string(), crate::views::metric(metric)))
-        .collect();
-    let created: Vec<Value> = report.created.iter().map(crate::views::eval).collect();
-    let mut answer = json!({
-        "Annotations": annotations.map_or(Value::Null, crate::views::annotations),
-        "CreatedEvals": if created.is_empty() { Value::Null } else { created.into() },
-        "Diff": diff,
-        "FailedTGAllocs": if failed.is_empty() { Value::Null } else { failed.into() },
-        "Index": state.index,
-        "JobModifyIndex": old.map_or(0, |old| old.job_modify_index),
-        "NextPeriodicLaunch": launch,
-        "Warnings": join_warnings(job.warnings()),
-    });
-    if with_nodes {
-        let planned = request::planned_state(&state, call.backend.now(), job.clone());
-        answer["Explained"] = explain::planned(&call, &planned.map_err(refused)?, &job.key()).await?;
-    }
-    Ok(Reply::json(&answer)?.with_meta(Meta::write(state.index)))
 }
 
 /// A committed write of a job.

@@ -3,17 +3,21 @@
 //! Purpose: JSON and other bodies with the headers that clients read.
 //! Limits: bodies are whole, except streams; only whole ones are compressed.
 
+mod budget;
 mod compress;
+mod fair_pool;
 mod pretty;
 mod render;
 mod reply;
 mod shared;
 
+pub use budget::{AnswerAccount, Charge, OverBudgetError};
 pub use compress::Compressed;
 pub use render::ResponseFormat;
 pub use reply::{ContactMeta, Meta, Reply, ReplyBody};
 pub use shared::Asker;
 
-pub(crate) use pretty::indent;
-pub(crate) use render::{JSON, render, render_error};
+pub(crate) use budget::AnswerBudget;
+pub(crate) use fair_pool::Owner;
+pub(crate) use render::{render, render_error};
 pub(crate) use shared::SharedAnswers;

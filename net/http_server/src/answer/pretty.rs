@@ -8,7 +8,7 @@ const INDENT: &[u8] = b"    ";
 const FREE_GROWTH: usize = 16 << 20;
 
 /// Indents encoded JSON, unless it nests so deeply that the result would be mostly blanks.
-pub(crate) fn indent(json: &[u8]) -> Vec<u8> {
+pub(super) fn indent(json: &[u8]) -> Vec<u8> {
     let mut out = Vec::with_capacity(json.len() * 2);
     let mut level = 0_usize;
     let mut in_string = false;

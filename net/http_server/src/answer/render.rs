@@ -1,6 +1,6 @@
 //! Replies as HTTP responses.
 //!
-//! Purpose: put content type, index headers, indentation and compression on in one place.
+//! Purpose: put content type, index headers and compression on in one place.
 //! Limits: a response that a handler finished itself (a WebSocket, a passed-on answer) is left alone.
 
 use axum::body::Body;
@@ -10,14 +10,14 @@ use http::StatusCode;
 use http::header::{CONTENT_ENCODING, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue, RETRY_AFTER, VARY};
 
 use super::reply::{Meta, Reply, ReplyBody};
-use super::{compress, pretty};
+use super::{Charge, compress};
 use crate::ApiError;
 
 const INDEX: HeaderName = HeaderName::from_static("x-nomad-index");
 const KNOWN_LEADER: HeaderName = HeaderName::from_static("x-nomad-knownleader");
 const LAST_CONTACT: HeaderName = HeaderName::from_static("x-nomad-lastcontact");
 const NEXT_TOKEN: HeaderName = HeaderName::from_static("x-nomad-nexttoken");
-pub(crate) const JSON: &str = "application/json";
+pub(super) const JSON: &str = "application/json";
 /// The retry delay after a refusal for overload.
 const OVERLOAD_SECONDS: &str = "1";
 const TEXT: &str = "text/plain; charset=utf-8";
@@ -39,11 +39,10 @@ impl ResponseFormat {
 }
 
 /// Makes the response of a reply.
-pub(crate) async fn render(reply: Reply, format: ResponseFormat) -> Response {
+pub(crate) async fn render(reply: Reply, format: ResponseFormat, charge: Charge) -> Response {
     let (content_type, body) = match reply.body {
         ReplyBody::Response(response) => return *response,
         ReplyBody::Empty => (None, Bytes::new()),
-        ReplyBody::Json(json) if format.pretty => (Some(JSON), Bytes::from(pretty::indent(&json))),
         ReplyBody::Json(json) => (Some(JSON), Bytes::from(json)),
         ReplyBody::Bytes(content_type, bytes) => (Some(content_type), bytes),
         ReplyBody::Stream(content_type, body) => {
@@ -54,16 +53,16 @@ pub(crate) async fn render(reply: Reply, format: ResponseFormat) -> Response {
         }
     };
     let gzip = format.gzip && !reply.headers.iter().any(|(name, _)| name == CONTENT_ENCODING);
-    let mut response = whole(body, ResponseFormat { gzip, ..format }).await;
+    let mut response = whole(body, ResponseFormat { gzip, ..format }, charge).await;
     *response.status_mut() = reply.status;
     put_headers(response.headers_mut(), content_type, reply.meta.as_ref(), reply.headers);
     response
 }
 
 /// Makes the response of an error: plain text, or nothing at all for an unknown path.
-pub(crate) async fn render_error(error: &ApiError, format: ResponseFormat) -> Response {
+pub(crate) async fn render_error(error: &ApiError, format: ResponseFormat, charge: Charge) -> Response {
     let content_type = Some(TEXT).filter(|_| !error.text().is_empty());
-    let mut response = whole(Bytes::from(error.text().to_owned()), format).await;
+    let mut response = whole(Bytes::from(error.text().to_owned()), format, charge).await;
     *response.status_mut() = error.status();
     let mut further = Vec::new();
     if error.status() == StatusCode::TOO_MANY_REQUESTS {
@@ -73,10 +72,11 @@ pub(crate) async fn render_error(error: &ApiError, format: ResponseFormat) -> Re
     response
 }
 
-async fn whole(body: Bytes, format: ResponseFormat) -> Response {
+async fn whole(body: Bytes, format: ResponseFormat, charge: Charge) -> Response {
+    let body = charge.attach(body);
     let packed = if format.gzip { compress::gzip(&body).await } else { None };
     let Some(packed) = packed else { return Response::new(Body::from(body)) };
-    let mut response = Response::new(Body::from(packed));
+    let mut response = Response::new(Body::from(charge.attach(packed)));
     response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("gzip"));
     response
 }

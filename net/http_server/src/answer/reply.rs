@@ -9,6 +9,7 @@ use bytes::Bytes;
 use http::{HeaderName, HeaderValue, StatusCode};
 use serde::Serialize;
 
+use super::pretty;
 use crate::{ApiError, Contact, Filtered};
 
 /// Headers of a read.
@@ -117,6 +118,14 @@ impl Reply {
     #[must_use]
     pub fn with_meta(mut self, meta: Meta) -> Reply {
         self.meta = Some(meta);
+        self
+    }
+
+    /// Indents the body if it is JSON.
+    pub(crate) fn indented(mut self) -> Reply {
+        if let ReplyBody::Json(json) = &mut self.body {
+            *json = pretty::indent(json);
+        }
         self
     }
 

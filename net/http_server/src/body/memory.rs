@@ -9,7 +9,6 @@ use std::collections::HashMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use bytes::Bytes;
 use http::StatusCode;
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -165,14 +164,6 @@ impl Lease {
         Ok(())
     }
 
-    /// Gives back all but the buffer of an answer, which stays leased until it has been sent.
-    pub(crate) fn into_answer(mut self, mut bytes: Vec<u8>) -> Result<Bytes, ApiError> {
-        bytes.shrink_to_fit();
-        self.grow_buffer(bytes.len())?;
-        self.working_permit = None;
-        Ok(Bytes::from_owner(LeasedAnswer { bytes, _lease: self }))
-    }
-
     async fn acquire(&self, bytes: usize) -> Result<OwnedSemaphorePermit, ApiError> {
         let memory = &self.memory;
         let share = match &self.account {
@@ -190,17 +181,6 @@ impl Lease {
             Arc::clone(&memory.working).acquire_many_owned(u32::try_from(bytes).ok()?).await.ok()
         };
         tokio::time::timeout(QUEUE_TIMEOUT, queued).await.ok().flatten().ok_or_else(exhausted)
-    }
-}
-
-struct LeasedAnswer {
-    bytes: Vec<u8>,
-    _lease: Lease,
-}
-
-impl AsRef<[u8]> for LeasedAnswer {
-    fn as_ref(&self) -> &[u8] {
-        &self.bytes
     }
 }
 
@@ -230,16 +210,6 @@ mod tests {
 
     fn lease(memory: &Arc<BodyMemory>, token: &str) -> Lease {
         memory.lease(Sender::Entitled(Token::new(token)))
-    }
-
-    #[test]
-    fn an_answer_counts_until_it_is_dropped() {
-        let memory = Arc::<BodyMemory>::default();
-        let answer = lease(&memory, "a").into_answer(vec![0; BUFFERS_PER_TOKEN]).unwrap();
-        assert_eq!(lease(&memory, "a").grow_buffer(MAX_BODY), Err(exhausted()));
-
-        drop(answer);
-        assert_eq!(lease(&memory, "a").grow_buffer(MAX_BODY), Ok(()));
     }
 
     #[test]

@@ -1,20 +1,24 @@
 //! HTTP/1.1 with upgrades on one byte stream, the same for TCP, TLS and unix sockets.
 //!
 //! Limits: heads of 64 KiB within 120 s; a client that goes away cancels its handler. A connection is closed after a chunked
-//! request, so that no request can be smuggled past a proxy.
+//! request, so that no request can be smuggled past a proxy, and when its client stops reading an answer that holds memory.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use axum::body::Body;
 use futures::TryFutureExt as _;
 use http::{HeaderValue, Request, header};
-use hyper::body::Incoming;
+use hyper::body::{Body as _, Incoming};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::io::{AsyncRead, AsyncWrite};
 use wire::http::ListenerKind;
 
+use super::write_timeout::WriteTimeout;
+use crate::EVENT_STREAM;
 use crate::api::ResponseFuture;
 
 /// Largest request head in bytes.
@@ -28,11 +32,20 @@ pub(super) async fn serve(
     answer: impl Fn(Request<Body>) -> ResponseFuture,
     via: ListenerKind,
 ) {
+    let times_out = Arc::new(AtomicBool::new(false));
+    let stream = WriteTimeout::new(stream, Arc::clone(&times_out));
+
     let service = service_fn(move |mut request: Request<Incoming>| {
         request.extensions_mut().insert(via.clone());
         let is_chunked = request.headers().contains_key(header::TRANSFER_ENCODING);
+        let is_events = request.uri().path() == EVENT_STREAM;
+        let times_out = Arc::clone(&times_out);
 
         answer(request.map(Body::new)).map_ok(move |mut response| {
+            // Logs, files and terminals hold one small piece at a time, and may sit in a pager for hours.
+            let is_whole = response.body().size_hint().lower() > 0;
+            times_out.store(is_whole || is_events, Ordering::Relaxed);
+
             if is_chunked {
                 response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
             }
@@ -42,6 +55,8 @@ pub(super) async fn serve(
 
     let connection = http1::Builder::new()
         .max_buf_size(MAX_HEAD)
+        // Otherwise hyper may copy a body, and the copy would escape the budget of answers.
+        .writev(true)
         .timer(TokioTimer::new())
         .header_read_timeout(HEAD_TIMEOUT)
         .serve_connection(TokioIo::new(stream), service)
@@ -54,11 +69,13 @@ pub(super) async fn serve(
 #[cfg(test)]
 mod tests {
     use axum::response::Response;
+    use bytes::Bytes;
     use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
     use tokio::sync::{mpsc, oneshot};
     use tokio::time::{Instant, sleep};
 
     use super::*;
+    use crate::listen::write_timeout::WRITE_TIMEOUT;
 
     const QUERY: &str = "GET /v1/jobs?index=1 HTTP/1.1\r\n\r\n";
 
@@ -119,6 +136,38 @@ mod tests {
             assert_eq!(bodies(client).await, ["late"]);
             assert_eq!(start.elapsed().as_secs(), HEAD_TIMEOUT.as_secs());
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_stalled_reader_is_dropped_unless_it_follows_a_log() {
+        for (path, is_stream, is_dropped) in
+            [("/v1/jobs", false, true), (EVENT_STREAM, true, true), ("/v1/client/fs/logs/a", true, false)]
+        {
+            let (client, mut handlers) = connect(&format!("GET {path} HTTP/1.1\r\n\r\n")).await;
+            let answer = Bytes::from("x".repeat(10_000));
+            let body = Body::from(answer.clone());
+            let body = if is_stream { Body::from_stream(body.into_data_stream()) } else { body };
+            handlers.recv().await.unwrap().send(body).unwrap();
+
+            sleep(WRITE_TIMEOUT / 2).await;
+            assert!(!answer.is_unique(), "{path}");
+
+            sleep(WRITE_TIMEOUT).await;
+            assert_eq!(answer.is_unique(), is_dropped, "{path}");
+            assert_eq!(bodies(client).await[0].len() < answer.len(), is_dropped, "{path}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_slow_reader_gets_the_whole_answer() {
+        let (mut client, mut handlers) = connect(QUERY).await;
+        handlers.recv().await.unwrap().send(("x".repeat(10_000) + "end").into()).unwrap();
+
+        let mut received = Vec::with_capacity(20_000);
+        while client.read_buf(&mut received).await.unwrap() > 0 {
+            sleep(WRITE_TIMEOUT / 2).await;
+        }
+        assert!(received.ends_with(b"end"));
     }
 
     #[tokio::test(start_paused = true)]

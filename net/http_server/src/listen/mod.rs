@@ -10,6 +10,7 @@ mod task;
 mod tcp;
 mod tls;
 mod unix;
+mod write_timeout;
 
 pub use task::serve_task;
 pub use tcp::{TcpConfig, serve_tcp};

@@ -103,6 +103,8 @@ async fn exchange<S>(
         .keep_alive(false)
         .half_close(true)
         .max_buf_size(MAX_HEAD)
+        // Otherwise hyper copies a body, and the service cannot tell when its memory is free.
+        .writev(true)
         .timer(TokioTimer::new())
         .header_read_timeout(HEAD_LIMIT);
     let io = TokioIo::new(tokio::io::join(recv, send));

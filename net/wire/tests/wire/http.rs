@@ -117,6 +117,19 @@ async fn a_get_is_answered_and_the_handler_knows_the_peer() {
 }
 
 #[tokio::test]
+async fn an_unread_response_is_held_and_not_copied() {
+    let mut world = world(Role::Cli);
+    let answer: Arc<[u8]> = vec![0; 4 << 20].into();
+    let shared = Arc::downgrade(&answer);
+    let handler = || async move { Bytes::from_owner(shared.upgrade().unwrap()) };
+    world.router = Router::new().route("/large", get(handler));
+
+    let connection = served(&mut world).await;
+    let _unread = request(&connection, ask("GET", "/large", Body::empty())).await.unwrap();
+    assert_eq!(Arc::strong_count(&answer), 2);
+}
+
+#[tokio::test]
 async fn a_streamed_body_arrives_whole() {
     let mut world = world(Role::Cli);
     let connection = served(&mut world).await;

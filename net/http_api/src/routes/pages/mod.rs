@@ -15,8 +15,7 @@ use serde_json::json;
 use state::{State, Table};
 use web::{Missing, Page, Question, Reader};
 
-use super::job_writes;
-use crate::answer::ReplyBody;
+use super::job_plan;
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
@@ -111,12 +110,11 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 
 /// `PUT /v1/ui/plan/:id`: what `/v1/job/*id/plan` says, for people.
 async fn plan<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    let reply = job_writes::plan(call).await?;
-    // The job belongs to another region, which has answered already.
-    let ReplyBody::Json(answer) = &reply.body else { return Ok(reply) };
-    let plan: web::PlanResponse =
-        serde_json::from_slice(answer).map_err(|error| ApiError::internal(error.to_string()))?;
-    let mut shown = Reply::json(&json!({ "html": web::plan(&plan), "index": plan.job_modify_index }))?;
-    shown.meta = reply.meta;
-    Ok(shown)
+    job_plan::plan_with(call, |answer| {
+        let plan: web::PlanResponse = serde_json::to_vec(&answer)
+            .and_then(|json| serde_json::from_slice(&json))
+            .map_err(|error| ApiError::internal(error.to_string()))?;
+        Reply::json(&json!({ "html": web::plan(&plan), "index": plan.job_modify_index }))
+    })
+    .await
 }

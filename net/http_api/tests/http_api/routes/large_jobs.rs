@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::populate::World;
 
 /// A job with so much metadata.
-fn job(bytes: usize) -> Value {
+pub(super) fn job(bytes: usize) -> Value {
     let task = json!({ "Name": "t", "Driver": "mock_driver", "Config": { "run_for": "1h" } });
     json!({ "Job": {
         "ID": "large", "Name": "large", "Type": "batch", "Datacenters": ["*"], "Meta": { "text": "x".repeat(bytes) },

@@ -29,6 +29,7 @@ mod shapes;
 mod stream;
 mod table;
 mod teams;
+mod unread;
 mod variables;
 mod versions;
 mod volumes;
