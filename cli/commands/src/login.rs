@@ -96,19 +96,33 @@ impl LoginArgs {
             asked.map_err(|error| CommandError::request("getting the address of the issuer", &error))?;
         context.ui.warn(&format!("Open this address in a browser to log in:\n\n    {}\n", url.value));
         let late = |_| CommandError::failed("Error: nobody logged in within five minutes");
-        let (state, code) = tokio::time::timeout(PATIENCE, callback(&listener)).await.map_err(late)?;
+        let outcome = tokio::time::timeout(PATIENCE, callback(&listener)).await.map_err(late)?;
+        let Grant { state, code } = outcome.map_err(CommandError::because)?;
         let asked = client.acl().finish_oidc(method, &redirect, &nonce, [&state, &code]).await;
         asked.map_err(|error| CommandError::request("performing login", &error))
     }
 }
 
-/// Waits for a browser with a state and a code; other requests are told that there is nothing.
-async fn callback(listener: &TcpListener) -> (String, String) {
+/// The parameters with which the identity provider confirms a login.
+#[derive(Debug)]
+struct Grant {
+    state: String,
+    code: String,
+}
+
+/// The identity provider's error code and description.
+#[derive(Debug, thiserror::Error)]
+#[error("the identity provider refused the login: {0}")]
+struct Refusal(String);
+
+/// Waits for a browser with the provider's decision; other requests are told that there is nothing.
+async fn callback(listener: &TcpListener) -> Result<Grant, Refusal> {
     loop {
         let Ok((mut stream, _)) = listener.accept().await else { continue };
-        let found = state_and_code(&mut stream).await;
+        let found = read_decision(&mut stream).await;
         let (status, text) = match found {
-            Some(_) => ("200 OK", "You are logged in. You can close this window."),
+            Some(Ok(_)) => ("200 OK", "You are logged in. You can close this window."),
+            Some(Err(_)) => ("403 Forbidden", "The login was refused. The terminal shows the reason."),
             None => ("404 Not Found", "There is nothing here."),
         };
         let answer = format!(
@@ -123,7 +137,7 @@ async fn callback(listener: &TcpListener) -> (String, String) {
     }
 }
 
-async fn state_and_code(stream: &mut TcpStream) -> Option<(String, String)> {
+async fn read_decision(stream: &mut TcpStream) -> Option<Result<Grant, Refusal>> {
     let mut line = String::new();
     let mut head = BufReader::new(tokio::io::AsyncReadExt::take(stream, MAX_LINE));
     let read = tokio::time::timeout(Duration::from_secs(5), head.read_line(&mut line)).await;
@@ -131,5 +145,46 @@ async fn state_and_code(stream: &mut TcpStream) -> Option<(String, String)> {
     let target = line.strip_prefix("GET ")?.split(' ').next()?;
     let query = target.strip_prefix("/oidc/callback?")?;
     let value = |wanted: &str| Some(query_pairs(query).find(|(name, _)| name == wanted)?.1.into_owned());
-    Some((value("state")?, value("code")?))
+
+    let Some(error) = value("error").filter(|error| !error.is_empty()) else {
+        return Some(Ok(Grant { state: value("state")?, code: value("code")? }));
+    };
+    let reason = match value("error_description") {
+        Some(description) => format!("{error} ({description})"),
+        None => error,
+    };
+    // Any web page can send this text, so it must not control the terminal.
+    Some(Err(Refusal(reason.replace(char::is_control, " "))))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the outcome of a login whose callback is visited with these queries, in order.
+    async fn outcome(queries: &[&str]) -> Result<Grant, Refusal> {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        for query in queries {
+            let mut browser = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
+            browser
+                .write_all(format!("GET /oidc/callback?{query} HTTP/1.1\r\n\r\n").as_bytes())
+                .await
+                .unwrap();
+        }
+        callback(&listener).await
+    }
+
+    #[tokio::test]
+    async fn a_refusal_ends_the_login_with_its_reason() {
+        let queries = ["error=access_denied&error_description=Not+in%1Bops&state=s", "state=s&code=c"];
+        assert_eq!(
+            outcome(&queries).await.unwrap_err().to_string(),
+            "the identity provider refused the login: access_denied (Not in ops)"
+        );
+    }
+
+    #[tokio::test]
+    async fn a_request_without_a_decision_is_ignored() {
+        assert_eq!(outcome(&["state=s", "state=s&code=c"]).await.unwrap().code, "c");
+    }
 }
