@@ -47,7 +47,7 @@ impl ExternalService {
             (None, Some(file)) => Some(read_token(&file)?),
             (None, None) => env.get("CONSUL_HTTP_TOKEN").map(str::to_owned),
         };
-        let mut config = config(address, is_tls)?;
+        let mut config = config(address, is_tls, env)?;
         config.tls = tls(told, env, "CONSUL");
         let verify = told.verify.or_else(|| env.switch("CONSUL_HTTP_SSL_VERIFY"));
         config.tls.skip_verify = verify == Some(false);
@@ -69,7 +69,7 @@ impl ExternalService {
             .or_else(|| env.get("VAULT_TOKEN").or_else(|| env.get("BAO_TOKEN")).map(str::to_owned));
         // Where `vault login` and `bao login` leave it.
         let token = token.or_else(|| read_token(&PathBuf::from(env.get("HOME")?).join(".vault-token")).ok());
-        let mut config = config(address, false)?;
+        let mut config = config(address, false, env)?;
         config.tls = tls(told, env, "VAULT");
         config.tls.ca_cert = config.tls.ca_cert.take().or_else(|| env.get("BAO_CACERT").map(PathBuf::from));
         config.tls.skip_verify = env.switch("VAULT_SKIP_VERIFY").unwrap_or(false);
@@ -111,14 +111,14 @@ impl ExternalService {
 }
 
 /// Both programs take addresses without a scheme.
-fn config(address: &str, is_tls: bool) -> Result<ClientConfig, CommandError> {
+fn config(address: &str, is_tls: bool, env: &Environment) -> Result<ClientConfig, CommandError> {
     let address = match (address.contains("://"), is_tls) {
         (true, _) => address.to_owned(),
         (false, true) => format!("https://{address}"),
         (false, false) => format!("http://{address}"),
     };
     let address = Address::parse(&address).map_err(|error| CommandError::failed(error.to_string()))?;
-    Ok(ClientConfig::new(address))
+    Ok(ClientConfig { connector: env.connector(), ..ClientConfig::new(address) })
 }
 
 fn tls(told: &ConnectionFlags, env: &Environment, program: &str) -> TlsFiles {

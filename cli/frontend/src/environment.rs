@@ -43,6 +43,12 @@ impl Environment {
         text::parse_bool(self.get(name)?)
     }
 
+    /// Returns a connector with the proxies and CAs that these variables name.
+    #[must_use]
+    pub fn connector(&self) -> api::Connector {
+        api::Connector::from_variables(|name| self.get(name).map(str::to_owned))
+    }
+
     /// Returns all variables.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
         self.variables.iter().map(|(name, value)| (name.as_str(), value.as_str()))

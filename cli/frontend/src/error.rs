@@ -96,6 +96,9 @@ impl CommandError {
                 "No agent listens there. Start one with 'nomadctl dev', or give -address or NOMAD_ADDR.",
             ),
             api::ApiError::Connect { failure: api::ConnectFailure::Tls(_), .. } => failed.hint(HTTPS),
+            api::ApiError::Connect { failure: api::ConnectFailure::Proxy(_), .. } => {
+                failed.hint("To connect without the proxy, add the agent's host to NO_PROXY.")
+            }
             api::ApiError::Connect { failure: api::ConnectFailure::WrongName(_), .. } => failed.hint(
                 "Use an address that the certificate has, or give one of its names with -tls-server-name.",
             ),

@@ -97,6 +97,7 @@ impl GlobalArgs {
         config.token = pick(&self.token, "NOMAD_TOKEN");
         config.basic_auth = env.get("NOMAD_HTTP_AUTH").map(str::to_owned);
         config.tls = self.tls(env);
+        config.connector = env.connector();
         Ok(config)
     }
 

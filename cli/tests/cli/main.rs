@@ -9,6 +9,7 @@ mod agent;
 mod allocs;
 mod cluster;
 mod commands;
+mod connections;
 mod explain;
 mod flags;
 mod fmt;

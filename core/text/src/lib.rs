@@ -1,11 +1,10 @@
-//! Small functions on text, and constants, that several crates need.
+//! Small functions on text that several crates need.
 //!
 //! Limits: the standard library only. Types with a text of their own, such as durations and ids, are in `primitives` and `model`.
 
 #![forbid(unsafe_code)]
 
 mod boolean;
-mod ca_bundles;
 mod causes;
 mod nearest;
 mod percent;
@@ -14,7 +13,6 @@ mod wildcard;
 mod wrap;
 
 pub use boolean::parse_bool;
-pub use ca_bundles::CA_BUNDLE_PATHS;
 pub use causes::with_causes;
 pub use nearest::nearest_name;
 pub use percent::{percent_decode, percent_encode};

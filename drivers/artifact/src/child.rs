@@ -21,11 +21,13 @@ static ANSWERED: AtomicBool = AtomicBool::new(false);
 /// Runs the child; see [`crate::main`].
 pub(crate) fn run() -> i32 {
     let fetched = read_request().and_then(|request| {
+        // These files may be out of reach once the process is confined.
+        let cas = request.ca_locations.load();
         confine::enter(&request)?;
         let source = Source::parse(&request.source, &request.options)?;
         let limit = fetch::timeout(&source, &request.limits);
         std::thread::spawn(move || watch(limit));
-        fetch::run(&request, &source)
+        fetch::run(&request, &source, &cas)
     });
     match fetched {
         Ok(()) => {

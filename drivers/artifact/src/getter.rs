@@ -8,6 +8,7 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
+use connector::CaLocations;
 use rustix::fs::{Gid, Mode as Permissions, Uid, fchmod, fchown};
 use sandbox::beneath::Root;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
@@ -31,6 +32,8 @@ pub struct Getter {
     pub extra_paths: Vec<PathBuf>,
     /// Variables of the agent that the child gets, such as `HTTPS_PROXY`.
     pub environment: Vec<String>,
+    /// The agent's `SSL_CERT_FILE` and `SSL_CERT_DIR`.
+    pub ca_locations: CaLocations,
 }
 
 /// An artifact to fetch, with every reference interpolated.
@@ -123,6 +126,7 @@ pub async fn fetch(
         identity: getter.identity,
         unconfined: getter.unconfined,
         extra_paths: getter.extra_paths.clone(),
+        ca_locations: getter.ca_locations.clone(),
     };
     let staging = target.staging.clone();
     let identity = getter.identity;

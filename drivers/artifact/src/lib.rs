@@ -31,7 +31,6 @@ mod unpack;
 
 use std::ffi::OsString;
 
-pub use fetch::trust_bundle;
 pub use getter::{Artifact, ArtifactError, Getter, Owner, Target, fetch};
 pub use request::{Limits, Mode};
 

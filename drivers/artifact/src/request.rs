@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use connector::CaLocations;
 use serde::{Deserialize, Serialize};
 
 /// Longest request and longest answer, in bytes.
@@ -76,6 +77,9 @@ pub(crate) struct Request {
     pub(crate) unconfined: bool,
     /// Further paths that may be read.
     pub(crate) extra_paths: Vec<PathBuf>,
+    /// The agent's `SSL_CERT_FILE` and `SSL_CERT_DIR`.
+    #[serde(default)]
+    pub(crate) ca_locations: CaLocations,
 }
 
 /// The answer.

@@ -1,10 +1,12 @@
-//! HTTP to a daemon, over its socket or plain TCP. Paths name no version of the API, so each daemon speaks its newest.
+//! HTTP to a daemon, over its socket or TCP. Paths name no version of the API, so each daemon speaks its newest.
 //!
-//! Limits: one connection per request, no TLS.
+//! Limits: one connection per request.
 
 use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 
+use connector::{ConnectError, Connector};
 use futures::TryStreamExt;
 use futures::stream::BoxStream;
 use http_body_util::combinators::UnsyncBoxBody;
@@ -16,11 +18,10 @@ use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
 use serde_json::Value;
 use tokio::io::WriteHalf;
-use tokio::net::{TcpStream, UnixStream};
 use tokio::task::JoinSet;
-use tokio_util::either::Either;
 use tokio_util::io::StreamReader;
 
+use crate::address::Address;
 use crate::answer::{Answer, text};
 
 /// A request that failed.
@@ -34,6 +35,8 @@ pub(crate) enum Error {
     Reported(String),
     #[error("the request to the daemon timed out")]
     Timeout,
+    #[error(transparent)]
+    Connect(#[from] ConnectError),
     #[error(transparent)]
     Io(#[from] io::Error),
     #[error(transparent)]
@@ -81,17 +84,17 @@ impl Call {
 /// Where a daemon listens, and how long it may take.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Api {
-    endpoint: String,
+    address: Arc<Address>,
     timeout: Duration,
 }
 
 impl Api {
-    pub(crate) fn new(endpoint: &str, timeout: Duration) -> Self {
-        Self { endpoint: endpoint.to_owned(), timeout }
+    pub(crate) fn new(address: Address, timeout: Duration) -> Self {
+        Self { address: Arc::new(address), timeout }
     }
 
     pub(crate) fn with_timeout(&self, timeout: Duration) -> Self {
-        Self::new(&self.endpoint, timeout)
+        Self { timeout, ..self.clone() }
     }
 
     pub(crate) async fn get(&self, path: &str) -> Result<Value, Error> {
@@ -130,16 +133,9 @@ impl Api {
     /// Returns a response that is no error, and the task that serves its connection.
     async fn respond(&self, call: Call) -> Result<(Response<Incoming>, JoinSet<()>), Error> {
         let exchange = async {
-            let (socket, host) = self.dial().await?;
-            let request = call.head.header("host", host).body(call.body)?;
-            let (mut sender, connection) =
-                hyper::client::conn::http1::handshake(TokioIo::new(socket)).await?;
-            let mut task = JoinSet::new();
-            task.spawn(async move {
-                // Its errors are those of the response, too.
-                let _ = connection.with_upgrades().await;
-            });
-            let response = sender.send_request(request).await?;
+            let (server, tls) = self.address.parse()?;
+            let request = call.head.header("host", server.authority()).body(call.body)?;
+            let (response, task) = Connector::global().send(&server, tls.as_ref(), request).await?;
             let status = response.status();
             // "Not modified" is said of a container that is started or stopped already.
             let fine = [StatusCode::NOT_MODIFIED, StatusCode::SWITCHING_PROTOCOLS];
@@ -150,20 +146,6 @@ impl Api {
             Err::<_, Error>(refusal(status, &body))
         };
         tokio::time::timeout(self.timeout, exchange).await.map_err(|_| Error::Timeout)?
-    }
-
-    /// Returns a connection, and the name of the host at its other end.
-    async fn dial(&self) -> io::Result<(Either<UnixStream, TcpStream>, &str)> {
-        match self.endpoint.split_once("://") {
-            Some(("unix", path)) => Ok((Either::Left(UnixStream::connect(path).await?), "localhost")),
-            Some(("tcp" | "http", rest)) => {
-                let host = rest.split_once('/').map_or(rest, |(host, _)| host);
-                let has_port = host.contains(':') && !host.ends_with(']');
-                let address = if has_port { host.to_owned() } else { format!("{host}:80") };
-                Ok((Either::Right(TcpStream::connect(address).await?), host))
-            }
-            _ => Err(io::Error::other("expected an address that starts with unix://, tcp:// or http://")),
-        }
     }
 }
 
@@ -193,7 +175,7 @@ mod tests {
     async fn get(response: &str) -> Result<Value, Error> {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("port");
         let endpoint = format!("tcp://{}/", listener.local_addr().expect("address"));
-        let api = Api::new(&endpoint, Duration::from_secs(60));
+        let api = Api::new(Address::without_tls(&endpoint), Duration::from_secs(60));
         let serve = async {
             let (mut socket, _) = listener.accept().await.expect("client");
             let mut head = Vec::new();

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use executor::chain;
 use parking_lot::Mutex;
 use serde_json::Value;
-use text::percent_encode;
+use text::{percent_encode, with_causes};
 
+use crate::address::{Address, TlsFiles};
 use crate::answer::{id, text};
 use crate::api::{Api, Call, Error};
 use crate::exit::ContainerState;
@@ -19,7 +19,6 @@ const ANSWER: Duration = Duration::from_secs(60);
 const HELLO: Duration = Duration::from_secs(5);
 /// Podman starts on demand, and asks the package manager for versions before it answers.
 const PODMAN_HELLO: Duration = Duration::from_secs(20);
-const SOCKET: &str = "unix:///var/run/docker.sock";
 /// The first version in which a request to stop can name its signal.
 const STOP_SIGNAL: (u32, u32) = (1, 42);
 /// The first version that finds the hardware address of a container with its networks.
@@ -37,7 +36,7 @@ pub(crate) struct Unreachable {
 /// A daemon that may or may not be there.
 #[derive(Debug)]
 pub(crate) struct Daemon {
-    endpoint: String,
+    address: Address,
     engine: Engine,
     connection: Mutex<Option<Connection>>,
 }
@@ -94,15 +93,13 @@ impl Info {
 }
 
 impl Daemon {
-    pub(crate) fn new(endpoint: Option<&str>) -> Self {
-        let from_env = || std::env::var("DOCKER_HOST").ok().filter(|host| !host.is_empty());
-        let endpoint = endpoint.map(str::to_owned).or_else(from_env).unwrap_or_else(|| SOCKET.to_owned());
-        Self { endpoint, engine: Engine::Docker, connection: Mutex::new(None) }
+    pub(crate) fn new(address: Address) -> Self {
+        Self { address, engine: Engine::Docker, connection: Mutex::new(None) }
     }
 
     /// Returns a Podman service whose requests may take up to `timeout`.
     pub(crate) fn podman(endpoint: &str, timeout: Duration) -> Self {
-        Self { engine: Engine::Podman { timeout }, ..Self::new(Some(endpoint)) }
+        Self { engine: Engine::Podman { timeout }, ..Self::new(Address::without_tls(endpoint)) }
     }
 
     /// Whether the daemon has ever answered.
@@ -112,12 +109,16 @@ impl Daemon {
 
     /// Returns where the daemon listens.
     pub(crate) fn endpoint(&self) -> &str {
-        &self.endpoint
+        &self.address.endpoint
+    }
+
+    pub(crate) fn tls(&self) -> Option<&TlsFiles> {
+        self.address.tls.as_ref()
     }
 
     /// Whether the daemon is on this host, so that its processes are ours to see.
     pub(crate) fn is_local(&self) -> bool {
-        self.endpoint.starts_with("unix://")
+        self.endpoint().starts_with("unix://")
     }
 
     /// Returns the connection; asks the daemon who it is the first time.
@@ -137,13 +138,13 @@ impl Daemon {
         };
         let hello = async {
             if let Engine::Podman { timeout } = self.engine {
-                return Libpod::connect(&self.endpoint, timeout).await;
+                return Libpod::connect(self.endpoint(), timeout).await;
             }
-            let api = Api::new(&self.endpoint, ANSWER);
+            let api = Api::new(self.address.clone(), ANSWER);
             let info = Arc::new(Info::of_docker(&api).await?);
             Ok::<_, Error>(Connection { api, info, libpod: None })
         };
-        let unreachable = |reason| Unreachable { daemon, endpoint: self.endpoint.clone(), reason };
+        let unreachable = |reason| Unreachable { daemon, endpoint: self.endpoint().to_owned(), reason };
         match tokio::time::timeout(patience, hello).await {
             Ok(Ok(connection)) => {
                 *self.connection.lock() = Some(connection.clone());
@@ -209,7 +210,7 @@ impl Connection {
 pub(crate) fn reason(error: &Error) -> String {
     match error {
         Error::Refused { message, .. } | Error::Reported(message) => message.trim().to_owned(),
-        other => chain(other),
+        other => with_causes(other),
     }
 }
 

@@ -13,6 +13,7 @@ use driver::{
     TaskHandle, TaskId, TaskStats,
 };
 
+use crate::address::Address;
 use crate::config::Config;
 use crate::daemon::{Connection, Daemon};
 use crate::fingerprint::fingerprint;
@@ -40,7 +41,8 @@ impl Docker {
     /// share one.
     #[must_use]
     pub fn new(settings: DockerSettings, state_dir: PathBuf) -> Self {
-        let daemon = Arc::new(Daemon::new(settings.endpoint.as_deref()));
+        let address = Address::configured(&settings, |name| std::env::var(name).ok());
+        let daemon = Arc::new(Daemon::new(address));
         let records = Records::new(state_dir);
         let tasks = Tasks::new(NAME, settings.clone(), Arc::clone(&daemon), records.clone());
         let reaper = Reaper::new(settings.dangling.clone());

@@ -29,20 +29,17 @@ pub struct TestDaemon {
 }
 
 impl TestDaemon {
-    /// Starts a daemon and gives it its image; `None` where it is not installed or this process may not run one.
+    /// Starts a daemon and gives it its image.
     ///
     /// # Panics
     /// When it does not come up.
     #[must_use]
-    pub fn start() -> Option<Self> {
-        if !can_run("dockerd") {
-            return None;
-        }
+    pub fn start() -> Self {
         let mut daemon = Self { dir: tempfile::tempdir().expect("directory"), process: None };
         fs::write(daemon.path("config.json"), "{}").expect("file");
         daemon.run();
         daemon.load();
-        Some(daemon)
+        daemon
     }
 
     /// Returns where it listens.
@@ -130,7 +127,7 @@ impl TestDaemon {
         let archive = image();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("runtime");
         runtime.block_on(async {
-            let daemon = crate::daemon::Daemon::new(Some(&self.endpoint()));
+            let daemon = crate::daemon::Daemon::new(crate::address::Address::without_tls(&self.endpoint()));
             let connection = daemon.connect().await.expect("daemon");
             let call = crate::api::Call::new("POST", "/images/load").bytes(archive);
             connection.api.open(call).await.expect("answer").last_words().await.expect("image");
@@ -143,13 +140,6 @@ impl Drop for TestDaemon {
         self.stop();
         clean_up(self.dir.path(), &self.group());
     }
-}
-
-/// Whether a container engine and busybox are installed, and this process may run them.
-pub(crate) fn can_run(program: &str) -> bool {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let installed = std::env::split_paths(&path).any(|dir| dir.join(program).is_file());
-    installed && Path::new(BUSYBOX).is_file() && sandbox::user::current().uid == 0
 }
 
 /// Removes the mounts and the cgroup that an engine leaves.

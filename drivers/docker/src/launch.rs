@@ -43,6 +43,7 @@ impl Tasks {
         let mut record = Record {
             task: task.id.clone(),
             endpoint: self.daemon.endpoint().to_owned(),
+            tls: self.daemon.tls().cloned(),
             container: container::name(&task.id),
             image: image.to_owned(),
             stop_signal: task.kill_signal.map(Signal::number),

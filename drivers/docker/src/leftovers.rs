@@ -9,6 +9,7 @@ use parking_lot::Mutex;
 use serde_json::{Value, json};
 use text::percent_encode;
 
+use crate::address::Address;
 use crate::container::{AGENT_LABEL, TASK_LABEL};
 use crate::daemon::{Connection, Daemon, reason};
 use crate::exit::now_ns;
@@ -104,11 +105,11 @@ async fn reap(
 /// Blocks; to be called outside of a runtime's own threads or on one for blocking.
 #[must_use]
 pub fn remove_leftovers(state_dir: &Path) -> Vec<String> {
-    remove_recorded(state_dir, |endpoint| Daemon::new(Some(endpoint)))
+    remove_recorded(state_dir, Daemon::new)
 }
 
 /// As [`remove_leftovers`], for any kind of daemon.
-pub(crate) fn remove_recorded(state_dir: &Path, daemon_at: fn(&str) -> Daemon) -> Vec<String> {
+pub(crate) fn remove_recorded(state_dir: &Path, daemon_at: fn(Address) -> Daemon) -> Vec<String> {
     let records = Records::new(state_dir.to_path_buf());
     let left = records.all();
     if left.is_empty() {
@@ -135,8 +136,8 @@ pub(crate) fn remove_recorded(state_dir: &Path, daemon_at: fn(&str) -> Daemon) -
     done.unwrap_or_else(|_| Err(vec!["removing containers panicked".to_owned()])).err().unwrap_or_default()
 }
 
-pub(crate) async fn remove_left(record: &Record, daemon_at: fn(&str) -> Daemon) -> Result<(), String> {
-    let daemon = daemon_at(&record.endpoint);
+pub(crate) async fn remove_left(record: &Record, daemon_at: fn(Address) -> Daemon) -> Result<(), String> {
+    let daemon = daemon_at(Address { endpoint: record.endpoint.clone(), tls: record.tls.clone() });
     let connection: Connection = daemon.connect().await.map_err(|error| error.to_string())?;
     tokio::time::timeout(Duration::from_secs(30), remove(&connection, record))
         .await

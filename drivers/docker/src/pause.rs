@@ -94,10 +94,11 @@ fn task(alloc: &str) -> TaskId {
     TaskId { alloc: alloc.to_owned(), task: "/network".to_owned() }
 }
 
-fn record(endpoint: &str, alloc: &str) -> Record {
+pub(crate) fn record(endpoint: &str, alloc: &str) -> Record {
     Record {
         task: task(alloc),
         endpoint: endpoint.to_owned(),
+        tls: None,
         container: name(alloc),
         image: format!("{IMAGE}:{TAG}"),
         stop_signal: None,

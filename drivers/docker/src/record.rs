@@ -22,6 +22,8 @@ pub(crate) struct Record {
     pub(crate) task: TaskId,
     /// The endpoint of its daemon.
     pub(crate) endpoint: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) tls: Option<crate::address::TlsFiles>,
     /// Its id; its name while it is being made.
     pub(crate) container: String,
     /// Id of its image.

@@ -8,6 +8,8 @@ use driver::ConfigMap;
 use driver::config::{ConfigError, ConfigErrors, Decoded, Field, Kind, decode};
 use sandbox::isolate::CapabilitySet;
 
+use crate::address::TlsFiles;
+
 pub(crate) const FIELDS: &[Field] = &[
     Field::optional("endpoint", Kind::Text),
     Field::optional("auth", Kind::Block(AUTH)),
@@ -30,6 +32,7 @@ pub(crate) const FIELDS: &[Field] = &[
     // What holds the network of a group is made here: there is no image to choose or to wait for.
     Field::optional("infra_image", Kind::Text),
     Field::optional("infra_image_pull_timeout", Kind::Duration),
+    // It only concerns Windows containers; Nomad on Linux ignores it too.
     Field::optional("windows_allow_insecure_container_admin", Kind::Bool),
 ];
 pub(crate) const AUTH: &[Field] =
@@ -66,12 +69,6 @@ const MODES: &[Field] = &[
     Field::optional("uts", Kind::TextList),
 ];
 
-/// Keys that no host of this driver can obey, with the reason.
-const REFUSED: [(&str, &str); 2] = [
-    ("tls", "a daemon is reached by its socket or by plain TCP; this build speaks no TLS to it"),
-    ("windows_allow_insecure_container_admin", "is for Windows hosts"),
-];
-
 /// Shortest time without news in which a pull counts as stuck, and shortest grace of a new container.
 const MINUTE: Duration = Duration::from_secs(60);
 
@@ -86,6 +83,7 @@ pub struct DockerSettings {
     pub remove_images: bool,
     /// The time for which an unused image is kept.
     pub image_delay: Duration,
+    pub(crate) tls: Option<TlsFiles>,
     pub(crate) auth_config: Option<PathBuf>,
     pub(crate) auth_helper: Option<String>,
     pub(crate) extra_labels: Vec<String>,
@@ -130,6 +128,7 @@ impl Default for DockerSettings {
             volumes: false,
             remove_images: true,
             image_delay: 3 * MINUTE,
+            tls: None,
             auth_config: None,
             auth_helper: None,
             extra_labels: Vec::new(),
@@ -163,11 +162,9 @@ impl DockerSettings {
     pub fn decode(config: &ConfigMap) -> Result<Self, ConfigErrors> {
         let decoded = decode(FIELDS, config)?;
         let mut errors = Vec::new();
-        for (key, reason) in REFUSED.iter().filter(|(key, _)| is_asked(config, key)) {
-            errors.push(ConfigError::new(format!("config.{key}"), *reason));
-        }
         let mut settings = Self::default();
         settings.simple(&decoded);
+        settings.tls(&decoded, &mut errors);
         settings.gc(&decoded, &mut errors);
         if let Some(names) = decoded.text_list("allow_caps") {
             settings.allow_caps = CapabilitySet::allowed(&names);
@@ -212,6 +209,21 @@ impl DockerSettings {
             let list = |key: &'static str| (key, modes.text_list(key).unwrap_or_default());
             self.allowed_modes = ["pid", "ipc", "userns", "uts"].map(list).into();
         }
+    }
+
+    fn tls(&mut self, decoded: &Decoded, errors: &mut Vec<ConfigError>) {
+        let Some(block) = decoded.block("tls") else { return };
+        let paths = ["ca", "cert", "key"]
+            .map(|key| block.text(key).filter(|path| !path.is_empty()).map(PathBuf::from));
+        if paths.iter().all(Option::is_none) {
+            return;
+        }
+
+        let [ca, cert, key] = paths;
+        if cert.is_some() != key.is_some() {
+            errors.push(ConfigError::new("config.tls", "cert and key must be set together"));
+        }
+        self.tls = Some(TlsFiles { ca, identity: cert.zip(key), skip_verify: false });
     }
 
     fn gc(&mut self, decoded: &Decoded, errors: &mut Vec<ConfigError>) {

@@ -11,10 +11,9 @@ use driver::{
     ExecRequest, ExecSession, ExitResult, RecoverError, StartError, StopRequest, TaskConfig, TaskError,
     TaskHandle, TaskId, TaskStats,
 };
-use executor::chain;
 use executor::link::Program;
 use parking_lot::Mutex;
-use text::percent_encode;
+use text::{percent_encode, with_causes};
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinSet;
 
@@ -269,7 +268,7 @@ impl Tasks {
             }
         }
         self.images.release(&record.image, id);
-        self.records.remove(id).map_err(|error| failed(id, chain(&error)))
+        self.records.remove(id).map_err(|error| failed(id, with_causes(&error)))
     }
 
     /// Returns the name under which this agent's containers can be found.
@@ -281,7 +280,7 @@ impl Tasks {
         let (end_sender, end) = watch::channel(None);
         let opened = Copier::open(Arc::clone(&self.daemon), self.records.clone(), &record);
         let output = opened.unwrap_or_else(|error| {
-            tracing::warn!(task = %record.task, error = chain(&error), "the output of the container is not kept");
+            tracing::warn!(task = %record.task, error = with_causes(&error), "the output of the container is not kept");
             None
         });
         let signalled = Arc::new(AtomicBool::new(false));

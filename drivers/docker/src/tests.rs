@@ -269,10 +269,16 @@ fn mistakes_are_named_with_their_place() {
     );
     let error = |settings: Value| made(settings, json!({ "image": "x" })).expect_err("a mistake");
     assert_eq!(
-        error(json!({ "tls": { "ca": "/ca.pem" }, "gc": { "dangling_containers": { "period": "5s" } } })),
-        "config.tls: a daemon is reached by its socket or by plain TCP; this build speaks no TLS to it; \
+        error(json!({ "tls": { "cert": "/cert.pem" }, "gc": { "dangling_containers": { "period": "5s" } } })),
+        "config.tls: cert and key must be set together; \
          config.gc.dangling_containers.period: must be at least 60s"
     );
+}
+
+#[test]
+fn the_setting_for_windows_administrators_has_no_effect() {
+    let config = block(json!({ "windows_allow_insecure_container_admin": true }));
+    assert_eq!(DockerSettings::decode(&config).expect("settings"), DockerSettings::default());
 }
 
 #[test]

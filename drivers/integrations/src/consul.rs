@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use connector::{Tls, Trust};
 use hyper::{Request, StatusCode};
 use primitives::{Name, Secret};
 use serde_json::{Value, json};
 
-use super::exchange::{Peer, RemoteError, decode};
-use crate::http::HttpAnswer;
-use crate::tls::{Tls, Trust};
+use super::exchange::{Peer, RemoteError, Response, decode};
+use crate::{Budget, Document};
 
 const NAME: &str = "Consul";
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -56,7 +56,7 @@ impl ConsulSettings {
     /// # Errors
     /// The agent is unreachable, or refuses.
     pub async fn get(&self, path: &str) -> Result<Value, RemoteError> {
-        decode(NAME, &self.send("GET", path, &Value::Null, Duration::ZERO).await?, &Value::Null)
+        Ok(decode(NAME, &self.send("GET", path, &Value::Null).await?, &Value::Null)?.json)
     }
 
     /// Writes to a path.
@@ -64,20 +64,20 @@ impl ConsulSettings {
     /// # Errors
     /// The agent is unreachable, or refuses.
     pub async fn put(&self, path: &str, body: &Value) -> Result<(), RemoteError> {
-        let answer = self.send("PUT", path, body, Duration::ZERO).await?;
+        let answer = self.send("PUT", path, body).await?;
         if answer.status.is_success() { Ok(()) } else { decode(NAME, &answer, &Value::Null).map(drop) }
     }
 
     /// Makes a query that may block for `wait`.
-    pub async fn query(&self, path: &str, wait: Duration) -> Result<Indexed, RemoteError> {
+    pub async fn query(&self, path: &str, wait: Duration, budget: &Budget) -> Result<Indexed, RemoteError> {
         // Consul adds up to a sixteenth.
-        let answer = self.send("GET", path, &Value::Null, wait + wait / 16).await?;
+        let answer = self.send_with("GET", path, &Value::Null, wait + wait / 16, budget).await?;
         let number = |header: &str| answer.headers.get(header)?.to_str().ok()?.parse::<u64>().ok();
         let index = number("x-consul-index");
         // A 404 without an index is a proxy's, and says nothing about the key.
         let is_absent = answer.status == StatusCode::NOT_FOUND && index.is_some();
         Ok(Indexed {
-            body: if is_absent { Value::Null } else { decode(NAME, &answer, &Value::Null)? },
+            body: if is_absent { Document::default() } else { decode(NAME, &answer, &Value::Null)? },
             index,
             staleness: Duration::from_millis(number("x-consul-lastcontact").unwrap_or(0)),
         })
@@ -87,12 +87,11 @@ impl ConsulSettings {
     pub async fn login(&self, method: &str, identity: &Secret, holder: &str) -> Result<Secret, RemoteError> {
         let method = if method.is_empty() { AUTH_METHOD } else { method };
         let body = json!({ "AuthMethod": method, "BearerToken": identity.reveal(), "Meta": { "requested_by": holder } });
-        let answer =
-            self.with_token(Secret::default()).send("POST", "/v1/acl/login", &body, Duration::ZERO).await?;
+        let answer = self.with_token(Secret::default()).send("POST", "/v1/acl/login", &body).await?;
         if answer.status == StatusCode::UNAUTHORIZED && answer.body.starts_with(b"ACL support disabled") {
             return Ok(Secret::default());
         }
-        let response = decode(NAME, &answer, &body["BearerToken"])?;
+        let response = decode(NAME, &answer, &body["BearerToken"])?.json;
         let token =
             response["SecretID"].as_str().ok_or_else(|| RemoteError::not_found("Consul issued no token"))?;
         Ok(Secret::new(token.to_owned()))
@@ -103,12 +102,9 @@ impl ConsulSettings {
         if token.reveal().is_empty() {
             return Ok(());
         }
-        let answer = self
-            .with_token(token.clone())
-            .send("POST", "/v1/acl/logout", &Value::Null, Duration::ZERO)
-            .await?;
+        let answer = self.with_token(token.clone()).send("POST", "/v1/acl/logout", &Value::Null).await?;
         match decode(NAME, &answer, &Value::Null) {
-            Ok(_) | Err(RemoteError::Refused { .. }) => Ok(()),
+            Ok(_) | Err(RemoteError::Refused { .. } | RemoteError::TooLarge(_)) => Ok(()),
             Err(outage @ RemoteError::Unavailable(_)) => Err(outage),
         }
     }
@@ -118,20 +114,24 @@ impl ConsulSettings {
         match self.get("/v1/status/leader").await {
             Ok(leader) => (leader == "").then(|| "Consul has no leader".to_owned()),
             Err(RemoteError::Unavailable(reason)) => Some(reason),
-            Err(RemoteError::Refused { .. }) => None,
+            Err(RemoteError::Refused { .. } | RemoteError::TooLarge(_)) => None,
         }
     }
 
-    async fn send(
+    async fn send(&self, method: &str, path: &str, body: &Value) -> Result<Response, RemoteError> {
+        self.send_with(method, path, body, Duration::ZERO, &Budget::default()).await
+    }
+
+    async fn send_with(
         &self,
         method: &str,
         path: &str,
         body: &Value,
         wait: Duration,
-    ) -> Result<HttpAnswer, RemoteError> {
-        let host = if self.address.starts_with('/') { "localhost" } else { &self.address };
+        budget: &Budget,
+    ) -> Result<Response, RemoteError> {
         let tls = self.tls.then(|| Tls {
-            name: host.rsplit_once(':').map_or(host, |(host, _)| host).trim_matches(['[', ']']).to_owned(),
+            server_name: None,
             trust: Trust::new(self.verify, self.ca_file.clone()),
             identity: self.identity.clone(),
         });
@@ -139,8 +139,8 @@ impl ConsulSettings {
             "" => String::new(),
             auth => format!("Basic {}", STANDARD.encode(auth)),
         };
-        let peer =
-            Peer { name: NAME, address: &self.address, tls, timeout: self.timeout.unwrap_or(TIMEOUT) + wait };
+        let timeout = self.timeout.unwrap_or(TIMEOUT) + wait;
+        let peer = Peer { name: NAME, address: &self.address, tls, timeout, budget };
         let headers = [("x-consul-token", self.token.reveal()), ("authorization", &auth)];
         peer.send(Request::builder().method(method).uri(path), &headers, body).await
     }
@@ -173,7 +173,7 @@ pub fn attributes(own: &Value) -> Vec<(Name, Name)> {
 /// The response to a blocking query.
 pub struct Indexed {
     /// Null for keys that do not exist.
-    pub body: Value,
+    pub body: Document,
     /// None if the endpoint cannot block.
     pub index: Option<u64>,
     /// The time since the answering server last heard from its leader.

@@ -2,20 +2,20 @@
 //!
 //! Limits: a connection for each request; responses of [`MAX_RESPONSE`] bytes; errors of [`MAX_MESSAGE`] characters.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use executor::chain;
-use http_body_util::Full;
-use hyper::StatusCode;
+use connector::{ConnectError, Connector, Endpoint, Tls};
+use http_body_util::{BodyExt, Full};
 use hyper::body::Bytes;
 use hyper::http::request::Builder;
+use hyper::{HeaderMap, Request, StatusCode};
 use serde_json::Value;
+use text::with_causes;
 
-use crate::http::{self, HttpAnswer};
+use crate::budget::{Budget, Document, LimitError, MAX_RESPONSE, Reservation, parsed_size};
 use crate::redaction::redacted;
-use crate::tls::Tls;
 
-const MAX_RESPONSE: usize = 16 << 20;
 const MAX_MESSAGE: usize = 300;
 
 /// An error from a request to Vault or Consul. The message quotes no token and nothing secret that was sent.
@@ -32,6 +32,9 @@ pub enum RemoteError {
         /// Its reason.
         message: String,
     },
+    /// The response needs more memory than it may have.
+    #[error(transparent)]
+    TooLarge(#[from] LimitError),
 }
 
 impl RemoteError {
@@ -40,12 +43,36 @@ impl RemoteError {
         Self::Refused { status: StatusCode::NOT_FOUND, message: message.to_owned() }
     }
 
-    /// The status of a refusal; none for an outage.
+    /// The status of a refusal.
     pub const fn status(&self) -> Option<StatusCode> {
         match self {
-            Self::Unavailable(_) => None,
+            Self::Unavailable(_) | Self::TooLarge(_) => None,
             Self::Refused { status, .. } => Some(*status),
         }
+    }
+}
+
+/// A complete response.
+pub(super) struct Response {
+    pub(super) status: StatusCode,
+    pub(super) headers: HeaderMap,
+    pub(super) body: Vec<u8>,
+    /// Covers the capacity of `body`.
+    memory: Reservation,
+}
+
+impl Response {
+    fn append(&mut self, data: &[u8]) -> Result<(), LimitError> {
+        let length = self.body.len() + data.len();
+        if length > MAX_RESPONSE {
+            return Err(LimitError::Response);
+        }
+
+        let capacity = length.next_power_of_two();
+        self.memory.resize(capacity)?;
+        self.body.reserve_exact(capacity - self.body.len());
+        self.body.extend_from_slice(data);
+        Ok(())
     }
 }
 
@@ -57,6 +84,7 @@ pub(super) struct Peer<'a> {
     pub(super) address: &'a str,
     pub(super) tls: Option<Tls>,
     pub(super) timeout: Duration,
+    pub(super) budget: &'a Budget,
 }
 
 impl Peer<'_> {
@@ -66,13 +94,15 @@ impl Peer<'_> {
         request: Builder,
         headers: &[(&str, &str)],
         body: &Value,
-    ) -> Result<HttpAnswer, RemoteError> {
-        let Self { name, address, timeout, .. } = self;
-        let failed = |reason: String| {
-            RemoteError::Unavailable(format!("{name} at {address} is unreachable: {reason}"))
+    ) -> Result<Response, RemoteError> {
+        let Self { name, address, timeout, .. } = *self;
+        let server = if address.starts_with('/') {
+            Endpoint::Unix(address.into())
+        } else {
+            Endpoint::Tcp(address.into())
         };
-        let mut request =
-            request.header("host", if address.starts_with('/') { "localhost" } else { address });
+
+        let mut request = request.header("host", server.authority());
         for (header, value) in headers.iter().filter(|(_, value)| !value.is_empty()) {
             request = request.header(*header, *value);
         }
@@ -81,23 +111,51 @@ impl Peer<'_> {
             status: StatusCode::BAD_REQUEST,
             message: format!("the request to {name} is invalid: {error}"),
         })?;
-        // Boxed, since hundreds of watchers would each hold room for a TLS connection while they sleep.
-        let asked = Box::pin(http::ask(address, self.tls.as_ref(), request, |_| MAX_RESPONSE));
-        let answer = tokio::time::timeout(*timeout, asked).await;
-        answer
-            .map_err(|_| failed(format!("no response within {timeout:?}")))?
-            .map_err(|error| failed(chain(&error)))
+
+        // Boxed, since hundreds of watchers would each hold room for a connection while they sleep.
+        let response = tokio::time::timeout(timeout, Box::pin(self.exchange(&server, request))).await;
+        response.map_err(|_| self.unreachable(&format!("no response within {timeout:?}")))?
+    }
+
+    async fn exchange(
+        &self,
+        server: &Endpoint,
+        request: Request<Full<Bytes>>,
+    ) -> Result<Response, RemoteError> {
+        let failed = |error: ConnectError| self.unreachable(&with_causes(&error));
+        let (response, _connection) =
+            Connector::global().send(server, self.tls.as_ref(), request).await.map_err(failed)?;
+
+        let (head, mut body) = response.into_parts();
+        let memory = self.budget.reserve(0)?;
+        let mut response = Response { status: head.status, headers: head.headers, body: Vec::new(), memory };
+        while let Some(frame) = body.frame().await {
+            match frame {
+                Ok(frame) => response.append(&frame.into_data().unwrap_or_default())?,
+                // An empty body would pass for a key that does not exist.
+                Err(error) if response.body.is_empty() => return Err(failed(error.into())),
+                // Some servers hang up without closing TLS. If the JSON is incomplete, parsing it fails.
+                Err(_) => break,
+            }
+        }
+        Ok(response)
+    }
+
+    fn unreachable(&self, reason: &str) -> RemoteError {
+        RemoteError::Unavailable(format!("{} at {} is unreachable: {reason}", self.name, self.address))
     }
 }
 
 /// Returns the JSON of a successful response, null if it is empty. An error has the strings of `secret` removed.
-pub(super) fn decode(name: &str, answer: &HttpAnswer, secret: &Value) -> Result<Value, RemoteError> {
+pub(super) fn decode(name: &str, answer: &Response, secret: &Value) -> Result<Document, RemoteError> {
+    let memory = answer.memory.budget().reserve(parsed_size(&answer.body))?;
     let json = if answer.body.is_empty() { Ok(Value::Null) } else { serde_json::from_slice(&answer.body) };
     let status = answer.status;
     if status.is_success() {
-        let broken = |_| format!("the response of {name} is not JSON of at most {MAX_RESPONSE} bytes");
-        return json.map_err(broken).map_err(RemoteError::Unavailable);
+        let invalid = |_| RemoteError::Unavailable(format!("the response of {name} is not valid JSON"));
+        return Ok(Document { json: json.map_err(invalid)?, memory: Some(Arc::new(memory)) });
     }
+
     let reason = match json {
         Ok(json) => strings(&json["errors"]).join("; "),
         Err(_) => String::from_utf8_lossy(&answer.body).into_owned(),
@@ -137,8 +195,8 @@ mod tests {
 
     fn failure(status: u16, body: &str) -> RemoteError {
         let status = StatusCode::from_u16(status).unwrap();
-        let answer =
-            HttpAnswer { status, location: None, headers: hyper::HeaderMap::new(), body: body.into() };
+        let memory = Budget::default().reserve(0).unwrap();
+        let answer = Response { status, headers: HeaderMap::new(), body: body.into(), memory };
         decode("Vault", &answer, &json!({ "data": { "password": "hunter2" } })).unwrap_err()
     }
 

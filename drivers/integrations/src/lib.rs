@@ -1,24 +1,24 @@
 //! Clients of Vault (or OpenBao) and Consul, and the timing of requests to them.
 //!
 //! A failure is either an outage, which is waited out however long it takes, or a refusal, which is retried a limited
-//! number of times. The checks of services use the same small client of [`http`] and [`tls`].
+//! number of times. Responses count against a memory [`Budget`].
 //!
 //! Must never do: know a job or a task; leave a token in an error.
 
 #![forbid(unsafe_code)]
 
+mod budget;
 mod consul;
 mod exchange;
-pub mod http;
 mod lease;
 mod pacer;
 pub mod redaction;
 mod retry;
 #[cfg(test)]
 mod tests;
-pub mod tls;
 mod vault;
 
+pub use budget::{Budget, Document, LimitError, MemoryUsage, Reservation};
 pub use consul::ConsulSettings;
 pub use consul::attributes as consul_attributes;
 pub use exchange::RemoteError;

@@ -48,7 +48,7 @@ impl Backoff {
         };
         let (count, longest) = match error {
             RemoteError::Unavailable(_) => (&mut self.outages, longest.min(MAX_OUTAGE_PAUSE)),
-            RemoteError::Refused { .. } => (&mut self.refusals, longest),
+            RemoteError::Refused { .. } | RemoteError::TooLarge(_) => (&mut self.refusals, longest),
         };
         let pause = self.policy.backoff.saturating_mul(2_u32.saturating_pow(*count));
         *count = count.saturating_add(1);

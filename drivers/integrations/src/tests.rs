@@ -1,17 +1,16 @@
 //! Requests reach Consul and Vault in the ways that their settings describe.
 
-use std::sync::Arc;
+use std::time::Duration;
 
+use connector::fixture::{Certificates, Mock, Security, is_rerun, rerun, response};
 use primitives::Secret;
-use rustls::pki_types::PrivateKeyDer;
-use rustls::server::WebPkiClientVerifier;
-use rustls::{RootCertStore, ServerConfig};
 use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, UnixListener};
-use tokio_rustls::TlsAcceptor;
 
-use super::{ConsulSettings, VaultServer, VaultSettings, consul_attributes, vault};
+use super::{
+    Budget, ConsulSettings, LimitError, RemoteError, VaultServer, VaultSettings, consul_attributes, vault,
+};
 
 /// Answers one request without a body with its own head, as a JSON string that begins with `name`.
 async fn echo(name: &str, stream: impl AsyncRead + AsyncWrite + Unpin) {
@@ -21,6 +20,14 @@ async fn echo(name: &str, stream: impl AsyncRead + AsyncWrite + Unpin) {
     let response = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}", body.len());
     stream.write_all(response.as_bytes()).await.unwrap();
     stream.flush().await.unwrap();
+}
+
+fn consul_at(address: &str) -> ConsulSettings {
+    ConsulSettings {
+        address: address.to_owned(),
+        timeout: Some(Duration::from_mins(1)),
+        ..ConsulSettings::default()
+    }
 }
 
 async fn listen() -> (TcpListener, String) {
@@ -45,43 +52,59 @@ async fn consul_is_reached_by_a_unix_socket_and_with_a_password() {
 
 #[tokio::test]
 async fn a_consul_that_verifies_its_callers_is_shown_the_certificate() {
-    let [server, client] = ["127.0.0.1", "client"]
-        .map(|name| rcgen::generate_simple_self_signed(vec![name.to_owned()]).unwrap());
-    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
-    let mut callers = RootCertStore::empty();
-    callers.add(client.cert.der().clone()).unwrap();
-    let verifier = WebPkiClientVerifier::builder_with_provider(Arc::new(callers), Arc::clone(&provider))
-        .build()
-        .unwrap();
-    let key = PrivateKeyDer::Pkcs8(server.signing_key.serialize_der().into());
-    let config = ServerConfig::builder_with_provider(provider)
-        .with_safe_default_protocol_versions()
-        .unwrap()
-        .with_client_cert_verifier(verifier)
-        .with_single_cert(vec![server.cert.der().clone()], key)
-        .unwrap();
-    let acceptor = TlsAcceptor::from(Arc::new(config));
-    let (listener, address) = listen().await;
-    tokio::spawn(async move {
-        while let Ok((stream, _)) = listener.accept().await {
-            if let Ok(stream) = acceptor.accept(stream).await {
-                echo("verified", stream).await;
-            }
-        }
-    });
-    let dir = tempfile::tempdir().unwrap();
-    let file = |name: &str, pem: String| {
-        let path = dir.path().join(name);
-        std::fs::write(&path, pem).unwrap();
-        path
-    };
-    let ca_file = Some(file("ca.pem", server.cert.pem()));
-    let unknown = ConsulSettings { address, tls: true, verify: true, ca_file, ..ConsulSettings::default() };
+    let certificates = Certificates::generate();
+    let server = Mock::server(Security::MutualTls(&certificates), |_| response(200, "7"));
+    let ca_file = Some(certificates.path("ca.pem").into());
+
+    let unknown = ConsulSettings { tls: true, verify: true, ca_file, ..consul_at(&server.address) };
     assert!(unknown.get("/v1/agent/self").await.is_err());
-    let identity = (file("cert.pem", client.cert.pem()), file("key.pem", client.signing_key.serialize_pem()));
-    let known = ConsulSettings { identity: Some(identity), ..unknown };
-    let head = known.get("/v1/agent/self").await.unwrap().to_string();
-    assert!(head.contains("verified: GET /v1/agent/self "), "{head}");
+    let known = ConsulSettings { identity: Some(certificates.identity()), ..unknown };
+    assert_eq!(known.get("/v1/agent/self").await.unwrap(), 7);
+}
+
+#[tokio::test]
+async fn both_are_reached_with_the_proxies_and_cas_of_the_process() {
+    if is_rerun() {
+        let address = "https://remote.invalid:8200".to_owned();
+        let vault = VaultServer::new(VaultSettings { address, ..VaultSettings::default() });
+        assert_eq!(
+            vault.session("", Secret::default()).request("GET", "kv/a", &Value::Null).await.unwrap(),
+            7
+        );
+        assert_eq!(consul_at("remote.invalid:8500").get("/v1/kv/a").await.unwrap(), 8);
+        return;
+    }
+    let certificates = Certificates::generate();
+    let vault = Mock::server(Security::Tls(&certificates), |_| response(200, "7"));
+    let https_proxy = Mock::proxy(Security::Plain, &vault);
+    let http_proxy = Mock::server(Security::Plain, |_| response(200, "8"));
+
+    let variables = [
+        ("HTTP_PROXY", http_proxy.address.as_str()),
+        ("HTTPS_PROXY", &https_proxy.address),
+        ("SSL_CERT_FILE", &certificates.path("ca.pem")),
+    ];
+    rerun("both_are_reached_with_the_proxies", &variables);
+    assert_eq!(https_proxy.request_lines(), ["CONNECT remote.invalid:8200"]);
+    assert_eq!(http_proxy.request_lines(), ["GET http://remote.invalid:8500/v1/kv/a"]);
+}
+
+#[tokio::test]
+async fn a_body_counts_against_the_limits_while_it_arrives() {
+    let server = Mock::server(Security::Plain, |_| response(200, &" ".repeat(17 << 20)));
+    let (consul, budget) = (consul_at(&server.address), Budget::default());
+    let failure = async || consul.query("/v1/kv/a", Duration::ZERO, &budget).await.err();
+    assert_eq!(failure().await, Some(LimitError::Response.into()));
+
+    let _other_responses = budget.reserve(127 << 20).unwrap();
+    assert_eq!(failure().await, Some(LimitError::Task.into()));
+}
+
+#[tokio::test]
+async fn a_response_that_breaks_off_after_its_head_is_an_outage() {
+    let server = Mock::server(Security::Plain, |_| "HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n".to_owned());
+    let outcome = consul_at(&server.address).get("/v1/kv/a").await;
+    assert!(matches!(outcome, Err(RemoteError::Unavailable(_))), "{outcome:?}");
 }
 
 #[tokio::test]

@@ -6,15 +6,16 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use connector::{Tls, Trust};
+use hyper::header::LOCATION;
 use hyper::{Request, StatusCode};
 use parking_lot::RwLock;
 use primitives::{Name, Secret};
 use serde_json::{Value, json};
 use url::{Position, Url};
 
-use super::exchange::{Peer, RemoteError, decode, encode_path};
-use crate::http::HttpAnswer;
-use crate::tls::{Tls, Trust};
+use super::exchange::{Peer, RemoteError, Response, decode, encode_path};
+use crate::{Budget, Document};
 
 const NAME: &str = "Vault";
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -96,7 +97,7 @@ impl VaultServer {
             Ok(status) if status["initialized"] == false => Some("Vault is not initialized".to_owned()),
             Ok(status) => (status["sealed"] == true).then(|| "Vault is sealed".to_owned()),
             Err(RemoteError::Unavailable(reason)) => Some(reason),
-            Err(RemoteError::Refused { .. }) => None,
+            Err(RemoteError::Refused { .. } | RemoteError::TooLarge(_)) => None,
         }
     }
 
@@ -107,7 +108,13 @@ impl VaultServer {
 
     /// Makes requests in a namespace with a token; both may be empty.
     pub fn session(&self, namespace: &str, token: Secret) -> Vault<'_> {
-        Vault { server: self, namespace: namespace.to_owned(), token, timeout: TIMEOUT }
+        Vault {
+            server: self,
+            namespace: namespace.to_owned(),
+            token,
+            timeout: TIMEOUT,
+            budget: Budget::default(),
+        }
     }
 }
 
@@ -117,12 +124,18 @@ pub struct Vault<'a> {
     namespace: String,
     token: Secret,
     timeout: Duration,
+    budget: Budget,
 }
 
 impl Vault<'_> {
     /// Gives up on requests sooner.
     pub fn within(self, timeout: Duration) -> Self {
         Self { timeout, ..self }
+    }
+
+    /// Charges responses to a budget.
+    pub fn with_budget(self, budget: Budget) -> Self {
+        Self { budget, ..self }
     }
 
     /// Uses another token in the same namespace.
@@ -141,23 +154,29 @@ impl Vault<'_> {
         let role = if role.is_empty() { &settings.role } else { role };
         let path = format!("auth/{}/login", settings.auth_path.trim_matches('/'));
         let body = json!({ "role": role, "jwt": identity.reveal() });
-        Ok(decode(NAME, &self.send("POST", &path, &body).await?, &body["jwt"])?["auth"].clone())
+        Ok(decode(NAME, &self.send("POST", &path, &body).await?, &body["jwt"])?.json["auth"].clone())
     }
 
     /// Makes a request to a path below `/v1/`, which may have a query.
     pub async fn request(&self, method: &str, path: &str, body: &Value) -> Result<Value, RemoteError> {
+        Ok(self.fetch(method, path, body).await?.json)
+    }
+
+    /// As [`Self::request`], for a response that is kept and goes on counting against the budget.
+    pub async fn fetch(&self, method: &str, path: &str, body: &Value) -> Result<Document, RemoteError> {
         decode(NAME, &self.send(method, path, body).await?, body)
     }
 
-    async fn send(&self, method: &str, path: &str, body: &Value) -> Result<HttpAnswer, RemoteError> {
+    async fn send(&self, method: &str, path: &str, body: &Value) -> Result<Response, RemoteError> {
         let (path, query) = path.split_at(path.find('?').unwrap_or(path.len()));
         let settings = self.server.settings();
         let url = format!("{}/v1/{}{query}", settings.address.trim_end_matches('/'), encode_path(path));
         let url =
             Url::parse(&url).map_err(|error| RemoteError::Unavailable(format!("vault.address: {error}")))?;
         let answer = self.send_to(method, &url, body).await?;
-        let location = answer.location.as_ref().filter(|_| answer.status == StatusCode::TEMPORARY_REDIRECT);
-        match location.and_then(|location| url.join(location).ok()) {
+        let location =
+            answer.headers.get(LOCATION).filter(|_| answer.status == StatusCode::TEMPORARY_REDIRECT);
+        match location.and_then(|location| url.join(location.to_str().ok()?).ok()) {
             Some(active) if [url.scheme(), "https"].contains(&active.scheme()) => {
                 self.send_to(method, &active, body).await
             }
@@ -165,11 +184,10 @@ impl Vault<'_> {
         }
     }
 
-    async fn send_to(&self, method: &str, url: &Url, body: &Value) -> Result<HttpAnswer, RemoteError> {
+    async fn send_to(&self, method: &str, url: &Url, body: &Value) -> Result<Response, RemoteError> {
         let (settings, host) = (self.server.settings(), url.host_str().unwrap_or_default());
-        let name = if settings.tls_server_name.is_empty() { host } else { &settings.tls_server_name };
         let tls = (url.scheme() == "https").then(|| Tls {
-            name: name.trim_matches(['[', ']']).to_owned(),
+            server_name: Some(settings.tls_server_name.clone()).filter(|name| !name.is_empty()),
             trust: Trust::new(
                 !settings.tls_skip_verify,
                 settings.ca_file.clone().or(settings.ca_path.clone()),
@@ -183,7 +201,8 @@ impl Vault<'_> {
             ("x-vault-namespace", &self.namespace),
             ("x-vault-request", "true"),
         ];
-        Peer { name: NAME, address: &address, tls, timeout: self.timeout }.send(request, &headers, body).await
+        let peer = Peer { name: NAME, address: &address, tls, timeout: self.timeout, budget: &self.budget };
+        peer.send(request, &headers, body).await
     }
 }
 

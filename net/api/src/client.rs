@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use bytes::{Bytes, BytesMut};
+use connector::Connector;
 use http::{HeaderMap, HeaderValue, Method, header};
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
@@ -41,6 +42,8 @@ pub struct ClientConfig {
     pub basic_auth: Option<String>,
     /// TLS files and switches.
     pub tls: TlsFiles,
+    /// The proxies and the system's CAs.
+    pub connector: Connector,
     /// The time limit for the head of an answer, on top of the wait of a blocking query.
     pub timeout: Duration,
     /// Has reads answered also while nobody leads, and remembers that; `None` leaves them refused.
@@ -48,7 +51,7 @@ pub struct ClientConfig {
 }
 
 impl ClientConfig {
-    /// Settings without token, region or TLS files; 30 s for an answer.
+    /// Settings without token, region, proxy or TLS files; 30 s for an answer.
     #[must_use]
     pub fn new(address: Address) -> ClientConfig {
         ClientConfig {
@@ -58,6 +61,7 @@ impl ClientConfig {
             token: None,
             basic_auth: None,
             tls: TlsFiles::default(),
+            connector: Connector::default(),
             timeout: Duration::from_secs(30),
             leaderless: None,
         }
@@ -139,7 +143,7 @@ impl Request {
 impl Client {
     /// Makes a client. Reads TLS files; connects with the first request.
     pub fn new(config: ClientConfig) -> Result<Client, ApiError> {
-        let transport = Transport::new(config.address.clone(), &config.tls)?;
+        let transport = Transport::new(config.address.clone(), &config.tls, &config.connector)?;
         Ok(Client { config: Arc::new(config), transport: Arc::new(transport) })
     }
 

@@ -120,6 +120,9 @@ pub enum ConnectFailure {
     /// The agent's certificate is trusted, but is for other names than the one that was asked for.
     #[error("tls: failed to verify the agent's certificate: {0}")]
     WrongName(String),
+    /// The proxy is unreachable, or refuses.
+    #[error("{0}")]
+    Proxy(String),
     /// Anything else.
     #[error("{0}")]
     Other(String),

@@ -23,6 +23,7 @@ pub use call::{
     LogQuery, LogStream, Query, StreamFrame, segment,
 };
 pub use client::{Body, Client, ClientConfig, Request, Response};
+pub use connector::Connector;
 pub use endpoint::{
     AclApi, ActionRequest, AgentApi, AllocsApi, ClientApi, CsiApi, CsiSecrets, DeploymentsApi,
     DispatchRequest, DrainSpec, EvalsApi, ExecRequest, ExplainApi, JobsApi, LockAction, MonitorQuery,

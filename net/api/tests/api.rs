@@ -255,3 +255,19 @@ async fn https_trusts_the_given_ca_only_unless_verification_is_off() {
     let misnamed = ask(&misnamed).await.unwrap_err();
     assert!(misnamed.contains("tls: failed to verify the agent's certificate"), "{misnamed}");
 }
+
+#[tokio::test]
+async fn a_web_socket_is_tunnelled_through_a_proxy() {
+    use connector::fixture::{Mock, Security};
+
+    let accepted = "HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n";
+    let agent = Mock::server(Security::Plain, |_| accepted.to_owned());
+    let proxy = Mock::proxy(Security::Plain, &agent);
+    let mut config = ClientConfig::new(Address::parse("http://remote.invalid:4646").unwrap());
+    config.connector =
+        api::Connector::from_variables(|name| (name == "HTTP_PROXY").then(|| proxy.address.clone()));
+
+    Client::new(config).unwrap().client().exec("a1", &api::ExecRequest::default()).await.unwrap();
+    assert_eq!(proxy.request_lines(), ["CONNECT remote.invalid:4646"]);
+    assert!(agent.request_lines()[0].starts_with("GET /v1/client/allocation/a1/exec?"));
+}

@@ -1,21 +1,25 @@
-//! Requests to issuers. They block, and run where that holds up nobody.
+//! Requests to issuers.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use connector::{ConnectError, Connector, Endpoint, Tls, Trust};
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::body::Bytes;
+use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST, LOCATION, USER_AGENT};
+use hyper::{Request, StatusCode};
 use serde_json::Value;
-use ureq::Agent;
-use ureq::http::StatusCode;
-use ureq::tls::{Certificate, PemItem, RootCerts, TlsConfig, parse_pem};
+use text::{percent_decode, with_causes};
+use url::{Position, Url, form_urlencoded};
 
 use crate::LoginError;
 
 /// Longest answer of an issuer, in bytes.
-pub const MAX_ANSWER: u64 = 1 << 20;
-/// Longest time that an issuer may take.
-const PATIENCE: Duration = Duration::from_secs(10);
+pub const MAX_ANSWER: usize = 1 << 20;
+const MAX_REDIRECTS: usize = 3;
+/// The timeout of a request, including its redirects.
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A request to an issuer.
 pub(crate) enum Ask {
@@ -25,18 +29,33 @@ pub(crate) enum Ask {
     Post { form: Vec<(String, String)>, basic: Option<String> },
 }
 
-/// A failed request to an issuer.
-#[derive(Debug)]
-struct Failed {
-    /// The status that the issuer answered with; none if it did not answer.
-    status: Option<StatusCode>,
-    problem: String,
+#[derive(Debug, thiserror::Error)]
+enum FetchError {
+    #[error("not a valid http:// or https:// URL")]
+    InvalidUrl,
+    #[error(transparent)]
+    Connect(#[from] ConnectError),
+    #[error("timeout: no answer within {TIMEOUT:?}")]
+    Timeout,
+    #[error("more than {MAX_REDIRECTS} redirects")]
+    TooManyRedirects,
+    #[error("answered with {0}")]
+    Status(StatusCode),
+    #[error("cannot read the answer")]
+    Body(#[source] Box<dyn std::error::Error + Send + Sync>),
+    #[error("the answer is not valid JSON")]
+    Json(#[from] serde_json::Error),
 }
 
-impl From<String> for Failed {
-    fn from(problem: String) -> Self {
-        Self { status: None, problem }
+impl FetchError {
+    fn at(&self, url: &str) -> LoginError {
+        LoginError::Issuer { url: url.to_owned(), problem: with_causes(self) }
     }
+}
+
+/// Asks an issuer for JSON. `authorities` are certificates in PEM; those of the host are used when there are none.
+pub(crate) async fn json(url: &str, authorities: &[String], ask: Ask) -> Result<Value, LoginError> {
+    json_or_status(url, authorities, ask).await?.map_err(|status| FetchError::Status(status).at(url))
 }
 
 /// Asks an issuer for JSON, and returns the status when it refuses.
@@ -45,73 +64,112 @@ pub(crate) async fn json_or_status(
     authorities: &[String],
     ask: Ask,
 ) -> Result<Result<Value, StatusCode>, LoginError> {
-    match asked(url, authorities, ask).await {
-        Ok(answer) => Ok(Ok(answer)),
-        Err(Failed { status: Some(status), .. }) => Ok(Err(status)),
-        Err(Failed { problem, .. }) => Err(LoginError::Issuer { url: url.to_owned(), problem }),
+    let pem = authorities.join("\n");
+    let tls = Tls { trust: if pem.is_empty() { Trust::System } else { Trust::Pem(pem) }, ..Tls::default() };
+
+    match tokio::time::timeout(TIMEOUT, fetch(url, &tls, ask)).await.unwrap_or(Err(FetchError::Timeout)) {
+        Ok(document) => Ok(Ok(document)),
+        Err(FetchError::Status(status)) => Ok(Err(status)),
+        Err(error) => Err(error.at(url)),
     }
 }
 
-/// Asks an issuer for JSON. `authorities` are certificates in PEM; those of the host are used when there are none.
-pub(crate) async fn json(url: &str, authorities: &[String], ask: Ask) -> Result<Value, LoginError> {
-    let answer = asked(url, authorities, ask).await;
-    answer.map_err(|Failed { problem, .. }| LoginError::Issuer { url: url.to_owned(), problem })
-}
+async fn fetch(url: &str, tls: &Tls, mut ask: Ask) -> Result<Value, FetchError> {
+    let mut url = Url::parse(url).map_err(|_| FetchError::InvalidUrl)?;
+    for _ in 0..=MAX_REDIRECTS {
+        let ("http" | "https", Some(host), Some(port)) =
+            (url.scheme(), url.host_str(), url.port_or_known_default())
+        else {
+            return Err(FetchError::InvalidUrl);
+        };
+        let server = Endpoint::Tcp(format!("{host}:{port}"));
+        let tls = (url.scheme() == "https").then_some(tls);
+        let (response, _connection) = Connector::global().send(&server, tls, request(&url, ask)?).await?;
 
-async fn asked(url: &str, authorities: &[String], ask: Ask) -> Result<Value, Failed> {
-    let (url, authorities) = (url.to_owned(), authorities.to_vec());
-    let answer = tokio::task::spawn_blocking(move || answer_of(&url, &authorities, ask)).await;
-    answer.map_err(|_| "the request was given up".to_owned())?
-}
-
-fn answer_of(url: &str, authorities: &[String], ask: Ask) -> Result<Value, Failed> {
-    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
-    let tls = TlsConfig::builder()
-        .root_certs(RootCerts::new_with_certs(&roots(url, authorities)?))
-        .unversioned_rustls_crypto_provider(provider)
-        .build();
-    let config = Agent::config_builder()
-        .timeout_global(Some(PATIENCE))
-        .http_status_as_error(false)
-        .max_redirects(3)
-        .tls_config(tls)
-        .build();
-    let agent: Agent = config.into();
-    let answer = match ask {
-        Ask::Get { bearer: None } => agent.get(url).call(),
-        Ask::Get { bearer: Some(token) } => {
-            agent.get(url).header("Authorization", format!("Bearer {token}")).call()
+        let status = response.status();
+        if status.is_success() {
+            let body = Limited::new(response.into_body(), MAX_ANSWER).collect().await;
+            return Ok(serde_json::from_slice(&body.map_err(FetchError::Body)?.to_bytes())?);
         }
-        Ask::Post { form, basic: None } => agent.post(url).send_form(form),
-        Ask::Post { form, basic: Some(user) } => agent
-            .post(url)
-            .header("Authorization", format!("Basic {}", STANDARD.encode(user)))
-            .send_form(form),
-    };
-    let mut answer = answer.map_err(|error| error.to_string())?;
-    let status = answer.status();
-    let text = answer.body_mut().with_config().limit(MAX_ANSWER).read_to_string();
-    let text = text.map_err(|error| error.to_string())?;
-    if !status.is_success() {
-        return Err(Failed { status: Some(status), problem: format!("answered with {status}") });
+
+        let location = response.headers().get(LOCATION).filter(|_| status.is_redirection());
+        let target = location.and_then(|location| url.join(location.to_str().ok()?).ok());
+        url = target.ok_or(FetchError::Status(status))?;
+        // Tokens and secrets are meant for the first URL only.
+        ask = Ask::Get { bearer: None };
     }
-    serde_json::from_str(&text).map_err(|error| format!("the answer is not valid JSON: {error}").into())
+    Err(FetchError::TooManyRedirects)
 }
 
-fn roots(url: &str, authorities: &[String]) -> Result<Vec<Certificate<'static>>, String> {
-    if !url.starts_with("https://") {
-        return Ok(Vec::new());
+fn request(url: &Url, ask: Ask) -> Result<Request<Full<Bytes>>, ConnectError> {
+    let basic_auth = |credentials: &str| format!("Basic {}", STANDARD.encode(credentials));
+    let path = &url[Position::BeforePath..Position::AfterQuery];
+    let (mut request, authorization, body) = match ask {
+        Ask::Get { bearer } => {
+            (Request::get(path), bearer.map(|token| format!("Bearer {token}")), String::new())
+        }
+        Ask::Post { form, basic } => (
+            Request::post(path).header(CONTENT_TYPE, "application/x-www-form-urlencoded"),
+            basic.as_deref().map(basic_auth),
+            form_urlencoded::Serializer::new(String::new()).extend_pairs(form).finish(),
+        ),
+    };
+
+    let from_url = || {
+        let credentials = format!("{}:{}", url.username(), url.password().unwrap_or_default());
+        percent_decode(&credentials, false).as_deref().filter(|decoded| *decoded != ":").map(basic_auth)
+    };
+    if let Some(authorization) = authorization.or_else(from_url) {
+        request = request.header(AUTHORIZATION, authorization);
     }
-    let given: Vec<u8> = authorities.join("\n").into_bytes();
-    let pem = if given.is_empty() {
-        let found = text::CA_BUNDLE_PATHS.iter().find_map(|path| std::fs::read(path).ok());
-        found.ok_or("this host has no CA certificates; give them in the configuration")?
-    } else {
-        given
-    };
-    let certificate = |item| match item {
-        Ok(PemItem::Certificate(certificate)) => Some(certificate),
-        Ok(_) | Err(_) => None,
-    };
-    Ok(parse_pem(&pem).filter_map(certificate).collect())
+
+    let host = &url[Position::BeforeHost..Position::AfterPort];
+    Ok(request.header(HOST, host).header(USER_AGENT, "nomadctl").header(ACCEPT, "*/*").body(body.into())?)
+}
+
+#[cfg(test)]
+mod tests {
+    use connector::fixture::{Certificates, Mock, Security, is_rerun, rerun, response};
+
+    use super::*;
+
+    async fn get(url: &str, authorities: &[String]) -> Result<Value, LoginError> {
+        json(url, authorities, Ask::Get { bearer: Some("hunter2".to_owned()) }).await
+    }
+
+    #[tokio::test]
+    async fn issuers_are_reached_with_the_proxy_and_cas_of_the_process() {
+        if is_rerun() {
+            return assert_eq!(get("https://remote.invalid/keys", &[]).await.unwrap(), 7);
+        }
+        let certificates = Certificates::generate();
+        let issuer = Mock::server(Security::Tls(&certificates), |_| response(200, "7"));
+        let proxy = Mock::proxy(Security::Plain, &issuer);
+
+        let variables =
+            [("HTTPS_PROXY", proxy.address.as_str()), ("SSL_CERT_FILE", &certificates.path("ca.pem"))];
+        rerun("issuers_are_reached_with_the_proxy", &variables);
+        assert_eq!(proxy.request_lines(), ["CONNECT remote.invalid:443"]);
+        assert!(issuer.requests()[0].contains("host: remote.invalid\r\n"));
+    }
+
+    #[tokio::test]
+    async fn redirects_are_limited_and_carry_no_token() {
+        let certificates = Certificates::generate();
+        let redirect = "HTTP/1.1 302 Found\r\nlocation: /next\r\n\r\n";
+        let issuer = Mock::server(Security::Tls(&certificates), |_| redirect.to_owned());
+        let ca = std::fs::read_to_string(certificates.path("ca.pem")).unwrap();
+
+        let error = get(&format!("https://{}/me", issuer.address), &[ca]).await.unwrap_err();
+        assert!(error.to_string().ends_with("more than 3 redirects"), "{error}");
+        assert_eq!(issuer.request_lines(), ["GET /me", "GET /next", "GET /next", "GET /next"]);
+        assert_eq!(issuer.requests().concat().matches("hunter2").count(), 1);
+    }
+
+    #[tokio::test]
+    async fn an_oversized_answer_is_refused() {
+        let issuer = Mock::server(Security::Plain, |_| response(200, &(" ".repeat(MAX_ANSWER) + "7")));
+        let error = get(&format!("http://{}", issuer.address), &[]).await.unwrap_err();
+        assert!(error.to_string().ends_with("length limit exceeded"), "{error}");
+    }
 }

@@ -1,7 +1,6 @@
 //! Verifying a certificate without a name.
 //!
-//! Purpose: a server that joins another one by address alone cannot know its region, so there is no name to expect;
-//! `-tls-skip-verify` does not even ask who signed.
+//! Purpose: a server that joins another one by address alone cannot know its region, so there is no name to expect.
 //! Limits: signatures of the handshake are always checked. With authorities, that one of them has signed the chain and
 //! that it is valid now; role and region are read from the certificate afterwards, and the caller decides about them.
 
@@ -16,11 +15,11 @@ use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 
 /// Accepts certificates whatever names they have.
 #[derive(Debug)]
-pub struct ChainOnly {
+pub(crate) struct ChainOnly {
     /// Authorities one of which must have signed; none accepts any certificate.
-    pub roots: Option<Arc<RootCertStore>>,
+    pub(crate) roots: Option<Arc<RootCertStore>>,
     /// The provider that verifies signatures.
-    pub provider: Arc<CryptoProvider>,
+    pub(crate) provider: Arc<CryptoProvider>,
 }
 
 /// Checks that one of the authorities has signed a chain, which is valid now, whatever its names.

@@ -33,11 +33,10 @@ mod tls;
 
 pub use admission::{AdmissionError, admit};
 pub use alpn::Alpn;
-pub use chain_only::ChainOnly;
 pub use connection::{Accepted, Connection};
 pub use endpoint::{DialError, Endpoint, EndpointConfig, Expect};
 pub use identity::{IdentityError, PeerIdentity};
-pub use pem::describe_pem_error;
+use pem::describe_pem_error;
 pub use pool::{Backoff, Pool, PoolError, Target};
 pub use protocol::{Client, Gossip, Http, Peer, Protocol, Raft};
 pub use resolve::{ResolveError, resolve, resolve_all, with_default_port, with_port};

@@ -4,7 +4,7 @@ use rustls_pki_types::pem::Error;
 
 /// Describes what is wrong with a PEM text, without quoting any of it.
 #[must_use]
-pub fn describe_pem_error(error: &Error) -> String {
+pub(crate) fn describe_pem_error(error: &Error) -> String {
     match error {
         Error::MissingSectionEnd { .. } => "it is truncated: an END line is missing".to_owned(),
         Error::IllegalSectionStart { .. } => "a BEGIN line is malformed".to_owned(),

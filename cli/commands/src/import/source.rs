@@ -4,7 +4,7 @@
 
 use std::path::PathBuf;
 
-use api::Client;
+use api::{Client, ClientConfig};
 use frontend::{CommandError, Environment, GlobalArgs};
 
 /// Beginning of the variables that say something of the other cluster: `NOMAD_FROM_TOKEN` is its `NOMAD_TOKEN`.
@@ -68,6 +68,7 @@ impl SourceArgs {
             tls_skip_verify: self.from_tls_skip_verify,
             ..GlobalArgs::default()
         };
-        GlobalArgs::connect(flags.client_config(&Environment::of(of_there))?)
+        let config = flags.client_config(&Environment::of(of_there))?;
+        GlobalArgs::connect(ClientConfig { connector: env.connector(), ..config })
     }
 }

@@ -5,7 +5,7 @@ use std::time::SystemTime;
 
 use api::{Address, Client, ClientConfig, Request};
 use frontend::subcommands::one_thread;
-use frontend::{CommandError, CommandResult, Context, Exit};
+use frontend::{CommandError, CommandResult, Context, Environment, Exit};
 use serde_json::{Value, json};
 use trust::redeem::{QUIC, Redeemed, redeem};
 use wire::ca::{CaRequest, ClusterCa, JoinToken, LeafRequest, key_and_request};
@@ -46,7 +46,7 @@ impl InitArgs {
         let has_ca_key = match &self.token {
             Some(token) => {
                 let token: JoinToken = token.parse().map_err(CommandError::because)?;
-                one_thread()?.block_on(join(&token, &dir))?;
+                one_thread()?.block_on(join(&token, &dir, context.env))?;
                 false
             }
             None => {
@@ -94,7 +94,7 @@ fn found(region: &str, dir: &Path) -> Result<(), CommandError> {
 }
 
 /// Has a key of this host certified by the server that made the token.
-async fn join(token: &JoinToken, dir: &Path) -> Result<(), CommandError> {
+async fn join(token: &JoinToken, dir: &Path, env: &Environment) -> Result<(), CommandError> {
     // Looked for first, since the token is good for one certificate.
     let files = ["ca.pem", "agent.pem", "agent-key.pem"].map(|name| path(dir, name));
     file::expect_absent(&files.each_ref().map(String::as_str))
@@ -105,7 +105,7 @@ async fn join(token: &JoinToken, dir: &Path) -> Result<(), CommandError> {
             let asked = redeem(address, token, &request).await;
             asked.map_err(|error| CommandError::failed(format!("Error asking for a certificate: {error}")))?
         }
-        None => redeem_over_http(token, &request).await?,
+        None => redeem_over_http(token, &request, env).await?,
     };
     let (certificate, ca) = (certificate.as_str(), ca.as_str());
     if !token.is_proof(&["certificate", certificate, ca], &proof) {
@@ -118,9 +118,14 @@ async fn join(token: &JoinToken, dir: &Path) -> Result<(), CommandError> {
     write(dir, "agent", certificate, &key)
 }
 
-async fn redeem_over_http(token: &JoinToken, request: &str) -> Result<Redeemed, CommandError> {
+async fn redeem_over_http(
+    token: &JoinToken,
+    request: &str,
+    env: &Environment,
+) -> Result<Redeemed, CommandError> {
     let address = Address::parse(&token.address).map_err(CommandError::because)?;
     let mut config = ClientConfig::new(address);
+    config.connector = env.connector();
     // The server proves by the token who it is; there is no certificate yet to check it with.
     config.tls.skip_verify = true;
     let client = Client::new(config).map_err(CommandError::because)?;

@@ -8,6 +8,7 @@ use std::process::{Command, Stdio};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use rustls::pki_types::CertificateDer;
 
 use crate::error::FetchError;
 use crate::source::Source;
@@ -15,6 +16,9 @@ use crate::source::Source;
 /// Characters of what `git` complains about that are passed on.
 const MAX_COMPLAINT: usize = 500;
 const KEY: &str = "ssh-key";
+const CA_BUNDLE: &str = "ca-bundle.pem";
+/// Bytes that make a line of 64 characters in PEM.
+const PEM_LINE: usize = 48;
 
 /// Clones a repository, at the commit, branch or tag `ref`, with its submodules.
 pub(super) fn clone(source: &Source, to: &Path) -> Result<(), FetchError> {
@@ -55,6 +59,17 @@ pub(super) fn clone(source: &Source, to: &Path) -> Result<(), FetchError> {
     Ok(())
 }
 
+/// Makes later clones trust these CAs. `git` itself ignores `SSL_CERT_FILE`, and could not read that file here.
+pub(super) fn write_ca_bundle(cas: &[CertificateDer<'_>]) -> Result<(), FetchError> {
+    let mut pem = String::new();
+    for der in cas {
+        pem.push_str("-----BEGIN CERTIFICATE-----\n");
+        pem.extend(der.chunks(PEM_LINE).map(|line| STANDARD.encode(line) + "\n"));
+        pem.push_str("-----END CERTIFICATE-----\n");
+    }
+    fs::write(CA_BUNDLE, pem).map_err(FetchError::io("cannot write the CA certificates"))
+}
+
 fn write_key(key: &str) -> Result<(), FetchError> {
     let key = STANDARD.decode(key).map_err(|_| FetchError::Unusable("sshkey is not base64".to_owned()))?;
     let file = fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(KEY);
@@ -66,6 +81,9 @@ fn run(args: &[&str], with_key: bool) -> Result<(), FetchError> {
     let mut command = Command::new("git");
     command.args(args).env("HOME", &here).env("TMPDIR", &here);
     command.env("GIT_TERMINAL_PROMPT", "0").env("GIT_ALLOW_PROTOCOL", "http:https:ssh:git");
+    if Path::new(CA_BUNDLE).exists() && std::env::var_os("GIT_SSL_CAINFO").is_none() {
+        command.env("GIT_SSL_CAINFO", here.join(CA_BUNDLE));
+    }
     let key = if with_key {
         format!(" -i {} -o IdentitiesOnly=yes", here.join(KEY).display())
     } else {

@@ -9,8 +9,9 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use rustls::pki_types::CertificateDer;
 use ureq::config::RedirectAuthHeaders;
-use ureq::tls::{Certificate, PemItem, RootCerts, TlsConfig, parse_pem};
+use ureq::tls::{Certificate, RootCerts, TlsConfig};
 use ureq::{Agent, Body};
 
 use crate::error::FetchError;
@@ -23,23 +24,18 @@ pub(super) const NOT_FOUND: &str = "bad response code: 404";
 /// Longest text that is read into memory, such as a list of checksums.
 const MAX_TEXT: u64 = 4 << 20;
 
-/// Returns the file with the authorities that this host trusts; `None` where there is none.
-#[must_use]
-pub fn trust_bundle() -> Option<&'static Path> {
-    text::CA_BUNDLE_PATHS.iter().map(Path::new).find(|path| path.exists())
-}
-
 /// Makes requests.
 pub(super) struct Http {
     agent: Agent,
 }
 
 impl Http {
-    pub(super) fn new(request: &Request, timeout: Duration) -> Self {
+    pub(super) fn new(request: &Request, timeout: Duration, cas: &[CertificateDer<'_>]) -> Self {
+        let cas: Vec<_> = cas.iter().map(|der| Certificate::from_der(der).to_owned()).collect();
         let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
         let tls = TlsConfig::builder()
             .disable_verification(request.insecure)
-            .root_certs(RootCerts::new_with_certs(&trusted()))
+            .root_certs(RootCerts::new_with_certs(&cas))
             .unversioned_rustls_crypto_provider(provider)
             .build();
         let config = Agent::config_builder()
@@ -121,13 +117,4 @@ impl Http {
         }
         Ok(response.into_body())
     }
-}
-
-fn trusted() -> Vec<Certificate<'static>> {
-    let Some(bundle) = trust_bundle().and_then(|path| std::fs::read(path).ok()) else { return Vec::new() };
-    let certificate = |item| match item {
-        Ok(PemItem::Certificate(certificate)) => Some(certificate),
-        _ => None,
-    };
-    parse_pem(&bundle).filter_map(certificate).collect()
 }

@@ -18,8 +18,9 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
+use connector::CaLocations;
 use http::Http;
-pub use http::trust_bundle;
+use rustls::pki_types::CertificateDer;
 
 use crate::error::FetchError;
 use crate::request::{Limits, Mode, Request};
@@ -49,10 +50,13 @@ pub(crate) const fn timeout(source: &Source, limits: &Limits) -> Duration {
 }
 
 /// Gets a source into the working directory.
-pub(crate) fn run(request: &Request, source: &Source) -> Result<(), FetchError> {
+pub(crate) fn run(request: &Request, source: &Source, cas: &[CertificateDer<'_>]) -> Result<(), FetchError> {
     let made = || FetchError::io("cannot write to the staging directory");
     fs::create_dir(RESULT).map_err(made())?;
-    let http = Http::new(request, timeout(source, &request.limits));
+    let http = Http::new(request, timeout(source, &request.limits), cas);
+    if matches!(source.getter, Getter::Git) && request.ca_locations != CaLocations::default() {
+        git::write_ca_bundle(cas)?;
+    }
     let brought = bring(request, source, &http)?;
     let is_file = match brought {
         Brought::File => {

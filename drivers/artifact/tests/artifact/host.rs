@@ -27,6 +27,7 @@ impl Host {
             unconfined: false,
             extra_paths: Vec::new(),
             environment: Vec::new(),
+            ca_locations: connector::CaLocations::default(),
         };
         Self { dir, getter }
     }

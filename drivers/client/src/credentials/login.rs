@@ -103,10 +103,10 @@ impl Login<'_> {
                     Some(general) => pacer.report_outage(general),
                     None => waiting(own).await,
                 },
-                RemoteError::Refused { .. } if backoff.is_exhausted() => {
+                RemoteError::Refused { .. } | RemoteError::TooLarge(_) if backoff.is_exhausted() => {
                     return Err(CredentialError::Login(server, error));
                 }
-                RemoteError::Refused { .. } => {}
+                RemoteError::Refused { .. } | RemoteError::TooLarge(_) => {}
             }
             tokio::time::sleep(pause).await;
         }

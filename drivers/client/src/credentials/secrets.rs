@@ -116,7 +116,7 @@ async fn from_vault(
     let (mut backoff, mut told) = (Backoff::new(shared.config.templates.vault_retry), None);
     let response = loop {
         let error = match read_secret(shared, &access, &query).await {
-            Ok(response) => break response,
+            Ok(response) => break response.json,
             Err(error) => error,
         };
         let pause = backoff.failed(&error);

@@ -6,10 +6,10 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use executor::chain;
 use integrations::{Backoff, Lease, RemoteError, VaultServer, chance};
 use model::{CONSUL_IDENTITY, Task};
 use serde_json::Value;
+use text::with_causes;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::identities::{CredentialError, write_tokens};
@@ -66,7 +66,7 @@ pub(crate) fn resume(shared: &Arc<Shared>, context: &Arc<AllocContext>, notes: &
     if block.is_some_and(|block| !block.allow_token_expiration) {
         let access = context.access(&shared.db, notes.task());
         let work = keep_valid(Arc::clone(shared), Arc::clone(context), notes.clone(), Arc::clone(&access));
-        access.renewer.lock().get_or_insert_with(|| Background::spawn(Box::pin(work)));
+        access.renewer.lock().get_or_insert_with(|| Background::spawn(work));
     }
 }
 
@@ -82,7 +82,7 @@ async fn keep_valid(shared: Arc<Shared>, context: Arc<AllocContext>, notes: Note
         let token = loop {
             let problem = match login.vault(block).await {
                 Ok(token) => break token,
-                Err(error) => chain(&error),
+                Err(error) => with_causes(&error),
             };
             if problem != told {
                 notes.hook("Vault", format!("Waiting for a Vault token: {problem}")).await;
@@ -91,7 +91,7 @@ async fn keep_valid(shared: Arc<Shared>, context: Arc<AllocContext>, notes: Note
             sleep(RELOGIN.mul_f64(1.0 + chance())).await;
         };
         if let Err(error) = write_files(&login, task, &access, Some(token.clone())).await {
-            notes.hook("Vault", chain(&error)).await;
+            notes.hook("Vault", with_causes(&error)).await;
         }
         replace(&access, token);
         // The log says why if it cannot be recorded; only a restart of the agent would then lose it.
@@ -119,7 +119,7 @@ async fn renew(server: &VaultServer, access: &Access, next_check: &mut Instant) 
                 backoff.reset();
                 lease.renewed(now, &response["auth"], chance())
             }
-            Err(outage @ RemoteError::Unavailable(_)) => {
+            Err(outage @ (RemoteError::Unavailable(_) | RemoteError::TooLarge(_))) => {
                 lease.postponed(clock::now(), backoff.failed(&outage))
             }
             // A task that restarts meanwhile must not start with it.

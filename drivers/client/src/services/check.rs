@@ -4,17 +4,16 @@
 
 use std::time::Duration;
 
+use connector::{ConnectError, Tls};
 use hyper::StatusCode;
-use integrations::http::{self, AskError};
-use integrations::tls::Tls;
 use model::{AllocId, Name};
 use text::with_causes;
 use tokio::net::TcpStream;
 
 use super::digest::digest;
-use super::grpc;
 use super::redirect::Step;
 use super::script::{self, Script};
+use super::{grpc, http};
 use crate::shared::Shared;
 
 /// Bytes of an answer that are kept.
@@ -165,7 +164,7 @@ async fn ask_for(kind: &CheckKind) -> Outcome {
     }
 }
 
-async fn ask(kind: &CheckKind, address: &str) -> Result<Outcome, AskError> {
+async fn ask(kind: &CheckKind, address: &str) -> Result<Outcome, ConnectError> {
     let CheckKind::Http { method, path, headers, body, tls, warning_passes, .. } = kind else {
         return Ok(Outcome::failed("not an HTTP check".to_owned()));
     };

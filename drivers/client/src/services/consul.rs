@@ -340,7 +340,7 @@ async fn look(
             match shared.consul.tokens.session(settings, &id).get(&path).await {
                 Ok(_) => found.push(id),
                 Err(RemoteError::Refused { .. }) => {}
-                Err(outage @ RemoteError::Unavailable(_)) => return Err(outage),
+                Err(outage @ (RemoteError::Unavailable(_) | RemoteError::TooLarge(_))) => return Err(outage),
             }
         }
     }

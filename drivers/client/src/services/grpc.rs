@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ::grpc::{Channel, Code, Status, health};
-use integrations::tls::{self, Tls};
+use connector::{ConnectError, Connector, Endpoint, Stream, Tls};
 
 /// The check's own timeout ends the call sooner.
 const LONGEST: Duration = Duration::from_secs(3600);
@@ -16,7 +16,7 @@ pub(super) async fn ask(address: &str, service: &str, tls: Option<&Tls>) -> Resu
     let channel = match tls {
         None => Channel::tcp(address).await?,
         Some(tls) => {
-            let stream = tls::connect(address, tls, "h2").await;
+            let stream = connect_tls(address, tls).await;
             let stream =
                 stream.map_err(|error| Status::new(Code::Unavailable, format!("cannot connect: {error}")))?;
             Channel::over(stream, &format!("https://{address}")).await?
@@ -28,6 +28,12 @@ pub(super) async fn ask(address: &str, service: &str, tls: Option<&Tls>) -> Resu
         Ok(status) => Some(format!("the service says {status}, not SERVING")),
         Err(Status { code, message, .. }) => Some(format!("status {}: {message}", code as u8)),
     })
+}
+
+async fn connect_tls(address: &str, tls: &Tls) -> Result<Box<dyn Stream>, ConnectError> {
+    let connector = Connector::global().without_proxies();
+    let tls = connector.load_tls(tls).await?.for_http2();
+    connector.connect(&Endpoint::Tcp(address.to_owned()), Some(&tls)).await
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ pub(crate) mod consul;
 mod consul_format;
 mod digest;
 mod grpc;
+mod http;
 mod offer;
 mod redirect;
 mod registration;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
+use connector::{Tls, Trust};
 use driver::DriverNetwork;
-use integrations::tls::{Tls, Trust};
 use lifecycle::offer::{CheckRestartRules, CheckRules, Offer};
 use model::document::GoMap;
 use model::{
@@ -451,8 +451,8 @@ impl Owned<'_> {
     fn tls(&self, check: &Check, host: String) -> Tls {
         let name = self.scope.text(&check.tls_server_name);
         Tls {
-            name: if name.is_empty() { host } else { name },
-            trust: if check.tls_skip_verify { Trust::Anybody } else { Trust::Host },
+            server_name: Some(if name.is_empty() { host } else { name }),
+            trust: if check.tls_skip_verify { Trust::Unverified } else { Trust::System },
             identity: None,
         }
     }

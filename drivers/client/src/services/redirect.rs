@@ -1,11 +1,12 @@
 //! One request on the way to the answer of an HTTP check, and the next one when it is sent elsewhere.
 
+use connector::{ConnectError, Tls};
 use http_body_util::Full;
 use hyper::body::Bytes;
 use hyper::{Request, StatusCode};
-use integrations::http::{AskError, HttpAnswer};
-use integrations::tls::Tls;
 use url::Url;
+
+use super::http::HttpAnswer;
 
 /// One request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,7 +24,7 @@ pub(super) struct Step {
 
 impl Step {
     /// The request as it is sent.
-    pub(super) fn request(&self) -> Result<Request<Full<Bytes>>, AskError> {
+    pub(super) fn request(&self) -> Result<Request<Full<Bytes>>, ConnectError> {
         let mut request = Request::builder().method(self.method.as_str()).uri(self.path.as_str());
         if !self.headers.iter().any(|(name, _)| name.eq_ignore_ascii_case("host")) {
             request = request.header("host", &self.address);
@@ -56,9 +57,8 @@ impl Step {
             // What is meant for one host is no other's business.
             let secret = ["authorization", "cookie", "host"];
             next.headers.retain(|(name, _)| !secret.iter().any(|secret| name.eq_ignore_ascii_case(secret)));
-            let name = host.trim_matches(['[', ']']).to_owned();
             let known = self.tls.clone().unwrap_or_default();
-            next.tls = is_secure.then_some(Tls { name, ..known });
+            next.tls = is_secure.then_some(Tls { server_name: Some(host), ..known });
         }
         if !again && self.method != "HEAD" {
             "GET".clone_into(&mut next.method);
@@ -88,14 +88,9 @@ mod tests {
             body: "body".to_owned(),
         };
         let after = |status, location: &str| {
-            let answer = HttpAnswer {
-                headers: hyper::HeaderMap::new(),
-                status,
-                location: Some(location.to_owned()),
-                body: Vec::new(),
-            };
+            let answer = HttpAnswer { status, location: Some(location.to_owned()), body: Vec::new() };
             let next = step.after(&answer)?;
-            let tls = next.tls.map(|tls| tls.name).unwrap_or_default();
+            let tls = next.tls.and_then(|tls| tls.server_name).unwrap_or_default();
             Some(format!("{} {}{} {} {tls}", next.method, next.address, next.path, next.headers.len()))
         };
         for (location, next) in [

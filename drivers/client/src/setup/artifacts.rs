@@ -71,6 +71,7 @@ fn getter(shared: &Shared) -> Getter {
         unconfined: settings.unconfined,
         extra_paths: settings.extra_paths.clone(),
         environment: settings.environment.clone(),
+        ca_locations: connector::Connector::global().ca_locations().clone(),
     }
 }
 

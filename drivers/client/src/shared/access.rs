@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use integrations::{Lease, Vault, VaultServer};
+use integrations::{Lease, MemoryUsage, Reservation, Vault, VaultServer};
 use model::{AllocId, Secret, Task};
 use parking_lot::Mutex;
 use render::{Need, NeedValue};
@@ -20,6 +20,8 @@ use crate::state_db::StateDb;
 pub(crate) struct Access {
     /// The watchers of the data that its templates read.
     pub(crate) watchers: Watchers,
+    /// The memory of what it has read from Consul and Vault.
+    pub(crate) response_memory: MemoryUsage,
     /// Notified when Vault denies a request: the token may have been revoked.
     pub(crate) denied: Notify,
     /// The last rendered lists of services that have the task's own allocation in them.
@@ -57,7 +59,10 @@ pub(crate) struct VaultToken {
 /// A response of Vault with its schedule.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Issued {
-    pub(crate) response: serde_json::Value,
+    pub(crate) response: Arc<serde_json::Value>,
+    /// Covers the response, unless an earlier agent received it.
+    #[serde(skip)]
+    pub(crate) memory: Option<Arc<Reservation>>,
     pub(crate) lease: Lease,
 }
 
@@ -67,6 +72,7 @@ impl Access {
         let key = format!("{alloc}/{task}");
         Arc::new(Self {
             watchers: Watchers::default(),
+            response_memory: MemoryUsage::default(),
             denied: Notify::new(),
             own_services: tokio::sync::Mutex::default(),
             renewer: Mutex::default(),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use integrations::Pacer;
+use integrations::{MemoryUsage, Pacer};
 use tokio::sync::Semaphore;
 
 use super::chores::Chores;
@@ -25,6 +25,8 @@ pub(crate) struct Throttles {
     /// Allocations whose data is being packed.
     pub(crate) packing: Arc<Semaphore>,
     pub(crate) rendering: RenderBudget,
+    /// The memory of what all tasks have read from Consul and Vault.
+    pub(crate) response_memory: MemoryUsage,
     pub(super) blocking: Semaphore,
     pub(super) chores: Chores,
 }
@@ -37,6 +39,7 @@ impl Default for Throttles {
             vault_reads: Semaphore::new(VAULT_READS),
             packing: Arc::new(Semaphore::new(PACKING)),
             rendering: RenderBudget::default(),
+            response_memory: MemoryUsage::default(),
             blocking: Semaphore::new(BLOCKING),
             chores: Chores::default(),
         }

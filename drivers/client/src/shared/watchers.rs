@@ -1,8 +1,9 @@
 //! The table of a task's watchers of Consul and Vault, with their last answers.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use integrations::RemoteError;
+use integrations::{LimitError, RemoteError, Reservation};
 use render::{Need, NeedValue, VaultOperation};
 use tokio::sync::watch;
 
@@ -23,8 +24,20 @@ pub(crate) struct Table {
 pub(crate) struct Entry {
     /// None until the first attempt has ended.
     pub(crate) answer: Option<NeedValue>,
+    /// Covers the answer.
+    pub(crate) memory: Option<Arc<Reservation>>,
     pub(crate) problem: Option<Problem>,
     pub(crate) watcher: Background,
+}
+
+impl Entry {
+    /// Returns the memory limit that the last response exceeded.
+    pub(crate) fn exceeded_limit(&self) -> Option<LimitError> {
+        match self.problem.as_ref()?.error {
+            RemoteError::TooLarge(limit) => Some(limit),
+            RemoteError::Unavailable(_) | RemoteError::Refused { .. } => None,
+        }
+    }
 }
 
 /// The reason why a need has no answer, or a stale one.

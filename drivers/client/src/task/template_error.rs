@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use integrations::LimitError;
 use model::lookup::MAX_QUESTIONS;
 use render::ProcessError;
 
@@ -46,6 +47,9 @@ pub(crate) enum TemplateError {
     /// The large templates of all tasks together take too much of the agent's memory.
     #[error("large templates on this node exceed the memory limit of {} MiB", MAX_NODE_BYTES >> 20)]
     NodeMemory,
+    /// The response to the named query of Consul or Vault does not fit into memory.
+    #[error("{0}")]
+    ResponseTooLarge(String, #[source] LimitError),
     /// It reads a file that cannot come to be.
     #[error("there is no file {0:?} in the task's directory, and templates read no others")]
     NotOurs(String),
@@ -79,6 +83,13 @@ pub(crate) enum TemplateError {
 impl TemplateError {
     /// Whether the cause lies with the host, so that another attempt may succeed.
     pub(crate) const fn is_recoverable(&self) -> bool {
-        matches!(self, Self::Write { .. } | Self::Renderer(_) | Self::NodeMemory | Self::ShuttingDown)
+        matches!(
+            self,
+            Self::Write { .. }
+                | Self::Renderer(_)
+                | Self::NodeMemory
+                | Self::ResponseTooLarge(_, LimitError::Node)
+                | Self::ShuttingDown
+        )
     }
 }

@@ -4,12 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use integrations::Reservation;
 use model::lookup::{Finding, FoundService, LookUp, MAX_QUESTIONS, Question};
 use model::{Name, SERVICE_ID_PREFIX};
 use parking_lot::Mutex;
 use render::{Instance, NamespacedName, Need, NeedValue, ServiceName, VariableName};
 use tokio::sync::OwnedSemaphorePermit;
 
+use super::missing::without_secrets;
 use super::pass::LastPass;
 use super::plan::Plan;
 use crate::shared::Shared;
@@ -17,7 +19,7 @@ use crate::shared::access::Access;
 use crate::shared::render_budget::MAX_TASK_FILES;
 use crate::shared::watchers::{Problem, certificate_file};
 use crate::task::{AllocContext, TemplateError, ask};
-use crate::watchers::{self, is_watched};
+use crate::watchers::{self, OverLimit, is_watched};
 
 /// The interval at which files are checked.
 const FILES_EVERY: Duration = Duration::from_secs(1);
@@ -39,6 +41,8 @@ pub(super) struct TemplateData {
     pub(super) last_pass: LastPass,
     /// Covers the files among the answers.
     file_memory: Mutex<Option<OwnedSemaphorePermit>>,
+    /// Covers the watchers' answers, which they may have replaced since.
+    response_memory: Vec<Arc<Reservation>>,
 }
 
 impl TemplateData {
@@ -53,6 +57,7 @@ impl TemplateData {
             pinned: BTreeMap::new(),
             last_pass: LastPass::default(),
             file_memory: Mutex::default(),
+            response_memory: Vec::new(),
         }
     }
 
@@ -121,11 +126,15 @@ impl TemplateData {
         };
         let rendered = self.certificate_files(shared, plan, needs).await;
         let watched = watchers::observe(shared, &self.access, needs, &rendered).await;
+        let watched = watched.map_err(|OverLimit { need, limit }| {
+            TemplateError::ResponseTooLarge(without_secrets(&self.answers, &need.to_string()), limit)
+        })?;
         answers.extend(watched.answers);
         answers.extend(self.pinned.clone());
         // All at once: who gives up while this waits knows what it knew before.
         (self.answers, self.index) = (Arc::new(answers), index);
         (self.problems, self.version) = (watched.problems, watched.version);
+        self.response_memory = watched.memory;
         Ok(())
     }
 
@@ -152,7 +161,12 @@ impl TemplateData {
         plan: &Arc<Plan>,
         needs: &BTreeSet<Need>,
     ) -> BTreeMap<Need, String> {
-        let is_new = |need: &&Need| certificate_file(need).is_some() && !self.answers.contains_key(need);
+        // Only the first need of a file can use it, and a template may have thousands.
+        let mut files = BTreeSet::new();
+        let is_new = |need: &&Need| {
+            !self.answers.contains_key(need)
+                && certificate_file(need).is_some_and(|file| files.insert(file.to_owned()))
+        };
         let (new, plan): (Vec<Need>, _) = (needs.iter().filter(is_new).cloned().collect(), Arc::clone(plan));
         if new.is_empty() {
             return BTreeMap::new();

@@ -33,8 +33,9 @@ impl Missing {
         {
             if problem.is_final {
                 let mut error = problem.error.clone();
-                let (RemoteError::Unavailable(message) | RemoteError::Refused { message, .. }) = &mut error;
-                *message = without_secrets(&answers, message);
+                if let RemoteError::Unavailable(message) | RemoteError::Refused { message, .. } = &mut error {
+                    *message = without_secrets(&answers, message);
+                }
                 return Err(TemplateError::Exhausted(without_secrets(&answers, &need.to_string()), error));
             }
             needs.insert(need);

@@ -44,7 +44,8 @@ pub(super) fn from_text(text: &str, common_name: Option<&str>) -> Option<Issued>
     let since = Timestamp(Nanos::from_secs(i64::from(u32::try_from(*start).ok()?)).0);
     let issuer = chain.first().cloned().unwrap_or_default();
     Some(Issued {
-        response: json!({ "Cert": leaf, "Key": key, "CA": issuer, "CAChain": chain }),
+        response: json!({ "Cert": leaf, "Key": key, "CA": issuer, "CAChain": chain }).into(),
+        memory: None,
         lease: Lease::fixed(since, u64::try_from(end - start).ok()?, chance()),
     })
 }

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use integrations::{Backoff, ConsulSettings, RemoteError, chance, encode_path};
+use integrations::{Backoff, Budget, ConsulSettings, Document, RemoteError, chance, encode_path};
 use render::{ConsulEndpoint, ConsulQuery};
 use serde_json::Value;
 use text::percent_encode;
 
-use super::Watcher;
+use super::{Watcher, budget};
 use crate::TemplateSettings;
 
 /// Shortest time between two queries.
@@ -23,10 +23,11 @@ pub(super) async fn watch(watcher: &Watcher, query: &ConsulQuery) {
     let own = watcher.access.get(|tokens| tokens.consul.clone());
     let token = own.or_else(|| settings.use_client_consul_token.then(|| agent.token.clone()));
     let consul = agent.with_token(token.unwrap_or_default());
+    let budget = budget(&watcher.shared, &watcher.access);
     let (mut backoff, mut index) = (Backoff::new(settings.consul_retry), 0);
     loop {
         let fetched = match path(&watcher.shared, &consul, query).await {
-            Ok(path) => fetch(&consul, settings, &path, index).await,
+            Ok(path) => fetch(&consul, settings, &path, index, &budget).await,
             Err(error) => Err(error),
         };
         match fetched {
@@ -34,9 +35,9 @@ pub(super) async fn watch(watcher: &Watcher, query: &ConsulQuery) {
             Ok((_, Some(newest))) if newest < index => index = 0,
             Ok((mut response, newest)) => {
                 if query.endpoint == ConsulEndpoint::ReachableDatacenters {
-                    response = reachable(&consul, &response).await;
+                    response.json = reachable(&consul, &response.json, &budget).await;
                 }
-                watcher.publish(response);
+                watcher.publish(response.json.into(), response.memory);
                 backoff.reset();
                 match newest {
                     Some(newest) => index = newest,
@@ -58,13 +59,15 @@ async fn fetch(
     settings: &TemplateSettings,
     path: &str,
     index: u64,
-) -> Result<(Value, Option<u64>), RemoteError> {
+    budget: &Budget,
+) -> Result<(Document, Option<u64>), RemoteError> {
     let wait = if index == 0 { Duration::ZERO } else { settings.block_query_wait };
     let stale = if settings.max_stale.is_zero() { "" } else { "&stale" };
-    let mut found =
-        consul.query(&format!("{path}index={index}&wait={}ms{stale}", wait.as_millis()), wait).await?;
+    let mut found = consul
+        .query(&format!("{path}index={index}&wait={}ms{stale}", wait.as_millis()), wait, budget)
+        .await?;
     if found.staleness > settings.max_stale {
-        found = consul.query(path, Duration::ZERO).await?;
+        found = consul.query(path, Duration::ZERO, budget).await?;
     }
     Ok((found.body, found.index.map(|index| index.max(1))))
 }
@@ -103,11 +106,11 @@ async fn path(
     Ok(format!("/v1/{endpoint}{}?{recurse}{parameters}", encode_path(&name)))
 }
 
-async fn reachable(consul: &ConsulSettings, datacenters: &Value) -> Value {
+async fn reachable(consul: &ConsulSettings, datacenters: &Value, budget: &Budget) -> Value {
     let mut reachable = Vec::new();
     for name in datacenters.as_array().map_or(&[][..], Vec::as_slice) {
         let path = format!("/v1/catalog/services?dc={}", percent_encode(name.as_str().unwrap_or_default()));
-        if consul.get(&path).await.is_ok() {
+        if let Ok(_) | Err(RemoteError::TooLarge(_)) = consul.query(&path, Duration::ZERO, budget).await {
             reachable.push(name.clone());
         }
     }

@@ -14,7 +14,7 @@ pub(super) async fn versioned_path(
         Ok(mount) => mount,
         // Without the right to ask, the path is taken as it is.
         Err(RemoteError::Refused { .. }) => return Ok(None),
-        Err(outage @ RemoteError::Unavailable(_)) => return Err(outage),
+        Err(error @ (RemoteError::Unavailable(_) | RemoteError::TooLarge(_))) => return Err(error),
     };
     let mount = &mount["data"];
     let is_versioned = mount["type"] == "kv" && mount["options"]["version"] == "2";

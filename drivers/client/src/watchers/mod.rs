@@ -1,17 +1,19 @@
 //! Watchers of what a task's templates read from Consul and Vault: one for each distinct need, shared by all templates.
 //!
 //! A watcher keeps its last response when a request fails, so that an outage changes no file. Limits: [`MAX_WATCHERS`]
-//! for a task.
+//! for a task; their responses count against a memory [`Budget`].
 
 mod certificate;
 mod consul;
 mod kv;
+#[cfg(test)]
+mod tests;
 mod vault;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use integrations::{Backoff, RemoteError};
+use integrations::{Backoff, Budget, LimitError, RemoteError, Reservation};
 use render::{Need, NeedValue};
 use serde_json::Value;
 pub(crate) use vault::read as read_secret;
@@ -29,6 +31,14 @@ pub(crate) struct Snapshot {
     pub(crate) answers: BTreeMap<Need, NeedValue>,
     pub(crate) problems: BTreeMap<Need, Problem>,
     pub(crate) version: u64,
+    /// Covers the answers.
+    pub(crate) memory: Vec<Arc<Reservation>>,
+}
+
+/// A need whose response has exceeded a memory limit.
+pub(crate) struct OverLimit {
+    pub(crate) need: Need,
+    pub(crate) limit: LimitError,
 }
 
 /// Whether a need is answered by a watcher.
@@ -43,7 +53,7 @@ pub(crate) async fn observe(
     access: &Arc<Access>,
     needs: &BTreeSet<Need>,
     rendered: &BTreeMap<Need, String>,
-) -> Snapshot {
+) -> Result<Snapshot, OverLimit> {
     let mut snapshot = Snapshot::default();
     access.watchers.0.send_if_modified(|table| {
         for need in needs.iter().filter(|need| is_watched(need)) {
@@ -61,28 +71,52 @@ pub(crate) async fn observe(
             let existing = rendered.get(need).filter(is_first).cloned();
             let watcher =
                 Watcher { shared: Arc::clone(shared), access: Arc::clone(access), need: need.clone() };
-            let watcher = Background::spawn(Box::pin(watcher.run(existing)));
-            table.entries.insert(need.clone(), Entry { answer: None, problem: None, watcher });
+            let watcher = Background::spawn(watcher.run(existing));
+            table.entries.insert(need.clone(), Entry { answer: None, memory: None, problem: None, watcher });
         }
         false
     });
     let attempted = |table: &Table| {
         needs.iter().filter_map(|need| table.entries.get(need)).all(|entry| entry.answer.is_some())
     };
+    let mut over_limit = None;
     if let Ok(table) = access.watchers.0.subscribe().wait_for(attempted).await {
         snapshot.version = table.version;
         for (need, entry) in &table.entries {
             snapshot.answers.extend(entry.answer.clone().map(|answer| (need.clone(), answer)));
             snapshot.problems.extend(entry.problem.clone().map(|problem| (need.clone(), problem)));
+            snapshot.memory.extend(entry.memory.clone());
+            if let Some(limit) = entry.exceeded_limit() {
+                over_limit = Some(OverLimit { need: need.clone(), limit });
+            }
         }
     }
-    snapshot
+
+    let Some(over_limit) = over_limit else { return Ok(snapshot) };
+    release_memory(access);
+    Err(over_limit)
+}
+
+/// Stops the watchers of a task that is over a limit, so that its next attempt fetches only what it still needs. Those
+/// of secrets that fit stay, since they renew leases.
+fn release_memory(access: &Access) {
+    access.watchers.0.send_if_modified(|table| {
+        table
+            .entries
+            .retain(|need, entry| matches!(need, Need::Vault(_)) && entry.exceeded_limit().is_none());
+        false
+    });
+}
+
+fn budget(shared: &Shared, access: &Access) -> Budget {
+    Budget { task: access.response_memory.clone(), node: shared.throttles.response_memory.clone() }
 }
 
 /// Goes on renewing the leases of an earlier agent. That cannot wait for a rendering, which may be held up by an outage
 /// of something else.
 pub(crate) async fn resume(shared: &Arc<Shared>, access: &Arc<Access>) {
-    observe(shared, access, &vault::recorded(access), &BTreeMap::new()).await;
+    // The next rendering reports an exceeded limit.
+    let _ = observe(shared, access, &vault::recorded(access), &BTreeMap::new()).await;
 }
 
 /// Returns the reason why a need cannot be watched, if any.
@@ -143,10 +177,15 @@ impl Watcher {
         });
     }
 
-    fn publish(&self, response: Value) {
-        let answer = NeedValue::Json(Arc::new(response));
+    fn publish(&self, response: Arc<Value>, memory: Option<Arc<Reservation>>) {
+        let answer = Some(NeedValue::Json(response));
         self.update(|entry| {
-            entry.problem.take().is_some() | (entry.answer.replace(answer.clone()) != Some(answer))
+            // An equal answer is dropped, so that the task's snapshot goes on sharing the old one.
+            let is_new = entry.answer != answer;
+            if is_new {
+                (entry.answer, entry.memory) = (answer, memory);
+            }
+            entry.problem.take().is_some() || is_new
         });
     }
 
@@ -154,7 +193,9 @@ impl Watcher {
     async fn failed(&self, backoff: &mut Backoff, error: RemoteError) {
         let pause = backoff.failed(&error);
         let problem = Problem { error, is_final: backoff.is_exhausted() };
-        let kind = |problem: &Problem| (problem.error.status(), problem.is_final);
+        let kind = |problem: &Problem| {
+            (std::mem::discriminant(&problem.error), problem.error.status(), problem.is_final)
+        };
         self.update(|entry| {
             entry.answer.get_or_insert(NeedValue::Missing);
             let is_new = entry.problem.as_ref().map(kind) != Some(kind(&problem));

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use hyper::StatusCode;
-use integrations::{Backoff, Lease, RemoteError, Vault, chance};
+use integrations::{Backoff, Document, Lease, RemoteError, Vault, chance};
 use model::Secret;
 use render::{Need, VaultOperation, VaultQuery};
 use serde_json::{Value, json};
 
 use super::kv::versioned_path;
-use super::{Watcher, certificate};
+use super::{Watcher, budget, certificate};
 use crate::clock;
 use crate::shared::Shared;
 use crate::shared::access::{Access, Issued};
@@ -36,7 +36,7 @@ pub(super) async fn watch(watcher: &Watcher, query: &VaultQuery, rendered: Optio
             Ok(issued) => {
                 backoff.reset();
                 record(watcher, query, &issued).await;
-                watcher.publish(issued.response.clone());
+                watcher.publish(issued.response.clone(), issued.memory.clone());
                 keep(watcher, query, issued).await;
             }
             Err(error) => watcher.failed(&mut backoff, error).await,
@@ -45,41 +45,47 @@ pub(super) async fn watch(watcher: &Watcher, query: &VaultQuery, rendered: Optio
 }
 
 async fn issue(watcher: &Watcher, query: &VaultQuery) -> Result<Issued, RemoteError> {
-    let response = read(&watcher.shared, &watcher.access, query).await?;
+    let Document { json: response, memory } = read(&watcher.shared, &watcher.access, query).await?;
     if matches!(query.operation, VaultOperation::Certificate(_)) {
         let issued = certificate::from_response(&response, clock::now());
         return issued
+            .map(|issued| Issued { memory, ..issued })
             .ok_or_else(|| RemoteError::not_found("the response has no valid certificate in PEM format"));
     }
     let lease =
         Lease::of_secret(clock::now(), &response, watcher.shared.config.templates.default_lease, chance());
-    Ok(Issued { lease: lease.ok_or_else(|| RemoteError::not_found("its rotation is overdue"))?, response })
+    let lease = lease.ok_or_else(|| RemoteError::not_found("its rotation is overdue"))?;
+    Ok(Issued { response: response.into(), memory, lease })
 }
 
 /// Makes the request of a query once.
-pub(crate) async fn read(shared: &Shared, access: &Access, query: &VaultQuery) -> Result<Value, RemoteError> {
+pub(crate) async fn read(
+    shared: &Shared,
+    access: &Access,
+    query: &VaultQuery,
+) -> Result<Document, RemoteError> {
     let _permit = shared.throttles.vault_reads.acquire().await;
-    let vault = session(shared, access)?;
+    let vault = session(shared, access)?.with_budget(budget(shared, access));
     let (path, data) = (&query.path, json!(query.data));
     let response = match query.operation {
         VaultOperation::Read => {
             let versioned = versioned_path(&vault, path, "data").await?;
-            vault.request("GET", versioned.as_ref().unwrap_or(path), &Value::Null).await
+            vault.fetch("GET", versioned.as_ref().unwrap_or(path), &Value::Null).await
         }
         VaultOperation::List => {
             let versioned = versioned_path(&vault, path, "metadata").await?;
             vault
-                .request("GET", &format!("{}?list=true", versioned.as_ref().unwrap_or(path)), &Value::Null)
+                .fetch("GET", &format!("{}?list=true", versioned.as_ref().unwrap_or(path)), &Value::Null)
                 .await
         }
         VaultOperation::Write => match versioned_path(&vault, path, "data").await? {
-            Some(path) => vault.request("PUT", &path, &json!({ "data": data })).await,
-            None => vault.request("PUT", path, &data).await,
+            Some(path) => vault.fetch("PUT", &path, &json!({ "data": data })).await,
+            None => vault.fetch("PUT", path, &data).await,
         },
-        VaultOperation::Certificate(_) => vault.request("PUT", path, &data).await,
+        VaultOperation::Certificate(_) => vault.fetch("PUT", path, &data).await,
     };
     match (response.as_ref().err().and_then(RemoteError::status), &query.operation) {
-        (Some(StatusCode::NOT_FOUND), VaultOperation::List) => return Ok(Value::Null),
+        (Some(StatusCode::NOT_FOUND), VaultOperation::List) => return Ok(Document::default()),
         (Some(StatusCode::NOT_FOUND), VaultOperation::Read) => {
             return Err(RemoteError::not_found("no secret exists at this path"));
         }
@@ -108,7 +114,7 @@ async fn keep(watcher: &Watcher, query: &VaultQuery, mut issued: Issued) {
                     issued.lease.renewed(now, Lease::grant_in(&response).unwrap_or(&response), chance());
                 record(watcher, query, &issued).await;
             }
-            Err(outage @ RemoteError::Unavailable(_)) => {
+            Err(outage @ (RemoteError::Unavailable(_) | RemoteError::TooLarge(_))) => {
                 issued.lease = issued.lease.postponed(clock::now(), backoff.failed(&outage))
             }
             Err(RemoteError::Refused { .. }) => return,

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use text::percent_encode;
 
 use super::oom;
+use crate::address::Address;
 use crate::answer::{id, text};
 use crate::api::{Api, Call, Error};
 use crate::daemon::{Connection, Info};
@@ -32,7 +33,7 @@ pub(crate) struct Libpod {
 impl Libpod {
     /// Asks the service at `unix://PATH` about itself.
     pub(crate) async fn connect(endpoint: &str, timeout: Duration) -> Result<Connection, Error> {
-        let api = Api::new(endpoint, timeout);
+        let api = Api::new(Address::without_tls(endpoint), timeout);
         let socket = endpoint.trim_start_matches("unix://").into();
         let mut libpod = Self { socket, api: api.clone(), ..Self::default() };
         let found = libpod.get("info").await?;

@@ -16,6 +16,7 @@ use futures::future::join_all;
 
 use super::settings::DEFAULT_SOCKET;
 use super::{NAME, PodmanSettings, config, start};
+use crate::address::Address;
 use crate::config::Config;
 use crate::daemon::{Connection, Daemon};
 use crate::leftovers::Reaper;
@@ -233,8 +234,8 @@ impl Driver for Podman {
     }
 }
 
-fn podman_at(endpoint: &str) -> Daemon {
-    Daemon::podman(endpoint, PodmanSettings::default().timeout)
+fn podman_at(address: Address) -> Daemon {
+    Daemon::podman(&address.endpoint, PodmanSettings::default().timeout)
 }
 
 /// Removes the containers of an agent that is gone, and returns what could not be removed. Blocks.

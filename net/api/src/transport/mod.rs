@@ -3,7 +3,6 @@
 //! Limits: addresses, TLS settings and connections only; what is asked is not known here.
 
 mod address;
-mod dial;
 mod pool;
 mod quic;
 mod tls;

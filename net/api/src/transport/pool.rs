@@ -3,23 +3,25 @@
 //! Purpose: send a request on an idle HTTP/1.1 connection or on a new one.
 //! Limits: at most 8 idle connections; one that breaks before it has sent anything is replaced once.
 
+use std::time::Duration;
+
 use bytes::Bytes;
+use connector::{ConnectError, Connector, Endpoint, TlsClient, Usage};
 use http::{Request, Response};
 use http_body_util::Full;
 use hyper::body::Incoming;
-use hyper::client::conn::http1;
-use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 
-use super::dial::{self, Tls};
 use super::quic::Quic;
 use super::{Address, TlsFiles, TlsSetupError};
 use crate::ConnectFailure;
 
 /// Idle connections that are kept.
 const MAX_IDLE: usize = 8;
+/// The timeout for connecting, and again for the TLS handshake.
+const DIAL_TIMEOUT: Duration = Duration::from_secs(5);
 
-type Sender = http1::SendRequest<Full<Bytes>>;
+type Sender = connector::Sender<Full<Bytes>>;
 
 /// An error from sending a request or awaiting its answer.
 pub(crate) enum SendError {
@@ -28,27 +30,45 @@ pub(crate) enum SendError {
     Alert { reason: String, is_expired: bool },
 }
 
+impl From<ConnectError> for SendError {
+    fn from(error: ConnectError) -> SendError {
+        SendError::Connect(match error {
+            ConnectError::Http(_) | ConnectError::Request(_) => return broken(&error),
+            ConnectError::Lookup(error) => ConnectFailure::Lookup(error.to_string()),
+            ConnectError::Dial(error) => error.into(),
+            ConnectError::Timeout => ConnectFailure::Timeout,
+            ConnectError::Handshake(error) => explain_handshake(&error),
+            ConnectError::Settings(error) => ConnectFailure::Tls(error.to_string()),
+            ConnectError::Proxy(error) => ConnectFailure::Proxy(text::with_causes(&error)),
+        })
+    }
+}
+
 /// The way to one address.
 pub(crate) struct Transport {
     address: Address,
-    tls: Option<Tls>,
+    connector: Connector,
+    tls: Option<TlsClient>,
     quic: Option<Quic>,
     idle: Mutex<Vec<Sender>>,
 }
 
 impl Transport {
-    pub(crate) fn new(address: Address, files: &TlsFiles) -> Result<Transport, TlsSetupError> {
+    pub(crate) fn new(
+        address: Address,
+        files: &TlsFiles,
+        connector: &Connector,
+    ) -> Result<Transport, TlsSetupError> {
         let tls = match &address {
-            Address::Tcp { tls: true, .. } => {
-                Some(Tls { config: files.https()?, server_name: files.server_name.clone() })
-            }
+            Address::Tcp { tls: true, .. } => Some(connector.load_tls_blocking(&files.https()?)?),
             _ => None,
         };
         let quic = match &address {
             Address::Quic { .. } => Some(Quic::new(files)?),
             _ => None,
         };
-        Ok(Transport { address, tls, quic, idle: Mutex::new(Vec::new()) })
+        let connector = connector.with_step_timeout(DIAL_TIMEOUT);
+        Ok(Transport { address, connector, tls, quic, idle: Mutex::new(Vec::new()) })
     }
 
     pub(crate) fn address(&self) -> &Address {
@@ -61,24 +81,33 @@ impl Transport {
             let connection = quic.connection(host, *port).await.map_err(SendError::Connect)?;
             return wire::http::request(&connection, request).await.map_err(|error| broken(&error));
         }
+
+        // An idle connection may lead to a proxy that would not pass an upgrade on.
+        let usage = Usage::of(&request);
+        if usage == Usage::Upgrade {
+            return Ok(self.connect(usage).await?.send(request).await?);
+        }
+
         let mut sender = match self.idle_sender() {
             Some(sender) => sender,
-            None => self.connect().await?,
+            None => self.connect(usage).await?,
         };
         if sender.ready().await.is_err() {
-            sender = self.connect().await?;
+            sender = self.connect(usage).await?;
         }
-        let response = sender.send_request(request).await.map_err(|error| broken(&error))?;
+        let response = sender.send(request).await?;
         self.keep(sender);
         Ok(response)
     }
 
-    async fn connect(&self) -> Result<Sender, SendError> {
-        let stream = dial::open(&self.address, self.tls.as_ref()).await.map_err(SendError::Connect)?;
-        let (sender, driver) =
-            http1::handshake(TokioIo::new(stream)).await.map_err(|error| broken(&error))?;
+    async fn connect(&self, usage: Usage) -> Result<Sender, ConnectError> {
+        let endpoint = match &self.address {
+            Address::Unix { path } => Endpoint::Unix(path.clone()),
+            Address::Tcp { .. } | Address::Quic { .. } => Endpoint::Tcp(self.address.target()),
+        };
+        let (sender, driver) = self.connector.connect_http(&endpoint, self.tls.as_ref(), usage).await?;
         // The driver ends when the connection is closed or its sender dropped.
-        tokio::spawn(driver.with_upgrades());
+        tokio::spawn(driver);
         Ok(sender)
     }
 
@@ -97,6 +126,26 @@ impl Transport {
             idle.push(sender);
         }
     }
+}
+
+/// Describes a failed handshake; a plain HTTP answer is the most common reason.
+fn explain_handshake(error: &std::io::Error) -> ConnectFailure {
+    use rustls::CertificateError::{NotValidForName, NotValidForNameContext};
+    let inner = error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>());
+    ConnectFailure::Tls(match inner {
+        Some(rustls::Error::InvalidMessage(_)) => {
+            "the agent does not speak TLS here (try http:// instead of https://)".to_owned()
+        }
+        Some(rustls::Error::InvalidCertificate(
+            reason @ (NotValidForName | NotValidForNameContext { .. }),
+        )) => {
+            return ConnectFailure::WrongName(reason.to_string());
+        }
+        Some(rustls::Error::InvalidCertificate(reason)) => {
+            format!("failed to verify the agent's certificate: {reason}")
+        }
+        _ => error.to_string(),
+    })
 }
 
 fn broken(error: &(dyn std::error::Error + 'static)) -> SendError {

@@ -1,19 +1,11 @@
 //! TLS settings of the client.
 //!
-//! Purpose: turn files into a rustls configuration for `https://` and into credentials for `quic://`.
-//! Limits: PEM files only. Without a CA of one's own, the system's bundle is trusted for `https://`.
+//! Purpose: turn files into settings for `https://` and into credentials for `quic://`.
+//! Limits: PEM files only. Without a CA of one's own, the system's CAs are trusted for `https://`.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
-use rustls::crypto::CryptoProvider;
-use rustls::{ClientConfig, RootCertStore};
-use rustls_pki_types::pem::PemObject;
-use rustls_pki_types::{CertificateDer, PrivateKeyDer};
-use wire::{ChainOnly, describe_pem_error};
-
-/// Most files read from a directory of CAs.
-const MAX_CA_FILES: usize = 1024;
+use connector::{Tls, TlsError, Trust};
 
 /// Files and switches for TLS.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -35,26 +27,9 @@ pub struct TlsFiles {
 /// An error in the TLS settings.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsSetupError {
-    /// A file cannot be read.
-    #[error("cannot read {what} {path}: {source}")]
-    Read {
-        /// The file's role.
-        what: &'static str,
-        /// Its path.
-        path: PathBuf,
-        /// The system's complaint.
-        source: std::io::Error,
-    },
-    /// A file holds no certificate or key.
-    #[error("cannot use {what} {path}: {reason}")]
-    Pem {
-        /// The file's role.
-        what: &'static str,
-        /// Its path.
-        path: PathBuf,
-        /// A description of the problem.
-        reason: String,
-    },
+    /// A file cannot be read or used.
+    #[error(transparent)]
+    File(#[from] TlsError),
     /// A certificate without its key, or the other way round.
     #[error("a client certificate needs its key: give both -client-cert and -client-key")]
     HalfPair,
@@ -73,38 +48,16 @@ pub enum TlsSetupError {
 }
 
 impl TlsFiles {
-    /// Builds the configuration for `https://`.
-    pub(super) fn https(&self) -> Result<Arc<ClientConfig>, TlsSetupError> {
-        let provider: Arc<CryptoProvider> = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
-        let builder = ClientConfig::builder_with_provider(provider.clone())
-            .with_safe_default_protocol_versions()
-            .map_err(|error| TlsSetupError::Unusable(error.to_string()))?;
-        let builder = if self.skip_verify {
-            builder
-                .dangerous()
-                .with_custom_certificate_verifier(Arc::new(ChainOnly { roots: None, provider }))
-        } else {
-            builder.with_root_certificates(self.roots()?)
-        };
-        let mut config = match (&self.client_cert, &self.client_key) {
-            (None, None) => builder.with_no_client_auth(),
-            (Some(cert), Some(key)) => {
-                let chain = certificates("client certificate", cert)?;
-                let key_der = PrivateKeyDer::from_pem_slice(&read("client key", key)?).map_err(|error| {
-                    TlsSetupError::Pem {
-                        what: "client key",
-                        path: key.clone(),
-                        reason: describe_pem_error(&error),
-                    }
-                })?;
-                builder
-                    .with_client_auth_cert(chain, key_der)
-                    .map_err(|error| TlsSetupError::Unusable(error.to_string()))?
-            }
-            _ => return Err(TlsSetupError::HalfPair),
-        };
-        config.alpn_protocols = vec![b"http/1.1".to_vec()];
-        Ok(Arc::new(config))
+    /// Returns the settings for `https://`.
+    pub(super) fn https(&self) -> Result<Tls, TlsSetupError> {
+        if self.client_cert.is_some() != self.client_key.is_some() {
+            return Err(TlsSetupError::HalfPair);
+        }
+        Ok(Tls {
+            server_name: self.server_name.clone(),
+            trust: Trust::new(!self.skip_verify, self.ca_cert.clone().or_else(|| self.ca_path.clone())),
+            identity: self.client_cert.clone().zip(self.client_key.clone()),
+        })
     }
 
     /// Reads the three PEM texts that QUIC needs.
@@ -123,51 +76,8 @@ impl TlsFiles {
             TlsSetupError::Unusable(format!("{error}{}", cause.unwrap_or_default()))
         })
     }
-
-    fn roots(&self) -> Result<RootCertStore, TlsSetupError> {
-        let mut roots = RootCertStore::empty();
-        if let Some(path) = &self.ca_cert {
-            for der in certificates("CA certificate", path)? {
-                roots.add(der).map_err(|error| TlsSetupError::Unusable(error.to_string()))?;
-            }
-        } else if let Some(directory) = &self.ca_path {
-            for file in files_of(directory)? {
-                // Other files than certificates may lie there.
-                if let Ok(found) = certificates("CA certificate", &file) {
-                    roots.add_parsable_certificates(found);
-                }
-            }
-        } else if let Some(bundle) = text::CA_BUNDLE_PATHS.iter().map(Path::new).find(|path| path.exists()) {
-            roots.add_parsable_certificates(certificates("CA bundle", bundle)?);
-        }
-        Ok(roots)
-    }
 }
 
-fn files_of(directory: &Path) -> Result<Vec<PathBuf>, TlsSetupError> {
-    let failed = |source| TlsSetupError::Read { what: "CA directory", path: directory.to_owned(), source };
-    let entries = std::fs::read_dir(directory).map_err(failed)?;
-    let mut files: Vec<PathBuf> = entries.take(MAX_CA_FILES).flatten().map(|entry| entry.path()).collect();
-    files.sort();
-    Ok(files)
-}
-
-fn certificates(what: &'static str, path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsSetupError> {
-    let unusable = |reason: String| TlsSetupError::Pem { what, path: path.to_owned(), reason };
-    let pem = read(what, path)?;
-    let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&pem).collect();
-    let found = found.map_err(|error| unusable(describe_pem_error(&error)))?;
-    if found.is_empty() { Err(unusable("no certificate in it".to_owned())) } else { Ok(found) }
-}
-
-fn read(what: &'static str, path: &Path) -> Result<Vec<u8>, TlsSetupError> {
-    std::fs::read(path).map_err(|source| TlsSetupError::Read { what, path: path.to_owned(), source })
-}
-
-fn text(what: &'static str, path: &Path) -> Result<String, TlsSetupError> {
-    String::from_utf8(read(what, path)?).map_err(|_| TlsSetupError::Pem {
-        what,
-        path: path.to_owned(),
-        reason: "it is not text".to_owned(),
-    })
+fn text(what: &'static str, path: &Path) -> Result<String, TlsError> {
+    std::fs::read_to_string(path).map_err(|source| TlsError::Read { what, path: path.to_owned(), source })
 }

@@ -1,0 +1,84 @@
+//! Proxies and CAs from the environment, for commands and for the process that fetches artifacts.
+
+use artifact::{Artifact, Getter, Limits, Target};
+use connector::CaLocations;
+use connector::fixture::{Certificates, Mock, Security, response};
+use frontend::Environment;
+
+use crate::agent::Agent;
+use crate::run_with;
+
+#[test]
+fn an_agent_is_reached_through_https_proxy_and_verified_with_ssl_cert_file() {
+    let certificates = Certificates::generate();
+    let agent = Mock::server(Security::Tls(&certificates), |_| response(200, "[]"));
+    let proxy = Mock::proxy(Security::Plain, &agent);
+    let env = [("HTTPS_PROXY", proxy.address.clone()), ("SSL_CERT_FILE", certificates.path("ca.pem"))];
+
+    for address in ["https://remote.invalid:4646", &format!("https://{}", agent.address)] {
+        let ran = run_with(&["job", "status", "-address", address], Environment::of(env.clone()), "");
+        assert_eq!(ran.code, 0, "{}", ran.err);
+    }
+    assert_eq!(proxy.request_lines(), ["CONNECT remote.invalid:4646"]);
+}
+
+#[test]
+fn every_command_that_connects_uses_the_proxy() {
+    let own_agent = Agent::start(&[]);
+    for command in [
+        "job status -address http://remote.invalid:1",
+        "import -from http://remote.invalid:1",
+        "setup consul -y",
+        "setup vault -y",
+    ] {
+        let proxy = Mock::server(Security::Plain, |_| response(407, ""));
+        let env = [
+            ("http_proxy", proxy.address.as_str()),
+            ("NOMAD_ADDR", &own_agent.address),
+            ("CONSUL_HTTP_ADDR", "remote.invalid:1"),
+            ("VAULT_ADDR", "http://remote.invalid:1"),
+        ];
+
+        let ran = run_with(&command.split(' ').collect::<Vec<_>>(), Environment::of(env), "");
+        assert!(
+            ran.err.contains(&format!("the proxy {} responded with 407", proxy.address)),
+            "{command}: {}",
+            ran.err
+        );
+        assert!(proxy.request_lines()[0].contains(" http://remote.invalid:1/v1/"), "{command}");
+    }
+}
+
+#[tokio::test]
+async fn an_artifact_is_verified_with_a_ca_outside_of_its_sandbox() {
+    let certificates = Certificates::generate();
+    let server = Mock::server(Security::Tls(&certificates), |_| response(200, "content"));
+    let dir = tempfile::tempdir().unwrap();
+    let root = dir.path().join("alloc");
+    std::fs::create_dir(&root).unwrap();
+
+    let fetch = async |ca_locations| {
+        let getter = Getter {
+            program: env!("CARGO_BIN_EXE_nomadctl").into(),
+            identity: None,
+            limits: Limits::default(),
+            unconfined: false,
+            extra_paths: Vec::new(),
+            environment: Vec::new(),
+            ca_locations,
+        };
+        let artifact = Artifact { source: format!("https://{}/file", server.address), ..Artifact::default() };
+        let target = Target {
+            root: root.clone(),
+            staging: dir.path().join("staging/web"),
+            destination: "local".into(),
+        };
+        artifact::fetch(&getter, artifact, target, None).await
+    };
+
+    let error = fetch(CaLocations::default()).await.unwrap_err().to_string();
+    assert!(error.contains("UnknownIssuer"), "{error}");
+
+    fetch(CaLocations { file: Some(certificates.path("ca.pem").into()), dirs: Vec::new() }).await.unwrap();
+    assert_eq!(std::fs::read_to_string(root.join("local/file")).unwrap(), "content");
+}

@@ -1,0 +1,175 @@
+//! TLS settings of a client, and the handshake.
+//!
+//! Limits: PEM files only.
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
+use rustls_native_certs::load_certs_from_paths;
+use tokio_rustls::TlsConnector;
+
+use crate::system_cas::SystemCas;
+use crate::{ConnectError, Endpoint, Stream, TlsError};
+
+/// The TLS settings for a connection.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Tls {
+    /// The name to expect in the server's certificate, instead of the endpoint's host.
+    pub server_name: Option<String>,
+    pub trust: Trust,
+    /// The files of the client certificate and of its key.
+    pub identity: Option<(PathBuf, PathBuf)>,
+}
+
+/// The CAs that a server's certificate is verified with.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Trust {
+    #[default]
+    System,
+    /// Those in a file, or in the files of a directory.
+    Path(PathBuf),
+    /// Those in a PEM text.
+    Pem(String),
+    /// None: every certificate is accepted.
+    Unverified,
+}
+
+impl Trust {
+    /// Returns the trust that an operator's settings describe.
+    #[must_use]
+    pub fn new(verify: bool, ca_path: Option<PathBuf>) -> Self {
+        if verify { ca_path.map_or(Self::System, Self::Path) } else { Self::Unverified }
+    }
+}
+
+/// [`Tls`] settings whose files have been read.
+#[derive(Clone, Debug)]
+pub struct TlsClient {
+    config: Arc<ClientConfig>,
+    server_name: Option<String>,
+}
+
+impl TlsClient {
+    pub(crate) fn new(tls: &Tls, system_cas: &SystemCas) -> Result<Self, TlsError> {
+        let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
+        let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
+            .with_safe_default_protocol_versions()?;
+
+        let builder = match &tls.trust {
+            Trust::System => builder.with_root_certificates(system_cas.roots()),
+            Trust::Path(path) => builder.with_root_certificates(read_cas(path)?),
+            Trust::Pem(pem) => {
+                let roots = root_store(CertificateDer::pem_slice_iter(pem.as_bytes()).flatten());
+                builder.with_root_certificates(roots.ok_or(TlsError::InvalidCa)?)
+            }
+            Trust::Unverified => {
+                builder.dangerous().with_custom_certificate_verifier(Arc::new(AcceptAny(provider)))
+            }
+        };
+
+        let mut config = match &tls.identity {
+            Some((cert, key)) => builder.with_client_auth_cert(read_chain(cert)?, read_key(key)?)?,
+            None => builder.with_no_client_auth(),
+        };
+        config.alpn_protocols = vec![b"http/1.1".to_vec()];
+        Ok(Self { config: Arc::new(config), server_name: tls.server_name.clone() })
+    }
+
+    /// Offers the server HTTP/2 instead of HTTP/1.1.
+    #[must_use]
+    pub fn for_http2(mut self) -> Self {
+        Arc::make_mut(&mut self.config).alpn_protocols = vec![b"h2".to_vec()];
+        self
+    }
+
+    pub(crate) async fn handshake(
+        &self,
+        endpoint: &Endpoint,
+        stream: Box<dyn Stream>,
+    ) -> Result<Box<dyn Stream>, ConnectError> {
+        let name = self.server_name.as_deref().unwrap_or(endpoint.host());
+        let name = ServerName::try_from(name.trim_matches(['[', ']']).to_owned()).map_err(|_| {
+            ConnectError::Handshake(io::Error::other(format!("{name:?} is not a valid server name")))
+        })?;
+
+        let stream = TlsConnector::from(Arc::clone(&self.config)).connect(name, stream).await;
+        Ok(Box::new(stream.map_err(ConnectError::Handshake)?))
+    }
+}
+
+fn read_cas(path: &Path) -> Result<RootCertStore, TlsError> {
+    let what = "CA certificate";
+    if path.is_dir() {
+        let roots = root_store(load_certs_from_paths(None, Some(path)).certs);
+        return roots.ok_or_else(|| TlsError::InvalidFile { what, path: path.to_owned() });
+    }
+    read_pem(what, path, |pem| root_store(CertificateDer::pem_slice_iter(pem).flatten()))
+}
+
+fn read_chain(path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsError> {
+    read_pem("client certificate", path, |pem| {
+        let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem).collect();
+        chain.ok().filter(|chain| !chain.is_empty())
+    })
+}
+
+fn read_key(path: &Path) -> Result<PrivateKeyDer<'static>, TlsError> {
+    read_pem("client key", path, |pem| PrivateKeyDer::from_pem_slice(pem).ok())
+}
+
+fn read_pem<T>(what: &'static str, path: &Path, parse: fn(&[u8]) -> Option<T>) -> Result<T, TlsError> {
+    let pem = std::fs::read(path).map_err(|source| TlsError::Read { what, path: path.to_owned(), source })?;
+    parse(&pem).ok_or_else(|| TlsError::InvalidFile { what, path: path.to_owned() })
+}
+
+/// Returns a store of the usable certificates, if there are any.
+fn root_store(certificates: impl IntoIterator<Item = CertificateDer<'static>>) -> Option<RootCertStore> {
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates(certificates);
+    (!roots.is_empty()).then_some(roots)
+}
+
+/// Accepts every certificate, but still checks that the server has its key.
+#[derive(Debug)]
+struct AcceptAny(Arc<CryptoProvider>);
+
+impl ServerCertVerifier for AcceptAny {
+    fn verify_server_cert(
+        &self,
+        _: &CertificateDer<'_>,
+        _: &[CertificateDer<'_>],
+        _: &ServerName<'_>,
+        _: &[u8],
+        _: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        cert: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        verify_tls12_signature(message, cert, signature, &self.0.signature_verification_algorithms)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        cert: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        verify_tls13_signature(message, cert, signature, &self.0.signature_verification_algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.0.signature_verification_algorithms.supported_schemes()
+    }
+}
