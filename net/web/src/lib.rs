@@ -26,7 +26,7 @@ mod terminal;
 mod why;
 
 pub use api::view::{ExplainView, PlanResponse, WhatIfView};
-pub use files::{BUILD, FILES, File, file, fingerprint};
+pub use files::{BUILD, FILES, File, FileLookup, file, fingerprint};
 pub use frame::Page;
 pub use job_index::JobIndex;
 pub use pages::*;

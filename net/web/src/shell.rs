@@ -4,9 +4,9 @@
 
 use maud::{DOCTYPE, Markup, html};
 
-use crate::BUILD;
+use crate::{BUILD, FILES};
 
-/// Keyboard shortcuts: default keys, an entry of `commands` in `keys.js` or a section, description.
+/// Keyboard shortcuts: default keys, an entry of `COMMANDS` in `keys.js` or a section, description.
 const KEYS: [(&str, &str, &str); 15] = [
     ("/", "filter", "Filter or search"),
     ("j", "next", "Next row"),
@@ -33,7 +33,7 @@ const KEYS: [(&str, &str, &str); 15] = [
 #[must_use]
 pub fn shell(path: &str, sockets: bool) -> String {
     let up = if path.trim_start_matches("/ui/").contains('/') { "../" } else { "" };
-    let file = |extension: &str| format!("{up}files/nomadctl-{}.{extension}", *BUILD);
+    let file = |suffix: &str| format!("{up}files/nomadctl-{}{suffix}", *BUILD);
     let page = html! {
         (DOCTYPE)
         html lang="en" {
@@ -41,9 +41,13 @@ pub fn shell(path: &str, sockets: bool) -> String {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 title { "nomadctl" }
-                link rel="icon" href=(file("svg"));
-                link rel="stylesheet" href=(file("css"));
-                script type="module" src=(file("js")) {}
+                link rel="icon" href=(file(".svg"));
+                link rel="stylesheet" href=(file(".css"));
+                script type="module" src=(file(".js")) {}
+                // Otherwise the browser would discover the modules one level of imports at a time.
+                @for module in FILES.iter().filter(|file| file.is_module()) {
+                    link rel="modulepreload" href=(file(module.suffix));
+                }
             }
             body data-sockets[sockets] {
                 div #page {
@@ -84,6 +88,20 @@ fn dialogs() -> Markup {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn every_imported_module_is_preloaded() {
+        let document = shell("/ui/jobs", true);
+        let lines = FILES.iter().flat_map(|file| file.content.lines());
+        let imports: Vec<&str> =
+            lines.filter_map(|line| line.split_once(" from \"./")?.1.strip_suffix("\";")).collect();
+        assert!(imports.contains(&"dom.js"));
+
+        for name in imports.into_iter().chain(["main.js"]) {
+            let link = format!(r#"<link rel="modulepreload" href="files/nomadctl-{}/{name}">"#, *BUILD);
+            assert!(document.contains(&link), "{name}");
+        }
+    }
 
     #[test]
     fn files_are_named_relative_to_the_page_and_nothing_is_inline() {

@@ -43,7 +43,8 @@ pub(super) fn rights() {
     assert_eq!(browser.eval(&format!("{by_hand}.then((response) => response.status)")), 403);
     let exec =
         format!("{}/v1/client/allocation/{alloc}/exec?task=server&command=%5B%22true%22%5D", site.address());
-    let refused = http("POST", &exec, &text(&reader["SecretID"]), &json!({})).unwrap_err();
+    // With a body left unread, the agent would close the connection that the next request reuses.
+    let refused = http("POST", &exec, &text(&reader["SecretID"]), &Value::Null).unwrap_err();
     assert!(refused.contains("Permission denied"), "{refused}");
     let printed = http("POST", &exec, &site.token, &json!({ "stdin": { "close": true } }));
     assert!(printed.is_ok(), "{printed:?}");

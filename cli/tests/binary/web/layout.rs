@@ -121,6 +121,12 @@ fn follow_link(browser: &Browser, path: &str) -> String {
     text(&place[1])
 }
 
+/// Calls a function of `audit.js` on the current page, and returns the problems that it finds.
+fn audit(browser: &Browser, function: &str) -> Vec<String> {
+    const SCRIPT: &str = include_str!("../../../../net/web/tests/browser/audit.js");
+    serde_json::from_value(browser.eval(&format!("(() => {{ {SCRIPT} return {function}(); }})()"))).unwrap()
+}
+
 /// Lists the problems that a screen reader would have on the current page.
 fn accessibility_problems(browser: &Browser) -> Vec<String> {
     let tree = browser.accessibility_tree();
@@ -128,7 +134,7 @@ fn accessibility_problems(browser: &Browser) -> Vec<String> {
     let unnamed = tree.iter().filter(is_unnamed).map(|[role, _]| format!("a {role} has no name"));
     let landmarks = ["banner", "navigation", "main"].into_iter();
     let missing = landmarks.filter(|landmark| tree.iter().all(|[role, _]| role != landmark));
-    let structure: Vec<String> = serde_json::from_value(browser.eval(include_str!("structure.js"))).unwrap();
+    let structure = audit(browser, "structureProblems");
     unnamed.chain(missing.map(|landmark| format!("no {landmark}"))).chain(structure).collect()
 }
 
@@ -139,8 +145,7 @@ fn layout_problems(browser: &Browser, number: usize, schemes: &[&str]) -> Vec<St
         browser.prefer(scheme);
         for (width, zoom) in [(320, 1), (1280, 2), (1280, 1)] {
             browser.resize(width, 800, zoom);
-            let found = browser.eval(include_str!("layout.js"));
-            let found = found.as_array().unwrap().iter();
+            let found = audit(browser, "layoutProblems").into_iter();
             problems.extend(found.map(|problem| format!("{scheme}, {width}/{zoom}: {problem}")));
             if Some(scheme) == schemes.last() {
                 browser.screenshots(&format!("page-{number:02}-{width}-{zoom}00"));
@@ -167,6 +172,7 @@ pub(super) fn every_page() {
             let shown = if turn == 0 { browser.open(&with_ids(path)) } else { browser.reload() };
             assert_eq!(shown, *heading, "{path}");
         }
+        browser.assert_clean(&[]);
     }
     for (path, heading) in OTHER_PAGES {
         assert_eq!(browser.open(&with_ids(path)), heading, "{path}");

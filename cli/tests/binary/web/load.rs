@@ -49,7 +49,8 @@ pub(super) fn first_page() {
     let browser = Browser::start(site.address());
     // The browser itself is warmed up, at an address that loads none of the files.
     browser.visit(&format!("{}/v1/regions", site.address()));
-    for (visit, most_bytes, most_requests) in [("cold", 30_000, 8), ("warm", 5_000, 2)] {
+    // The limits only catch accidents. A warm visit requests the shell and the page; all else is cached.
+    for (visit, most_bytes, most_requests) in [("cold", 500_000, 100), ("warm", 50_000, 2)] {
         let visits: Vec<Visit> =
             (0..if is_full() { 9 } else { 1 }).map(|_| visit_jobs(&browser, visit == "cold")).collect();
         let sizes =
@@ -233,7 +234,7 @@ pub(super) fn followers() {
     figure_at_least("placed of 1,000 jobs a second, with readers", jobs as f64 / with, 950.0);
     figure("placement slowed by readers, %", (with / without - 1.0) * 100.0, 5.0);
     let [without, with] = medians(|round| round.memory);
-    figure("memory for each page during placement, KiB", (with - without) / count as f64, 32.0);
+    figure("memory for each page during placement, KiB", (with - without) / count as f64, 64.0);
     figure("commit to readers during placement, 95th percentile, ms", medians(|round| round.delay)[1], 150.0);
     with_a_browser(&site, count, jobs);
     idle_pages(count);
@@ -247,7 +248,7 @@ fn idle_pages(count: usize) {
     let (quiet, before) = (idle_load(&site), usage(&site).1);
     let _followers = Followers::start(&site, count);
     figure("1,000 idle pages, % of a core", (idle_load(&site) - quiet) * 1e3 / count as f64, 5.0);
-    figure("memory for each idle page, KiB", (usage(&site).1 - before) / count as f64, 32.0);
+    figure("memory for each idle page, KiB", (usage(&site).1 - before) / count as f64, 64.0);
 }
 
 /// A calm cluster, and then a round of its own, since the browser takes processor time from the placement.

@@ -11,12 +11,18 @@ use super::site::{Site, TICKING};
 use crate::cluster::{SETTLE, free_port};
 use crate::process::{Running, eventually};
 
-/// The location of the manual. The page of servers seems to come from another build.
+/// The location of the manual. The page of servers seems to come from another build, and so does the first
+/// document below `/upgrading/`.
 const NGINX: &str = r#"
 daemon off; master_process off; pid nginx.pid; events {}
 http {
   access_log off;
   client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t;
+  # Only a reload sends Cache-Control.
+  map $http_cache_control $script_source {
+    "" 'src="files/nomadctl-0123456789abcdef.js" data-replaced="';
+    default 'src="files/';
+  }
   server {
     listen LISTEN;
     location /ops/nomad/ {
@@ -31,6 +37,12 @@ http {
       proxy_set_header Accept-Encoding "";
       sub_filter_types application/json;
       sub_filter '"build":"' '"build":"other';
+    }
+    location /upgrading/ { proxy_pass AGENT/; }
+    location = /upgrading/ui/jobs {
+      proxy_pass AGENT/ui/jobs;
+      proxy_set_header Accept-Encoding "";
+      sub_filter 'src="files/' $script_source;
     }
     location /defaults/ { proxy_pass AGENT/; }
     location / { proxy_pass AGENT; }
@@ -86,6 +98,13 @@ pub(super) fn below_a_prefix() {
     let urls = browser.assert_clean(&[]);
     assert_eq!(urls.iter().filter(|url| url.ends_with("/nomad/ui/servers")).count(), 1);
     assert!(!urls.iter().any(|url| url.contains("/v1/ui/servers") && url.contains("follow=")), "{urls:#?}");
+
+    // A document whose modules the agent does not have is loaded again.
+    browser.visit(&format!("http://{listen}/upgrading/ui/jobs"));
+    browser.see("web/defaults");
+    let missing_module = "nomadctl-0123456789abcdef/main.js";
+    let urls = browser.assert_clean(&[missing_module]);
+    assert!(urls.iter().any(|url| url.ends_with(missing_module)), "{urls:#?}");
 }
 
 pub(super) fn settings() {

@@ -5,15 +5,16 @@ use std::sync::LazyLock;
 use http::header::{
     CACHE_CONTROL, CONNECTION, CONTENT_SECURITY_POLICY, HeaderValue, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS,
 };
-use http::{HeaderMap, Version};
+use http::{HeaderMap, StatusCode, Version};
+use web::FileLookup;
 
 use crate::answer::{Compressed, ReplyBody};
 use crate::cluster::Cluster;
 use crate::route::{Method, handler};
 use crate::{ApiError, Call, Reply, Route};
 
-static COMPRESSED: LazyLock<[Compressed; 3]> =
-    LazyLock::new(|| web::FILES.map(|file| Compressed::new(file.content().as_bytes())));
+static COMPRESSED: LazyLock<Vec<Compressed>> =
+    LazyLock::new(|| web::FILES.iter().map(|file| Compressed::new(file.content.as_bytes())).collect());
 
 /// Everything below `/ui/`.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -27,19 +28,28 @@ async fn shell_or_file<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     if settings["Enabled"] == false {
         return Err(ApiError::not_found("the web interface is switched off: ui { enabled = false }"));
     }
-    let (reply, caching) = if let Some((at, is_current)) = web::file(path) {
-        let caching = if is_current { "public, max-age=31536000, immutable" } else { "no-store" };
-        (COMPRESSED[at].reply(web::FILES[at].kind, &call.parts.headers)?, caching)
-    } else {
-        let policy = HeaderValue::try_from(web::policy(&settings["ContentSecurityPolicy"]))
-            .map_err(|error| ApiError::internal(format!("ui.content_security_policy: {error}")))?;
-        let shell = web::shell(path, passes_upgrades(call.parts.version, &call.parts.headers));
-        let reply = Reply::new(ReplyBody::Bytes("text/html; charset=utf-8", shell.into()))
-            .with_header(CONTENT_SECURITY_POLICY, policy)
-            // The address may hold a one-time secret while the files are loaded.
-            .with_header(REFERRER_POLICY, HeaderValue::from_static("strict-origin"));
-        (reply, "no-cache")
+
+    let file = |index: usize| COMPRESSED[index].reply(web::FILES[index].media_type, &call.parts.headers);
+    let (reply, caching) = match web::file(path) {
+        Some(FileLookup::Current(index)) => (file(index)?, "public, max-age=31536000, immutable"),
+        Some(FileLookup::Substitute(index)) => (file(index)?, "no-store"),
+        // A proxy must not cache the refusal either: another agent may have the module.
+        Some(FileLookup::Missing) => {
+            let body = ReplyBody::Bytes("text/plain; charset=utf-8", "this build has no such module".into());
+            (Reply::new(body).with_status(StatusCode::NOT_FOUND), "no-store")
+        }
+        None => {
+            let policy = HeaderValue::try_from(web::policy(&settings["ContentSecurityPolicy"]))
+                .map_err(|error| ApiError::internal(format!("ui.content_security_policy: {error}")))?;
+            let shell = web::shell(path, passes_upgrades(call.parts.version, &call.parts.headers));
+            let reply = Reply::new(ReplyBody::Bytes("text/html; charset=utf-8", shell.into()))
+                .with_header(CONTENT_SECURITY_POLICY, policy)
+                // The address may hold a one-time secret while the files are loaded.
+                .with_header(REFERRER_POLICY, HeaderValue::from_static("strict-origin"));
+            (reply, "no-cache")
+        }
     };
+
     Ok(reply
         .with_header(CACHE_CONTROL, HeaderValue::from_static(caching))
         .with_header(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff")))

@@ -64,7 +64,7 @@ impl Action {
         Self { then: Some(page.into()), ..self }
     }
 
-    /// Names an entry of `procedures` in `change.js`, for changes that take more than one call.
+    /// Names an entry of `PROCEDURES` in `procedures.js`, for changes that take more than one call.
     pub(crate) fn procedure(self, name: &'static str) -> Self {
         Self { procedure: Some(name), ..self }
     }

@@ -26,7 +26,7 @@ pub(crate) fn checkbox(label: &str, name: &str) -> Markup {
     html! { label .check { input type="checkbox" name=(name) data-as="flag"; (label) } }
 }
 
-/// Several lines of code; `encoding` is an entry of `encodings` in `change.js`.
+/// Several lines of code; `encoding` is an entry of `ENCODINGS` in `change.js`.
 pub(crate) fn code(label: &str, name: &str, encoding: &str, value: &str) -> Markup {
     // Browsers drop a line break that follows the opening tag.
     html! { label { (label) textarea name=(name) data-as=(encoding) rows="12" spellcheck="false" wrap="off" { "\n" (value) } } }

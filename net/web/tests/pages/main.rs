@@ -418,7 +418,7 @@ fn light(colour: &str) -> f64 {
 
 #[test]
 fn text_and_marks_stand_out_in_light_and_dark() {
-    let style = include_str!("../../files/style.css");
+    let style = include_str!("../../files/styles/theme.css");
     let colours = |name: &str| {
         let rest = style.split_once(&format!("--{name}: light-dark(")).unwrap().1;
         let (light, dark) = rest.split_once(')').unwrap().0.split_once(", ").unwrap();

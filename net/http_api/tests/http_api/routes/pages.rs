@@ -105,6 +105,28 @@ async fn a_stream_ends_with_its_token_while_others_go_on() {
 }
 
 #[tokio::test]
+async fn only_files_of_this_build_are_cached_and_modules_of_two_builds_never_mix() {
+    const FOREVER: &str = "public, max-age=31536000, immutable";
+    let world = World::one_node();
+    let this_build = web::BUILD.as_str();
+    let other_build = "0123456789abcdef";
+
+    for (build, suffix, status, caching) in [
+        (this_build, ".js", 200, FOREVER),
+        (this_build, "/main.js", 200, FOREVER),
+        (this_build, "/unknown.js", 404, "no-store"),
+        (other_build, ".js", 200, "no-store"),
+        (other_build, ".css", 200, "no-store"),
+        (other_build, "/main.js", 404, "no-store"),
+    ] {
+        let path = format!("/ui/files/nomadctl-{build}{suffix}");
+        let response = world.open_as("", "GET", &path, None).await;
+        assert_eq!(response.status(), status, "{path}");
+        assert_eq!(response.headers()["cache-control"], caching, "{path}");
+    }
+}
+
+#[tokio::test]
 async fn another_site_may_load_the_static_files_and_nothing_else() {
     let world = World::one_node();
     assert_eq!(world.status_across_sites(&format!("/ui/files/nomadctl-{}.css", *web::BUILD)).await, 200);

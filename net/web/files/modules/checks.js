@@ -1,0 +1,87 @@
+// Results of health checks, which only an allocation's client has.
+
+/** @import { Check } from "./types.js" */
+/** @import { Widget } from "./widgets.js" */
+import { get } from "./api.js";
+import { dataOf, element, find, tableRow } from "./dom.js";
+import { sleep } from "./time.js";
+import { poll } from "./widgets.js";
+
+const TABLE_INTERVAL_MS = 3000;
+const LIST_INTERVAL_MS = 10_000;
+const REQUEST_TIMEOUT_MS = 2000;
+const REQUEST_GAP_MS = 100;
+const SHORT_ID_LENGTH = 8;
+const MAX_OUTPUT_LENGTH = 200;
+
+/** @type {Record<string, string | undefined>} */
+const STATUS_CLASSES = { success: "ok", failure: "bad" };
+
+/** The rows of a list take turns, so that together they hold one connection. */
+let queue = Promise.resolve();
+
+/**
+ * Lists all checks of an allocation.
+ * @type {Widget}
+ */
+export function checksTable(root, signal) {
+  async function refresh() {
+    const checks = await getChecks(dataOf(root, "source"), signal);
+    find("tbody", root).replaceChildren(...checks.map(checkRow));
+    root.hidden = checks.length === 0;
+  }
+
+  return poll(refresh, { signal, intervalMs: TABLE_INTERVAL_MS, onError: () => hide(root) });
+}
+
+/**
+ * Names a job's first failing check in its row of the list.
+ * @type {Widget}
+ */
+export function failingChecks(root, signal) {
+  async function refresh() {
+    for (const id of dataOf(root, "allocs").split(" ")) {
+      if (signal.aborted || document.hidden) return;
+      const path = `/v1/client/allocation/${id}/checks`;
+      const checks = await getChecks(path, AbortSignal.timeout(REQUEST_TIMEOUT_MS)).catch(() => []);
+      await sleep(REQUEST_GAP_MS);
+
+      const failing = checks.find((check) => check.Status === "failure");
+      if (failing) {
+        const output = failing.Output.slice(0, MAX_OUTPUT_LENGTH);
+        root.textContent = `check "${failing.Check}" fails in ${id.slice(0, SHORT_ID_LENGTH)}: ${output}`;
+        root.hidden = false;
+        return;
+      }
+    }
+    hide(root);
+  }
+
+  function enqueue() {
+    queue = queue.then(refresh, refresh);
+    return queue;
+  }
+
+  return poll(enqueue, { signal, intervalMs: LIST_INTERVAL_MS, onError: () => hide(root) });
+}
+
+/**
+ * @param {string} path
+ * @param {AbortSignal} signal
+ */
+async function getChecks(path, signal) {
+  /** @type {Record<string, Check> | null} */
+  const checks = await get(path, signal);
+  return Object.values(checks ?? {});
+}
+
+/** @param {Check} check */
+function checkRow(check) {
+  const className = `signed ${STATUS_CLASSES[check.Status] ?? "wait"}`;
+  return tableRow(element("span", { className }, check.Status), check.Check, check.Service, check.Output);
+}
+
+/** @param {HTMLElement} root */
+function hide(root) {
+  root.hidden = true;
+}

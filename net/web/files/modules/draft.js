@@ -1,0 +1,91 @@
+// Unsaved work: leaving an edited form asks first, and the tab keeps a draft of each edited job.
+// Other forms get no draft, because they may hold secrets.
+
+import { PREFIX } from "./address.js";
+import { closestTarget, findAll } from "./dom.js";
+
+const DRAFT_PREFIX = `nomadctl${PREFIX}-draft:`;
+
+/** @type {Element | null} */
+let editedForm = null;
+
+export function guardUnsavedWork() {
+  addEventListener("input", (event) => {
+    editedForm = closestTarget(event, ".editor") ?? editedForm;
+  });
+  addEventListener("beforeunload", (event) => {
+    if (unsavedForm()) event.preventDefault();
+  });
+}
+
+export function unsavedForm() {
+  return editedForm?.isConnected ? editedForm : null;
+}
+
+export function markSaved() {
+  editedForm = null;
+}
+
+export function confirmLeaving() {
+  return !unsavedForm() || confirm("You have unsaved changes. Leave this page?");
+}
+
+export function removeAllDrafts() {
+  for (const key of Object.keys(sessionStorage)) {
+    if (key.startsWith(DRAFT_PREFIX)) sessionStorage.removeItem(key);
+  }
+  markSaved();
+}
+
+/** The text areas of one editor, stored under the address of its page. */
+export class Draft {
+  #key = DRAFT_PREFIX + location.pathname + location.search;
+  #editor;
+  #original;
+
+  /** @param {Element} editor */
+  constructor(editor) {
+    this.#editor = editor;
+    this.#original = this.#read();
+  }
+
+  /** Returns whether there was anything to restore. */
+  restore() {
+    const content = sessionStorage.getItem(this.#key) ?? this.#original;
+    this.#write(content);
+    return content !== this.#original;
+  }
+
+  revert() {
+    this.#write(this.#original);
+  }
+
+  save() {
+    this.remove();
+    const content = this.#read();
+    if (content === this.#original) return;
+
+    editedForm = this.#editor;
+    try {
+      sessionStorage.setItem(this.#key, content);
+    } catch {
+      // The storage is full. Leaving still asks first.
+    }
+  }
+
+  remove() {
+    sessionStorage.removeItem(this.#key);
+    markSaved();
+  }
+
+  #read() {
+    return JSON.stringify(findAll("textarea", this.#editor).map((field) => field.value));
+  }
+
+  /** @param {string} content */
+  #write(content) {
+    /** @type {string[]} */
+    const texts = JSON.parse(content);
+    for (const [index, field] of findAll("textarea", this.#editor).entries()) field.value = texts[index];
+  }
+}
