@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 
 use crate::cluster::{DevCluster, free_port};
+use crate::http::Request;
 use crate::process::{Finished, Running, binary, nomadctl, run};
 use crate::separate::Hosts;
 use crate::work_dir::WorkDir;
@@ -66,14 +67,11 @@ fn large_job(cluster: &DevCluster) {
 
 /// A web page must not be able to post a job to a cluster that runs commands as root.
 fn cross_site(cluster: &DevCluster) {
-    let post = |header: &str| {
-        let mut curl = Command::new("curl");
-        curl.args(["-sS", "-o", "/dev/null", "-w", "%{http_code}", "-X", "POST", "-d", "{}"]);
-        curl.args(["-A", "Mozilla/5.0", "-H", header]);
-        run(curl.arg(format!("{}/v1/jobs", cluster.address))).stdout
-    };
-    assert_eq!(post("Origin: https://evil.invalid"), "403");
-    assert_eq!(post("Host: evil.invalid"), "403");
+    for (name, value) in [("Origin", "https://evil.invalid"), ("Host", "evil.invalid")] {
+        let request = Request::new("POST", &format!("{}/v1/jobs", cluster.address)).body("{}");
+        let response = request.header("User-Agent", "Mozilla/5.0").header(name, value).send().unwrap();
+        assert_eq!(response.status, 403, "{name}");
+    }
 }
 
 fn taken_port(cluster: &DevCluster) {

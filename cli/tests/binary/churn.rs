@@ -74,9 +74,7 @@ impl Due {
 /// Runs it.
 pub(crate) fn clients_vanish_and_come_back() {
     let number = |name: &str| std::env::var(name).ok().map(|text| text.parse::<u64>().unwrap());
-    let Some(seconds) = number("NOMADCTL_CHURN_SECONDS") else {
-        return println!("not run: NOMADCTL_CHURN_SECONDS does not say for how long");
-    };
+    let seconds = number("NOMADCTL_CHURN_SECONDS").unwrap();
     let seed = number("NOMADCTL_CHURN_SEED").unwrap_or(1);
     let mut cluster = Cluster::new(AGENTS, SIMULATED);
     let mut jobs = Job::all();

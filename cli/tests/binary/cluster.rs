@@ -1,13 +1,13 @@
-//! Asking a cluster over its HTTP API, with curl: a client that nobody here wrote.
+//! Asking a cluster over its HTTP API.
 
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 
 use serde_json::Value;
 
+use crate::http::Request;
 pub(crate) use crate::process::free_port;
-use crate::process::{Running, binary, eventually, nomadctl, run};
+use crate::process::{Running, binary, eventually, nomadctl};
 use crate::work_dir::WorkDir;
 
 /// The timeout for a cluster to become ready, on a loaded machine.
@@ -113,8 +113,7 @@ pub(crate) fn running(address: &str, job: &str) -> Vec<Value> {
 
 /// Reads JSON from an API; null when it does not answer or refuses.
 pub(crate) fn get(address: &str, path: &str) -> Value {
-    let done = run(Command::new("curl").args(["-sS", "--max-time", "10"]).arg(format!("{address}{path}")));
-    serde_json::from_str(&done.stdout).unwrap_or(Value::Null)
+    Request::new("GET", &format!("{address}{path}")).json()
 }
 
 /// A process of a task, with what its environment says.

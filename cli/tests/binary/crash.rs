@@ -8,7 +8,6 @@ use std::collections::BTreeSet;
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::Path;
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -16,7 +15,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use crate::cluster::{SETTLE, free_port, get};
-use crate::process::{Running, binary, eventually, run};
+use crate::process::{Running, binary, eventually};
 use crate::work_dir::WorkDir;
 
 /// The calls that change what is on the disk.
@@ -38,10 +37,6 @@ fn points() -> Vec<usize> {
 
 /// Kills a server at each point and looks for what it had acknowledged.
 pub(crate) fn killed_at_system_calls() {
-    if run(Command::new("strace").arg("-V")).code != 0 {
-        println!("strace is not installed: no server was killed at a system call");
-        return;
-    }
     let (mut host, mut killed, mut writes) = (Host::new(), 0, 0);
     let points = points();
     for (number, point) in points.iter().enumerate() {

@@ -24,7 +24,7 @@ const PATIENCE: Duration = Duration::from_millis(500);
 const KEPT: u64 = 16 << 10;
 
 pub(crate) const ENOUGH_FILES: Need = Need::Host("a limit of 11,000 open files", || {
-getrlimit(Resource::Nofile).maximum.is_none_or(|limit| limit >= FILES as u64)
+    getrlimit(Resource::Nofile).maximum.is_none_or(|limit| limit >= FILES as u64)
 });
 
 /// Memory of a process in kB, without the program's own pages, which stay once they were used.

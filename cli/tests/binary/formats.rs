@@ -6,6 +6,7 @@ use std::process::Command;
 use serde_json::Value;
 
 use crate::cluster::{SETTLE, free_port};
+use crate::http::Request;
 use crate::process::{Running, binary, eventually, run};
 use crate::work_dir::WorkDir;
 
@@ -58,10 +59,7 @@ plugin "raw_exec" {{ config {{ enabled = true }} }}
     }
 
     fn ask(&self, method: &str, path: &str) -> Value {
-        let token = format!("X-Nomad-Token: {TOKEN}");
-        let curl = ["-sS", "--max-time", "10", "-X", method, "-H", &token];
-        let done = run(Command::new("curl").args(curl).arg(format!("{}{path}", self.address)));
-        serde_json::from_str(&done.stdout).unwrap_or(Value::Null)
+        Request::new(method, &format!("{}{path}", self.address)).token(TOKEN).json()
     }
 
     /// Waits until the API says what it said when the data were stored.

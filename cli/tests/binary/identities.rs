@@ -7,6 +7,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use crate::cluster::{SETTLE, free_port};
+use crate::http::Request;
 use crate::process::{Finished, Running, binary, eventually, run};
 use crate::work_dir::WorkDir;
 
@@ -235,16 +236,11 @@ impl Regions {
     /// Asks a region, and tries again until the answer is what it should be.
     fn await_status(&self, region: usize, token: &str, request: (&str, &str, Value), status: &str) -> Value {
         let (method, path, body) = request;
+        let url = format!("{}{path}", self.servers[region].1);
+        let body = if body.is_null() { String::new() } else { body.to_string() };
         eventually(SETTLE, || {
-            let mut curl = Command::new("curl");
-            curl.args(["-sS", "--max-time", "20", "-w", " %{http_code}", "-X", method]);
-            curl.args(["-H", &format!("X-Nomad-Token: {token}")]);
-            if !body.is_null() {
-                curl.args(["-d", &body.to_string()]);
-            }
-            let answer = run(curl.arg(format!("{}{path}", self.servers[region].1))).stdout;
-            let (text, got) = answer.rsplit_once(' ')?;
-            (got == status).then(|| serde_json::from_str(text).unwrap_or(Value::Null))
+            let response = Request::new(method, &url).token(token).body(&body).send().ok()?;
+            (response.status.to_string() == status).then(|| response.json())
         })
     }
 }

@@ -1,13 +1,13 @@
 //! Jobs of nine megabytes: registered while a leader is killed, run on one node, and found again by its agent.
 
 use std::collections::BTreeSet;
-use std::process::Command;
 use std::time::Duration;
 
 use serde_json::{Value, json};
 
 use crate::cluster::{SETTLE, get, running, task_pids};
-use crate::process::{binary, eventually, run};
+use crate::http::Request;
+use crate::process::{binary, eventually};
 use crate::separate::Hosts;
 use crate::work_dir::WorkDir;
 
@@ -45,12 +45,9 @@ fn job(id: &str) -> Value {
     json!({ "Job": { "ID": id, "Name": id, "Datacenters": ["*"], "Meta": meta, "TaskGroups": groups } })
 }
 
-/// Registers the job in a file; whether that was acknowledged.
-fn register(address: &str, file: &str) -> bool {
-    let curl =
-        ["-sS", "--max-time", "60", "-o", "/dev/null", "-w", "%{http_code}", "-X", "PUT", "--data-binary"];
-    let body = format!("@{file}");
-    run(Command::new("curl").args(curl).arg(body).arg(format!("{address}/v1/jobs"))).stdout == "200"
+/// Registers a job; whether that was acknowledged.
+fn register(address: &str, job: &str) -> bool {
+    Request::new("PUT", &format!("{address}/v1/jobs")).body(job).timeout(Duration::from_secs(60)).succeeds()
 }
 
 /// Every server has the same large jobs.
@@ -75,14 +72,9 @@ pub(crate) fn run_on_one_node() {
     // Four agents that handle such jobs on a busy machine may be silent for longer than the tests' usual grace.
     let patient = |part: String| part.replace(r#"heartbeat_grace = "2s""#, r#"heartbeat_grace = "10s""#);
     let mut hosts = Hosts::configured(binary(), WorkDir::new("large-jobs"), (3, 1), patient);
-    let files = JOBS.map(|id| {
-        let path = hosts.dir().join(format!("{id}.json"));
-        std::fs::write(&path, job(id).to_string()).unwrap();
-        path.to_string_lossy().into_owned()
-    });
-    for (number, file) in files.iter().enumerate() {
+    for (number, job) in JOBS.map(|id| job(id).to_string()).iter().enumerate() {
         let leader = hosts.await_leader();
-        let (address, body) = (hosts.http(leader), file.clone());
+        let (address, body) = (hosts.http(leader), job.clone());
         let registering = std::thread::spawn(move || register(&address, &body));
         if number % 2 == 1 {
             std::thread::sleep(Duration::from_millis(100 * number as u64));
@@ -90,7 +82,7 @@ pub(crate) fn run_on_one_node() {
             hosts.start_server(leader);
         }
         if !registering.join().unwrap() {
-            eventually(SETTLE, || register(&hosts.http(hosts.leader()?), file).then_some(()));
+            eventually(SETTLE, || register(&hosts.http(hosts.leader()?), job).then_some(()));
         }
     }
     let allocs = JOBS.map(|id| {

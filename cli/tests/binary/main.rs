@@ -2,7 +2,7 @@
 //! wrote.
 //!
 //! `NOMADCTL_BINARY` names another binary than the one that cargo built with the tests. Tests run one
-//! after another: they start clusters and watch for what is left behind. `--only-drills` and `--skip-drills` divide them
+//! after another: they start clusters and watch for what is left behind. `drills::` and `--skip drills::` divide them
 //! between two processes. Drills draw their timings and orders from a seed, see [`chance`].
 
 #![expect(
@@ -32,6 +32,7 @@ mod drains;
 mod drills;
 mod formats;
 mod full_disk;
+mod http;
 mod identities;
 mod interventions;
 mod introductions;
@@ -68,22 +69,130 @@ mod web;
 mod wires;
 mod work_dir;
 
-/// A test with its name.
-type Test = (&'static str, fn());
+use std::process::ExitCode;
+use std::time::Instant;
+
+use harness::Need::{self, All, Isolation, Nightly, Program, Root};
+use harness::{DOCKER, Group, IPV6, PODMAN, POSTGRES, Suite, Test};
+
+/// The prefix of every drill's name.
+const DRILL_PREFIX: &str = "drills::";
+
+const CURL: Need = Program("curl");
+const PYTHON: Need = Program("/usr/bin/python3");
+const BROWSER: Need = All(&[Program("chromium"), Program("chromedriver")]);
+const CSI: Need = All(&[Isolation, Program("go")]);
+const NETWORKS: Need = All(&[Root, Program("ip"), Program("nft"), CURL]);
+const RELEASE: Need = Nightly("released", || process::released_binary().is_some());
+const CHURN: Need = Nightly("churn", || std::env::var_os("NOMADCTL_CHURN_SECONDS").is_some());
+
+const GROUPS: &[Group] = &[
+    (&[], TESTS),
+    (&[PYTHON, CURL], WITH_WEB_SERVERS),
+    (&[CSI], WITH_CSI),
+    (&[NETWORKS], WITH_NETWORKS),
+    (
+        &[CURL],
+        &[
+            ("details_that_others_rely_on_are_as_in_nomad", compatibility::details_are_as_in_nomad),
+            ("a_task_proves_who_it_is_and_no_secret_gets_out", identities::a_task_says_who_it_is),
+        ],
+    ),
+    (&[Root], &[("a_full_disk_passes", full_disk::a_node_goes_on_once_there_is_room)]),
+    (
+        &[NETWORKS, PYTHON, Program("iptables")],
+        &[("a_bridge_beside_dockerd_reaches_others_and_sees_them", bridges::others_are_reached_and_seen)],
+    ),
+    (
+        &[CSI, DOCKER, POSTGRES, Program("mkfs.ext4")],
+        &[("csi_postgresql_keeps_its_data_through_drains", csi::postgres::drains)],
+    ),
+    (
+        &[DOCKER, PODMAN, CURL, Program("go")],
+        &[("the_manuals_podman_and_plugin_jobs_outlive_their_agent", plugins::examples_outlive_the_agent)],
+    ),
+    (&[python_nomad::INSTALLED], &[("python_nomad_runs_a_job", python_nomad::runs_a_job)]),
+    (&[RELEASE], &[("a_released_cluster_is_imported", moving::a_released_cluster_is_taken_over)]),
+    (&[CHURN], &[("clients_vanish_and_come_back_at_random", churn::clients_vanish_and_come_back)]),
+    (&[BROWSER], web::TESTS),
+    (&[BROWSER, Program("busybox")], web::WITH_BUSYBOX),
+    (&[BROWSER, Program("nginx")], web::WITH_NGINX),
+];
+
+const DRILL_GROUPS: &[Group] = &[
+    (&[], DRILLS),
+    (&[Root], &[("a_server_with_a_full_disk_goes_on_once_there_is_room", drills::full_disk_of_a_server)]),
+    (
+        &[NETWORKS],
+        &[
+            ("network_outages_restart_no_task", drills::network_outages),
+            ("two_regions_on_ten_hosts_help_each_other_and_live_alone", regions::two_regions),
+            ("obstacles_in_the_network_are_named", network_paths::obstacles_are_named),
+        ],
+    ),
+    (&[NETWORKS, IPV6], &[("ipv6_only_hosts_form_a_cluster", network_paths::ipv6_only_hosts_form_a_cluster)]),
+    (
+        &[crowds::ENOUGH_FILES],
+        &[("ten_thousand_idle_clients_hold_up_nobody", crowds::idle_clients_hold_up_nobody)],
+    ),
+    (
+        &[Program("strace")],
+        &[("no_acknowledged_write_is_lost_at_a_killed_system_call", crash::killed_at_system_calls)],
+    ),
+    (&[RELEASE], &[("a_released_cluster_is_upgraded_and_taken_back", upgrade::released_cluster_and_back)]),
+];
 
 const TESTS: &[Test] = &[
-    ("a_service_lives_through_its_whole_life_in_a_dev_cluster", main_job::whole_life),
     ("a_killed_dev_cluster_is_swept_by_the_next_start", dev::killed_cluster_is_swept),
     ("a_dev_cluster_ends_with_its_terminal_unless_under_nohup", dev::ends_with_its_terminal),
     ("a_kept_dev_cluster_starts_again_at_other_ports", dev::persisted_cluster_starts_again),
     ("a_sticky_disk_survives_a_restart_of_a_kept_dev_cluster", sticky::survives_a_restart_of_a_kept_cluster),
     ("a_sticky_disk_survives_updates_in_quick_succession", sticky::survives_quick_updates),
     ("a_task_that_lists_its_own_service_restarts_once", peers::restarts_once_and_sees_itself),
+    ("a_drain_moves_two_allocations_at_a_time", drains::two_leave_at_a_time),
+    ("a_drain_moves_everything_at_its_deadline", drains::all_leave_at_the_deadline),
+    ("lost_output_is_an_error", lost_output::is_an_error_unless_the_reader_left),
+    ("budgets_bound_recursion_in_job_files", budgets::hcl::recursion),
+    ("budgets_bound_repetition_in_job_files", budgets::hcl::repetition),
+    ("budgets_bound_policies", budgets::hcl::policies),
+    ("budgets_bound_filters", budgets::filters::expressions),
+    ("budgets_bound_diffs", budgets::answers::diffs),
+    ("budgets_bound_json_also_of_many_requests_at_once", budgets::bodies::json),
+    ("budgets_leave_little_to_callers_without_rights", budgets::bodies::without_rights),
+    ("four_jobs_of_nine_megabytes_run_on_one_node", large_jobs::run_on_one_node),
+    ("a_periodic_job_is_launched_at_every_tick", launches::a_cron_of_seconds),
+    ("a_parameterized_job_runs_once_for_each_dispatch", launches::a_dispatch),
+    ("who_waits_for_a_job_learns_how_it_ended", batch::ends_are_told),
+    ("scripts_get_the_results_of_batch_jobs", batch::scripts_get_results),
+    ("a_queue_of_dispatched_jobs_is_shown_and_stopped", batch::queue_is_shown_and_stopped),
+    ("large_plans_survive_their_leader", large_plans::survive_their_leader),
+    ("a_simulated_node_is_lost_on_demand", dev::simulated_node_is_lost),
+    ("clients_leave_a_leader_that_is_cut_off", dev::clients_leave_a_cut_off_leader),
+    ("people_restart_replace_and_clean_up", interventions::people_step_in),
+    ("a_silent_client_is_missed_and_taken_back", absence::silent_client_is_missed),
+    ("a_stopped_client_agent_is_expected_back", absence::stopped_client_is_expected_back),
+    ("acls_are_those_of_the_region_that_decides", identities::acls_are_those_of_one_region),
+    ("only_clients_that_are_expected_are_let_in", introductions::only_expected_clients_are_let_in),
+    ("a_nomad_of_two_hundred_jobs_is_taken_over", moving::a_nomad_is_taken_over),
+    ("later_changes_are_taken_over_and_own_ones_kept", moving::later_changes_are_taken_and_own_ones_kept),
+    ("an_import_that_broke_off_is_repeated", moving::a_broken_import_is_repeated),
+    ("tls_acls_and_https_are_set_up_in_any_order", strict_setup::every_order_works),
+    ("certificates_of_tls_init_renew_themselves", strict_setup::old_certificates_renew_themselves),
+    ("bad_input_is_refused_and_changes_nothing", bad_input::refused),
+    ("what_released_versions_stored_opens", formats::released_data_open),
+];
+
+/// Tests whose tasks are Python's web server.
+const WITH_WEB_SERVERS: &[Test] = &[
+    ("a_service_lives_through_its_whole_life_in_a_dev_cluster", main_job::whole_life),
     ("a_canary_runs_beside_the_old_version_until_it_is_promoted", rollout::canary_is_promoted),
     ("a_version_whose_check_fails_is_taken_back", rollout::failing_check_is_taken_back),
     ("a_version_without_progress_fails_at_its_deadline", rollout::progress_deadline_is_kept),
-    ("a_drain_moves_two_allocations_at_a_time", drains::two_leave_at_a_time),
-    ("a_drain_moves_everything_at_its_deadline", drains::all_leave_at_the_deadline),
+    ("a_nodes_client_answers_as_recorded", recorded::client_requests),
+    ("commands_in_tasks_speak_the_recorded_frames", sessions::recorded_frames),
+];
+
+const WITH_CSI: &[Test] = &[
     ("csi_a_plugin_is_healthy_again_after_it_was_killed", csi::plugins::killed),
     ("csi_a_node_plugin_alone_serves_registered_volumes", csi::plugins::without_controller),
     ("csi_a_volume_is_unmounted_without_its_plugin", csi::plugins::stopped_too_early),
@@ -97,42 +206,11 @@ const TESTS: &[Test] = &[
     ("csi_the_leader_dies_while_the_controller_works", csi::failures::killed_leader),
     ("csi_a_volume_leaves_a_dead_node", csi::failures::dead_node),
     ("csi_errors_of_a_plugin_are_retried_or_reported", csi::failures::plugin_errors),
-    ("csi_postgresql_keeps_its_data_through_drains", csi::postgres::drains),
-    ("lost_output_is_an_error", lost_output::is_an_error_unless_the_reader_left),
-    ("a_full_disk_passes", full_disk::a_node_goes_on_once_there_is_room),
-    ("a_bridge_beside_dockerd_reaches_others_and_sees_them", bridges::others_are_reached_and_seen),
-    ("the_manuals_podman_and_plugin_jobs_outlive_their_agent", plugins::examples_outlive_the_agent),
-    ("budgets_bound_recursion_in_job_files", budgets::hcl::recursion),
-    ("budgets_bound_repetition_in_job_files", budgets::hcl::repetition),
-    ("budgets_bound_policies", budgets::hcl::policies),
-    ("budgets_bound_filters", budgets::filters::expressions),
-    ("budgets_bound_json_also_of_many_requests_at_once", budgets::bodies::json),
-    ("budgets_leave_little_to_callers_without_rights", budgets::bodies::without_rights),
-    ("four_jobs_of_nine_megabytes_run_on_one_node", large_jobs::run_on_one_node),
-    ("a_periodic_job_is_launched_at_every_tick", launches::a_cron_of_seconds),
-    ("a_parameterized_job_runs_once_for_each_dispatch", launches::a_dispatch),
-    ("who_waits_for_a_job_learns_how_it_ended", batch::ends_are_told),
-    ("scripts_get_the_results_of_batch_jobs", batch::scripts_get_results),
-    ("a_queue_of_dispatched_jobs_is_shown_and_stopped", batch::queue_is_shown_and_stopped),
-    ("large_plans_survive_their_leader", large_plans::survive_their_leader),
-    ("details_that_others_rely_on_are_as_in_nomad", compatibility::details_are_as_in_nomad),
-    ("a_simulated_node_is_lost_on_demand", dev::simulated_node_is_lost),
-    ("clients_leave_a_leader_that_is_cut_off", dev::clients_leave_a_cut_off_leader),
-    ("a_released_cluster_is_imported", moving::a_released_cluster_is_taken_over),
-    ("people_restart_replace_and_clean_up", interventions::people_step_in),
-    ("a_silent_client_is_missed_and_taken_back", absence::silent_client_is_missed),
-    ("a_stopped_client_agent_is_expected_back", absence::stopped_client_is_expected_back),
+];
+
+/// Tests whose hosts are network namespaces.
+const WITH_NETWORKS: &[Test] = &[
     ("one_process_is_left_when_clients_come_back", returns::one_process_is_left),
-    ("clients_vanish_and_come_back_at_random", churn::clients_vanish_and_come_back),
-    ("a_nodes_client_answers_as_recorded", recorded::client_requests),
-    ("commands_in_tasks_speak_the_recorded_frames", sessions::recorded_frames),
-    ("python_nomad_runs_a_job", python_nomad::runs_a_job),
-    ("a_task_proves_who_it_is_and_no_secret_gets_out", identities::a_task_says_who_it_is),
-    ("acls_are_those_of_the_region_that_decides", identities::acls_are_those_of_one_region),
-    ("only_clients_that_are_expected_are_let_in", introductions::only_expected_clients_are_let_in),
-    ("a_nomad_of_two_hundred_jobs_is_taken_over", moving::a_nomad_is_taken_over),
-    ("later_changes_are_taken_over_and_own_ones_kept", moving::later_changes_are_taken_and_own_ones_kept),
-    ("an_import_that_broke_off_is_repeated", moving::a_broken_import_is_repeated),
     ("hosts_without_a_tls_block_form_a_cluster", open::five_hosts_form_a_cluster),
     ("a_client_without_servers_joins_the_one_that_it_is_told_of", open::a_client_is_told_of_its_server),
     ("servers_without_a_tls_block_are_joined_by_hand", open::servers_join_by_hand),
@@ -142,12 +220,8 @@ const TESTS: &[Test] = &[
     ("a_region_without_a_tls_block_gets_a_new_authority", open::a_region_gets_a_new_authority),
     ("clients_without_a_tls_block_know_a_restored_cluster", open::clients_know_a_restored_cluster),
     ("usual_configurations_form_clusters", open::usual_configurations_form_clusters),
-    ("the_manual_says_who_gets_in", admission::the_table_of_the_manual_holds),
-    ("tls_acls_and_https_are_set_up_in_any_order", strict_setup::every_order_works),
-    ("certificates_of_tls_init_renew_themselves", strict_setup::old_certificates_renew_themselves),
     ("strangers_hear_what_lets_them_in", open::strangers_hear_what_helps),
-    ("bad_input_is_refused_and_changes_nothing", bad_input::refused),
-    ("what_released_versions_stored_opens", formats::released_data_open),
+    ("the_manual_says_who_gets_in", admission::the_table_of_the_manual_holds),
 ];
 
 /// Agents that are killed, damaged or replaced. They mostly wait, and can run beside the other tests.
@@ -156,8 +230,6 @@ const DRILLS: &[Test] = &[
     ("an_agent_is_killed_in_every_state_of_an_allocation", states::killed_in_every_state),
     ("no_acknowledged_write_is_lost_when_servers_are_killed", separate::servers_are_killed),
     ("servers_lose_power_and_no_task_notices", drills::lost_power),
-    ("network_outages_restart_no_task", drills::network_outages),
-    ("a_server_with_a_full_disk_goes_on_once_there_is_room", drills::full_disk_of_a_server),
     ("a_service_manager_is_told_and_upgrades_its_agent", drills::service_manager),
     ("a_saved_state_comes_up_on_a_fresh_cluster", servers::snapshot_moves_to_a_fresh_cluster),
     ("new_servers_find_everything_that_runs", restores::new_servers_find_everything),
@@ -171,78 +243,52 @@ const DRILLS: &[Test] = &[
     ("a_last_server_goes_on_and_the_lost_ones_stay_away", recovery::two_of_three_are_lost),
     ("reads_are_answered_without_a_quorum", servers::reads_without_a_quorum),
     ("a_damaged_log_vote_or_snapshot_is_named", servers::damage_is_named),
-    ("two_regions_on_ten_hosts_help_each_other_and_live_alone", regions::two_regions),
     ("a_dev_cluster_of_two_regions_suffers_on_demand", dev::regions_suffer_on_demand),
     ("certificates_are_renewed_while_everything_runs", trust::certificates_are_renewed),
     ("every_reload_is_logged", reload::every_reload_is_logged),
     ("a_reload_names_changed_keys_and_broken_files", reload::changed_keys_and_broken_files_are_named),
     ("copies_of_a_client_are_named_and_refused", clones::copies_are_refused),
     ("a_host_that_lost_its_node_id_stops_its_tasks", clones::a_refused_host_stops_its_tasks),
-    ("ipv6_only_hosts_form_a_cluster", network_paths::ipv6_only_hosts_form_a_cluster),
-    ("obstacles_in_the_network_are_named", network_paths::obstacles_are_named),
     ("a_signal_during_a_reload_is_not_lost", reload::a_signal_during_a_reload_is_not_lost),
     ("a_first_cluster_gets_acls_and_new_keys", drills::first_cluster_and_its_keys),
     ("an_expired_certificate_is_told_and_healed", drills::expired_certificate),
     ("every_agent_is_replaced_without_a_lost_write_or_a_new_task", upgrade::every_agent_is_replaced),
-    ("a_released_cluster_is_upgraded_and_taken_back", upgrade::released_cluster_and_back),
-    ("ten_thousand_idle_clients_hold_up_nobody", crowds::idle_clients_hold_up_nobody),
-    ("no_acknowledged_write_is_lost_at_a_killed_system_call", crash::killed_at_system_calls),
 ];
 
-fn has_flag(flag: &str) -> bool {
-    std::env::args().any(|arg| arg == flag)
+fn main() -> ExitCode {
+    let mut suite = Suite::new(&[]);
+    for seed in chance::seeds() {
+        add_groups(&mut suite, "", GROUPS, seed);
+        add_groups(&mut suite, DRILL_PREFIX, DRILL_GROUPS, seed);
+    }
+
+    // Tests share the browser and the seed, and look for leftover processes.
+    suite.arguments.test_threads = Some(1);
+    if suite.arguments.filter.as_deref() == Some(DRILL_PREFIX) {
+        process::use_second_port_range();
+    }
+    let must_run_some = chance::is_asked() && !suite.arguments.list;
+
+    let conclusion = suite.run();
+    web::close_browser();
+
+    if must_run_some && conclusion.num_passed + conclusion.num_failed == 0 {
+        eprintln!("error: seeds were given, but no test ran");
+        return ExitCode::FAILURE;
+    }
+    conclusion.exit_code()
 }
 
-fn main() -> std::process::ExitCode {
-    let tests = if process::runs_only_drills() {
-        DRILLS.to_vec()
-    } else if has_flag("--skip-drills") {
-        [TESTS, web::TESTS].concat()
-    } else {
-        [TESTS, DRILLS, web::TESTS].concat()
-    };
-    if has_flag("--list") {
-        tests.iter().for_each(|(name, _)| println!("{name}: test"));
-        return std::process::ExitCode::SUCCESS;
-    }
-    let filters: Vec<String> = std::env::args().skip(1).filter(|arg| !arg.starts_with('-')).collect();
-    let wanted =
-        |name: &str| filters.is_empty() || filters.iter().any(|filter| name.contains(filter.as_str()));
-    let is_unknown = |filter: &&String| !tests.iter().any(|(name, _)| name.contains(filter.as_str()));
-    if let Some(filter) = filters.iter().find(is_unknown).filter(|_| chance::is_asked()) {
-        println!("no test is called {filter:?}");
-        return std::process::ExitCode::FAILURE;
-    }
-    let wanted: Vec<&Test> = tests.iter().filter(|(name, _)| wanted(name)).collect();
-    run(&wanted)
-}
-
-/// Runs tests once for each seed, one after the other.
-fn run(wanted: &[&Test]) -> std::process::ExitCode {
-    let mut failures = Vec::new();
-    let mut passed = 0;
-    for (seed, (name, test)) in chance::seeds().flat_map(|seed| wanted.iter().map(move |test| (seed, test))) {
-        chance::begin(seed);
-        let started = std::time::Instant::now();
-        let outcome = std::panic::catch_unwind(*test);
-        let verdict = if outcome.is_ok() { "ok" } else { "FAILED" };
-        println!("test {name} ... {verdict} ({:.1} s, seed {seed})", started.elapsed().as_secs_f64());
-        match outcome {
-            Ok(()) => passed += 1,
-            Err(panic) => {
-                let message = panic.downcast_ref::<String>().map(String::as_str);
-                let message = message.or(panic.downcast_ref::<&str>().copied()).unwrap_or_default();
-                failures.push(format!("{name}: {message:.1500}"));
-            }
+fn add_groups(suite: &mut Suite, prefix: &str, groups: &[Group], seed: u64) {
+    let suffix = if chance::is_asked() { format!("::seed_{seed}") } else { String::new() };
+    for &(needs, tests) in groups {
+        for &(name, test) in tests {
+            suite.add(&format!("{prefix}{name}{suffix}"), needs, move || {
+                let started = Instant::now();
+                chance::begin(seed);
+                test();
+                eprint!("({:.1} s) ", started.elapsed().as_secs_f64());
+            });
         }
     }
-    web::close_browser();
-    // Once more at the end, where the output of the tests' processes does not bury them.
-    failures.iter().for_each(|failure| println!("\n{failure}"));
-    let failed = failures.len();
-    println!(
-        "\ntest result: {}. {passed} passed; {failed} failed; 0 ignored",
-        if failed == 0 { "ok" } else { "FAILED" }
-    );
-    if failed == 0 { std::process::ExitCode::SUCCESS } else { std::process::ExitCode::FAILURE }
 }

@@ -7,7 +7,8 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use crate::cluster::{SETTLE, free_port};
-use crate::process::{Finished, Running, binary, eventually, run};
+use crate::http::Request;
+use crate::process::{Finished, Running, binary, eventually, released_binary, run};
 use crate::recorded_agent::Agent;
 use crate::work_dir::WorkDir;
 
@@ -204,9 +205,7 @@ impl Target {
     }
 
     fn get(&self, path: &str) -> Value {
-        let mut curl = Command::new("curl");
-        curl.args(["-sS", "--max-time", "20", "-H", &format!("X-Nomad-Token: {ROOT}")]);
-        serde_json::from_str(&run(curl.arg(format!("{}{path}", self.address))).stdout).unwrap_or(Value::Null)
+        Request::new("GET", &format!("{}{path}", self.address)).token(ROOT).timeout(SETTLE).json()
     }
 }
 
@@ -341,10 +340,7 @@ fn count(target: &Target) -> usize {
 
 /// A cluster of the release that `NOMADCTL_RELEASED` names is filled with what it accepts, and taken over.
 pub(crate) fn a_released_cluster_is_taken_over() {
-    let Some(released) = std::env::var_os("NOMADCTL_RELEASED").map(PathBuf::from) else {
-        println!("not run: NOMADCTL_RELEASED names no released program");
-        return;
-    };
+    let released = released_binary().unwrap();
     let (nomad, old, new) = (Nomad::new().start(), Target::of_program(&released), Target::new());
     old.nomadctl(&["import", "-from", &nomad.address, "-yes"]);
     assert!(count(&old) >= 150, "the release took only {} jobs", count(&old));

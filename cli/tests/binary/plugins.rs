@@ -43,7 +43,7 @@ fn install(dir: &WorkDir, cgroup: &str) {
 /// The agent runs in Podman's network namespace, where its ports are free.
 pub(crate) fn examples_outlive_the_agent() {
     let dir = WorkDir::new("plugins");
-    let (podman, docker) = (TestPodman::start().expect("Podman"), TestDaemon::start().expect("Docker"));
+    let (podman, docker) = (TestPodman::start(), TestDaemon::start());
     podman.cli(&["tag", IMAGE, "docker.io/library/busybox:1.37"]);
     install(&dir, &podman.cgroup());
     let words = [

@@ -1,5 +1,6 @@
 //! Programs: run to their end, or started and watched. Only what a test started is ever killed, by its pid.
 
+use std::fmt::Display;
 use std::io::{BufRead, BufReader};
 use std::net::{TcpListener, UdpSocket};
 use std::os::unix::process::CommandExt as _;
@@ -9,10 +10,17 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
 
+pub(crate) use harness::eventually;
+
 /// The binary under test.
 pub(crate) fn binary() -> PathBuf {
     std::env::var_os("NOMADCTL_BINARY")
         .map_or_else(|| PathBuf::from(env!("CARGO_BIN_EXE_nomadctl")), PathBuf::from)
+}
+
+/// The binary of an earlier release, if `NOMADCTL_RELEASED` names one.
+pub(crate) fn released_binary() -> Option<PathBuf> {
+    std::env::var_os("NOMADCTL_RELEASED").map(PathBuf::from)
 }
 
 /// The output and exit code of a program.
@@ -134,7 +142,7 @@ impl Running {
     /// Kills it together with what it started, if any of that is left.
     pub(crate) fn kill_group(&mut self) {
         // Nobody of the group may be left, which `kill` calls a failure.
-        run(Command::new("kill").args(["-KILL", "--"]).arg(format!("-{}", self.pid())));
+        try_signal(format!("-{}", self.pid()), "KILL");
         self.child.wait().unwrap();
     }
 
@@ -178,8 +186,14 @@ impl Drop for Over<'_> {
 
 /// Sends a signal to a process that this test started.
 pub(crate) fn signal(pid: u32, name: &str) {
-    let done = run(Command::new("kill").arg(format!("-{name}")).arg(pid.to_string()));
+    let done = try_signal(pid, name);
     assert_eq!(done.code, 0, "{}", done.stderr);
+}
+
+/// Sends a signal to a process that may have ended, or to a group if `target` is negative.
+pub(crate) fn try_signal(target: impl Display, name: &str) -> Finished {
+    // Minimal systems have `kill` only as a builtin of the shell.
+    run(Command::new("sh").arg("-c").arg(format!("kill -s {name} -- {target}")))
 }
 
 /// Whether a process exists and is no zombie.
@@ -188,9 +202,11 @@ pub(crate) fn is_alive(pid: u32) -> bool {
     stat.rsplit_once(") ").is_some_and(|(_, rest)| !rest.starts_with('Z'))
 }
 
-/// Whether this process runs the drills alone, while another one may run the other tests.
-pub(crate) fn runs_only_drills() -> bool {
-    std::env::args().any(|arg| arg == "--only-drills")
+static FIRST_PORT: AtomicU32 = AtomicU32::new(10_000);
+
+/// Moves [`free_port`] to other ports, so that this process can run beside another one.
+pub(crate) fn use_second_port_range() {
+    FIRST_PORT.store(15_000, Ordering::Relaxed);
 }
 
 /// A port that is free for TCP and UDP and was not given out before. It lies below those that tasks and outgoing connections
@@ -199,7 +215,7 @@ pub(crate) fn free_port() -> u16 {
     /// The only port of this range that browsers refuse to connect to.
     const BLOCKED: u16 = 10_080;
     static NEXT: AtomicU32 = AtomicU32::new(0);
-    let first = if runs_only_drills() { 15_000 } else { 10_000 };
+    let first = FIRST_PORT.load(Ordering::Relaxed);
     let candidate =
         || first + (std::process::id().wrapping_mul(613) + NEXT.fetch_add(1, Ordering::Relaxed)) % 5_000;
     let is_free = |port: &u16| {
@@ -209,17 +225,4 @@ pub(crate) fn free_port() -> u16 {
         .filter(|port| *port != BLOCKED)
         .find(is_free)
         .unwrap()
-}
-
-/// Tries until there is an answer.
-#[track_caller]
-pub(crate) fn eventually<T>(limit: Duration, mut ask: impl FnMut() -> Option<T>) -> T {
-    let deadline = Instant::now() + limit;
-    loop {
-        if let Some(answer) = ask() {
-            return answer;
-        }
-        assert!(Instant::now() < deadline, "not within {limit:?}");
-        std::thread::sleep(Duration::from_millis(20));
-    }
 }

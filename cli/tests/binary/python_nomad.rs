@@ -1,10 +1,16 @@
 //! python-nomad 2.1.0, in the virtual environment that the test command makes.
 
-use std::path::PathBuf;
+use std::path::Path;
 use std::process::Command;
+
+use harness::Need;
 
 use crate::cluster::DevCluster;
 use crate::process::run;
+
+const PYTHON: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../target/venv/bin/python");
+
+pub(crate) const INSTALLED: Need = Need::Installed("python-nomad", || Path::new(PYTHON).exists());
 
 const SCRIPT: &str = r#"
 import sys, time, nomad
@@ -36,13 +42,9 @@ except nomad.api.exceptions.URLNotFoundNomadException:
 "#;
 
 pub(crate) fn runs_a_job() {
-    let Some(python) = std::env::var_os("NOMADCTL_PYTHON").map(PathBuf::from) else {
-        println!("NOMADCTL_PYTHON is not set: `cargo xtask test` sets it");
-        return;
-    };
     let mut cluster = DevCluster::start("python", &["-servers", "1", "-clients", "1"]);
     let script = cluster.dir.write("client.py", SCRIPT);
-    let output = run(Command::new(python).arg(script).arg(&cluster.address)).expect(0);
+    let output = run(Command::new(PYTHON).arg(script).arg(&cluster.address)).expect(0);
     assert_eq!(output.trim(), "fine");
     cluster.interrupt();
 }

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
-use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use crate::chance::Chance;
 use crate::cluster::{SETTLE, get, running, sleep_job, task_pids};
-use crate::process::{Over, binary, eventually, nomadctl, run};
+use crate::http::Request;
+use crate::process::{Over, binary, eventually, nomadctl, released_binary};
 use crate::separate::{Hosts, register};
 
 /// Threads that register jobs meanwhile.
@@ -24,10 +24,8 @@ pub(crate) fn every_agent_is_replaced() {
 /// A cluster of the release that `NOMADCTL_RELEASED` names gets the program under test, and the released one again: that
 /// is possible while nothing was used that only the new one knows.
 pub(crate) fn released_cluster_and_back() {
-    match std::env::var_os("NOMADCTL_RELEASED").map(PathBuf::from) {
-        Some(released) => every_agent_runs_each_of(released.clone(), &[binary(), released], 2),
-        None => println!("not run: NOMADCTL_RELEASED names no released program"),
-    }
+    let released = released_binary().unwrap();
+    every_agent_runs_each_of(released.clone(), &[binary(), released], 2);
 }
 
 /// Replaces every agent of a cluster by each program, servers first: no acknowledged write is lost, no task is started
@@ -107,12 +105,18 @@ fn every_agent_runs_each_of(first: PathBuf, programs: &[PathBuf], clients: usize
 
 /// Whether all servers have the same state, to the byte.
 fn have_one_state(addresses: &[String]) -> bool {
-    let sum = |address: &String| {
-        let script = format!(
-            "curl -sS -m 10 '{address}/v1/operator/snapshot?stale=true' | tar xzO state.bin | sha256sum"
-        );
-        run(Command::new("bash").args(["-o", "pipefail", "-c", &script]))
-    };
-    let sums: Vec<_> = addresses.iter().map(sum).collect();
-    sums.iter().all(|sum| sum.code == 0 && sum.stdout == sums[0].stdout)
+    let states: Vec<_> = addresses.iter().map(|address| state_of(address)).collect();
+    states.iter().all(|state| state.is_some() && *state == states[0])
+}
+
+/// Returns the encoded state in a server's own snapshot.
+fn state_of(address: &str) -> Option<Vec<u8>> {
+    let snapshot = Request::new("GET", &format!("{address}/v1/operator/snapshot?stale=true")).send().ok()?;
+    let mut archive = tar::Archive::new(flate2::read::GzDecoder::new(snapshot.body.as_slice()));
+    let mut entries = archive.entries().ok()?.map_while(Result::ok);
+    let mut entry = entries.find(|entry| *entry.path_bytes() == *b"state.bin")?;
+
+    let mut state = Vec::new();
+    std::io::copy(&mut entry, &mut state).ok()?;
+    Some(state)
 }

@@ -48,7 +48,7 @@ impl Drop for WorkDir {
         // Tasks outlive their agents: those of a test that failed would stand in the way of the next.
         for pid in self.processes() {
             // It may have ended by itself.
-            let _ = std::process::Command::new("kill").args(["-KILL", &pid]).status();
+            crate::process::try_signal(pid, "KILL");
         }
         // A host that was killed leaves the secrets of its tasks mounted.
         let mounts = std::fs::read_to_string("/proc/self/mounts").unwrap_or_default();

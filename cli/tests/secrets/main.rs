@@ -42,35 +42,51 @@ const CONSUL: Need = Nightly("secrets", || servers::program("consul").exists());
 const CONSUL_TEMPLATE: Need = Nightly("secrets", || servers::program("consul-template").exists());
 
 const GROUPS: &[Group] = &[
-(&[BAO], tests![
-        tokens::each_change_mode_follows_a_new_login,
-        tokens::a_token_lives_as_long_as_its_task,
-        tokens::mistakes_are_named,
-        outages::tasks_outlive_a_stopped_sealed_and_emptied_server,
-        outages::a_backlog_logs_in_at_a_steady_pace,
-        reading::secret_blocks_read_each_provider,
-        reading::failures_show_no_secret,
-]),
-(&[BAO, POSTGRES, Program("openssl")], tests![
-        reading::credentials_are_shared_and_survive_restarts,
-        reading::a_lease_is_renewed_while_its_template_is_held_up,
-]),
-(&[BAO, Root, Program("ip"), Program("bash")], tests![manual::the_ten_commands_work_as_written]),
-(&[], tests![
-        template_limits::each_limit_fails_only_its_task,
-        template_limits::syntax_as_large_as_a_job_fails_only_its_task,
-        template_limits::many_large_results_do_not_add_up,
-        template_limits::a_command_names_the_limit,
-        template_limits::artifacts_are_fetched_under_the_agents_limit,
-]),
-(&[CONSUL], tests![
-        consul::templates_follow_keys_health_snapshots_and_acls,
-        consul::workloads_have_tokens_of_their_own,
-        consul::a_task_that_lists_its_own_service_restarts_with_it,
-        consul::agents_find_each_other,
-]),
-(&[CONSUL, CONSUL_TEMPLATE, BAO], tests![equal_bytes::templates_render_as_in_consul_template]),
-(&[CONSUL, CONSUL_TEMPLATE, BAO, POSTGRES], tests![changes::files_stay_right_and_no_lease_is_lost_or_leaked]),
+    (
+        &[BAO],
+        tests![
+            tokens::each_change_mode_follows_a_new_login,
+            tokens::a_token_lives_as_long_as_its_task,
+            tokens::mistakes_are_named,
+            outages::tasks_outlive_a_stopped_sealed_and_emptied_server,
+            outages::a_backlog_logs_in_at_a_steady_pace,
+            reading::secret_blocks_read_each_provider,
+            reading::failures_show_no_secret,
+        ],
+    ),
+    (
+        &[BAO, POSTGRES, Program("openssl")],
+        tests![
+            reading::credentials_are_shared_and_survive_restarts,
+            reading::a_lease_is_renewed_while_its_template_is_held_up,
+        ],
+    ),
+    (&[BAO, Root, Program("ip"), Program("bash")], tests![manual::the_ten_commands_work_as_written]),
+    (
+        &[],
+        tests![
+            template_limits::each_limit_fails_only_its_task,
+            template_limits::syntax_as_large_as_a_job_fails_only_its_task,
+            template_limits::many_large_results_do_not_add_up,
+            template_limits::a_command_names_the_limit,
+            template_limits::artifacts_are_fetched_under_the_agents_limit,
+        ],
+    ),
+    (&[Root, Program("git")], tests![artifacts::git_works_without_mounts_and_the_allocation_stays_closed]),
+    (
+        &[CONSUL],
+        tests![
+            consul::templates_follow_keys_health_snapshots_and_acls,
+            consul::workloads_have_tokens_of_their_own,
+            consul::a_task_that_lists_its_own_service_restarts_with_it,
+            consul::agents_find_each_other,
+        ],
+    ),
+    (&[CONSUL, CONSUL_TEMPLATE, BAO], tests![equal_bytes::templates_render_as_in_consul_template]),
+    (
+        &[CONSUL, CONSUL_TEMPLATE, BAO, POSTGRES],
+        tests![changes::files_stay_right_and_no_lease_is_lost_or_leaked],
+    ),
 ];
 
 fn main() -> std::process::ExitCode {

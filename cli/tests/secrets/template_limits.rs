@@ -21,9 +21,10 @@ const ENDLESS_CALLS: &str = "{{define `a`}}{{template `a`}}{{end}}{{template `a`
 ///
 /// The stack limit is the renderer's own, so an overflow lands where Rust's runtime expects one and would abort.
 fn capped_agent() -> Agent {
-const WRAPPER: &[&str] = &["setpriv", "--bounding-set=-sys_resource", "prlimit", "--data=1000000000", "--core=0"];
-// Other users do not have the capability, and may not call `setpriv` to drop it.
-Agent::under(if rustix::process::geteuid().is_root() { WRAPPER } else { &WRAPPER[2..] }, "")
+    const WRAPPER: &[&str] =
+        &["setpriv", "--bounding-set=-sys_resource", "prlimit", "--data=1000000000", "--core=0"];
+    // Other users do not have the capability, and may not call `setpriv` to drop it.
+    Agent::under(if rustix::process::geteuid().is_root() { WRAPPER } else { &WRAPPER[2..] }, "")
 }
 
 /// Runs a job whose tasks render the texts to `local/0`, `local/1` and so on.

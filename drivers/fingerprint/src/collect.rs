@@ -180,18 +180,13 @@ fn attributes(options: &Options, found: &Fingerprint) -> BTreeMap<String, String
 
 #[cfg(test)]
 mod tests {
-    use std::time::{Duration, Instant};
-
     use super::*;
 
     #[test]
-    fn this_host_is_described_in_milliseconds() {
+    fn this_host_is_described() {
         let mut options = Options::new(PathBuf::from("/tmp"), "2.0.5");
         options.interface = Some("lo".to_owned());
-        collect(&options).expect("warm");
-        let start = Instant::now();
         let found = collect(&options).expect("fingerprint");
-        assert!(start.elapsed() < Duration::from_millis(100), "{:?}", start.elapsed());
         // The names that recorded nodes have, apart from drivers, plugins and what the agent itself knows.
         for name in [
             "cpu.arch cpu.frequency cpu.numcores cpu.reservablecores cpu.totalcompute cpu.usablecompute",

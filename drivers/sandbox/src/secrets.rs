@@ -95,19 +95,27 @@ mod tests {
     }
 
     #[test]
-    fn secrets_are_private_limited_and_leave_nothing_behind() {
+    fn secrets_are_private_and_leave_nothing_behind() {
         let outer = tempfile::tempdir().expect("directory");
         let dir = outer.path().join("secrets");
         let made = create(&dir, 1).expect("secrets");
         assert_eq!(create(&dir, 1).expect("again"), made);
         assert_eq!(fs::metadata(&dir).expect("metadata").permissions().mode() & 0o777, 0o700);
         fs::write(dir.join("token"), "x").expect("small file");
-        if made == Secrets::Tmpfs {
-            assert!(is_mounted(&dir).expect("mounted"));
-            assert!(fs::write(dir.join("big"), vec![0_u8; 2 << 20]).is_err(), "1 MiB must be the limit");
-        }
         remove(&dir).expect("remove");
         assert!(!dir.exists());
         remove(&dir).expect("twice");
+    }
+
+    #[test]
+    #[ignore = "needs root"]
+    fn secrets_are_in_a_tmpfs_of_limited_size() {
+        let outer = tempfile::tempdir().expect("directory");
+        let dir = outer.path().join("secrets");
+        assert_eq!(create(&dir, 1).expect("secrets"), Secrets::Tmpfs);
+
+        assert!(is_mounted(&dir).expect("mounted"));
+        assert!(fs::write(dir.join("big"), vec![0_u8; 2 << 20]).is_err(), "1 MiB must be the limit");
+        remove(&dir).expect("remove");
     }
 }

@@ -214,6 +214,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs root"]
     fn the_oom_score_of_the_agent_is_not_inherited() {
         let own = "/proc/thread-self/oom_score_adj";
         let before = fs::read_to_string(own).expect("score");

@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::cluster::{SETTLE, free_port};
+use crate::http::Request;
 use crate::process::{Running, binary, eventually};
 use crate::work_dir::WorkDir;
 
@@ -90,15 +91,9 @@ impl Client {
     }
 
     fn send(&self, method: &str, path: &str, body: &str) -> Result<Answer, ureq::Error> {
-        let config = ureq::Agent::config_builder().proxy(None).http_status_as_error(false);
-        let agent: ureq::Agent = config.timeout_global(Some(Duration::from_secs(120))).build().into();
-        let url = format!("http://127.0.0.1:{}{path}", self.port);
-        let request =
-            ureq::http::Request::builder().method(method).uri(url).header("X-Nomad-Token", &self.token);
-
-        let mut response = agent.run(request.body(body)?)?;
-        let text = response.body_mut().with_config().read_to_string()?;
-        Ok(Answer { status: response.status().as_u16(), text })
+        let request = Request::new(method, &format!("http://127.0.0.1:{}{path}", self.port));
+        let response = request.token(&self.token).body(body).timeout(Duration::from_secs(120)).send()?;
+        Ok(Answer { status: response.status, text: String::from_utf8(response.body).unwrap() })
     }
 }
 

@@ -15,7 +15,7 @@ use serde_json::Value;
 use wire::{Credentials, Region};
 
 use crate::cluster::{get, task_processes};
-use crate::process::{binary, eventually, run, signal};
+use crate::process::{binary, eventually, run, signal, try_signal};
 use crate::work_dir::WorkDir;
 
 const SERVERS: usize = 3;
@@ -367,7 +367,7 @@ fn end_tasks(dir: &Path) {
         let is_executor = command.split(|byte| *byte == 0).any(|word| word == b"executor");
         for pid in is_executor.then_some(parent).into_iter().chain([task.pid.into()]) {
             // It may have ended with the other.
-            run(Command::new("kill").args(["-KILL", &pid.to_string()]));
+            try_signal(pid, "KILL");
         }
     }
 }

@@ -96,7 +96,9 @@ pub(crate) fn dead_node() {
     storage.hosts.kill_client(node);
     for alloc in storage.list("/v1/allocations").iter().filter(|alloc| alloc["NodeName"] == node) {
         // The end of one process may take the others along.
-        run(Command::new("kill").arg("-KILL").args(task_pids(id(alloc)).iter().map(u32::to_string)));
+        for pid in task_pids(id(alloc)) {
+            crate::process::try_signal(pid, "KILL");
+        }
     }
     let new = storage.running("service", &old);
     until(|| storage.read(LOG) == "service\nservice\n");

@@ -15,7 +15,7 @@ const ROWS: usize = 1_000;
 
 /// The database gets rows on each node and has all earlier ones after each drain. Every other drain is forced.
 pub(crate) fn drains() {
-    let daemon = TestDaemon::start().expect("root, docker.io and busybox-static");
+    let daemon = TestDaemon::start();
     let storage = Storage::with(1, 2, "60s", Some(&daemon.endpoint()));
     start_plugin(&storage, &daemon);
     block_device_in_container(&storage);

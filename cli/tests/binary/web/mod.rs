@@ -43,7 +43,6 @@ pub(crate) const TESTS: &[crate::Test] = &[
     ("web_large_log_is_read_searched_and_saved", tasks::large_log),
     ("web_shows_what_only_clients_know", tasks::client_data),
     ("web_foreign_text_stays_text", tasks::foreign_text),
-    ("web_terminal_and_actions_work_in_another_region", tasks::terminal),
     ("web_tokens_decide_what_is_shown", access::rights),
     ("web_token_stays_with_its_origin", access::token_is_private),
     ("web_sign_in_by_oidc_jwt_and_one_time_token", access::other_sign_ins),
@@ -52,9 +51,14 @@ pub(crate) const TESTS: &[crate::Test] = &[
     ("web_editor_keeps_the_values_of_variables", editor::variables_survive),
     ("web_editor_keeps_unsaved_work", editor::keeps_unsaved_work),
     ("web_access_is_administered", access::administration),
-    ("web_works_behind_nginx_below_a_prefix", proxy::below_a_prefix),
     ("web_settings_of_the_agent_take_effect", proxy::settings),
 ];
+
+pub(crate) const WITH_BUSYBOX: &[crate::Test] =
+    &[("web_terminal_and_actions_work_in_another_region", tasks::terminal)];
+
+pub(crate) const WITH_NGINX: &[crate::Test] =
+    &[("web_works_behind_nginx_below_a_prefix", proxy::below_a_prefix)];
 
 fn is_full() -> bool {
     std::env::var_os("NOMADCTL_WEB_FULL").is_some()

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::patience;
 use crate::cluster::{DevCluster, SETTLE, free_port};
-use crate::process::{Running, binary, eventually, run};
+use crate::process::{Running, binary, eventually, run, try_signal};
 use crate::work_dir::WorkDir;
 
 static HTTP: LazyLock<ureq::Agent> = LazyLock::new(client);
@@ -202,7 +202,7 @@ impl Site {
 impl Drop for Site {
     fn drop(&mut self) {
         // A dev cluster that is asked to end stops its tasks and removes its directory.
-        run(Command::new("kill").args(["-TERM", &self.cluster.process.pid().to_string()]));
+        try_signal(self.cluster.process.pid(), "TERM");
         self.cluster.process.ends_within(SETTLE);
         super::assert_goals();
     }

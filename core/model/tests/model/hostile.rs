@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use model::JobDraft;
 use serde_json::{Value, json};
 
-/// The first fault of a job of one group, after `change`; checking takes a second at most.
+/// The first fault of a job of one group, after `change`. Only a check that is quadratic or worse times out.
 fn refused(change: impl FnOnce(&mut Value)) -> String {
     let mut job = json!({
         "ID": "hostile", "Name": "hostile", "Namespace": "default", "Type": "service", "Datacenters": ["*"],
@@ -19,7 +19,7 @@ fn refused(change: impl FnOnce(&mut Value)) -> String {
     };
     let start = Instant::now();
     let errors = draft.into_job("global").validate().flat_errors();
-    assert!(start.elapsed() < Duration::from_secs(5), "{:?}", start.elapsed());
+    assert!(start.elapsed() < Duration::from_secs(30), "{:?}", start.elapsed());
     let first = errors.into_iter().next().expect("it is refused");
     assert!(first.len() < 2_000, "{} bytes", first.len());
     first

@@ -14,10 +14,13 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("addresses_choose_names_parts_and_modes", addresses),
     ("passwords_in_addresses_are_decoded_and_stay_with_their_host", passwords),
     ("downloads_are_checked_against_their_checksum", checksums),
-    ("a_repository_is_cloned_at_its_ref", git),
     ("objects_and_prefixes_of_s3_are_fetched_with_signed_requests", s3),
-    ("what_is_fetched_belongs_to_the_agent_or_to_the_task", owners),
+    ("what_is_fetched_belongs_to_the_agent", owners),
 ];
+
+pub(crate) const AS_ROOT: &[(&str, fn())] = &[("what_is_fetched_can_belong_to_the_task", task_owner)];
+
+pub(crate) const WITH_GIT: &[(&str, fn())] = &[("a_repository_is_cloned_at_its_ref", git)];
 
 /// An archive of `a` and `dir/b`, which says where it comes from.
 pub(crate) fn tar(text: &str) -> Vec<u8> {
@@ -195,12 +198,12 @@ fn s3() {
 fn owners() {
     let site = Site::new(vec![("/x.tar", Page::Bytes(tar("t")))], None);
     let host = Host::new();
-    let get = |owner, to: &str| {
+    let get = || {
         let source = format!("http://{}/x.tar", site.address);
-        block_on(host.start(Artifact { source, ..Artifact::default() }, to, owner)).expect("fetched");
+        block_on(host.start(Artifact { source, ..Artifact::default() }, "web/local", None)).expect("fetched");
     };
     let us = rustix::process::getuid().as_raw();
-    get(None, "web/local");
+    get();
     let found = |path: &str| {
         let found = std::fs::symlink_metadata(host.dir.path().join("alloc/web").join(path)).expect(path);
         (found.uid(), found.mode() & 0o7777)
@@ -208,10 +211,18 @@ fn owners() {
     assert_eq!(found("local/a"), (us, 0o755), "no setuid bit");
     assert_eq!(found("local/dir/b"), (us, 0o600));
     // Again, over what is there.
-    get(None, "web/local");
-    if us == 0 {
-        get(Some(Owner { uid: 1_234, gid: 1_234 }), "web/own");
-        assert_eq!([found("own").0, found("own/dir").0, found("own/dir/soft").0], [1_234; 3]);
-    }
+    get();
     assert!(tree(&host.local()).starts_with("a=t"));
+}
+
+fn task_owner() {
+    let site = Site::new(vec![("/x.tar", Page::Bytes(tar("t")))], None);
+    let host = Host::new();
+    let artifact = Artifact { source: format!("http://{}/x.tar", site.address), ..Artifact::default() };
+    block_on(host.start(artifact, "web/own", Some(Owner { uid: 1_234, gid: 1_234 }))).expect("fetched");
+
+    for path in ["own", "own/dir", "own/dir/soft"] {
+        let metadata = std::fs::symlink_metadata(host.dir.path().join("alloc/web").join(path)).expect(path);
+        assert_eq!(metadata.uid(), 1_234, "{path}");
+    }
 }

@@ -6,19 +6,26 @@ mod host;
 mod refused;
 mod site;
 
-use libtest_mimic::{Arguments, Trial};
+use harness::Need::{Host, Program, Root};
+use harness::Suite;
+use landlock::{AccessFs, CompatLevel, Compatible as _, Ruleset, RulesetAttr as _};
 
 fn main() {
     if artifact::is_getter(std::env::args_os()) {
         std::process::exit(artifact::main());
     }
-    let trial = |(name, test): &(&'static str, fn())| {
-        let test = *test;
-        Trial::test(*name, move || {
-            test();
-            Ok(())
-        })
-    };
-    let trials = [fetched::TESTS, refused::TESTS].into_iter().flatten().map(trial).collect();
-    libtest_mimic::run(&Arguments::from_args(), trials).exit();
+
+    let suite = Suite::new(&[
+        (&[], fetched::TESTS),
+        (&[Root], fetched::AS_ROOT),
+        (&[Program("git")], fetched::WITH_GIT),
+        (&[], refused::TESTS),
+        (&[Host("Landlock", has_landlock)], refused::WITH_LANDLOCK),
+    ]);
+    suite.run().exit();
+}
+
+fn has_landlock() -> bool {
+    let ruleset = Ruleset::default().set_compatibility(CompatLevel::HardRequirement);
+    ruleset.handle_access(AccessFs::ReadFile).and_then(Ruleset::create).is_ok()
 }

@@ -10,10 +10,12 @@ use crate::site::{Page, Site};
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("downloads_and_archives_stop_at_their_budget", budgets),
-    ("files_of_the_host_are_read_only_where_the_operator_says", host_files),
     ("a_download_that_nobody_waits_for_ends", abandoned),
     ("links_and_devices_of_an_archive_lead_nowhere", links),
 ];
+
+pub(crate) const WITH_LANDLOCK: &[(&str, fn())] =
+    &[("files_of_the_host_are_read_only_where_the_operator_says", host_files)];
 
 fn budgets() {
     let bomb = gzip(&{

@@ -10,19 +10,19 @@ use serde_json::json;
 use crate::fixture::{Host, output_of};
 use crate::raw_exec::on_runtime;
 
-/// This binary has its own `main`, which runs such lists. Each name begins with the driver's, which selects its tests.
+/// `main` lists this table with the programs that it needs. Each name begins with the driver's, which selects its tests.
 pub(crate) const TESTS: &[(&str, fn())] =
     &[("example_passes_the_suite", passes_the_suite), ("example_runs_its_script", runs_its_script)];
 
 fn passes_the_suite() {
-    let Some(fixture) = ExampleFixture::new() else { return };
+    let fixture = ExampleFixture::new();
     let report = on_runtime(conformance::run(&fixture));
     // Without a cgroup nothing limits a task's memory.
     assert_eq!(report.not_applicable.len(), 1, "{report:?}");
 }
 
 fn runs_its_script() {
-    let Some(fixture) = ExampleFixture::new() else { return };
+    let fixture = ExampleFixture::new();
     let task = fixture.task_of("echo \"$1\"", &["hello"]);
     // `output_of` starts the task, asserts that it succeeds, and returns its stdout.
     assert_eq!(on_runtime(async { output_of(&*fixture.driver(), task).await }), "hello\n");
@@ -32,10 +32,9 @@ fn runs_its_script() {
 struct ExampleFixture(Host);
 
 impl ExampleFixture {
-    /// Returns `None` on a host without the runtime.
-    fn new() -> Option<Self> {
+    fn new() -> Self {
         let by_cgroup = false;
-        fingerprint::find_program("sh", &[]).map(|_| Self(Host::new(by_cgroup)))
+        Self(Host::new(by_cgroup))
     }
 
     /// Returns a task whose script has this text.

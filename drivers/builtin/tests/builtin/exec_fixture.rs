@@ -18,10 +18,8 @@ pub(crate) struct ExecHost {
 }
 
 impl ExecHost {
-    /// `None` where tasks cannot be isolated or limited.
-    pub(crate) fn new() -> Option<Self> {
-        let limited = Hierarchies::detect().is_ok_and(|found| found.obstacle().is_none());
-        (limited && sandbox::isolate::missing().is_none()).then(|| Self { host: Host::new(true) })
+    pub(crate) fn new() -> Self {
+        Self { host: Host::new(true) }
     }
 
     pub(crate) fn options(&self) -> ExecOptions {

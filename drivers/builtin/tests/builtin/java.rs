@@ -1,4 +1,4 @@
-//! The suite for `java`, with a class that runs a command of the host. Hosts without Java skip it.
+//! The suite for `java`, with a class that runs a command of the host.
 
 use std::sync::Arc;
 
@@ -21,10 +21,8 @@ const CLASS: &[u8] = include_bytes!("../../../../testdata/java/Main.class");
 struct JavaHost(ExecHost);
 
 impl JavaHost {
-    fn new() -> Option<Self> {
-        let found = std::env::var_os("PATH")
-            .is_some_and(|path| std::env::split_paths(&path).any(|dir| dir.join("java").exists()));
-        found.then(ExecHost::new).flatten().map(Self)
+    fn new() -> Self {
+        Self(ExecHost::new())
     }
 
     /// A task whose class runs a shell script.
@@ -82,14 +80,14 @@ impl Fixture for JavaHost {
 }
 
 fn passes_the_suite() {
-    let Some(host) = JavaHost::new() else { return };
+    let host = JavaHost::new();
     let report = on_runtime(conformance::run(&host));
     assert_eq!(report.not_applicable, ["a stop asks first"]);
     assert_eq!(report.passed.len(), 15);
 }
 
 fn jar() {
-    let Some(host) = JavaHost::new() else { return };
+    let host = JavaHost::new();
     let driver = java(host.0.options());
     on_runtime(async {
         let mut task = host.shell("", &[]);

@@ -78,7 +78,7 @@ async fn live(host: &ExecHost, driver: &dyn Driver, kind: usize) {
 
 /// Counts before and after.
 pub(crate) fn count() {
-    let Some(host) = ExecHost::new() else { return };
+    let host = ExecHost::new();
     let driver = Arc::new(ExecHost::driver(&host));
     let host = Arc::new(host);
     on_runtime(async {

@@ -11,7 +11,8 @@ mod probes;
 mod qemu;
 mod raw_exec;
 
-use libtest_mimic::{Arguments, Trial};
+use harness::Need::{Cgroups, Host, Isolation, Program};
+use harness::Suite;
 
 fn main() {
     if executor::is_executor(std::env::args_os()) {
@@ -20,20 +21,20 @@ fn main() {
     if std::env::args().nth(1).as_deref() == Some(leaks::MODE) {
         return leaks::count();
     }
-    let trial = |(name, test): &(&'static str, fn())| {
-        let test = *test;
-        Trial::test(*name, move || {
-            test();
-            Ok(())
-        })
-    };
-    let trials =
-        [raw_exec::TESTS, exec::TESTS, java::TESTS, qemu::TESTS, example::TESTS, probes::TESTS, leaks::TESTS]
-            .into_iter()
-            .flatten()
-            .map(trial)
-            .collect();
-    let conclusion = libtest_mimic::run(&Arguments::from_args(), trials);
+
+    let x86_64 = Host("x86-64", || cfg!(target_arch = "x86_64"));
+    let suite = Suite::new(&[
+        (&[], raw_exec::TESTS),
+        (&[Cgroups], raw_exec::WITH_CGROUPS),
+        (&[Isolation], exec::TESTS),
+        (&[Isolation, Program("/usr/bin/java"), Program("python3")], java::TESTS),
+        (&[Program("qemu-system-x86_64")], qemu::TESTS),
+        (&[Program("sh")], example::TESTS),
+        (&[x86_64, Isolation, Program("/usr/bin/python3")], probes::TESTS),
+        (&[Isolation], leaks::TESTS),
+    ]);
+    let conclusion = suite.run();
+
     let own = i32::try_from(std::process::id()).expect("pid");
     let left = sandbox::descendants::of(own);
     assert!(conclusion.has_failed() || left.is_empty(), "processes are left, zombies included: {left:?}");

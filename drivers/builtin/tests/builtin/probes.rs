@@ -194,10 +194,7 @@ for name, probe in probes:
 }
 
 fn none_of_sixty_escapes_works() {
-    let Some(host) = ExecHost::new() else { return };
-    if cfg!(not(target_arch = "x86_64")) || !std::path::Path::new("/usr/bin/python3").exists() {
-        return;
-    }
+    let host = ExecHost::new();
     let driver = host.driver();
     on_runtime(async {
         let task = host.config(json!({ "command": "/usr/bin/python3", "args": ["/local/probes.py"] }));

@@ -1,4 +1,4 @@
-//! The suite for `qemu`, with machines that consist of one boot sector. Hosts without QEMU skip it.
+//! The suite for `qemu`, with machines that consist of one boot sector.
 
 use std::sync::Arc;
 
@@ -18,11 +18,8 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
 struct QemuHost(Host);
 
 impl QemuHost {
-    fn new() -> Option<Self> {
-        let found = std::env::var_os("PATH").is_some_and(|path| {
-            std::env::split_paths(&path).any(|dir| dir.join("qemu-system-x86_64").exists())
-        });
-        found.then(|| Self(Host::new(true)))
+    fn new() -> Self {
+        Self(Host::new(true))
     }
 
     fn driver_with(&self, settings: QemuSettings) -> Qemu {
@@ -110,7 +107,7 @@ impl Fixture for QemuHost {
 }
 
 fn passes_the_suite() {
-    let Some(host) = QemuHost::new() else { return };
+    let host = QemuHost::new();
     let report = on_runtime(conformance::run(&host));
     let not_applicable = [
         "output is in the log files when wait returns",
@@ -124,7 +121,7 @@ fn passes_the_suite() {
 }
 
 fn refused() {
-    let Some(host) = QemuHost::new() else { return };
+    let host = QemuHost::new();
     let elsewhere = tempfile::tempdir().expect("directory");
     let image = elsewhere.path().join("disk.img");
     std::fs::write(&image, disk("", &HALT)).expect("image");

@@ -97,6 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
+    #[ignore = "needs root"]
     fn data_arrives_as_it_was_and_nothing_else_does() {
         let dir = tempfile::tempdir().expect("directory");
         let paths = AllocPaths::new(dir.path(), model::AllocId(1));

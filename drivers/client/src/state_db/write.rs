@@ -431,15 +431,16 @@ mod tests {
         tokio::time::timeout(Duration::from_millis(50), waiting).await.expect_err("still waiting");
     }
 
-    /// A small file system of its own, gone with the value; none where that is not allowed.
+    /// A small file system of its own, gone with the value.
     struct SmallDisk(tempfile::TempDir);
 
     impl SmallDisk {
-        fn mount(megabytes: u32) -> Option<Self> {
+        fn mount(megabytes: u32) -> Self {
             let dir = tempfile::tempdir().expect("directory");
             let mut mount = std::process::Command::new("mount");
             mount.args(["-t", "tmpfs", "-o"]).arg(format!("size={megabytes}m")).arg("small").arg(dir.path());
-            mount.status().is_ok_and(|status| status.success()).then_some(Self(dir))
+            assert!(mount.status().expect("mount").success());
+            Self(dir)
         }
     }
 
@@ -451,8 +452,9 @@ mod tests {
     }
 
     #[tokio::test]
+    #[ignore = "needs root"]
     async fn what_was_put_while_the_disk_was_full_is_there_once_it_has_room() {
-        let Some(disk) = SmallDisk::mount(8) else { return };
+        let disk = SmallDisk::mount(8);
         let state = disk.0.path().join("state");
         std::fs::create_dir(&state).expect("directory");
         let db = StateDb::open(&state).expect("database");

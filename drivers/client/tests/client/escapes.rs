@@ -18,10 +18,10 @@ use rustix::fs::{CWD, FileType, Mode, RenameFlags, makedev, mknodat, renameat_wi
 use crate::files::site;
 use crate::fixture::{Host, block_on, eventually, id, shell};
 
-pub(crate) const TESTS: &[(&str, fn())] = &[
-    ("no_path_leads_out_of_an_allocation", no_path_leads_out),
-    ("a_path_that_changes_while_it_is_opened_leads_nowhere", swapped),
-];
+pub(crate) const TESTS: &[(&str, fn())] =
+    &[("a_path_that_changes_while_it_is_opened_leads_nowhere", swapped)];
+
+pub(crate) const AS_ROOT: &[(&str, fn())] = &[("no_path_leads_out_of_an_allocation", no_path_leads_out)];
 
 /// Allocations at a time.
 const TOGETHER: usize = 16;
@@ -192,9 +192,6 @@ fn wrong(dir: PathBuf) -> Vec<String> {
 }
 
 fn no_path_leads_out() {
-    if sandbox::user::current().uid != 0 {
-        return;
-    }
     block_on(async {
         let (host, site) = (Host::new(), site());
         fs::create_dir(host.dir.path().join("outside")).expect("directory");

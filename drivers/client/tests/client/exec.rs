@@ -1,4 +1,4 @@
-//! Tasks of `exec` by way of a client. Hosts that cannot isolate skip them.
+//! Tasks of `exec` by way of a client.
 
 use std::io::Read;
 use std::sync::Arc;
@@ -11,22 +11,15 @@ use serde_json::json;
 use crate::fixture::{Host, alive, block_on, eventually, id, set_config, shell, text};
 use crate::reattach;
 
-pub(crate) const TESTS: &[(&str, fn())] = &[
+pub(crate) const TESTS: &[(&str, fn())] = &[("a_command_runs_in_a_task_of_an_allocation", commands)];
+
+pub(crate) const ISOLATED: &[(&str, fn())] = &[
     ("an_exec_task_finds_its_directories_and_nothing_of_the_host", directories),
     ("an_exec_task_outlives_an_agent_killed_with_sigkill", killed),
-    ("a_command_runs_in_a_task_of_an_allocation", commands),
     ("the_default_of_users_that_exec_denies_is_root", root_is_denied),
 ];
 
-pub(crate) fn skipped() -> bool {
-    let limited = Hierarchies::detect().is_ok_and(|found| found.obstacle().is_none());
-    !limited || sandbox::isolate::missing().is_some()
-}
-
 fn directories() {
-    if skipped() {
-        return;
-    }
     block_on(async {
         let host = Host::new();
         let client = host.client().await;
@@ -59,9 +52,6 @@ fn pids(host: &Host, alloc: AllocId) -> Vec<i32> {
 }
 
 fn killed() {
-    if skipped() {
-        return;
-    }
     block_on(async {
         let host = Host::new();
         let alloc = id();
@@ -116,9 +106,6 @@ fn commands() {
 }
 
 fn root_is_denied() {
-    if skipped() {
-        return;
-    }
     block_on(async {
         let host = Host::new();
         let _client = host.client().await;

@@ -20,10 +20,10 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
 struct SmallDisk(PathBuf);
 
 impl SmallDisk {
-    /// Returns `None` where nothing may be mounted.
-    fn mount(host: &Host) -> Option<Self> {
+    fn mount(host: &Host) -> Self {
         let disk = Self(host.config().state_dir);
-        (secrets::create(&disk.0, 8).expect("directory") == Secrets::Tmpfs).then_some(disk)
+        assert_eq!(secrets::create(&disk.0, 8).expect("directory"), Secrets::Tmpfs);
+        disk
     }
 
     /// Runs a job, fills the disk until the client cannot record anything, and lets the task fail.
@@ -66,7 +66,7 @@ impl Drop for SmallDisk {
 fn end_is_learnt() {
     block_on(async {
         let host = Host::new();
-        let Some(disk) = SmallDisk::mount(&host) else { return };
+        let disk = SmallDisk::mount(&host);
         let (client, alloc) = disk.fail_when_full(&host, &long_job("raw_exec")).await;
         // Collecting comes after everything else that is done for an allocation.
         client.collect_garbage(Some(alloc)).await.expect("collected");
@@ -85,7 +85,7 @@ fn end_is_learnt() {
 fn restarted() {
     block_on(async {
         let host = Host::new();
-        let Some(disk) = SmallDisk::mount(&host) else { return };
+        let disk = SmallDisk::mount(&host);
         let mut job = Job::clone(&long_job("raw_exec"));
         let policy = job.task_groups[0].restart.as_mut().expect("policy");
         // Time for the database to be written anew.
@@ -102,7 +102,7 @@ fn restarted() {
 fn removed() {
     block_on(async {
         let host = Host::new();
-        let Some(disk) = SmallDisk::mount(&host) else { return };
+        let disk = SmallDisk::mount(&host);
         let (client, alloc) = disk.fail_when_full(&host, &long_job("raw_exec")).await;
         client.collect_garbage(Some(alloc)).await.expect("collected");
         assert_eq!(disk.executors(), 1);

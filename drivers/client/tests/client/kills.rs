@@ -1,6 +1,4 @@
 //! An agent that is killed again and again while fifty tasks of every kind of driver run.
-//!
-//! Hosts without Docker, QEMU or Java skip the test.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -123,11 +121,6 @@ fn start(host: &Host, daemon: &TestDaemon, alloc: AllocId) -> Child {
     command.spawn().expect("agent")
 }
 
-pub(crate) fn is_installed(program: &str) -> bool {
-    std::env::var_os("PATH")
-        .is_some_and(|path| std::env::split_paths(&path).any(|dir| dir.join(program).exists()))
-}
-
 /// Returns the output of each counting task so far.
 fn logs(host: &Host, alloc: AllocId) -> BTreeMap<String, String> {
     let read = |name: &str| {
@@ -137,10 +130,7 @@ fn logs(host: &Host, alloc: AllocId) -> BTreeMap<String, String> {
 }
 
 fn eight_times() {
-    if !["qemu-system-x86_64", "java"].into_iter().all(is_installed) {
-        return;
-    }
-    let Some(daemon) = TestDaemon::start() else { return };
+    let daemon = TestDaemon::start();
     block_on(async {
         let host = Host::new();
         std::fs::write(host.dir.path().join("disk.img"), disk()).expect("image");

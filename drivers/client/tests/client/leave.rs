@@ -15,8 +15,10 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_start_sweeps_what_a_killed_client_left", swept),
     ("a_second_client_is_told_who_is_there", second),
     ("a_drain_outlasts_a_changed_node_and_a_new_connection", drained),
-    ("a_drain_ends_when_the_mounts_of_its_allocations_are_gone", unmounted),
 ];
+
+pub(crate) const AS_ROOT: &[(&str, fn())] =
+    &[("a_drain_ends_when_the_mounts_of_its_allocations_are_gone", unmounted)];
 
 async fn family(host: &Host, ephemeral: bool) -> (Client, AllocId, i32) {
     let mut config = host.config();

@@ -18,7 +18,7 @@ use sandbox::cgroup::Hierarchies;
 use serde_json::{Value, json};
 
 use crate::fixture::{Host, block_on, count_of, id, set_config, shell, within};
-use crate::kills::{self, CLASS, is_installed};
+use crate::kills::{self, CLASS};
 
 pub(crate) const TESTS: &[(&str, fn())] =
     &[("two_hundred_lives_of_allocations_leave_nothing", lives_leave_nothing)];
@@ -91,17 +91,11 @@ impl Life {
 struct World {
     host: Host,
     client: Client,
-    daemon: Option<TestDaemon>,
-    /// Whether allocations can have networks.
-    bridges: bool,
-    /// Whether tasks of `exec` can run.
-    isolates: bool,
+    daemon: TestDaemon,
 }
 
 impl World {
-    async fn new(daemon: Option<TestDaemon>) -> Self {
-        let bridges = sandbox::network::missing().is_none() && Path::new("/usr/sbin/nft").exists();
-        let limited = Hierarchies::detect().is_ok_and(|found| found.obstacle().is_none());
+    async fn new(daemon: TestDaemon) -> Self {
         let host = Host::new();
         fs::write(host.dir.path().join("disk.img"), kills::disk()).expect("image");
         let mut config = kills::config(host.dir.path());
@@ -111,27 +105,11 @@ impl World {
             prefix: 24,
             ..NetworkSettings::default()
         };
-        match &daemon {
-            Some(daemon) => config
-                .drivers
-                .change("docker", |docker: &mut DockerSettings| docker.endpoint = Some(daemon.endpoint())),
-            None => config.drivers.switch_off("docker"),
-        }
+        config
+            .drivers
+            .change("docker", |docker: &mut DockerSettings| docker.endpoint = Some(daemon.endpoint()));
         let client = host.client_with(config).await;
-        Self { host, client, daemon, bridges, isolates: limited && sandbox::isolate::missing().is_none() }
-    }
-
-    /// Whether this host can have such a life.
-    fn allows(&self, life: Life) -> bool {
-        match life {
-            Life::Fails | Life::CannotStart => true,
-            Life::LeavesProcesses | Life::RunsACommand => self.isolates,
-            Life::InABridge => self.isolates && self.bridges,
-            Life::Docker => self.daemon.is_some(),
-            Life::DockerInABridge => self.daemon.is_some() && self.bridges,
-            Life::Java => self.isolates && is_installed("java"),
-            Life::Qemu => is_installed("qemu-system-x86_64"),
-        }
+        Self { host, client, daemon }
     }
 
     fn job(&self, life: Life) -> Job {
@@ -217,15 +195,14 @@ impl World {
     fn counts(&self) -> BTreeMap<&'static str, usize> {
         let own = i32::try_from(std::process::id()).expect("pid");
         let read = |path: &str| fs::read_to_string(path).unwrap_or_default();
-        let mut roots = vec![self.host.dir.path().display().to_string()];
-        roots.extend(self.daemon.as_ref().map(|daemon| {
-            daemon.endpoint().trim_start_matches("unix://").trim_end_matches("/docker.sock").to_owned()
-        }));
+        let endpoint = self.daemon.endpoint();
+        let daemon_dir = endpoint.trim_start_matches("unix://").trim_end_matches("/docker.sock");
+        let roots = [self.host.dir.path().to_str().expect("path"), daemon_dir];
         let mounts = read("/proc/self/mountinfo");
         let hierarchies = Hierarchies::detect().expect("hierarchies");
         let groups = hierarchies.roots().into_iter().chain(hierarchies.others().iter().cloned());
         let groups = groups.map(|root| directories(&root.join(self.host.cgroup())));
-        let rules = Command::new("/usr/sbin/nft").args(["list", "ruleset"]).output();
+        let rules = Command::new("nft").args(["list", "ruleset"]).output().expect("nft");
         BTreeMap::from([
             // Namespaces that are kept are mounts; the others go with the last of these.
             ("processes", sandbox::descendants::of(own).len()),
@@ -234,7 +211,7 @@ impl World {
             ("descriptors", fs::read_dir("/proc/self/fd").map_or(0, Iterator::count)),
             ("directories", directories(self.host.dir.path())),
             ("links", read("/proc/thread-self/net/dev").lines().count()),
-            ("rules", rules.map_or(0, |rules| rules.stdout.iter().filter(|byte| **byte == b'\n').count())),
+            ("rules", String::from_utf8_lossy(&rules.stdout).lines().count()),
         ])
     }
 }
@@ -248,23 +225,18 @@ fn directories(dir: &Path) -> usize {
 
 /// Counts before and after.
 pub(crate) fn count() {
-    if sandbox::network::missing().is_none() {
-        sandbox::network::enter_new().expect("a network for the tests");
-    }
+    sandbox::network::enter_new().expect("a network for the tests");
     let daemon = TestDaemon::start();
     block_on(async {
         let world = Arc::new(World::new(daemon).await);
         // The first lives make what later ones share.
-        for life in Life::ALL.into_iter().filter(|life| world.allows(*life)) {
+        for life in Life::ALL {
             world.live(0, life).await;
         }
         let before = world.counts();
         let mut lives = tokio::task::JoinSet::new();
         for number in 0..count_of(LIVES_VARIABLE, LIVES) {
             let life = Life::of(number);
-            if !world.allows(life) {
-                continue;
-            }
             if lives.len() == TOGETHER {
                 lives.join_next().await.expect("a life").expect("no panic");
             }

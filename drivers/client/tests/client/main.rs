@@ -26,7 +26,44 @@ mod states;
 mod templates;
 mod volumes;
 
-use libtest_mimic::{Arguments, Trial};
+use harness::Need::{self, All, Isolation, Program, Root};
+use harness::{DOCKER, Group, IPV6, Suite};
+
+const BRIDGES: Need = All(&[Root, Program("nft")]);
+const EVERY_DRIVER: Need = All(&[Isolation, DOCKER, Program("/usr/bin/java"), Program("qemu-system-x86_64")]);
+
+const GROUPS: &[Group] = &[
+    (&[], consul::TESTS),
+    (&[], credentials::TESTS),
+    (&[], escapes::TESTS),
+    (&[Root], escapes::AS_ROOT),
+    (&[], exec::TESTS),
+    (&[Isolation], exec::ISOLATED),
+    (&[], files::TESTS),
+    (&[Root], full_disk::TESTS),
+    (&[], templates::TESTS),
+    (&[], run::TESTS),
+    (&[Root], run::AS_ROOT),
+    (&[], setup::TESTS),
+    (&[], reattach::TESTS),
+    (&[EVERY_DRIVER], kills::TESTS),
+    (&[], leave::TESTS),
+    (&[Root], leave::AS_ROOT),
+    (&[EVERY_DRIVER, BRIDGES], lives::TESTS),
+    (&[], metadata::TESTS),
+    (&[], migrate::TESTS),
+    (&[BRIDGES], network::TESTS),
+    (&[BRIDGES, IPV6], network::WITH_IPV6),
+    (&[BRIDGES, Isolation], network::ISOLATED),
+    (&[BRIDGES, DOCKER, Program("curl")], network::WITH_DOCKER),
+    (&[], outage::TESTS),
+    (&[Isolation], permissions::TESTS),
+    (&[], services::TESTS),
+    (&[], sim::TESTS),
+    (&[], states::TESTS),
+    (&[], volumes::TESTS),
+    (&[Isolation], volumes::ISOLATED),
+];
 
 fn main() {
     if executor::is_executor(std::env::args_os()) {
@@ -53,48 +90,17 @@ fn main() {
         if let Some(state) = mode.strip_prefix(states::AGENT) {
             return states::agent(state, dir.as_ref(), alloc.parse().expect("id"));
         }
-        let driver = match mode.as_str() {
-            reattach::AGENT => "raw_exec",
-            reattach::EXEC_AGENT => "exec",
-            other => panic!("no such mode: {other}"),
-        };
-        return reattach::agent(driver, dir.as_ref(), alloc.parse().expect("id"));
+        if mode == reattach::AGENT {
+            return reattach::agent("raw_exec", dir.as_ref(), alloc.parse().expect("id"));
+        }
+        if mode == reattach::EXEC_AGENT {
+            return reattach::agent("exec", dir.as_ref(), alloc.parse().expect("id"));
+        }
     }
+
     // Bridges and rules of tests are in a network of their own, and go with this process.
-    if sandbox::network::missing().is_none() {
+    if Root.is_met() {
         sandbox::network::enter_new().expect("a network for the tests");
     }
-    let trial = |(name, test): &(&'static str, fn())| {
-        let test = *test;
-        Trial::test(*name, move || {
-            test();
-            Ok(())
-        })
-    };
-    let tests = [
-        consul::TESTS,
-        credentials::TESTS,
-        escapes::TESTS,
-        exec::TESTS,
-        files::TESTS,
-        full_disk::TESTS,
-        templates::TESTS,
-        run::TESTS,
-        setup::TESTS,
-        reattach::TESTS,
-        kills::TESTS,
-        leave::TESTS,
-        lives::TESTS,
-        metadata::TESTS,
-        migrate::TESTS,
-        network::TESTS,
-        outage::TESTS,
-        services::TESTS,
-        sim::TESTS,
-        states::TESTS,
-        volumes::TESTS,
-    ];
-    let need_root = permissions::TESTS.iter().map(|test| trial(test).with_ignored_flag(exec::skipped()));
-    let trials = tests.iter().flat_map(|tests| tests.iter()).map(trial).chain(need_root).collect();
-    libtest_mimic::run(&Arguments::from_args(), trials).exit();
+    Suite::new(GROUPS).run().exit();
 }

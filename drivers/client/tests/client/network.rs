@@ -1,4 +1,4 @@
-//! Allocations with networks of their own. Hosts that cannot make any skip them.
+//! Allocations with networks of their own.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, Ipv6Addr, TcpListener, TcpStream, UdpSocket};
@@ -10,22 +10,27 @@ use docker::fixture::{IMAGE, TestDaemon};
 use model::document::Any;
 use model::{AllocId, Assigned, AssignedPort, ClientStatus, Dns, Job, NetworkAsk, Service, ServiceInstance};
 use rustix::process::{Pid, Signal, kill_process};
-use sandbox::cgroup::Hierarchies;
 use serde_json::json;
 
 use crate::fixture::{Host, alive, block_on, eventually, id, shell, text};
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
-    ("ports_of_the_host_lead_into_the_bridge_network_also_after_a_restart", bridge),
     ("who_sends_by_udp_finds_the_next_owner_of_a_port", udp_port_changes_hands),
     ("what_a_plugin_had_begun_is_removed_by_the_next_agent", begun_by_a_plugin),
     ("the_resolvers_of_a_plugin_count_unless_the_group_names_its_own", resolvers_of_a_plugin),
-    ("a_container_and_a_process_share_the_bridge_network_of_their_allocation", container),
     ("a_network_of_mode_none_has_only_loopback", none),
     ("a_task_whose_network_is_lost_does_not_start_in_that_of_the_host", lost),
     ("a_network_that_vanished_with_its_tasks_is_made_again", vanished),
-    ("tasks_have_the_host_name_and_the_resolvers_of_their_job", names),
 ];
+
+pub(crate) const WITH_IPV6: &[(&str, fn())] =
+    &[("ports_of_the_host_lead_into_the_bridge_network_also_after_a_restart", bridge)];
+
+pub(crate) const ISOLATED: &[(&str, fn())] =
+    &[("tasks_have_the_host_name_and_the_resolvers_of_their_job", names)];
+
+pub(crate) const WITH_DOCKER: &[(&str, fn())] =
+    &[("a_container_and_a_process_share_the_bridge_network_of_their_allocation", container)];
 
 /// First argument of this binary when a task serves by it.
 pub(crate) const SERVE: &str = "network-serve";
@@ -48,11 +53,6 @@ pub(crate) fn serve(port: u16) {
     }
 }
 
-fn skipped() -> bool {
-    let program = ["/usr/sbin/nft", "/sbin/nft"].iter().any(|path| std::path::Path::new(path).exists());
-    sandbox::network::missing().is_some() || !program
-}
-
 fn greeting(port: u16) -> Option<String> {
     greeting_at("127.0.0.1", port)
 }
@@ -70,7 +70,7 @@ async fn start(host: &Host, bridge: &str, third: u8) -> Client {
     let subnet = Ipv4Addr::new(10, 77, third, 0);
     let bridge = bridge.to_owned();
     // Where the kernel has no IPv6, the bridge does without.
-    let speaks_v6 = std::path::Path::new("/proc/sys/net/ipv6").exists();
+    let speaks_v6 = harness::IPV6.is_met();
     let subnet_v6 = speaks_v6.then(|| (format!("fd77:{third}::").parse().expect("network"), 96));
     config.network = NetworkSettings { bridge, subnet, prefix: 24, subnet_v6, ..NetworkSettings::default() };
     host.client_with(config).await
@@ -96,9 +96,6 @@ fn port(value: u16, to: u16) -> Assigned {
 }
 
 fn bridge() {
-    if skipped() {
-        return;
-    }
     block_on(async {
         let host = Host::new();
         let client = start(&host, "nvtest1", 1).await;
@@ -123,10 +120,8 @@ fn bridge() {
         let printed = text(&client, ids[0], "alloc/logs/web.stdout.0");
         assert_eq!(printed, "10.77.1.2:8080 127.0.0.1:21001\n");
         let v6 = address(ids[0]).expect("network").address_v6.to_string();
-        if !v6.is_empty() {
-            assert_eq!(v6, "fd77:1::2");
-            eventually(|| greeting_at(&v6, 8080).is_some(), || format!("nobody at {v6}")).await;
-        }
+        assert_eq!(v6, "fd77:1::2");
+        eventually(|| greeting_at(&v6, 8080).is_some(), || format!("nobody at {v6}")).await;
         client.shutdown(ShutdownMode::Detach { back_in: Duration::ZERO }).await;
         drop(client);
 
@@ -150,9 +145,6 @@ fn bridge() {
 
 /// Syslog, statsd and the like send from one port for ever.
 fn udp_port_changes_hands() {
-    if skipped() {
-        return;
-    }
     block_on(async {
         let host = Host::new();
         let _client = start(&host, "nvtest6", 6).await;
@@ -201,9 +193,6 @@ fn with_plugin(host: &Host, script: &str) -> Config {
 }
 
 fn begun_by_a_plugin() {
-    if skipped() {
-        return;
-    }
     block_on(async {
         let host = Host::new();
         let config = with_plugin(&host, PLUGIN);
@@ -230,9 +219,6 @@ echo '{"cniVersion":"1.0.0","ips":[{"address":"10.9.0.5/24"}],"dns":{"nameserver
 "#;
 
 fn resolvers_of_a_plugin() {
-    if skipped() {
-        return;
-    }
     block_on(async {
         let host = Host::new();
         let client = host.client_with(with_plugin(&host, RESOLVING_PLUGIN)).await;
@@ -254,10 +240,7 @@ fn resolvers_of_a_plugin() {
 
 /// A container serves; beside it a process of the host finds it on loopback, and so does the host by its port.
 fn container() {
-    if skipped() {
-        return;
-    }
-    let Some(daemon) = TestDaemon::start() else { return };
+    let daemon = TestDaemon::start();
     block_on(async {
         let host = Host::new();
         let mut config = host.config();
@@ -320,9 +303,6 @@ fn container() {
 }
 
 fn none() {
-    if skipped() {
-        return;
-    }
     block_on(async {
         let host = Host::new();
         let client = start(&host, "nvtest2", 2).await;
@@ -336,9 +316,6 @@ fn none() {
 }
 
 fn lost() {
-    if skipped() {
-        return;
-    }
     block_on(async {
         let host = Host::new();
         let (first, alloc) = (host.client().await, id());
@@ -362,9 +339,6 @@ fn lost() {
 
 /// As after a soft reboot, or the restart of a container that holds the agent: the boot id stays.
 fn vanished() {
-    if skipped() {
-        return;
-    }
     block_on(async {
         let host = Host::new();
         let (first, alloc) = (host.client().await, id());
@@ -385,19 +359,14 @@ fn vanished() {
 }
 
 fn names() {
-    let limited = Hierarchies::detect().is_ok_and(|found| found.obstacle().is_none());
-    if skipped() {
-        return;
-    }
     block_on(async {
         let host = Host::new();
         let client = start(&host, "nvtest3", 3).await;
-        let isolated = limited && sandbox::isolate::missing().is_none();
-        for driver in ["raw_exec", "exec"].iter().take(if isolated { 2 } else { 1 }) {
+        for driver in ["raw_exec", "exec"] {
             let alloc = id();
             let script = "cat /proc/sys/kernel/hostname /etc/resolv.conf; grep -c front /etc/hosts";
             let mut job = shell("batch", 0, script);
-            job.task_groups[0].tasks[0].driver = (*driver).to_owned();
+            job.task_groups[0].tasks[0].driver = driver.to_owned();
             let job = asking(job, |ask| {
                 ask.hostname = "front-${NOMAD_ALLOC_INDEX}".to_owned();
                 let servers = vec!["192.0.2.7".to_owned()];

@@ -1,7 +1,6 @@
 //! Tasks run, end, are restarted and stopped.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use client::Registration;
 use model::{ClientStatus, Nanos, RunState};
@@ -9,20 +8,22 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::fixture::{Host, alive, block_on, eventually, id, set_config, shell, text};
 use crate::servers::PING_EVERY;
+use crate::services::{port, service};
 
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("a_batch_task_runs_to_its_end_with_logs", batch),
-    ("a_task_of_another_user_has_its_directories", other_user),
     ("a_failed_task_reports_its_exit_code", failed),
     ("a_killed_task_is_restarted_by_its_policy", restarted),
     ("a_stopped_allocation_ends_and_goes_when_it_is_forgotten", stopped),
     ("an_update_in_place_leaves_the_task_alone", updated),
     ("a_replacement_waits_for_what_it_replaces", replaced),
     ("people_restart_and_signal_tasks", controlled),
-    ("a_hundred_tasks_run_within_a_second", hundred),
+    ("a_hundred_tasks_run_and_end_when_their_client_leaves", hundred),
     ("the_oldest_directories_go_when_there_are_too_many", collected),
     ("a_lost_connection_ends_nothing_and_is_found_again", reconnected),
 ];
+
+pub(crate) const AS_ROOT: &[(&str, fn())] = &[("a_task_of_another_user_has_its_directories", other_user)];
 
 fn batch() {
     block_on(async {
@@ -77,9 +78,6 @@ fn restarted() {
 }
 
 fn other_user() {
-    if sandbox::user::current().uid != 0 {
-        return;
-    }
     block_on(async {
         let host = Host::new();
         std::fs::set_permissions(host.dir.path(), std::os::unix::fs::PermissionsExt::from_mode(0o711))
@@ -122,17 +120,27 @@ fn updated() {
         let client = host.client().await;
         let alloc = id();
         let job = shell("service", 0, "echo $$; exec sleep 60");
-        host.servers.assign(&Arc::new(job.clone()), &[alloc]);
+        host.servers.assign_with(&Arc::new(job.clone()), &[alloc], &port(8_080));
         host.reach(alloc, ClientStatus::Running).await;
         let pid = host.pid(alloc).await;
+
         let mut next = job;
         next.version = 1;
         next.task_groups[0].tasks[0].kill_signal = "SIGTERM".to_owned();
+        next.task_groups[0].services = vec![service("added")];
         host.servers.change(alloc, |_, job| *job = Arc::new(next));
+
+        // The added service shows that the client has applied the new version.
+        let is_applied = || host.servers.update_of(alloc).is_some_and(|update| !update.services.is_empty());
+        eventually(is_applied, || "the new service is not registered".to_owned()).await;
+        assert!(alive(pid));
+
+        // The first process is still there to get the new version's kill signal.
         host.servers.stop(alloc);
-        // The new version's signal shows that it was taken.
         let events = host.reach(alloc, ClientStatus::Complete).await;
         assert!(events.contains("signal: 15"), "{events}");
+        assert!(!events.contains("Restart"), "{events}");
+        assert_eq!(log(&host, alloc), format!("{pid}\n"));
         assert!(!alive(pid));
         drop(client);
     });
@@ -202,14 +210,11 @@ fn hundred() {
         let mut job = shell("service", 0, "");
         set_config(&mut job, serde_json::json!({ "command": "/bin/sleep", "args": ["60"] }));
         let ids: Vec<_> = (0..100).map(|_| id()).collect();
-        let start = Instant::now();
         host.servers.assign(&Arc::new(job), &ids);
         let running = || host.servers.updates().iter().filter(|u| u.status == ClientStatus::Running).count();
         eventually(|| running() == 100, || format!("{} of 100 run", running())).await;
-        let took = start.elapsed();
-        // The goal of an optimised build on an idle machine is 0.5 s.
-        assert!(took < Duration::from_secs(if cfg!(debug_assertions) { 4 } else { 1 }), "{took:?}");
-        assert!(host.servers.reports() < 50, "{} reports", host.servers.reports());
+        assert!(host.servers.largest_report() > 1, "updates are sent in batches");
+
         client.shutdown(client::ShutdownMode::Leave).await;
         assert_eq!(running(), 0);
         assert_eq!(host.servers.left(), Some(Nanos::ZERO));

@@ -28,7 +28,7 @@ pub(crate) struct Servers(Mutex<State>);
 struct State {
     nodes: Vec<Node>,
     updates: BTreeMap<AllocId, AllocUpdate>,
-    reports: u32,
+    largest_report: usize,
     assignments: BTreeMap<AllocId, (Assignment, Arc<Job>)>,
     watchers: Vec<mpsc::Sender<AllocPush>>,
     pings: u32,
@@ -200,8 +200,9 @@ impl Servers {
         self.0.lock().updates.values().cloned().collect()
     }
 
-    pub(crate) fn reports(&self) -> u32 {
-        self.0.lock().reports
+    /// The most updates that one request has carried.
+    pub(crate) fn largest_report(&self) -> usize {
+        self.0.lock().largest_report
     }
 
     pub(crate) fn nodes(&self) -> Vec<Node> {
@@ -279,7 +280,7 @@ impl ServerLink for Servers {
 
     fn update(&self, updates: Vec<AllocUpdate>) -> BoxFuture<'_, Result<(), LinkError>> {
         self.answer(|state| {
-            state.reports += 1;
+            state.largest_report = state.largest_report.max(updates.len());
             state.updates.extend(updates.into_iter().map(|update| (update.id, update)));
         })
     }

@@ -4,14 +4,13 @@ use std::sync::Arc;
 
 use client::Client;
 use model::{ClientStatus, DynamicVolume, HostVolume, Job, VolumeMount, VolumeRequest};
-use sandbox::cgroup::Hierarchies;
 
 use crate::fixture::{Host, block_on, eventually, id, shell, text};
 
-pub(crate) const TESTS: &[(&str, fn())] = &[
-    ("a_dynamic_volume_is_offered_until_it_is_deleted", dynamic),
-    ("tasks_mount_volumes_and_write_only_where_they_may", mounted),
-];
+pub(crate) const TESTS: &[(&str, fn())] = &[("a_dynamic_volume_is_offered_until_it_is_deleted", dynamic)];
+
+pub(crate) const ISOLATED: &[(&str, fn())] =
+    &[("tasks_mount_volumes_and_write_only_where_they_may", mounted)];
 
 fn wanted(id: &str, name: &str) -> DynamicVolume {
     DynamicVolume {
@@ -80,10 +79,6 @@ fn job(driver: &str, script: &str) -> Job {
 }
 
 fn mounted() {
-    let limited = Hierarchies::detect().is_ok_and(|found| found.obstacle().is_none());
-    if !limited || sandbox::isolate::missing().is_some() {
-        return;
-    }
     block_on(async {
         let host = Host::new();
         let mut config = host.config();

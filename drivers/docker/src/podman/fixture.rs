@@ -22,12 +22,9 @@ pub struct TestPodman {
 }
 
 impl TestPodman {
-    /// Starts a service; `None` where Podman is not installed or this process is not root.
+    /// Starts a service.
     #[must_use]
-    pub fn start() -> Option<Self> {
-        if !crate::fixture::can_run("podman") {
-            return None;
-        }
+    pub fn start() -> Self {
         let mut podman =
             Self { dir: TempDir::with_prefix("nomad-podman-").expect("directory"), service: None };
         let dir = podman.dir.path().display();
@@ -43,7 +40,7 @@ impl TestPodman {
         network::create(&podman.path("netns")).expect("network namespace");
         podman.cli(&["load", "--input", "image.tar"]);
         podman.serve();
-        Some(podman)
+        podman
     }
 
     /// Returns a path in its directory. `netns` is its network namespace.

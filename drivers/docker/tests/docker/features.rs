@@ -27,7 +27,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
 const DEADLINE: Duration = Duration::from_secs(30);
 
 fn world() {
-    let Some(host) = host() else { return };
+    let host = host();
     on_runtime(async {
         let script = "id -u; pwd; echo $A; hostname; echo x >/alloc/shared; echo y >/local/own; ls /data; \
                       cat /sys/fs/cgroup/memory/memory.limit_in_bytes || cat /sys/fs/cgroup/memory.max; \
@@ -57,7 +57,7 @@ fn world() {
 }
 
 fn signals() {
-    let Some(host) = host() else { return };
+    let host = host();
     on_runtime(async {
         let driver = host.driver();
         assert!(driver.parse_signal("INVALID-SIGNAL").is_err());
@@ -75,7 +75,7 @@ fn signals() {
 }
 
 fn port() {
-    let Some(host) = host() else { return };
+    let host = host();
     let daemon = DAEMON.lock().as_ref().expect("a daemon").pid().to_string();
     on_runtime(async {
         let config = json!({ "command": "nc", "args": ["-ll", "-p", "80", "-e", "echo", "inside"], "ports": ["http"] });
@@ -101,7 +101,7 @@ fn port() {
 }
 
 fn joined() {
-    let Some(host) = host() else { return };
+    let host = host();
     on_runtime(async {
         let driver = host.driver();
         let mut task = host.shell("readlink /proc/self/ns/net; hostname; cat /etc/resolv.conf /etc/hosts");
@@ -130,7 +130,7 @@ fn joined() {
 }
 
 fn output() {
-    let Some(host) = host() else { return };
+    let host = host();
     on_runtime(async {
         // Bursts with many lines of one time, and a line that is longer than the daemon's messages.
         let script = "i=0; while [ $i -lt 4000 ]; do i=$((i+1)); echo line $i; [ $((i%40)) = 0 ] && sleep 0.01; done; \
@@ -157,7 +157,7 @@ fn output() {
 }
 
 fn load() {
-    let Some(host) = host() else { return };
+    let host = host();
     on_runtime(async {
         let task = host.config(json!({ "command": "echo", "args": ["loaded"], "load": "image.tar" }));
         std::fs::write(task.dirs.local.join("image.tar"), docker::fixture::image()).expect("file");
@@ -173,7 +173,7 @@ fn load() {
 }
 
 fn sweep() {
-    let Some(host) = host() else { return };
+    let host = host();
     on_runtime(async {
         let (kept, forgotten) = (host.shell("sleep 60"), host.shell("sleep 60"));
         let first = host.driver_with(json!({}));
@@ -214,7 +214,7 @@ fn counts(host: &Host) -> [usize; 3] {
 }
 
 fn leaks() {
-    let Some(host) = host() else { return };
+    let host = host();
     on_runtime(async {
         let driver = host.driver();
         run_to_end(&*driver, host.shell("true")).await;
@@ -240,7 +240,7 @@ fn leaks() {
 }
 
 fn away() {
-    let Some(host) = host() else { return };
+    let host = host();
     on_runtime(async {
         let driver = host.driver();
         let health = async || driver.fingerprint().await.health;

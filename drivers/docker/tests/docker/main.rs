@@ -1,4 +1,4 @@
-//! `docker` with a real daemon, which serves all tests and is stopped after the last. Hosts without one skip them.
+//! `docker` with a real daemon, which serves all tests and is stopped after the last.
 
 mod features;
 mod fixture;
@@ -7,10 +7,11 @@ mod registry;
 mod suite;
 
 use docker::fixture::TestDaemon;
-use libtest_mimic::{Arguments, Trial};
+use harness::Need::Program;
+use harness::{DOCKER, PODMAN, Suite};
 use parking_lot::Mutex;
 
-/// The daemon; `None` where there is none.
+/// The daemon, once a test has asked for it.
 static DAEMON: Mutex<Option<TestDaemon>> = Mutex::new(None);
 
 fn main() {
@@ -22,27 +23,17 @@ fn main() {
     {
         return registry::serve(log);
     }
-    let mut arguments = Arguments::from_args();
-    if !arguments.list {
-        *DAEMON.lock() = TestDaemon::start();
-    }
-    // One test stops the daemon for a while.
-    arguments.test_threads = Some(1);
-    let trial = |(name, test): &(&'static str, fn())| {
-        let test = *test;
-        Trial::test(*name, move || {
-            test();
-            Ok(())
-        })
-    };
-    let conclusion = libtest_mimic::run(
-        &arguments,
-        [suite::TESTS, registry::TESTS, features::TESTS, podman::TESTS]
-            .into_iter()
-            .flatten()
-            .map(trial)
-            .collect(),
-    );
+
+    let mut tests = Suite::new(&[
+        (&[DOCKER], suite::TESTS),
+        (&[DOCKER], registry::TESTS),
+        (&[DOCKER], features::TESTS),
+        (&[PODMAN, Program("curl")], podman::TESTS),
+    ]);
+    // One test stops the daemon for a while, and the daemon ends with the thread that started it.
+    tests.arguments.test_threads = Some(1);
+    let conclusion = tests.run();
+
     drop(DAEMON.lock().take());
     conclusion.exit();
 }

@@ -1,4 +1,4 @@
-//! `podman` with a real service for each test. Hosts without Podman skip them.
+//! `podman` with a real service for each test.
 
 use std::fs;
 use std::sync::Arc;
@@ -28,9 +28,7 @@ pub(crate) const TESTS: &[(&str, fn())] = &[
 struct Host(TestPodman);
 
 fn with_host(test: impl AsyncFnOnce(&mut Host)) {
-    if let Some(podman) = TestPodman::start() {
-        on_runtime(test(&mut Host(podman)));
-    }
+    on_runtime(test(&mut Host(TestPodman::start())));
 }
 
 impl Host {

@@ -139,7 +139,7 @@ fn task(host: &Host, more: Value) -> driver::TaskConfig {
 }
 
 fn pulled() {
-    let Some(host) = host() else { return };
+    let host = host();
     let log = host.dir.path().join("manifests");
     let _registry = Registry::start(&log);
     let file = host.dir.path().join("auth.json");

@@ -1,5 +1,6 @@
 //! The suite that every driver passes.
 
+use docker::fixture::TestDaemon;
 use driver::conformance;
 
 use crate::DAEMON;
@@ -12,13 +13,13 @@ pub(crate) fn on_runtime<T>(future: impl Future<Output = T>) -> T {
     runtime.expect("runtime").block_on(future)
 }
 
-/// Returns a host; `None` where there is no daemon.
-pub(crate) fn host() -> Option<Host> {
-    DAEMON.lock().as_ref().map(Host::new)
+/// Returns a host. The first call starts the daemon.
+pub(crate) fn host() -> Host {
+    Host::new(DAEMON.lock().get_or_insert_with(TestDaemon::start))
 }
 
 fn passes_the_suite() {
-    let Some(host) = host() else { return };
+    let host = host();
     let report = on_runtime(conformance::run(&host));
     assert_eq!(report.not_applicable, Vec::<&str>::new());
     assert_eq!(report.passed.len(), 16);

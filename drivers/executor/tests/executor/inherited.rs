@@ -12,10 +12,12 @@ use super::{Host, Test};
 /// First argument of this binary as the process of one case, whose name follows.
 pub(crate) const MODE: &str = "inherited";
 
-pub(crate) const TESTS: &[Test] = &[
-    ("tasks_get_the_limit_of_open_files_that_the_agent_was_started_with", || alone("limit")),
-    ("tasks_inherit_neither_ignored_signals_nor_the_oom_score", || alone("inherit")),
-];
+pub(crate) const TESTS: &[Test] =
+    &[("tasks_get_the_limit_of_open_files_that_the_agent_was_started_with", || alone("limit"))];
+
+/// In a desktop session, an ordinary user may not lower the OOM score to 0.
+pub(crate) const AS_ROOT: &[Test] =
+    &[("tasks_inherit_neither_ignored_signals_nor_the_oom_score", || alone("inherit"))];
 
 /// Runs a case in a process that ignores SIGHUP, as under `nohup`.
 fn alone(name: &str) {

@@ -1,4 +1,4 @@
-//! Tests of a task in its own world. Hosts that cannot isolate skip them.
+//! Tests of a task in its own world.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -64,14 +64,7 @@ fn output(host: &Host, spec: &LaunchSpec) -> String {
     host.log("t.stdout.0").split_off(before)
 }
 
-fn cannot_isolate() -> bool {
-    sandbox::isolate::missing().is_some()
-}
-
 fn sees_its_own_root_and_processes() {
-    if cannot_isolate() {
-        return;
-    }
     let host = Host::new();
     let script = "echo $$; ls /; ls /dev; cat /etc/hostname; echo hidden; touch /own; ls /proc | grep -c '^[0-9]'; pwd";
     for no_pivot_root in [false, true] {
@@ -101,9 +94,6 @@ fn sees_its_own_root_and_processes() {
 }
 
 fn has_no_more_rights_than_its_plan() {
-    if cannot_isolate() {
-        return;
-    }
     let host = Host::new();
     let script =
         "grep -E '^(Cap|NoNew|Seccomp:)' /proc/self/status; id -u; ls -l /proc/self/fd | wc -l; ulimit -c";
@@ -128,13 +118,10 @@ fn has_no_more_rights_than_its_plan() {
 }
 
 fn mounts_show_nowhere_else() {
-    if cannot_isolate() {
-        return;
-    }
     let host = Host::new();
     let spec = isolated(&host, "cat /proc/self/mountinfo; mkdir /own; exec sleep 60");
     let executor = host.launch(&spec);
-    super::eventually("the mounts of the task", || host.log("t.stdout.0").contains("/dev/pts"));
+    super::wait_for("the mounts of the task", || host.log("t.stdout.0").contains("/dev/pts"));
     // Other programs mount and unmount meanwhile. All mounts of the task are below its root.
     let outside = fs::read_to_string("/proc/self/mountinfo").expect("mountinfo");
     assert!(!outside.contains(host.dir.path().to_str().expect("text")), "{outside}");
@@ -152,9 +139,6 @@ fn mounts_show_nowhere_else() {
 }
 
 fn what_it_lacks_is_named() {
-    if cannot_isolate() {
-        return;
-    }
     let host = Host::new();
     let failure = |change: &dyn Fn(&mut LaunchSpec)| {
         let mut spec = isolated(&host, "true");

@@ -6,23 +6,26 @@ use executor::CgroupPlan;
 use executor::link::{Attached, LinkError, Outcome, attach, destroy, launch, sweep};
 use sandbox::pidfd::PidFd;
 
-use super::{DEADLINE, Host, Test, ended, eventually, lives, no_group_is_left, pids};
+use super::{DEADLINE, Host, Test, ended, lives, no_group_is_left, pids, wait_for};
 
 pub(crate) const TESTS: &[Test] = &[
-    ("a_stop_ends_every_descendant", a_stop_ends_every_descendant),
     ("a_stop_without_a_cgroup_ends_every_descendant", a_stop_without_a_cgroup_ends_every_descendant),
     ("an_ended_task_takes_its_descendants_along", an_ended_task_takes_its_descendants_along),
     ("a_task_that_ignores_its_signal_is_killed_after_the_timeout", ignored_signal),
     ("a_requested_stop_goes_on_without_an_agent", a_requested_stop_goes_on_without_an_agent),
     ("a_later_agent_attaches_to_the_same_process", a_later_agent_attaches_to_the_same_process),
     ("a_later_agent_learns_how_a_task_ended_meanwhile", a_later_agent_learns_how_a_task_ended_meanwhile),
-    ("a_killed_executor_is_noticed_and_its_task_is_killed", || killed_executor(true)),
     ("a_killed_executor_without_a_cgroup_leaves_no_task", || killed_executor(false)),
     ("a_terminated_executor_lets_its_task_finish_and_records_no_end", terminated_executor),
     ("a_second_start_in_the_same_directory_ends_the_first", a_second_start_ends_the_first),
     ("a_destroyed_task_takes_strays_along", a_destroyed_task_takes_strays_along),
     ("a_sweep_ends_what_nobody_keeps", a_sweep_ends_what_nobody_keeps),
     ("a_state_directory_that_says_nothing_is_an_error", a_state_directory_that_says_nothing_is_an_error),
+];
+
+pub(crate) const WITH_CGROUPS: &[Test] = &[
+    ("a_stop_ends_every_descendant", a_stop_ends_every_descendant),
+    ("a_killed_executor_is_noticed_and_its_task_is_killed", || killed_executor(true)),
 ];
 
 /// Four processes. The trap is set first: a test may signal as soon as it has read their pids.
@@ -84,7 +87,7 @@ fn an_ended_task_takes_its_descendants_along() {
 fn ignored_signal() {
     let host = Host::new();
     let executor = host.launch(&host.shell("trap '' INT TERM; echo ready; while :; do sleep 0.01; done"));
-    eventually("ready", || host.log("t.stdout.0") == "ready\n");
+    wait_for("ready", || host.log("t.stdout.0") == "ready\n");
     let start = Instant::now();
     executor.stop(2, Duration::from_millis(300)).expect("stop");
     assert_eq!(ended(&executor).signal, 9);
@@ -94,13 +97,13 @@ fn ignored_signal() {
 fn a_requested_stop_goes_on_without_an_agent() {
     let host = Host::new();
     let executor = host.launch(&host.shell("trap '' INT; echo ready; while :; do sleep 0.01; done"));
-    eventually("ready", || host.log("t.stdout.0") == "ready\n");
+    wait_for("ready", || host.log("t.stdout.0") == "ready\n");
     let pid = executor.task().expect("task").pid;
     executor.stop(2, Duration::from_millis(200)).expect("stop");
     // The agent forgets the executor: nothing but the executor itself can enforce the timeout now.
     drop(executor);
-    eventually("the task is killed", || !lives(pid));
-    eventually("the end is recorded", || match attach(&host.state_dir()) {
+    wait_for("the task is killed", || !lives(pid));
+    wait_for("the end is recorded", || match attach(&host.state_dir()) {
         Ok(Attached::Ended { exit, .. }) => exit.signal == 9,
         other => {
             assert!(matches!(other, Ok(Attached::Running(_))), "{other:?}");
@@ -152,7 +155,7 @@ fn killed_executor(by_cgroup: bool) {
         let _ = PidFd::open(stray).map(|pidfd| pidfd.signal(9));
     }
     family.push(task);
-    eventually("the family is dead", || family.iter().all(|pid| !lives(*pid)));
+    wait_for("the family is dead", || family.iter().all(|pid| !lives(*pid)));
     no_group_is_left(&spec);
     assert!(matches!(attach(&host.state_dir()), Ok(Attached::Lost)));
 }

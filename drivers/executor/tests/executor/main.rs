@@ -8,11 +8,12 @@ mod sandboxed;
 mod scale;
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use executor::link::{Executor, Outcome, Program, launch};
 use executor::{CgroupPlan, LaunchSpec, LogSpec, TaskExit};
-use libtest_mimic::{Arguments, Trial};
+use harness::Need::{Cgroups, Isolation, Root};
+use harness::{Suite, Test, wait_for};
 use tempfile::TempDir;
 
 const DEADLINE: Duration = Duration::from_secs(10);
@@ -26,23 +27,20 @@ fn main() {
     {
         return inherited::run(case);
     }
-    let mut trials = Vec::new();
-    trials.extend(inherited::TESTS.iter().map(trial));
-    trials.extend(run::TESTS.iter().map(trial));
-    trials.extend(isolated::TESTS.iter().map(trial));
-    trials.extend(kill::TESTS.iter().map(trial));
-    trials.extend(sandboxed::TESTS.iter().map(trial));
-    trials.extend(scale::TESTS.iter().map(trial));
-    libtest_mimic::run(&Arguments::from_args(), trials).exit();
-}
 
-type Test = (&'static str, fn());
-
-fn trial((name, test): &'static Test) -> Trial {
-    Trial::test(*name, move || {
-        test();
-        Ok(())
-    })
+    let suite = Suite::new(&[
+        (&[], inherited::TESTS),
+        (&[Root], inherited::AS_ROOT),
+        (&[], run::TESTS),
+        (&[Cgroups], run::ON_A_FULL_DISK),
+        (&[Isolation], isolated::TESTS),
+        (&[], kill::TESTS),
+        (&[Cgroups], kill::WITH_CGROUPS),
+        (&[Cgroups], sandboxed::TESTS),
+        (&[Root], sandboxed::AS_ROOT),
+        (&[], scale::TESTS),
+    ]);
+    suite.run().exit();
 }
 
 /// A directory for one task: state, logs, working directory. Checks at its end that nothing is left in it to kill.
@@ -119,14 +117,6 @@ fn ended(executor: &Executor) -> TaskExit {
     }
 }
 
-fn eventually(what: &str, mut check: impl FnMut() -> bool) {
-    let start = Instant::now();
-    while !check() {
-        assert!(start.elapsed() < DEADLINE, "not in time: {what}");
-        std::thread::sleep(Duration::from_millis(2));
-    }
-}
-
 fn lives(pid: i32) -> bool {
     sandbox::proc_stat::read(pid).is_ok_and(|stat| !stat.is_zombie())
 }
@@ -137,7 +127,7 @@ fn pids(file: &Path, count: usize) -> Vec<i32> {
         let text = std::fs::read_to_string(file).unwrap_or_default();
         text.lines().filter_map(|line| line.parse().ok()).collect()
     };
-    eventually("pids in a file", || read().len() == count);
+    wait_for("pids in a file", || read().len() == count);
     read()
 }
 

@@ -7,7 +7,7 @@ use executor::link::{LaunchError, LinkError, launch};
 use executor::{CgroupPlan, Phase, StartFailure, TaskExit};
 use sandbox::secrets::Secrets;
 
-use super::{Host, Test, ended, wait_for, no_group_is_left};
+use super::{Host, Test, ended, no_group_is_left, wait_for};
 
 pub(crate) const TESTS: &[Test] = &[
     ("an_exit_code_and_the_output_are_recorded", an_exit_code_and_the_output_are_recorded),
@@ -104,8 +104,8 @@ fn a_full_disk_costs_output_and_not_the_task() {
     let rotated = std::fs::metadata(logs.join("t.stdout.1")).map_or(0, |log| log.len());
     sandbox::secrets::remove(&logs).expect("remove");
     assert_eq!(exit.code, 5);
-        assert!(exit.output_lost > 1_000_000, "{exit:?}");
-        assert!(written + rotated + exit.output_lost >= 3_000_000, "{written} {rotated} {exit:?}");
+    assert!(exit.output_lost > 1_000_000, "{exit:?}");
+    assert!(written + rotated + exit.output_lost >= 3_000_000, "{written} {rotated} {exit:?}");
 }
 
 fn a_start_on_a_full_disk_leaves_no_group() {

@@ -1,4 +1,4 @@
-//! Tests of limits: memory, user, foreign cgroups. Hosts that allow no cgroups skip the first.
+//! Tests of limits: memory, user, foreign cgroups.
 
 use std::path::Path;
 
@@ -11,26 +11,18 @@ use super::{Host, Test, ended, no_group_is_left};
 pub(crate) const TESTS: &[Test] = &[
     ("a_task_that_takes_too_much_memory_is_oom_killed", a_task_that_takes_too_much_memory_is_oom_killed),
     ("a_task_can_join_a_group_of_somebody_else", a_task_can_join_a_group_of_somebody_else),
-    ("a_task_runs_as_its_user", a_task_runs_as_its_user),
 ];
+
+pub(crate) const AS_ROOT: &[Test] = &[("a_task_runs_as_its_user", a_task_runs_as_its_user)];
 
 fn name_of(spec: &LaunchSpec) -> GroupName {
     let CgroupPlan::Own { name, .. } = &spec.cgroup else { panic!("no group") };
     GroupName::new(name).expect("name")
 }
 
-fn allowed(spec: &LaunchSpec) -> Option<(Hierarchies, Group)> {
-    let hierarchies = Hierarchies::detect().ok()?;
-    let limits = Limits { memory: Some(64 << 20), ..Limits::default() };
-    let group = Group::create(&hierarchies, &name_of(spec), &limits).ok()?;
-    Some((hierarchies, group))
-}
-
 fn a_task_that_takes_too_much_memory_is_oom_killed() {
     let host = Host::new();
     let mut spec = host.shell("head -c 200000000 /dev/zero | tail");
-    let Some((_, group)) = allowed(&spec) else { return };
-    group.remove().expect("remove");
     let name = name_of(&spec).as_str().to_owned();
     spec.cgroup = CgroupPlan::Own {
         name,
@@ -51,8 +43,10 @@ fn a_task_that_takes_too_much_memory_is_oom_killed() {
 fn a_task_can_join_a_group_of_somebody_else() {
     let host = Host::new();
     let mut spec = host.shell("exec sleep 60");
-    let Some((hierarchies, group)) = allowed(&spec) else { return };
     let name = name_of(&spec);
+    let hierarchies = Hierarchies::detect().expect("hierarchies");
+    let limits = Limits { memory: Some(64 << 20), ..Limits::default() };
+    let group = Group::create(&hierarchies, &name, &limits).expect("group");
     let dirs: Vec<String> = hierarchies
         .roots()
         .iter()
@@ -72,9 +66,6 @@ fn a_task_can_join_a_group_of_somebody_else() {
 fn a_task_runs_as_its_user() {
     let host = Host::new();
     let mut spec = host.shell("id -u; id -g");
-    if std::fs::metadata("/proc/self").is_ok_and(|own| std::os::unix::fs::MetadataExt::uid(&own) != 0) {
-        return;
-    }
     spec.cwd = "/".to_owned();
     spec.identity = Some(Identity { uid: 65_534, gid: 65_533, groups: vec![65_533] });
     ended(&host.launch(&spec));

@@ -1,19 +1,19 @@
-//! Drivers and devices of a Go plugin on the real go-plugin library. Needs root, for cgroups.
+//! Drivers and devices of a Go plugin on the real go-plugin library.
 
 mod failures;
 mod features;
 mod fixture;
 
 use driver::conformance;
-use libtest_mimic::{Arguments, Trial};
+use harness::Need::{Cgroups, Program};
+use harness::{Suite, Test};
 
 use crate::fixture::Node;
 
-macro_rules! trials {
+macro_rules! tests {
     ($($test:path),* $(,)?) => {
-        vec![$(Trial::test(stringify!($test), || {
-            tokio::runtime::Runtime::new()?.block_on($test(&Node::new()));
-            Ok(())
+        &[$((stringify!($test), || {
+            tokio::runtime::Runtime::new().expect("runtime").block_on($test(&Node::new()));
         })),*]
     };
 }
@@ -22,7 +22,8 @@ fn main() {
     if executor::is_executor(std::env::args_os()) {
         std::process::exit(executor::main(std::env::args_os()));
     }
-    let trials = trials![
+
+    let tests: &[Test] = tests![
         a_plugin_passes_the_conformance_suite,
         features::newer_fields_and_calls_are_found_by_reflection,
         features::a_driver_can_create_the_network,
@@ -37,9 +38,7 @@ fn main() {
         failures::a_plugin_can_ask_for_another_try,
         failures::broken_plugins_say_why_and_harm_no_other,
     ];
-    let unprivileged = sandbox::user::current().uid != 0;
-    let trials = trials.into_iter().map(|trial| trial.with_ignored_flag(unprivileged)).collect();
-    libtest_mimic::run(&Arguments::from_args(), trials).exit();
+    Suite::new(&[(&[Cgroups, Program("go")], tests)]).run().exit();
 }
 
 async fn a_plugin_passes_the_conformance_suite(node: &Node) {

@@ -17,12 +17,12 @@ const LONG: usize = 60 << 10;
 struct SmallDisk(PathBuf);
 
 impl SmallDisk {
-    /// Mounts one; none where that is not allowed.
-    fn mount(dir: &Path) -> Option<Self> {
+    fn mount(dir: &Path) -> Self {
         std::fs::create_dir_all(dir).unwrap();
         let mut mount = Command::new("mount");
         mount.args(["-t", "tmpfs", "-o", "size=4m", "small"]).arg(dir);
-        mount.status().is_ok_and(|status| status.success()).then(|| Self(dir.to_owned()))
+        assert!(mount.status().unwrap().success());
+        Self(dir.to_owned())
     }
 
     fn fill(&self) {
@@ -46,9 +46,10 @@ fn long(number: usize) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root"]
 async fn a_lone_server_goes_on_with_all_that_it_acknowledged() {
     let rig = Rig::new();
-    let Some(disk) = SmallDisk::mount(&rig.dir.path().join("s0")) else { return };
+    let disk = SmallDisk::mount(&rig.dir.path().join("s0"));
     let servers = rig.group(1, |_| ()).await;
     write(&servers, "first").await;
     disk.fill();
@@ -79,9 +80,10 @@ async fn a_lone_server_goes_on_with_all_that_it_acknowledged() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs root"]
 async fn a_group_goes_on_without_a_server_whose_disk_is_full_and_takes_it_back() {
     let rig = Rig::new();
-    let Some(disk) = SmallDisk::mount(&rig.dir.path().join("s0")) else { return };
+    let disk = SmallDisk::mount(&rig.dir.path().join("s0"));
     let servers = rig.group(3, |_| ()).await;
     write(&servers, "first").await;
     let others = &servers[1..];
