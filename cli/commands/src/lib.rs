@@ -29,7 +29,7 @@ mod scaling;
 mod server;
 mod service;
 mod setup;
-mod show;
+pub mod show;
 mod spec;
 mod status;
 mod system;

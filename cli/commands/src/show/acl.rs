@@ -22,7 +22,7 @@ fn time(text: &str) -> String {
 
 /// Returns a token with its secret.
 #[must_use]
-pub(crate) fn acl_token(token: &AclTokenView) -> String {
+pub fn acl_token(token: &AclTokenView) -> String {
     let block = KeyValue::new()
         .add("Accessor ID", &token.accessor_id)
         .add("Secret ID", &token.secret_id)
@@ -51,7 +51,7 @@ pub(crate) fn acl_token(token: &AclTokenView) -> String {
 
 /// Returns tokens as a table; `now` is in nanoseconds since the epoch.
 #[must_use]
-pub(crate) fn acl_token_list(tokens: &[AclTokenView], now: i64) -> String {
+pub fn acl_token_list(tokens: &[AclTokenView], now: i64) -> String {
     if tokens.is_empty() {
         return "No tokens found".to_owned();
     }
@@ -69,7 +69,7 @@ pub(crate) fn acl_token_list(tokens: &[AclTokenView], now: i64) -> String {
 
 /// Returns a policy with its rules.
 #[must_use]
-pub(crate) fn acl_policy(policy: &AclPolicyView) -> String {
+pub fn acl_policy(policy: &AclPolicyView) -> String {
     let mut block = KeyValue::new()
         .add("Name", &policy.name)
         .add("Description", &policy.description)
@@ -87,7 +87,7 @@ pub(crate) fn acl_policy(policy: &AclPolicyView) -> String {
 
 /// Returns policies as a table.
 #[must_use]
-pub(crate) fn acl_policy_list(policies: &[AclPolicyView]) -> String {
+pub fn acl_policy_list(policies: &[AclPolicyView]) -> String {
     if policies.is_empty() {
         return "No policies found".to_owned();
     }
@@ -100,7 +100,7 @@ pub(crate) fn acl_policy_list(policies: &[AclPolicyView]) -> String {
 
 /// Returns policies with the jobs that they belong to.
 #[must_use]
-pub(crate) fn acl_own_policies(policies: &[AclPolicyView]) -> String {
+pub fn acl_own_policies(policies: &[AclPolicyView]) -> String {
     let mut table = Table::new(&["Name", "Job ID", "Group Name", "Task Name"]);
     for policy in policies {
         let job = policy.job_acl.clone().unwrap_or_default();
@@ -116,7 +116,7 @@ fn policies_of(role: &AclRoleView) -> String {
 
 /// Returns a role.
 #[must_use]
-pub(crate) fn acl_role(role: &AclRoleView) -> String {
+pub fn acl_role(role: &AclRoleView) -> String {
     KeyValue::new()
         .add("ID", &role.id)
         .add("Name", &role.name)
@@ -129,7 +129,7 @@ pub(crate) fn acl_role(role: &AclRoleView) -> String {
 
 /// Returns roles as a table.
 #[must_use]
-pub(crate) fn acl_role_list(roles: &[AclRoleView]) -> String {
+pub fn acl_role_list(roles: &[AclRoleView]) -> String {
     if roles.is_empty() {
         return "No ACL roles found".to_owned();
     }
@@ -181,7 +181,7 @@ fn setting(name: &str, value: &Value) -> String {
 
 /// Returns a way to log in.
 #[must_use]
-pub(crate) fn acl_auth_method(method: &AclAuthMethodView) -> String {
+pub fn acl_auth_method(method: &AclAuthMethodView) -> String {
     let head = KeyValue::new()
         .add("Name", &method.name)
         .add("Type", &method.r#type)
@@ -200,7 +200,7 @@ pub(crate) fn acl_auth_method(method: &AclAuthMethodView) -> String {
 
 /// Returns the ways to log in as a table.
 #[must_use]
-pub(crate) fn acl_auth_method_list(methods: &[AclAuthMethodView]) -> String {
+pub fn acl_auth_method_list(methods: &[AclAuthMethodView]) -> String {
     if methods.is_empty() {
         return "No ACL auth methods found".to_owned();
     }
@@ -213,7 +213,7 @@ pub(crate) fn acl_auth_method_list(methods: &[AclAuthMethodView]) -> String {
 
 /// Returns a binding rule.
 #[must_use]
-pub(crate) fn acl_binding_rule(rule: &AclBindingRuleView) -> String {
+pub fn acl_binding_rule(rule: &AclBindingRuleView) -> String {
     KeyValue::new()
         .add("ID", &rule.id)
         .add("Description", &rule.description)
@@ -230,7 +230,7 @@ pub(crate) fn acl_binding_rule(rule: &AclBindingRuleView) -> String {
 
 /// Returns binding rules as a table.
 #[must_use]
-pub(crate) fn acl_binding_rule_list(rules: &[AclBindingRuleView]) -> String {
+pub fn acl_binding_rule_list(rules: &[AclBindingRuleView]) -> String {
     if rules.is_empty() {
         return "No ACL binding rules found".to_owned();
     }

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 /// Returns the measurements of an agent: sections in alphabetical order, their keys indented.
 #[must_use]
-pub(crate) fn agent_info(itself: &Value) -> String {
+pub fn agent_info(itself: &Value) -> String {
     let mut lines = Vec::new();
     let empty = serde_json::Map::new();
     let sections = itself.get("stats").and_then(Value::as_object).unwrap_or(&empty);

@@ -9,7 +9,7 @@ use super::alloc_tasks::{short_tasks, task_sections};
 
 /// Everything that is shown of an allocation.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct AllocPage {
+pub struct AllocPage {
     /// The allocation.
     pub alloc: AllocView,
     /// Results of its checks.
@@ -22,7 +22,7 @@ pub(crate) struct AllocPage {
 
 /// Returns allocations as a table in the given order, or says that there are none.
 #[must_use]
-pub(crate) fn alloc_table(allocs: &[AllocStub], clock: &Clock, length: Length) -> String {
+pub fn alloc_table(allocs: &[AllocStub], clock: &Clock, length: Length) -> String {
     if allocs.is_empty() {
         return "No allocations placed".to_owned();
     }
@@ -48,7 +48,7 @@ pub(crate) fn alloc_table(allocs: &[AllocStub], clock: &Clock, length: Length) -
 
 /// Returns the short page of an allocation: its name and its tasks.
 #[must_use]
-pub(crate) fn alloc_short(alloc: &AllocView, clock: &Clock, length: Length) -> String {
+pub fn alloc_short(alloc: &AllocView, clock: &Clock, length: Length) -> String {
     let head = KeyValue::new()
         .add("ID", &alloc.id)
         .add("Name", &alloc.name)
@@ -60,7 +60,7 @@ pub(crate) fn alloc_short(alloc: &AllocView, clock: &Clock, length: Length) -> S
 
 /// Returns the page of an allocation, without a final line break.
 #[must_use]
-pub(crate) fn alloc_status(page: &AllocPage, clock: &Clock, length: Length) -> String {
+pub fn alloc_status(page: &AllocPage, clock: &Clock, length: Length) -> String {
     let alloc = &page.alloc;
     let mut sections = vec![head(alloc, clock, length)];
     sections.extend(addresses(alloc));

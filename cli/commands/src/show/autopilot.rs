@@ -5,7 +5,7 @@ use frontend::format::Table;
 
 /// Returns the configuration, one setting a line.
 #[must_use]
-pub(crate) fn autopilot_config(config: &AutopilotConfigView) -> String {
+pub fn autopilot_config(config: &AutopilotConfigView) -> String {
     [
         format!("CleanupDeadServers = {}", config.cleanup_dead_servers),
         format!("LastContactThreshold = {}", config.last_contact_threshold),
@@ -21,7 +21,7 @@ pub(crate) fn autopilot_config(config: &AutopilotConfigView) -> String {
 
 /// Returns how the servers are: a summary and a table.
 #[must_use]
-pub(crate) fn autopilot_health(health: &AutopilotHealth) -> String {
+pub fn autopilot_health(health: &AutopilotHealth) -> String {
     let mut table = Table::new(&[
         "ID",
         "Name",

@@ -5,7 +5,7 @@ use frontend::format::Clock;
 
 /// Returns each check as a block, by service and name.
 #[must_use]
-pub(crate) fn alloc_checks(mut checks: Vec<CheckStatus>, clock: &Clock) -> String {
+pub fn alloc_checks(mut checks: Vec<CheckStatus>, clock: &Clock) -> String {
     if checks.is_empty() {
         return "No checks found".to_owned();
     }

@@ -12,7 +12,7 @@ const IDENTITY_TTL_NS: i64 = 86_400_000_000_000;
 
 /// Returns namespaces as a table.
 #[must_use]
-pub(crate) fn namespace_list(namespaces: &[NamespaceView]) -> String {
+pub fn namespace_list(namespaces: &[NamespaceView]) -> String {
     if namespaces.is_empty() {
         return "No namespaces found".to_owned();
     }
@@ -25,7 +25,7 @@ pub(crate) fn namespace_list(namespaces: &[NamespaceView]) -> String {
 
 /// Returns a namespace as blocks.
 #[must_use]
-pub(crate) fn namespace(namespace: &NamespaceView) -> String {
+pub fn namespace(namespace: &NamespaceView) -> String {
     let capabilities = namespace.capabilities.clone().unwrap_or_default();
     let all_or = |names: &[String]| if names.is_empty() { "*".to_owned() } else { names.join(",") };
     let mut text = KeyValue::new()
@@ -53,7 +53,7 @@ pub(crate) fn namespace(namespace: &NamespaceView) -> String {
 
 /// Returns node pools as a table.
 #[must_use]
-pub(crate) fn node_pool_list(pools: &[NodePoolView]) -> String {
+pub fn node_pool_list(pools: &[NodePoolView]) -> String {
     if pools.is_empty() {
         return "No node pools".to_owned();
     }
@@ -66,7 +66,7 @@ pub(crate) fn node_pool_list(pools: &[NodePoolView]) -> String {
 
 /// Returns a node pool as blocks.
 #[must_use]
-pub(crate) fn node_pool(pool: &NodePoolView) -> String {
+pub fn node_pool(pool: &NodePoolView) -> String {
     let ttl = if pool.node_identity_ttl == 0 { IDENTITY_TTL_NS } else { pool.node_identity_ttl };
     let head = KeyValue::new()
         .add("Name", &pool.name)
@@ -90,7 +90,7 @@ pub(crate) fn node_pool(pool: &NodePoolView) -> String {
 
 /// Returns the nodes of a pool as a table.
 #[must_use]
-pub(crate) fn pool_node_list(nodes: &[NodeStub], length: Length) -> String {
+pub fn pool_node_list(nodes: &[NodeStub], length: Length) -> String {
     if nodes.is_empty() {
         return "No nodes".to_owned();
     }
@@ -111,7 +111,7 @@ pub(crate) fn pool_node_list(nodes: &[NodeStub], length: Length) -> String {
 
 /// Returns the jobs of a pool as a table.
 #[must_use]
-pub(crate) fn pool_job_list(jobs: &[JobStub], clock: &Clock) -> String {
+pub fn pool_job_list(jobs: &[JobStub], clock: &Clock) -> String {
     if jobs.is_empty() {
         return "No jobs".to_owned();
     }
@@ -120,7 +120,7 @@ pub(crate) fn pool_job_list(jobs: &[JobStub], clock: &Clock) -> String {
 
 /// Returns how the cluster schedules.
 #[must_use]
-pub(crate) fn scheduler_config(config: &SchedulerConfigView) -> String {
+pub fn scheduler_config(config: &SchedulerConfigView) -> String {
     let preemption = &config.preemption_config;
     KeyValue::new()
         .add("Scheduler Algorithm", &config.scheduler_algorithm)

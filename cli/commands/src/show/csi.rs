@@ -7,7 +7,7 @@ use super::alloc_table;
 
 /// Returns volumes as a table.
 #[must_use]
-pub(crate) fn csi_volume_list(volumes: &[CsiVolumeView]) -> String {
+pub fn csi_volume_list(volumes: &[CsiVolumeView]) -> String {
     let mut table = Table::new(&["ID", "Name", "Namespace", "Plugin ID", "Schedulable", "Access Mode"]);
     for volume in volumes {
         table.row([
@@ -24,7 +24,7 @@ pub(crate) fn csi_volume_list(volumes: &[CsiVolumeView]) -> String {
 
 /// Returns a volume, unless `short` with who uses it.
 #[must_use]
-pub(crate) fn csi_volume(volume: &CsiVolumeView, clock: &Clock, length: Length, short: bool) -> String {
+pub fn csi_volume(volume: &CsiVolumeView, clock: &Clock, length: Length, short: bool) -> String {
     let block = KeyValue::new()
         .add("ID", &volume.id)
         .add("Name", &volume.name)
@@ -76,7 +76,7 @@ fn volume_details(volume: &CsiVolumeView, length: Length) -> String {
 
 /// Returns the volumes in the storage of a plugin as a table.
 #[must_use]
-pub(crate) fn csi_external_volumes(volumes: &[CsiExternalVolumeView]) -> String {
+pub fn csi_external_volumes(volumes: &[CsiExternalVolumeView]) -> String {
     let mut table = Table::new(&["External ID", "Condition", "Nodes"]);
     for volume in volumes {
         let condition =
@@ -109,7 +109,7 @@ fn instances(plugin: &CsiPluginView, length: Length) -> Table {
 
 /// Returns plugins as a table.
 #[must_use]
-pub(crate) fn csi_plugin_list(plugins: &[CsiPluginView]) -> String {
+pub fn csi_plugin_list(plugins: &[CsiPluginView]) -> String {
     let mut table = Table::new(&["ID", "Provider", "Controllers Healthy/Expected", "Nodes Healthy/Expected"]);
     for plugin in plugins {
         table.row([
@@ -124,7 +124,7 @@ pub(crate) fn csi_plugin_list(plugins: &[CsiPluginView]) -> String {
 
 /// Returns a plugin, unless `short` with what runs it.
 #[must_use]
-pub(crate) fn csi_plugin(plugin: &CsiPluginView, clock: &Clock, length: Length, short: bool) -> String {
+pub fn csi_plugin(plugin: &CsiPluginView, clock: &Clock, length: Length, short: bool) -> String {
     let block = KeyValue::new()
         .add("ID", &plugin.id)
         .add("Provider", &plugin.provider)
@@ -143,7 +143,7 @@ pub(crate) fn csi_plugin(plugin: &CsiPluginView, clock: &Clock, length: Length, 
 
 /// Returns snapshots as a table.
 #[must_use]
-pub(crate) fn csi_snapshots(snapshots: &[CsiSnapshotView]) -> String {
+pub fn csi_snapshots(snapshots: &[CsiSnapshotView]) -> String {
     let mut table = Table::new(&["Snapshot ID", "Volume ID", "Size", "Create Time", "Ready?"]);
     for snapshot in snapshots {
         table.row([

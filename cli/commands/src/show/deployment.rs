@@ -5,7 +5,7 @@ use frontend::format::{Length, Table};
 
 /// Returns deployments as a table.
 #[must_use]
-pub(crate) fn deployment_list(deployments: &[DeploymentView], length: Length) -> String {
+pub fn deployment_list(deployments: &[DeploymentView], length: Length) -> String {
     if deployments.is_empty() {
         return "No deployments found".to_owned();
     }

@@ -7,7 +7,7 @@ use super::alloc_table;
 
 /// Returns evaluations as a table.
 #[must_use]
-pub(crate) fn eval_list(evals: &[EvalView], length: Length) -> String {
+pub fn eval_list(evals: &[EvalView], length: Length) -> String {
     if evals.is_empty() {
         return "No evals found".to_owned();
     }
@@ -46,7 +46,7 @@ pub(super) fn failures(eval: &EvalView) -> String {
 
 /// Returns an evaluation with what it did, without a final line break.
 #[must_use]
-pub(crate) fn eval_status(eval: &EvalView, placed: &[AllocStub], clock: &Clock, length: Length) -> String {
+pub fn eval_status(eval: &EvalView, placed: &[AllocStub], clock: &Clock, length: Length) -> String {
     let mut sections = vec![head(eval, clock, length)];
     if !eval.related_evals.is_empty() && length == Length::Full {
         sections.push(format!("Related Evaluations\n{}", related(eval, length)));

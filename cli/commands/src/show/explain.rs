@@ -10,7 +10,7 @@ use super::alloc::three_digits;
 
 /// Returns the page of an explanation, without a final line break.
 #[must_use]
-pub(crate) fn explained(view: &ExplainView, length: Length) -> String {
+pub fn explained(view: &ExplainView, length: Length) -> String {
     let mut sections: Vec<String> = view.groups.iter().map(|group| group_page(view, group, length)).collect();
     if view.groups_left_out > 0 {
         let left_out = view.groups_left_out;
@@ -21,7 +21,7 @@ pub(crate) fn explained(view: &ExplainView, length: Length) -> String {
 
 /// Returns what is said of the nodes for a job that is only planned.
 #[must_use]
-pub(crate) fn planned(job: &serde_json::Value, groups: Vec<GroupExplainedView>) -> String {
+pub fn planned(job: &serde_json::Value, groups: Vec<GroupExplainedView>) -> String {
     let text = |key: &str| job[key].as_str().unwrap_or_default().to_owned();
     let (job_id, kind) = (text("ID"), text("Type"));
     explained(&ExplainView { job_id, kind, groups, ..ExplainView::default() }, Length::Full)

@@ -5,7 +5,7 @@ use frontend::format::{Clock, Table, ibytes};
 
 /// Returns a directory as a table; `exact` gives sizes in bytes.
 #[must_use]
-pub(crate) fn file_list(files: &[FileInfo], clock: &Clock, exact: bool) -> String {
+pub fn file_list(files: &[FileInfo], clock: &Clock, exact: bool) -> String {
     let mut table = Table::new(&["Mode", "Size", "Modified Time", "Name"]);
     for file in files {
         let slash = if file.is_dir { "/" } else { "" };
@@ -21,7 +21,7 @@ pub(crate) fn file_list(files: &[FileInfo], clock: &Clock, exact: bool) -> Strin
 
 /// Returns one file as a table.
 #[must_use]
-pub(crate) fn file_stat(file: &FileInfo, clock: &Clock, exact: bool) -> String {
+pub fn file_stat(file: &FileInfo, clock: &Clock, exact: bool) -> String {
     let mut table = Table::new(&["Mode", "Size", "Modified Time", "Content Type", "Name"]);
     let slash = if file.is_dir { "/" } else { "" };
     table.row([

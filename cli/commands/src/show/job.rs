@@ -10,7 +10,7 @@ use super::job_list::status_text;
 
 /// Everything that is shown of a job.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct JobPage {
+pub struct JobPage {
     /// The job.
     pub job: JobView,
     /// The status summary of its allocations.
@@ -35,7 +35,7 @@ pub(crate) struct JobPage {
 
 /// Returns the page of a job, without a final line break.
 #[must_use]
-pub(crate) fn job_status(page: &JobPage, clock: &Clock, length: Length) -> String {
+pub fn job_status(page: &JobPage, clock: &Clock, length: Length) -> String {
     let head = head(page, clock);
     if page.short {
         return head;
@@ -82,7 +82,7 @@ fn head(page: &JobPage, clock: &Clock) -> String {
 
 /// Returns how many allocations of which group are in which state.
 #[must_use]
-pub(crate) fn summary_table(summary: &JobSummary) -> String {
+pub fn summary_table(summary: &JobSummary) -> String {
     let mut table =
         Table::new(&["Task Group", "Queued", "Starting", "Running", "Failed", "Complete", "Lost", "Unknown"]);
     for (name, group) in &summary.summary {

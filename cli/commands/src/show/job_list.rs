@@ -5,7 +5,7 @@ use frontend::format::{Clock, Table};
 
 /// Returns jobs as a table, or says that there are none; `namespaces` adds their column.
 #[must_use]
-pub(crate) fn job_list(jobs: &[JobStub], clock: &Clock, namespaces: bool) -> String {
+pub fn job_list(jobs: &[JobStub], clock: &Clock, namespaces: bool) -> String {
     if jobs.is_empty() {
         return "No running jobs".to_owned();
     }

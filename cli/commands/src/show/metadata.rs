@@ -5,7 +5,7 @@ use frontend::format::KeyValue;
 
 /// Returns what holds, what was said while the node ran, and what its configuration says.
 #[must_use]
-pub(crate) fn node_metadata(metadata: &NodeMetadataView) -> String {
+pub fn node_metadata(metadata: &NodeMetadataView) -> String {
     let block = |title: &str, rows: KeyValue| format!("{title}\n{}", rows.render());
     let plain = |map: &std::collections::BTreeMap<String, String>| {
         map.iter().fold(KeyValue::new(), |rows, (key, value)| rows.add(key, value))

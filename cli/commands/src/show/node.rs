@@ -7,7 +7,7 @@ use frontend::format::{Clock, KeyValue, Length, Table, go_duration, ibytes, mebi
 
 /// Everything that is shown of a node.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct NodePage {
+pub struct NodePage {
     /// The node.
     pub node: NodeView,
     /// Its allocations.
@@ -26,7 +26,7 @@ pub(crate) struct NodePage {
 
 /// Returns the page of a node, without a final line break.
 #[must_use]
-pub(crate) fn node_status(page: &NodePage, clock: &Clock, length: Length) -> String {
+pub fn node_status(page: &NodePage, clock: &Clock, length: Length) -> String {
     let full = length == Length::Full;
     let mut sections = vec![head(page, full)];
     sections.extend(foreign(&page.node, length));

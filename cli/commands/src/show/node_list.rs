@@ -5,7 +5,7 @@ use frontend::format::{Length, Table};
 
 /// Columns that are shown on demand.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct NodeColumns {
+pub struct NodeColumns {
     /// Operating systems.
     pub os: bool,
     /// Numbers of running allocations, in the order of the nodes.
@@ -14,7 +14,7 @@ pub(crate) struct NodeColumns {
 
 /// Returns nodes as a table, or says that there are none.
 #[must_use]
-pub(crate) fn node_list(nodes: &[NodeStub], length: Length, columns: &NodeColumns) -> String {
+pub fn node_list(nodes: &[NodeStub], length: Length, columns: &NodeColumns) -> String {
     if nodes.is_empty() {
         return "No nodes registered".to_owned();
     }

@@ -5,7 +5,7 @@ use frontend::format::{Clock, Detail, Length, Table, colour_diff, job_diff, metr
 
 /// Everything that is shown of a plan.
 #[derive(Clone, Debug)]
-pub(crate) struct PlanPage<'a> {
+pub struct PlanPage<'a> {
     /// The answer.
     pub plan: &'a PlanResponse,
     /// Shows the differences.
@@ -22,7 +22,7 @@ pub(crate) struct PlanPage<'a> {
 
 /// Returns the page of a plan, without a final line break.
 #[must_use]
-pub(crate) fn plan(page: &PlanPage<'_>, clock: &Clock, length: Length) -> String {
+pub fn plan(page: &PlanPage<'_>, clock: &Clock, length: Length) -> String {
     let plan = page.plan;
     let mut sections = Vec::new();
     if let (true, Some(diff)) = (page.diff, &plan.diff) {
@@ -47,7 +47,7 @@ pub(crate) fn plan(page: &PlanPage<'_>, clock: &Clock, length: Length) -> String
 
 /// Returns the reasons, in words, of what could not be placed; `None` when all was.
 #[must_use]
-pub(crate) fn plan_why(plan: &PlanResponse) -> Option<String> {
+pub fn plan_why(plan: &PlanResponse) -> Option<String> {
     if plan.failed_tg_allocs.is_empty() {
         return None;
     }
@@ -58,7 +58,7 @@ pub(crate) fn plan_why(plan: &PlanResponse) -> Option<String> {
 
 /// Returns the warnings of an answer with their title.
 #[must_use]
-pub(crate) fn warnings_block(warnings: &str) -> Option<String> {
+pub fn warnings_block(warnings: &str) -> Option<String> {
     let warnings = warnings.trim();
     (!warnings.is_empty()).then(|| format!("Job Warnings:\n{warnings}"))
 }

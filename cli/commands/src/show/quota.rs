@@ -7,7 +7,7 @@ use frontend::format::{KeyValue, Table};
 
 /// Returns quotas as a table.
 #[must_use]
-pub(crate) fn quota_list(quotas: &[QuotaView]) -> String {
+pub fn quota_list(quotas: &[QuotaView]) -> String {
     if quotas.is_empty() {
         return "No quotas found".to_owned();
     }
@@ -20,7 +20,7 @@ pub(crate) fn quota_list(quotas: &[QuotaView]) -> String {
 
 /// Returns a quota as blocks: what is used of each limit, and which regions gave no answer.
 #[must_use]
-pub(crate) fn quota(
+pub fn quota(
     quota: &QuotaView,
     usages: &BTreeMap<String, QuotaUsageView>,
     failed: &BTreeMap<String, String>,

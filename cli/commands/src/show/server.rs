@@ -9,7 +9,7 @@ use frontend::format::Table;
 ///
 /// `Build` is the version of the API, so servers that run different programs get a further column.
 #[must_use]
-pub(crate) fn members(members: &Members, leaders: &BTreeMap<String, String>, verbose: bool) -> String {
+pub fn members(members: &Members, leaders: &BTreeMap<String, String>, verbose: bool) -> String {
     let mut header =
         vec!["Name", "Address", "Port", "Status", "Leader", "Raft Version", "Build", "Datacenter", "Region"];
     let are_mixed =
@@ -63,7 +63,7 @@ fn tag(member: &Member, name: &str) -> String {
 
 /// Returns the voters as a table.
 #[must_use]
-pub(crate) fn raft_peers(configuration: &RaftConfiguration) -> String {
+pub fn raft_peers(configuration: &RaftConfiguration) -> String {
     let mut table = Table::new(&["Node", "ID", "Address", "State", "Voter", "RaftProtocol"]);
     for server in &configuration.servers {
         table.row([

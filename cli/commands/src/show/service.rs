@@ -5,7 +5,7 @@ use frontend::format::{KeyValue, Length, Table};
 
 /// Returns services by name as a table, with their namespaces if asked for.
 #[must_use]
-pub(crate) fn service_list(namespaces: &[NamespaceServicesView], of_all: bool) -> String {
+pub fn service_list(namespaces: &[NamespaceServicesView], of_all: bool) -> String {
     let mut rows: Vec<(&str, &str, Vec<String>)> = Vec::new();
     for namespace in namespaces {
         for service in &namespace.services {
@@ -33,7 +33,7 @@ pub(crate) fn service_list(namespaces: &[NamespaceServicesView], of_all: bool) -
 
 /// Returns the names of services, one a line.
 #[must_use]
-pub(crate) fn service_names(namespaces: &[NamespaceServicesView]) -> String {
+pub fn service_names(namespaces: &[NamespaceServicesView]) -> String {
     let services = namespaces.iter().flat_map(|namespace| &namespace.services);
     let mut names: Vec<&str> = services.map(|service| service.service_name.as_str()).collect();
     names.sort_unstable();
@@ -43,7 +43,7 @@ pub(crate) fn service_names(namespaces: &[NamespaceServicesView]) -> String {
 
 /// Returns registrations as a table, or each as a block.
 #[must_use]
-pub(crate) fn service_info(services: &[ServiceView], length: Length) -> String {
+pub fn service_info(services: &[ServiceView], length: Length) -> String {
     if services.is_empty() {
         return "No service registrations found".to_owned();
     }

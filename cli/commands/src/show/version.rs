@@ -6,7 +6,7 @@ use serde_json::Value;
 
 /// Everything that is shown of a version.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct VersionPage<'a> {
+pub struct VersionPage<'a> {
     /// The job in this version.
     pub job: &'a JobView,
     /// The changes in this version; `None` if there are none.
@@ -21,7 +21,7 @@ pub(crate) struct VersionPage<'a> {
 
 /// Returns a version of a job, without a final line break.
 #[must_use]
-pub(crate) fn job_version(page: &VersionPage<'_>, clock: &Clock) -> String {
+pub fn job_version(page: &VersionPage<'_>, clock: &Clock) -> String {
     let job = page.job;
     let tag = job.version_tag.as_ref();
     let tree = page.diff.map(|diff| job_diff(diff, page.detail));
@@ -39,7 +39,7 @@ pub(crate) fn job_version(page: &VersionPage<'_>, clock: &Clock) -> String {
 
 /// Returns what was said about the counts of a job's groups, newest first.
 #[must_use]
-pub(crate) fn scaling_events(found: &ScaleStatusView, clock: &Clock, verbose: bool) -> String {
+pub fn scaling_events(found: &ScaleStatusView, clock: &Clock, verbose: bool) -> String {
     let of_group = |(group, status): (_, &'_ api::view::GroupScaleView)| {
         status.events.iter().map(move |event| (group, event.clone())).collect::<Vec<_>>()
     };

@@ -7,7 +7,7 @@ use super::alloc_table;
 
 /// Returns volumes as a table.
 #[must_use]
-pub(crate) fn volume_list(volumes: &[VolumeView], length: Length) -> String {
+pub fn volume_list(volumes: &[VolumeView], length: Length) -> String {
     let mut table = Table::new(&["ID", "Name", "Namespace", "Plugin ID", "Node ID", "Node Pool", "State"]);
     for volume in volumes {
         table.row([
@@ -25,7 +25,7 @@ pub(crate) fn volume_list(volumes: &[VolumeView], length: Length) -> String {
 
 /// Returns a volume with how it may be used, and unless `short` who uses it.
 #[must_use]
-pub(crate) fn volume(volume: &VolumeView, clock: &Clock, length: Length, short: bool) -> String {
+pub fn volume(volume: &VolumeView, clock: &Clock, length: Length, short: bool) -> String {
     let block = KeyValue::new()
         .add("ID", &volume.id)
         .add("Name", &volume.name)
@@ -50,7 +50,7 @@ pub(crate) fn volume(volume: &VolumeView, clock: &Clock, length: Length, short: 
 
 /// Returns what groups hold on to as a table, or says that there is nothing.
 #[must_use]
-pub(crate) fn volume_claims(claims: &[VolumeClaimView], length: Length) -> String {
+pub fn volume_claims(claims: &[VolumeClaimView], length: Length) -> String {
     if claims.is_empty() {
         return "No task group host volume claims found".to_owned();
     }

@@ -12,7 +12,7 @@ const LISTED: usize = 20;
 
 /// Returns the page of an answer, without a final line break. `Length::Full` lists every move.
 #[must_use]
-pub(crate) fn what_if(view: &WhatIfView, length: Length) -> String {
+pub fn what_if(view: &WhatIfView, length: Length) -> String {
     let mut sections = vec![api::words::what_if_summary(view)];
     sections.extend(moves(view, length));
     sections.extend(view.unplaced.iter().map(|group| unplaced(group, length)));
