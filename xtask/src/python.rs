@@ -1,4 +1,4 @@
-//! The virtual environment with python-nomad, a client that nobody here wrote.
+//! Virtual environments with pinned packages from PyPI.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -10,15 +10,19 @@ use crate::run::{root, stage};
 /// The version that tests run.
 const PACKAGE: &str = "python-nomad==2.1.0";
 
-/// Makes the environment unless it is there already; returns its folder.
+/// Returns the folder of the environment with python-nomad, a client that nobody here wrote.
 pub(crate) fn environment() -> Result<PathBuf> {
-    let folder = root().join("target").join("venv");
-    let marker = folder.join(PACKAGE);
+    install(root().join("target").join("venv"), &[PACKAGE])
+}
+
+/// Makes an environment with these packages unless it is there already; returns its folder.
+pub(crate) fn install(folder: PathBuf, packages: &[&str]) -> Result<PathBuf> {
+    let marker = folder.join(packages.join(" "));
     if marker.exists() {
         return Ok(folder);
     }
     stage("python venv", Command::new("python3").args(["-m", "venv", "--clear"]).arg(&folder))?;
-    stage("python-nomad", Command::new(folder.join("bin/pip")).args(["install", "--quiet", PACKAGE]))?;
+    stage("pip install", Command::new(folder.join("bin/pip")).args(["install", "--quiet"]).args(packages))?;
     std::fs::write(&marker, "")?;
     Ok(folder)
 }

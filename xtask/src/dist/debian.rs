@@ -4,27 +4,15 @@ use anyhow::Result;
 
 use super::archive::tar_gz;
 use super::files::{Packed, SETTINGS};
-use super::{needs, nomad, scripts};
-
-/// Debian's word for an architecture.
-pub(super) fn arch(arch: &str) -> &str {
-    match arch {
-        "x86_64" => "amd64",
-        "aarch64" => "arm64",
-        other => other,
-    }
-}
+use super::target::GLIBC;
+use super::{nomad, scripts};
 
 /// Builds the package of the program.
-pub(super) fn package(files: &[Packed], version: &str, machine: &str, time: u64) -> Result<Vec<u8>> {
-    let program = files.iter().find(|file| file.path == "usr/bin/nomadctl");
-    let needs = program.map(|program| needs::packages(&program.bytes)).transpose()?.unwrap_or_default();
-    let depends = if needs.is_empty() { String::new() } else { format!("Depends: {}\n", needs.join(", ")) };
+pub(super) fn package(files: &[Packed], version: &str, arch: &str, time: u64) -> Result<Vec<u8>> {
     let control = format!(
-        "Package: nomadctl\nArchitecture: {}\n{}{depends}Recommends: nftables\n\
+        "Package: nomadctl\nArchitecture: {arch}\n{}Depends: libc6 (>= {GLIBC})\nRecommends: nftables\n\
          Description: workload orchestrator\n One program that is command line, development cluster, server and client, and speaks\n \
          the job language and the HTTP API of HashiCorp Nomad.\n",
-        arch(machine),
         common(files, version),
     );
     let script = |path: &str, text: &str| Packed { mode: 0o755, ..member(path, text) };
@@ -96,17 +84,17 @@ mod tests {
     #[test]
     fn the_same_files_make_the_same_package() {
         let files = || vec![Packed { path: "usr/bin/x".to_owned(), mode: 0o755, bytes: vec![7; 3] }];
-        let made = package(&files(), "0.1.0-dev", "x86_64", 1_000).unwrap();
-        assert_eq!(made, package(&files(), "0.1.0-dev", "x86_64", 1_000).unwrap());
+        let made = package(&files(), "0.1.0-dev", "amd64", 1_000).unwrap();
+        assert_eq!(made, package(&files(), "0.1.0-dev", "amd64", 1_000).unwrap());
         assert!(made.starts_with(b"!<arch>\ndebian-binary   1000 "));
     }
 
     #[test]
-    fn the_package_recommends_what_bridge_networks_need() {
+    fn the_package_needs_only_glibc_and_recommends_what_bridge_networks_need() {
         // The signature, two headers and the format's version come before the control archive.
-        let control = &package(&[], "1", "x86_64", 0).unwrap()[8 + 2 * 60 + 4..];
+        let control = &package(&[], "1", "amd64", 0).unwrap()[8 + 2 * 60 + 4..];
         let text = std::io::read_to_string(flate2::read::GzDecoder::new(control)).unwrap();
-        assert!(text.contains("\nRecommends: nftables\n"), "{text}");
+        assert!(text.contains("\nDepends: libc6 (>= 2.28)\nRecommends: nftables\n"), "{text}");
     }
 
     const CONFIG: &str = "etc/nomadctl.d/nomadctl.hcl";
@@ -147,7 +135,7 @@ mod tests {
     }
 
     fn current_package() -> Vec<u8> {
-        let files = crate::dist::files::all(Path::new("/bin/true"), &[]).unwrap();
+        let files = crate::dist::files::all(Path::new("/bin/true"), &[], &[]).unwrap();
         package(&files, "2", "all", 0).unwrap()
     }
 
@@ -159,6 +147,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs dpkg"]
     fn a_new_installation_listens_on_loopback_and_keeps_its_configuration_until_purged() {
         let root = Root::new("new");
         root.install(&current_package());
@@ -170,6 +159,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs dpkg"]
     fn an_upgrade_leaves_the_configuration_alone_and_asks_nothing() {
         for config in [Some("as shipped"), Some("edited"), None] {
             let root = Root::new("upgrade");

@@ -1,6 +1,6 @@
 //! Files of the packages, with their places on a host.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 
@@ -30,11 +30,20 @@ pub(super) fn folder_mode(path: &str) -> u32 {
     if path.ends_with(SETTINGS) { 0o700 } else { 0o755 }
 }
 
+/// The notices of third-party code: those of the crates, and copies of the toolchain's files under new names.
+pub(super) fn notices(crates: String, toolchain: &[(&str, PathBuf)]) -> Result<Vec<Packed>> {
+    let notice = |name: &str, bytes| file(&format!("usr/share/doc/nomadctl/third-party/{name}"), bytes);
+
+    let mut notices = vec![notice("crates.txt", crates.into_bytes())];
+    for (name, path) in toolchain {
+        notices.push(notice(name, read(path)?));
+    }
+    Ok(notices)
+}
+
 /// Everything, ordered by place.
-pub(super) fn all(binary: &Path, pages: &[Page]) -> Result<Vec<Packed>> {
-    let read = |path: &Path| std::fs::read(path).with_context(|| format!("cannot read {}", path.display()));
+pub(super) fn all(binary: &Path, pages: &[Page], notices: &[Packed]) -> Result<Vec<Packed>> {
     let source = |name: &str| read(&root().join(name));
-    let file = |path: &str, bytes: Vec<u8>| Packed { path: path.to_owned(), mode: 0o644, bytes };
     let mut files = vec![
         Packed { mode: 0o755, ..file("usr/bin/nomadctl", read(binary)?) },
         Packed {
@@ -52,6 +61,15 @@ pub(super) fn all(binary: &Path, pages: &[Page]) -> Result<Vec<Packed>> {
     let page =
         |page: &Page| file(&format!("usr/share/man/man1/{}", man::name(page)), man::write(page).into_bytes());
     files.extend(pages.iter().map(page));
+    files.extend_from_slice(notices);
     files.sort_by(|a, b| a.path.cmp(&b.path));
     Ok(files)
+}
+
+fn file(path: &str, bytes: Vec<u8>) -> Packed {
+    Packed { path: path.to_owned(), mode: 0o644, bytes }
+}
+
+fn read(path: &Path) -> Result<Vec<u8>> {
+    std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))
 }

@@ -1,9 +1,8 @@
 //! The program's help as data: every command with its flags and the commands below it.
 
-use std::path::Path;
-use std::process::Command;
+use anyhow::Result;
 
-use anyhow::{Context, Result, bail};
+use super::Program;
 
 /// Deepest command there is, such as `operator raft list-peers`.
 const MAX_DEPTH: usize = 4;
@@ -20,24 +19,14 @@ pub(super) struct Page {
     pub(super) commands: Vec<(String, String)>,
 }
 
-/// Runs the program and returns what it prints.
-pub(super) fn run(binary: &Path, words: &[&str]) -> Result<String> {
-    let output = Command::new(binary).args(words).output();
-    let output = output.with_context(|| format!("cannot run {}", binary.display()))?;
-    if !output.status.success() {
-        bail!("{words:?} failed: {}", String::from_utf8_lossy(&output.stderr));
-    }
-    Ok(String::from_utf8(output.stdout)?)
-}
-
 /// Reads the help of every command.
-pub(super) fn pages(binary: &Path) -> Result<Vec<Page>> {
+pub(super) fn pages(program: &Program) -> Result<Vec<Page>> {
     let mut pages = Vec::new();
     let mut wanted = vec![Vec::new()];
     while let Some(words) = wanted.pop() {
         let mut asked: Vec<&str> = words.iter().map(String::as_str).collect();
         asked.push("-help");
-        let page = read(words.clone(), run(binary, &asked)?);
+        let page = read(words.clone(), program.run(&asked)?);
         if words.len() < MAX_DEPTH {
             let below = page.commands.iter().map(|(name, _)| [words.clone(), vec![name.clone()]].concat());
             wanted.extend(below);

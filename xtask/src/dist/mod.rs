@@ -1,61 +1,123 @@
-//! Release packages: a tarball and two Debian packages, the same bytes for the same commit.
+//! Release packages: a tarball and two Debian packages, the same bytes for the same commit and Rust toolchain.
 //!
-//! The tarball and the package of the program hold it with a systemd unit, an example configuration, man pages and completions
-//! for three shells. The last two are made from the program's own help, so that they never say something else. The second
-//! package has nothing but the command name `nomad`, see [`nomad`].
+//! The tarball and the package of the program hold it with a systemd unit, an example configuration, licence notices, man pages
+//! and completions for three shells. The last two are made from the program's own help, so that they never say something else.
+//! The second package has nothing but the command name `nomad`, see [`nomad`].
 
 mod archive;
 mod complete;
 mod debian;
+mod elf;
 mod files;
 mod help;
+mod licences;
 mod man;
-mod needs;
 mod nomad;
 mod scripts;
+mod target;
+mod toolchain;
 
-use std::path::Path;
+use std::fs;
+use std::path::PathBuf;
+use std::process::Command;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail, ensure};
 
-use crate::run::{release, root};
+use self::files::Packed;
+use self::target::Target;
+use self::toolchain::Toolchain;
+use crate::run::{root, target_dir};
 
-/// Builds the program and packs it below `dist` in the target directory, unless it is too large.
-pub(crate) fn dist() -> Result<()> {
-    let binary = release()?;
-    let folder = binary.ancestors().nth(2).context("the program is in no target directory")?.join("dist");
-    std::fs::create_dir_all(&folder)?;
-    for (name, bytes) in packages(&binary, commit_time()?)? {
+/// Builds the program, checks it and packs it below `dist` in the target directory.
+pub(crate) fn dist(args: &[&str]) -> Result<()> {
+    let Options { target, profile } = Options::parse(args)?;
+
+    // Whatever may be missing is looked for before the long build.
+    let time = commit_time()?;
+    target.ensure_runnable()?;
+    let toolchain = Toolchain::prepare(target)?;
+    let notices = files::notices(licences::notices(target)?, &toolchain.licence_files()?)?;
+
+    let program = Program { path: toolchain.build(profile)?, target };
+    elf::check(&fs::read(&program.path)?)
+        .with_context(|| format!("cannot ship {}", program.path.display()))?;
+
+    let folder = target_dir().join("dist");
+    fs::create_dir_all(&folder)?;
+    for (name, bytes) in packages(&program, &notices, time)? {
         let path = folder.join(name);
-        std::fs::write(&path, &bytes)?;
+        fs::write(&path, &bytes)?;
         println!("{} ({} kB)", path.display(), bytes.len() / 1_000);
     }
     Ok(())
 }
 
+#[derive(Debug)]
+struct Options<'a> {
+    target: Target,
+    profile: &'a str,
+}
+
+impl<'a> Options<'a> {
+    fn parse(args: &[&'a str]) -> Result<Self> {
+        let mut triple = None;
+        let mut profile = "release";
+
+        for option in args.chunks(2) {
+            match *option {
+                ["--target", value] => triple = Some(value),
+                ["--profile", value] => profile = value,
+                _ => bail!("usage: cargo xtask dist [--target TRIPLE] [--profile NAME]"),
+            }
+        }
+        Ok(Self { target: triple.map_or_else(Target::host, Target::parse)?, profile })
+    }
+}
+
+/// The built program.
+struct Program {
+    path: PathBuf,
+    target: Target,
+}
+
+impl Program {
+    /// Runs it and returns what it prints.
+    fn run(&self, args: &[&str]) -> Result<String> {
+        stdout(self.target.command(&self.path).args(args))
+    }
+}
+
+/// Returns the output of a command that must succeed.
+fn stdout(command: &mut Command) -> Result<String> {
+    let output = command.output().with_context(|| format!("cannot run {:?}", command.get_program()))?;
+    ensure!(output.status.success(), "{command:?} failed: {}", String::from_utf8_lossy(&output.stderr));
+    Ok(String::from_utf8(output.stdout)?)
+}
+
 /// The tarball and the Debian packages of a program, with their names.
-fn packages(binary: &Path, time: u64) -> Result<[(String, Vec<u8>); 3]> {
-    let version = version(binary)?;
-    let pages = help::pages(binary)?;
-    let files = files::all(binary, &pages)?;
-    let arch = std::env::consts::ARCH;
+fn packages(program: &Program, notices: &[Packed], time: u64) -> Result<[(String, Vec<u8>); 3]> {
+    let version = version(program)?;
+    let pages = help::pages(program)?;
+    let files = files::all(&program.path, &pages, notices)?;
+
+    let Target { arch, debian_arch } = program.target;
     let inside = format!("nomadctl-{version}/");
     Ok([
         (format!("nomadctl-{version}-linux-{arch}.tar.gz"), archive::tar_gz(&files, &inside, time)?),
         (
-            format!("nomadctl_{version}_{}.deb", debian::arch(arch)),
-            debian::package(&files, &version, arch, time)?,
+            format!("nomadctl_{version}_{debian_arch}.deb"),
+            debian::package(&files, &version, debian_arch, time)?,
         ),
         (
             format!("{}_{version}_all.deb", nomad::PACKAGE),
-            debian::nomad_package(&nomad::files(&pages), &version, &nomad::version(binary)?, time)?,
+            debian::nomad_package(&nomad::files(&pages), &version, &nomad::version(program)?, time)?,
         ),
     ])
 }
 
 /// The version that the program says, such as `0.1.0-dev`.
-fn version(binary: &Path) -> Result<String> {
-    let text = help::run(binary, &["version"])?;
+fn version(program: &Program) -> Result<String> {
+    let text = program.run(&["version"])?;
     let word = text.split_whitespace().last().context("the program says no version")?;
     Ok(word.trim_start_matches('v').to_owned())
 }
@@ -63,16 +125,16 @@ fn version(binary: &Path) -> Result<String> {
 /// Seconds since the epoch that every file gets: `SOURCE_DATE_EPOCH`, or the time of the last commit.
 fn commit_time() -> Result<u64> {
     if let Some(time) = std::env::var_os("SOURCE_DATE_EPOCH") {
-        return time.to_string_lossy().parse().context("SOURCE_DATE_EPOCH is no number");
+        return time.to_string_lossy().parse().context("SOURCE_DATE_EPOCH is not a valid number");
     }
-    let mut git = std::process::Command::new("git");
-    let output = git.args(["log", "-1", "--format=%ct"]).current_dir(root()).output()?;
-    String::from_utf8_lossy(&output.stdout).trim().parse().context("the time of the last commit is not known")
+
+    let time = stdout(Command::new("git").args(["log", "-1", "--format=%ct"]).current_dir(root()));
+    Ok(time.context("the time of the last commit is not known: set SOURCE_DATE_EPOCH")?.trim().parse()?)
 }
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::PermissionsExt as _;
+    use std::path::Path;
 
     use super::*;
 
@@ -98,6 +160,19 @@ esac
     }
 
     #[test]
+    fn options_choose_a_supported_target_and_a_profile() {
+        let parse = |args| Options::parse(args).map(|options| (options.target.arch, options.profile));
+
+        assert_eq!(parse(&[]).unwrap(), (std::env::consts::ARCH, "release"));
+        assert_eq!(
+            parse(&["--profile", "dev", "--target", "aarch64-unknown-linux-gnu"]).unwrap(),
+            ("aarch64", "dev")
+        );
+        assert!(parse(&["--target", "aarch64-unknown-linux-musl"]).is_err());
+        assert!(parse(&["--profile"]).is_err());
+    }
+
+    #[test]
     fn the_unit_takes_exit_code_1_for_a_stop_and_still_restarts_an_agent_that_failed() {
         let unit = include_str!("../../dist/nomadctl.service");
         for setting in ["SuccessExitStatus=1", "RestartForceExitStatus=1", "Restart=on-failure"] {
@@ -107,21 +182,23 @@ esac
 
     #[test]
     fn packages_hold_the_program_and_what_its_help_says() {
-        let folder = std::env::temp_dir().join(format!("nomadctl-dist-{}", std::process::id()));
-        std::fs::create_dir_all(&folder).unwrap();
-        let binary = folder.join("nomadctl");
-        std::fs::write(&binary, PROGRAM).unwrap();
-        std::fs::set_permissions(&binary, std::fs::Permissions::from_mode(0o755)).unwrap();
-        let [tarball, package, nomad] = packages(&binary, 1_000).unwrap();
+        let folder = tempfile::tempdir().unwrap();
+        fs::write(folder.path().join("script"), PROGRAM).unwrap();
+        // A file written by this process is "busy" while another test's child holds the descriptor.
+        stdout(Command::new("install").args(["script", "nomadctl"]).current_dir(&folder)).unwrap();
+        let program = Program { path: folder.path().join("nomadctl"), target: Target::host().unwrap() };
+        let notices = files::notices("notices".to_owned(), &[]).unwrap();
+
+        let [tarball, package, nomad] = packages(&program, &notices, 1_000).unwrap();
         let again = [tarball.clone(), package.clone(), nomad.clone()];
-        assert_eq!(packages(&binary, 1_000).unwrap(), again, "the same bytes");
-        std::fs::remove_dir_all(&folder).unwrap();
+        assert_eq!(packages(&program, &notices, 1_000).unwrap(), again, "the same bytes");
 
         let arch = std::env::consts::ARCH;
         assert_eq!(tarball.0, format!("nomadctl-1.2.3-linux-{arch}.tar.gz"));
         assert!(package.0.starts_with("nomadctl_1.2.3_") && package.1.len() > tarball.1.len() / 2);
         let file = |path: &str| read(&tarball.1, &format!("nomadctl-1.2.3/{path}")).unwrap();
         assert_eq!(file("usr/bin/nomadctl"), PROGRAM);
+        assert_eq!(file("usr/share/doc/nomadctl/third-party/crates.txt"), "notices");
         assert!(file("etc/nomadctl.d/nomadctl.hcl").contains("\nbind_addr = \"127.0.0.1\"\n"));
         assert!(
             file("usr/lib/systemd/system/nomadctl.service").contains("\nExecStart=/usr/bin/nomadctl agent ")

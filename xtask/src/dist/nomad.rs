@@ -2,13 +2,11 @@
 //!
 //! Limits: no unit and no settings; the agent is that of the package `nomadctl`.
 
-use std::path::Path;
-
 use anyhow::{Context as _, Result};
 
 use super::files::{LINK, Packed};
-use super::help::{self, Page};
-use super::man;
+use super::help::Page;
+use super::{Program, man};
 
 /// Name of the package.
 pub(super) const PACKAGE: &str = "nomadctl-nomad";
@@ -43,8 +41,8 @@ pub(super) fn files(pages: &[Page]) -> Vec<Packed> {
 }
 
 /// The version of Nomad that the program stands in for, such as `2.0.5`.
-pub(super) fn version(binary: &Path) -> Result<String> {
-    let text = help::run(binary, &["version", "-nomad"])?;
+pub(super) fn version(program: &Program) -> Result<String> {
+    let text = program.run(&["version", "-nomad"])?;
     let version = text.lines().find_map(|line| line.strip_prefix("Nomad v"));
     Ok(version.context("the program does not say which version of Nomad it stands in for")?.to_owned())
 }
