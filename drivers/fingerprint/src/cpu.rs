@@ -1,10 +1,16 @@
 //! Cores and their speed.
 
+use std::ops::RangeInclusive;
+
 use crate::sources::{Sources, read, read_number};
 use crate::{cpu_list, numa};
 
-/// Assumed when no source knows the speed of a core, in MHz.
-const GUESS_MHZ: u32 = 1_000;
+/// Assumed when no source knows the speed of a core, in MHz: the low end for ARM servers, whose guests are the usual case.
+const GUESS_MHZ: u32 = 2_000;
+/// Speeds for which the firmware is believed. Its tables often hold placeholders.
+const PLAUSIBLE_MHZ: RangeInclusive<u32> = 400..=10_000;
+/// Offset of "Current Speed" in the SMBIOS record of a processor (type 4).
+const SMBIOS_CURRENT_SPEED: usize = 0x16;
 
 /// The processors of a host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -28,7 +34,7 @@ pub struct Core {
     pub base_mhz: u32,
     /// Highest speed in MHz; 0 if it is not known.
     pub max_mhz: u32,
-    /// Speed in MHz where neither is known.
+    /// Speed in MHz where neither is known: what the firmware says, or a typical one.
     pub guess_mhz: u32,
 }
 
@@ -65,7 +71,7 @@ impl Cpu {
                 socket: read_number(&dir, "topology/physical_package_id").map_or(0, mhz),
                 base_mhz,
                 max_mhz,
-                guess_mhz: if known { 0 } else { GUESS_MHZ },
+                guess_mhz: if known { 0 } else { firmware_mhz(sources, id).unwrap_or(GUESS_MHZ) },
             }
         };
         let cores = online.unwrap_or_default().into_iter().map(core).collect();
@@ -98,6 +104,21 @@ pub(crate) fn hybrid_attributes(sources: &Sources, cpu: &Cpu) -> Vec<(String, St
         }
     }
     attributes
+}
+
+/// Returns the speed of a core according to ACPI, or else that of the first processor according to SMBIOS.
+fn firmware_mhz(sources: &Sources, core: u32) -> Option<u32> {
+    let is_plausible = |mhz: &u32| PLAUSIBLE_MHZ.contains(mhz);
+    let nominal = read_number(&sources.sys, format!("devices/system/cpu/cpu{core}/acpi_cppc/nominal_freq"));
+
+    nominal.map(mhz).filter(is_plausible).or_else(|| smbios_mhz(sources).filter(is_plausible))
+}
+
+/// Only root may read the record.
+fn smbios_mhz(sources: &Sources) -> Option<u32> {
+    let record = std::fs::read(sources.sys.join("firmware/dmi/entries/4-0/raw")).ok()?;
+    let speed = record.get(SMBIOS_CURRENT_SPEED..)?.first_chunk()?;
+    Some(u16::from_le_bytes(*speed).into())
 }
 
 fn mhz(number: u64) -> u32 {
@@ -190,10 +211,29 @@ mod tests {
     }
 
     #[test]
+    fn the_firmware_is_asked_when_the_kernel_knows_no_speed() {
+        let speed = |acpi_mhz: &str, smbios_speed: &[u8]| {
+            let record = "sys/firmware/dmi/entries/4-0/raw";
+            let (dir, sources) = host(&[
+                ("proc/cpuinfo", "processor\t: 0\nBogoMIPS\t: 243.75\n"),
+                ("sys/devices/system/cpu/cpu0/acpi_cppc/nominal_freq", acpi_mhz),
+                (record, ""),
+            ]);
+            fs::write(dir.path().join(record), [&[4; 22], smbios_speed].concat()).expect("record");
+            Cpu::read(&sources).total_mhz()
+        };
+
+        assert_eq!(speed("3000\n", &2_500_u16.to_le_bytes()), 3_000);
+        assert_eq!(speed("0\n", &2_500_u16.to_le_bytes()), 2_500);
+        assert_eq!(speed("", &30_000_u16.to_le_bytes()), 2_000, "a placeholder");
+        assert_eq!(speed("", &[9]), 2_000, "a truncated record");
+    }
+
+    #[test]
     fn an_unknown_speed_is_a_guess_and_says_so() {
         let (_dir, sources) = host(&[("proc/cpuinfo", "processor\t: 0\nBogoMIPS\t: 50.00\n")]);
         let cpu = Cpu::read(&sources);
-        assert_eq!((cpu.cores[0].base_mhz, cpu.cores[0].guess_mhz, cpu.cores[0].mhz()), (0, 1_000, 1_000));
+        assert_eq!((cpu.cores[0].base_mhz, cpu.cores[0].guess_mhz, cpu.cores[0].mhz()), (0, 2_000, 2_000));
         assert_eq!(cpu.model, "");
     }
 }
