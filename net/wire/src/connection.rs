@@ -18,6 +18,7 @@ use rustls_pki_types::CertificateDer;
 use crate::ca::{CertInfo, Presented};
 use crate::endpoint::{CLIENT_PING, ConnectionTask, Newcomer, Turn};
 use crate::limit::Permit;
+use crate::stall::{StallLimit, WatchedStream};
 use crate::streams::{self, Allowance, OpenStream};
 use crate::{Alpn, Client, Gossip, Http, Peer, PeerIdentity, Protocol, Raft};
 
@@ -37,6 +38,7 @@ pub struct Connection<P: Protocol> {
     quic: quinn::Connection,
     peer: Arc<PeerIdentity>,
     allowance: Arc<Allowance>,
+    stall_limit: StallLimit,
     /// Counts the connection for as long as somebody holds it.
     permit: Option<Arc<Permit>>,
     /// Keeps the next newcomer waiting until this one has settled.
@@ -51,6 +53,7 @@ impl<P: Protocol> Clone for Connection<P> {
             quic: self.quic.clone(),
             peer: self.peer.clone(),
             allowance: self.allowance.clone(),
+            stall_limit: self.stall_limit.clone(),
             permit: self.permit.clone(),
             turn: self.turn.clone(),
             task: self.task.clone(),
@@ -86,6 +89,7 @@ impl<P: Protocol> Connection<P> {
             quic,
             peer: Arc::new(peer),
             allowance,
+            stall_limit: StallLimit::new(),
             permit: None,
             turn: None,
             task,
@@ -96,6 +100,12 @@ impl<P: Protocol> Connection<P> {
     /// The same connection, counted until its end.
     fn counted(self, permit: Permit) -> Connection<P> {
         Connection { permit: Some(Arc::new(permit)), ..self }
+    }
+
+    /// Opens a stream whose reader may stall.
+    pub(crate) async fn open_watched(&self) -> Result<(SendStream, WatchedStream), quinn::ConnectionError> {
+        let (send, recv) = self.quic.open_bi().await?;
+        Ok((send, self.stall_limit.watch(&self.quic, recv)))
     }
 
     /// Waits for the peer to open a stream; `None` when the connection has ended. One task only may accept.

@@ -28,6 +28,7 @@ mod regions;
 mod resolve;
 mod role;
 mod signature_cache;
+mod stall;
 mod streams;
 mod tls;
 

@@ -27,4 +27,4 @@ pub(crate) use newcomer::ADMISSION;
 pub use newcomer::{AskError, Newcomer, Stranger};
 pub(crate) use queue::Turn;
 pub(crate) use runtime::ConnectionTask;
-pub(crate) use transport::CLIENT_PING;
+pub(crate) use transport::{CLIENT_PING, RECEIVE_WINDOW, STREAM_WINDOW};

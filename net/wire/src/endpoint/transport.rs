@@ -3,7 +3,7 @@
 //! Purpose: windows and timers of a connection. Windows are caps, not allocations: an idle connection costs its
 //! TLS and QUIC state only (about 30 KB on each side, half of it in quinn's connection and its queue of events).
 //! Limits: memory that one peer can make this side hold is `RECEIVE_WINDOW` + `DATAGRAM_BUFFER` bytes, and
-//! `SEND_WINDOW` bytes of answers that it does not acknowledge.
+//! `SEND_WINDOW` bytes of answers that it does not acknowledge. Responses that this side leaves unread come on top (`stall`).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,9 +16,9 @@ use super::runtime::GRID;
 use crate::{Alpn, streams};
 
 /// Unread bytes that a peer may send on one stream.
-const STREAM_WINDOW: u32 = 1 << 20;
+pub(crate) const STREAM_WINDOW: u32 = 1 << 20;
 /// Unread bytes that a peer may send on one connection.
-const RECEIVE_WINDOW: u32 = 8 << 20;
+pub(crate) const RECEIVE_WINDOW: u32 = 8 << 20;
 /// Unacknowledged bytes that this side keeps for one connection.
 const SEND_WINDOW: u64 = 8 << 20;
 /// Bytes of received datagrams kept for one connection; gossip messages have 1,100 bytes at most.

@@ -38,7 +38,7 @@ where
     B::Error: Into<Box<dyn std::error::Error + Send + Sync>>,
 {
     prepare(&mut request, connection);
-    let (send, recv) = connection.quic().open_bi().await?;
+    let (send, recv) = connection.open_watched().await?;
     let io = TokioIo::new(tokio::io::join(recv, send));
     let (mut sender, driver) = http1::Builder::new().max_buf_size(MAX_HEAD).handshake(io).await?;
     // The driver owns the stream. It ends with the exchange: when the body was read or dropped, or, after an

@@ -272,3 +272,27 @@ async fn a_peer_may_hold_far_more_exchanges_open_than_it_starts_with() {
         task.abort();
     }
 }
+
+#[tokio::test]
+async fn unread_responses_do_not_stop_their_connection() {
+    // More than the window of one stream.
+    const SIZE: usize = 2 << 20;
+    let mut world = world(Role::Server);
+    world.router = Router::new().route("/large", get(|| async { vec![0_u8; SIZE] }));
+    let connection = served(&mut world).await;
+
+    let mut unread = Vec::new();
+    for _ in 0..48 {
+        let response = tokio::time::timeout(DEADLINE, request(&connection, ask("GET", "/large", ()))).await;
+        unread.push(response.expect("the connection has stopped").unwrap());
+    }
+    let last = request(&connection, ask("GET", "/large", ())).await.unwrap();
+    let read = tokio::time::timeout(DEADLINE, text(last)).await;
+    assert_eq!(read.expect("the connection has stopped").len(), SIZE);
+
+    // A response is whole or an error, never cut short in silence.
+    let bodies =
+        futures::future::join_all(unread.into_iter().map(|response| response.into_body().collect())).await;
+    let sizes: Vec<usize> = bodies.into_iter().flatten().map(|body| body.to_bytes().len()).collect();
+    assert!(sizes.len() >= 24 && sizes.iter().all(|size| *size == SIZE), "{sizes:?}");
+}
