@@ -13,7 +13,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, bail, ensure};
 
-use crate::run::{cargo, root, stage};
+use crate::run::{root, stage};
 
 const KERNEL: &str = "linux-image-cloud-amd64";
 /// The programs that the tests' tasks run.
@@ -80,7 +80,9 @@ const JOB: &str = r#"job "hog" {
 /// Runs them; without the path of the drivers' test binary it is built.
 pub(crate) fn cgroup2(args: &[&str]) -> Result<()> {
     let tests = match args {
-        [] => test_binary()?,
+        [] => {
+            crate::test::build()?.remove("builtin").context("cargo has not built the tests of the drivers")?
+        }
         [tests] => PathBuf::from(tests),
         _ => bail!("cgroup2 takes only the path of a test binary"),
     };
@@ -123,18 +125,6 @@ fn kernel(dir: &Path) -> Result<PathBuf> {
     stage("unpack it", Command::new("dpkg-deb").arg("--extract").arg(&file).arg(dir.join("kernel")))?;
     fs::remove_file(file)?;
     find().context("the package has no kernel")
-}
-
-/// Returns the drivers' test binary, as the tests of the workspace have built it.
-fn test_binary() -> Result<PathBuf> {
-    let args = ["test", "--profile", "ci", "--workspace", "--no-run", "--quiet", "--message-format", "json"];
-    let messages = output(&mut cargo(&args))?;
-    let binary = messages
-        .lines()
-        .filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok())
-        .find(|message| message["target"]["name"] == "builtin" && message["target"]["kind"][0] == "test");
-    let binary = binary.as_ref().and_then(|message| message["executable"].as_str());
-    binary.map(PathBuf::from).context("cargo names no test binary of the drivers")
 }
 
 /// Packs the tests, what they run and every library that these need.

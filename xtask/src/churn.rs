@@ -37,8 +37,9 @@ fn duration(text: &str) -> Result<Duration> {
         "s" => 1,
         "m" => 60,
         "h" => 3_600,
-        _ => bail!("{text:?} is no duration such as 90s, 10m or 1h"),
+        _ => bail!("{text:?} is not a valid duration, such as 90s, 10m or 1h"),
     };
-    let number: u32 = number.parse().with_context(|| format!("{text:?} is no duration such as 90s"))?;
+    let number: u32 =
+        number.parse().with_context(|| format!("{text:?} is not a valid duration, such as 90s"))?;
     Ok(Duration::from_secs(u64::from(number) * seconds))
 }

@@ -8,7 +8,7 @@ use crate::run::{release, stage, tests};
 /// Runs the tests of the real binary with so many points and so many killed servers.
 pub(crate) fn crash(args: &[&str]) -> Result<()> {
     let number =
-        |text: &str| text.parse::<usize>().with_context(|| format!("{text:?} is no number")).map(Some);
+        |text: &str| text.parse::<usize>().with_context(|| format!("{text:?} is not a number")).map(Some);
     let (points, kills) = match args {
         [] => (Some(500), Some(200)),
         ["--points", points] => (number(points)?, None),

@@ -12,6 +12,7 @@ mod compat;
 mod crash;
 mod dist;
 mod fix;
+mod install;
 mod lanes;
 mod nightly;
 mod python;
@@ -22,6 +23,7 @@ mod sim;
 mod test;
 mod tidy;
 mod verify;
+mod web;
 
 use std::process::ExitCode;
 
@@ -32,18 +34,20 @@ Usage: cargo xtask <tool>
 
   verify             format, lints, tidy and unit tests; changes nothing
   fix                formats and applies what clippy can mend
+  web [--fix]        Prettier, ESLint and tsc on the web interface; needs Node.js and npm
   tidy               checks of our own: module docs, file lengths, forbidden dependencies
-  test [--install]   every test of the project; --install lets it install what tests need by apt
+  test [--install]   every check and test, as root; fails if a test lacks a program, which --install gets by apt
   sim [--seed N | --seeds A..B] [--for DURATION] [--plant NAME] [--threads N]
                      simulates three servers with crashes and checks that nothing diverges
   sim --plants all   looks for every planted bug
   compat [BINARY]    says of every endpoint, command, flag and setting of Nomad whether it is here, or why not
-  dist               a tarball and a Debian package below target/dist, the same bytes for the same commit
+  dist [--target aarch64-unknown-linux-gnu] [--profile NAME]
+                     a tarball and Debian packages for glibc 2.28 below target/dist, the same bytes for the same commit
   bench client       tasks, commands in them and logs of one node, beside the goals
   nightly [PART ...] 100,000 cases of each property, the last release beside this version, drivers on cgroup v2,
                      planted bugs, 3,000 seeds of ten minutes, 20 seeds of each drill (a test that kills or damages
-                     agents), 500 crash points, 200 killed servers, an hour of churn; in parts of less than an hour,
-                     whose names a wrong one lists
+                     agents), 500 crash points, 200 killed servers, an hour of churn, the binary's tests against the
+                     release build; in parts of less than an hour each (an unknown PART lists them)
   crash [--points N | --kills N]
                      kills a real server at N of the first 500 system calls of its disk, or N servers under load,
                      and looks for what they had acknowledged
@@ -53,15 +57,15 @@ Usage: cargo xtask <tool>
   released [VERSION] builds a release, by default the last, and upgrades a cluster of it under load and back
   cgroup2 [TEST-BINARY]
                      the suites of exec and raw_exec on cgroup v2, in a small virtual machine
-  bench cluster [--c2m|--tenfold] [--runs N] [--profile NAME] [--built DIR]
+  bench cluster [--c2m|--tenfold] [--runs N] [--built DIR]
                      placing through HTTP on 5,000 nodes, two million containers, or ten times the usual sizes, beside the goals
-  bench control [--profile NAME] [writes|jobs|restart|watches|dispatches ...]
+  bench control [writes|jobs|restart|watches|dispatches ...]
                      throughput, restart and watches of the control plane, beside the goals
   bench dev          times and memory of the dev cluster, beside the goals
   bench scheduler [NODES...] [ROWS...]
                      processor time per placement on clusters of up to 100,000 nodes, beside the goals
   bench jobspec      time and memory of parsing job files of four sizes, beside the goals
-  bench connections [--count N] [--profile NAME]
+  bench connections [--count N]
                      memory and times of a server with thousands of clients, beside the goals
 ";
 
@@ -82,12 +86,14 @@ fn dispatch(args: &[&str]) -> Result<ExitCode> {
         [] | ["help" | "-h" | "--help"] => print!("{HELP}"),
         ["verify"] => verify::verify()?,
         ["fix"] => fix::fix()?,
+        ["web"] => web::check()?,
+        ["web", "--fix"] => web::fix()?,
         ["tidy"] => tidy::tidy()?,
         ["test"] => return test::test(test::Install::Refuse),
         ["test", "--install"] => return test::test(test::Install::Allow),
         ["compat"] => compat::compat(None)?,
         ["compat", binary] => compat::compat(Some(binary))?,
-        ["dist"] => dist::dist()?,
+        ["dist", rest @ ..] => dist::dist(rest)?,
         ["nightly", parts @ ..] => nightly::nightly(parts)?,
         ["sim", rest @ ..] => sim::sim(rest)?,
         ["released"] => released::released(None)?,

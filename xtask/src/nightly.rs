@@ -6,8 +6,8 @@
 
 use anyhow::{Result, bail};
 
-use crate::run::{stage, tests};
-use crate::{cgroup2, churn, crash, released, sim};
+use crate::run::{cargo_optimised, stage, tests, tests_of_release};
+use crate::{cgroup2, churn, crash, install, released, sim};
 
 /// Generated cases of each property.
 const CASES: &str = "100000";
@@ -18,17 +18,20 @@ const SEEDS: &str = "1..20";
 /// A part with its name.
 type Part = (&'static str, fn() -> Result<()>);
 
-const PARTS: [Part; 24] = [
+const PARTS: [Part; 25] = [
     ("scheduler", || properties("scheduler")),
     ("jobspec", || properties("jobspec")),
     ("lives", || lives("lives_of", "NOMADCTL_LIVES", "2000")),
     ("kills", || lives("killed_agents", "NOMADCTL_KILLS", "100")),
-    ("large-plans", || stage("large plans", tests("binary", "large_plans").env("NOMADCTL_NODES", "5000"))),
+    ("large-plans", || {
+        stage("large plans", tests_of_release("binary", "large_plans")?.env("NOMADCTL_NODES", "5000"))
+    }),
     ("csi", csi),
+    ("release-build", release_build),
     ("released", || released::released(None)),
     ("released-0.1.0", || released::released(Some("0.1.0"))),
     ("cgroup2", || cgroup2::cgroup2(&[])),
-    ("web", || stage("web interface", tests("binary", "web_").env("NOMADCTL_WEB_FULL", "1"))),
+    ("web", || stage("web interface", tests_of_release("binary", "web_")?.env("NOMADCTL_WEB_FULL", "1"))),
     ("secrets", || crate::secrets::nightly("--skip=changes::")),
     ("secrets-hour", || crate::secrets::nightly("changes::")),
     ("plants", || sim::sim(&["--plants", "all"])),
@@ -81,7 +84,7 @@ const CARE: [&[&str]; 4] = [
 pub(crate) fn nightly(names: &[&str]) -> Result<()> {
     let known = PARTS.map(|(name, _)| name);
     if let Some(unknown) = names.iter().find(|name| !known.contains(name)) {
-        bail!("no part {unknown:?} of a night; there are {}", known.join(", "));
+        bail!("unknown nightly part {unknown:?}; the parts are {}", known.join(", "));
     }
     for (_, run) in PARTS.iter().filter(|(name, _)| names.is_empty() || names.contains(name)) {
         run()?;
@@ -89,8 +92,15 @@ pub(crate) fn nightly(names: &[&str]) -> Result<()> {
     Ok(())
 }
 
+/// All tests of the binary, against the program as it ships.
+fn release_build() -> Result<()> {
+    install::local_tools()?;
+    stage("tests of the release build", &mut tests_of_release("binary", "")?)
+}
+
 fn properties(target: &str) -> Result<()> {
-    let mut properties = tests(target, "");
+    let mut properties = cargo_optimised("test");
+    properties.args(["--package", target, "--test", target]);
     properties.env("PROPTEST_CASES", CASES).env("NOMADCTL_PROPERTY_CASES", CASES);
     stage(&format!("properties of {target}"), &mut properties)
 }
@@ -117,7 +127,8 @@ fn simulation(seeds: &str) -> Result<()> {
 
 /// Runs every drill once for each seed, which decides its timings and orders.
 fn drills(drills: &[&[&str]]) -> Result<()> {
-    let names = drills.concat();
-    let mut command = tests("binary", names[0]);
-    stage(&format!("drills: {}", names.join(", ")), command.args(&names[1..]).env("NOMADCTL_SEEDS", SEEDS))
+    for name in drills.concat() {
+        stage(&format!("drill {name}"), tests("binary", name).env("NOMADCTL_SEEDS", SEEDS))?;
+    }
+    Ok(())
 }

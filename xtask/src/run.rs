@@ -6,6 +6,9 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, bail};
 
+/// Makes a test that needs root or a program run, or fail if it cannot.
+pub(crate) const INCLUDE_IGNORED: &str = "--include-ignored";
+
 /// The root of the workspace.
 pub(crate) fn root() -> PathBuf {
     let manifest = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
@@ -24,17 +27,35 @@ pub(crate) fn cargo(args: &[&str]) -> Command {
     command
 }
 
-/// `cargo test` for the whole workspace, with test programs that are quick to build.
+/// A cargo command that builds with full optimisation and with our own assertions, for long runs of pure code.
+pub(crate) fn cargo_optimised(subcommand: &str) -> Command {
+    let mut command = cargo(&[subcommand, "--quiet", "--release"]);
+    for setting in
+        ["opt-level=3", "debug-assertions=true", "overflow-checks=true", "package.'*'.debug-assertions=false"]
+    {
+        command.arg("--config").arg(format!("profile.release.{setting}"));
+    }
+    command
+}
+
+/// `cargo test` for the whole workspace.
 pub(crate) fn workspace_tests(args: &[&str]) -> Command {
-    let mut command = cargo(&["test", "--profile", "ci", "--workspace"]);
-    command.args(args).env("RUSTC_WRAPPER", root().join("xtask/rustc-for-tests"));
+    let mut command = cargo(&["test", "--workspace"]);
+    command.args(args);
     command
 }
 
 /// The tests of one target whose names contain `filter`, built as `cargo xtask test` builds them: alone their packages would
 /// have fewer features, and so all they stand on would be compiled again.
 pub(crate) fn tests(target: &str, filter: &str) -> Command {
-    cargo(&["test", "--quiet", "--profile", "ci", "--workspace", "--test", target, "--", filter])
+    workspace_tests(&["--test", target, "--", INCLUDE_IGNORED, filter])
+}
+
+/// Like [`tests`], against the release build of the program.
+pub(crate) fn tests_of_release(target: &str, filter: &str) -> Result<Command> {
+    let mut command = tests(target, filter);
+    command.env("NOMADCTL_BINARY", release()?);
+    Ok(command)
 }
 
 /// Builds the program as it is released, and says where it is.

@@ -1,15 +1,16 @@
 //! Every test of the project, with what the tests need installed on request.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::os::unix::fs::MetadataExt as _;
+use std::path::PathBuf;
 use std::process::{Command, ExitCode};
 
 use anyhow::{Context, Result};
 use serde_json::Value;
 
 use crate::lanes::{at_low_priority, side_by_side};
-use crate::run::{root, stage, workspace_tests};
-use crate::{python, secrets, sim, verify};
+use crate::run::{INCLUDE_IGNORED, root, stage, workspace_tests};
+use crate::{install, sim, verify, web};
 
 /// Whether missing packages may be installed.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -20,86 +21,96 @@ pub(crate) enum Install {
     Allow,
 }
 
-/// The programs that the tests of the drivers and of the real binary use, as (program, Debian package).
-const NEEDED: &[(&str, &str)] = &[
-    ("python3", "python3"),
-    ("curl", "curl"),
-    ("chromium", "chromium"),
-    ("chromedriver", "chromium-driver"),
-    ("nginx", "nginx"),
-    ("git", "git"),
-    ("pg_virtualenv", "postgresql"),
-    ("go", "golang-go"),
-    ("mkfs.ext4", "e2fsprogs"),
-    ("java", "default-jre-headless"),
-    ("strace", "strace"),
-    ("dockerd", "docker.io"),
-    ("podman", "podman"),
-    ("busybox", "busybox-static"),
-    ("qemu-system-x86_64", "qemu-system-x86"),
-    ("nft", "nftables"),
-];
-
 /// Arguments of the simulation. A night has more seeds, and longer ones.
 const SIMULATION: [&str; 4] = ["--seeds", "1..100", "--for", "3m"];
 
 /// The tests of the real binary, which take longer than all others together.
 const BINARY: &str = "binary";
 
-/// Exit code when something is missing and may not be installed.
+/// The prefix of the binary's tests that kill, damage or replace agents.
+const DRILLS: &str = "drills::";
+
+/// The quick integration tests that run a second time as an ordinary user, along with all unit tests.
+const ALSO_UNPRIVILEGED: [&str; 5] = ["artifact", "builtin", "cli", "executor", "sandbox"];
+
+/// Runs a test program under an unused user ID. It may still read any file, because the checkout can lie in root's home.
+const UNPRIVILEGED_RUNNER: &str = "setpriv --reuid=61000 --regid=61000 --clear-groups \
+    --inh-caps=+dac_read_search --ambient-caps=+dac_read_search env -u TMPDIR HOME=/nonexistent";
+
+/// Exit code when root or a package is missing.
 const MISSING: u8 = 3;
 
-/// Runs every test in three lanes: the real binary; unit and property tests, then drills; a hundred simulations and lints.
-///
-/// Drills are the tests of the binary that kill, damage or replace agents.
+/// Runs every check and every test. A test that lacks root or a program fails.
 pub(crate) fn test(install: Install) -> Result<ExitCode> {
-    let missing: Vec<&str> =
-        NEEDED.iter().filter(|(program, _)| !is_installed(program)).map(|(_, package)| *package).collect();
-    let missing_venv = !has_venv();
-    if install == Install::Refuse && (!missing.is_empty() || missing_venv) {
-        println!(
-            "missing Debian packages: {} {}",
-            missing.join(" "),
-            if missing_venv { "python3-venv" } else { "" }
-        );
-        println!("install them, or run: cargo xtask test --install");
+    if std::fs::metadata("/proc/self")?.uid() != 0 {
+        println!("the full suite needs root; `cargo test` runs the tests that do not");
         return Ok(ExitCode::from(MISSING));
     }
-    if !missing.is_empty() || missing_venv {
-        apt(&missing)?;
+
+    let missing = install::missing_packages();
+    if !missing.is_empty() {
+        if install == Install::Refuse {
+            println!("missing Debian packages: {}", Vec::from_iter(missing).join(" "));
+            println!("install them, or run: cargo xtask test --install");
+            return Ok(ExitCode::from(MISSING));
+        }
+        install::packages(&missing)?;
     }
+
     verify::check_text()?;
-    let python = python::environment()?.join("bin/python");
-    let secret_servers = secrets::openbao()?;
-    let mut programs = build()?;
+    web::check()?;
+    install::local_tools()?;
+    run_lanes(build()?)?;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn run_lanes(mut programs: BTreeMap<String, PathBuf>) -> Result<()> {
     let binary = programs.remove(BINARY).context("cargo has not built the tests of the binary")?;
-    let with_tools = |mut command: Command| {
-        command.env(secrets::VARIABLE, &secret_servers).env("NOMADCTL_PYTHON", &python);
+    // Without cargo, which would wait while clippy locks the folder that it builds into.
+    let of_binary = |filter: &[&str]| {
+        let mut command = Command::new(&binary);
+        command.arg(INCLUDE_IGNORED).args(filter).current_dir(root().join("cli"));
         command
     };
-    // Without cargo, which would wait while clippy locks the folder that it builds into.
-    let of_binary = |part: &str| {
-        let mut command = Command::new(&binary);
-        command.arg(part).current_dir(root().join("cli"));
-        with_tools(command)
-    };
-    let mut of_crates = workspace_tests(&["--no-fail-fast", "--lib", "--bins"]);
-    of_crates.args(programs.keys().flat_map(|name| ["--test", name]));
-    side_by_side(vec![
-        vec![("tests of the binary", of_binary("--skip-drills"))],
-        vec![("tests of the crates", with_tools(of_crates)), ("drills", of_binary("--only-drills"))],
+
+    let mut of_crates = unit_tests_and(programs.keys().map(String::as_str));
+    of_crates.args(["--", INCLUDE_IGNORED]);
+
+    let mut unprivileged = unit_tests_and(ALSO_UNPRIVILEGED);
+    // `--quiet` also keeps its ignored tests out of the list below.
+    unprivileged.args(["--quiet", "--config", &format!("target.'cfg(unix)'.runner='{UNPRIVILEGED_RUNNER}'")]);
+
+    let lanes = vec![
+        vec![("tests of the binary", of_binary(&["--skip", DRILLS]))],
+        vec![("tests of the crates", of_crates), ("drills", of_binary(&[DRILLS]))],
         // Clippy comes when cargo has begun the tests of the crates.
         vec![
+            ("tests as an ordinary user", unprivileged),
             ("simulation", at_low_priority(&sim::as_tested(&SIMULATION)?)),
             ("clippy", at_low_priority(&verify::clippy())),
             ("tests in docs", at_low_priority(&workspace_tests(&["--no-fail-fast", "--doc"]))),
         ],
-    ])?;
-    Ok(ExitCode::SUCCESS)
+    ];
+    let output = side_by_side(&root().join("target/stages"), lanes)?;
+
+    println!("== ignored, because they are nightly tests or this host cannot run them");
+    for (name, reason) in
+        output.lines().filter_map(|line| line.strip_prefix("test ")?.split_once("... ignored"))
+    {
+        println!("{}{reason}", name.trim_end());
+    }
+    Ok(())
+}
+
+/// `cargo test` for all unit tests and the given integration tests.
+fn unit_tests_and<'a>(targets: impl IntoIterator<Item = &'a str>) -> Command {
+    let mut command = workspace_tests(&["--no-fail-fast", "--lib", "--bins"]);
+    command.args(targets.into_iter().flat_map(|name| ["--test", name]));
+    command
 }
 
 /// Builds all tests; returns the programs of the integration tests by their names.
-fn build() -> Result<BTreeMap<String, PathBuf>> {
+pub(crate) fn build() -> Result<BTreeMap<String, PathBuf>> {
     stage("build", &mut workspace_tests(&["--no-run", "--quiet"]))?;
     let messages = workspace_tests(&["--no-run", "--message-format", "json"]).output()?;
     let mut programs = BTreeMap::new();
@@ -113,32 +124,4 @@ fn build() -> Result<BTreeMap<String, PathBuf>> {
         }
     }
     Ok(programs)
-}
-
-fn is_installed(program: &str) -> bool {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let found = std::env::split_paths(&path).map(|folder| folder.join(program)).find(|file| file.is_file());
-    // The images of the tests hold BusyBox and no libraries.
-    found.is_some_and(|file| program != "busybox" || !is_dynamically_linked(&file))
-}
-
-fn is_dynamically_linked(program: &Path) -> bool {
-    Command::new("ldd").arg(program).output().is_ok_and(|output| output.status.success())
-}
-
-fn has_venv() -> bool {
-    Command::new("python3")
-        .args(["-c", "import ensurepip"])
-        .output()
-        .is_ok_and(|output| output.status.success())
-}
-
-fn apt(missing: &[&str]) -> Result<()> {
-    stage("apt-get update", Command::new("apt-get").args(["update", "--quiet"]))?;
-    let mut install = Command::new("apt-get");
-    install.args(["install", "--yes", "--quiet", "--no-install-recommends", "python3-venv"]).args(missing);
-    // A machine that has just started is often busy with its own upgrades.
-    install.args(["--option", "DPkg::Lock::Timeout=300"]);
-    install.env("DEBIAN_FRONTEND", "noninteractive");
-    stage("apt-get install", &mut install)
 }

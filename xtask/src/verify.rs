@@ -7,11 +7,11 @@ use anyhow::Result;
 use crate::run::{cargo, stage, workspace_tests};
 use crate::tidy;
 
-/// Format, lints, tidy and the tests that need nothing installed.
+/// Format, lints, tidy and the unit tests that need neither root nor other programs.
 pub(crate) fn verify() -> Result<()> {
     check_text()?;
     stage("clippy", &mut clippy())?;
-    stage("tests", &mut workspace_tests(&["--quiet"]))
+    stage("unit tests", &mut workspace_tests(&["--quiet", "--lib", "--bins"]))
 }
 
 /// The checks that need no compiler: format and tidy.
@@ -20,7 +20,7 @@ pub(crate) fn check_text() -> Result<()> {
     tidy::tidy()
 }
 
-/// Clippy with the profile of the tests, so that both share what they build.
+/// Clippy for every target, with warnings as errors.
 pub(crate) fn clippy() -> Command {
-    cargo(&["clippy", "--profile", "ci", "--workspace", "--all-targets", "--quiet", "--", "-D", "warnings"])
+    cargo(&["clippy", "--workspace", "--all-targets", "--quiet", "--", "-D", "warnings"])
 }

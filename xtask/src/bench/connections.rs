@@ -3,7 +3,7 @@
 //! Server and clients are processes of their own on loopback; every client is the real one on a QUIC connection of its
 //! own, with the mock driver. Limits: clients and server share this machine's cores, so times hold both.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -11,10 +11,10 @@ use anyhow::{Context, Result, bail};
 use serde_json::{Value, json};
 
 use super::fleet::Fleet;
+use super::programs::Programs;
 use super::server::Server;
 use super::table::{Row, Unit, table};
 use super::{http, process};
-use crate::run::{cargo, stage, target_dir};
 
 /// Connections unless told otherwise.
 const COUNT: u32 = 5_000;
@@ -35,52 +35,30 @@ const JOB: &str = "everywhere";
 /// The parameters of the measurement.
 struct Plan {
     count: u32,
-    profile: String,
 }
 
 /// Measures and prints the table.
 pub(crate) fn connections(args: &[&str]) -> Result<()> {
     let plan = Plan::parse(args)?;
-    let (binary, program) = plan.build()?;
+    let programs = Programs::build()?;
     let mut rows = rows(plan.count);
-    let done = measure(&plan, &binary, &program, &mut rows);
+    let done = measure(&plan, &programs.server, &programs.fleet, &mut rows);
     println!("\n{} clients, each on a QUIC connection of its own\n{}", plan.count, table(&rows));
     done
 }
 
 impl Plan {
     fn parse(args: &[&str]) -> Result<Self> {
-        let mut plan = Self { count: COUNT, profile: "release".to_owned() };
+        let mut plan = Self { count: COUNT };
         for pair in args.chunks(2) {
             match pair {
                 ["--count", count] => {
-                    plan.count = count.parse().with_context(|| format!("{count:?} is no number"))?;
+                    plan.count = count.parse().with_context(|| format!("{count:?} is not a number"))?;
                 }
-                ["--profile", profile] => (*profile).clone_into(&mut plan.profile),
-                _ => bail!("usage: bench connections [--count N] [--profile release|ci]"),
+                _ => bail!("usage: bench connections [--count N]"),
             }
         }
         Ok(plan)
-    }
-
-    /// Builds server and clients; returns their paths.
-    fn build(&self) -> Result<(PathBuf, PathBuf)> {
-        let profile = self.profile.as_str();
-        // Together, so that both have the same features of what they share.
-        let mut build = cargo(&["build", "--quiet", "--profile", profile]);
-        build.args([
-            "--package",
-            "nomadctl",
-            "--bin",
-            "nomadctl",
-            "--package",
-            "server_link",
-            "--example",
-            "fleet",
-        ]);
-        stage("build of server and clients", &mut build)?;
-        let dir = target_dir().join(profile);
-        Ok((dir.join("nomadctl"), dir.join("examples").join("fleet")))
     }
 }
 

@@ -3,7 +3,6 @@
 //! Server, nodes and generator are processes of their own on this machine's cores, so figures hold all of them. What
 //! thousands of connections cost is measured by `bench connections`.
 
-use std::path::PathBuf;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -14,10 +13,10 @@ use super::connections::notice;
 use super::disk::{Busy, raw_syncs};
 use super::fleet::Fleet;
 use super::load::{commits, load};
+use super::programs::Programs;
 use super::server::Server;
 use super::table::{Row, Unit, table};
 use super::{http, process};
-use crate::run::{cargo, stage, target_dir};
 
 /// Seconds of each run of writes or jobs.
 const SECONDS: u32 = 5;
@@ -42,52 +41,16 @@ const LIMIT: Duration = Duration::from_secs(180);
 /// Time between two looks.
 const LOOK: Duration = Duration::from_millis(10);
 
-/// The paths of the programs.
-struct Programs {
-    server: PathBuf,
-    fleet: PathBuf,
-    load: PathBuf,
-    commits: PathBuf,
-}
-
 /// Measures and prints the table.
-pub(crate) fn control(args: &[&str]) -> Result<()> {
-    let (profile, parts) = match args {
-        ["--profile", profile, parts @ ..] => (*profile, parts),
-        parts => ("release", parts),
-    };
+pub(crate) fn control(parts: &[&str]) -> Result<()> {
     if parts.iter().any(|part| !PARTS.contains(part)) {
-        bail!("usage: bench control [--profile release|ci] [{}]", PARTS.join("|"));
+        bail!("usage: bench control [{}]", PARTS.join("|"));
     }
-    let programs = build(profile)?;
+    let programs = Programs::build()?;
     let mut rows = Vec::new();
     let done = measure(&programs, if parts.is_empty() { &PARTS } else { parts }, &mut rows);
     println!("\n{}", table(&rows));
     done
-}
-
-fn build(profile: &str) -> Result<Programs> {
-    let mut build = cargo(&["build", "--quiet", "--profile", profile]);
-    build.args([
-        "--package",
-        "nomadctl",
-        "--bin",
-        "nomadctl",
-        "--package",
-        "server_link",
-        "--example",
-        "fleet",
-    ]);
-    build.args(["--package", "api", "--example", "load", "--package", "raft", "--example", "commits"]);
-    stage("build of server, nodes and generator", &mut build)?;
-    let dir = target_dir().join(profile);
-    let example = |name: &str| dir.join("examples").join(name);
-    Ok(Programs {
-        server: dir.join("nomadctl"),
-        fleet: example("fleet"),
-        load: example("load"),
-        commits: example("commits"),
-    })
 }
 
 fn measure(programs: &Programs, parts: &[&str], rows: &mut Vec<Row>) -> Result<()> {

@@ -58,7 +58,7 @@ fn parse(answer: &[u8]) -> Result<Value> {
     let mut length = None;
     for (name, value) in lines.filter_map(|line| line.split_once(':')) {
         if name.eq_ignore_ascii_case("content-length") {
-            length = Some(value.trim().parse::<usize>().context("the length of the answer is no number")?);
+            length = Some(value.trim().parse::<usize>().context("the length of the answer is not a number")?);
         }
     }
     let length = length.context("the answer does not say its length")?;
@@ -66,7 +66,7 @@ fn parse(answer: &[u8]) -> Result<Value> {
     if !status.starts_with('2') {
         bail!("status {status}: {}", body.trim());
     }
-    serde_json::from_str(body).context("the answer is no JSON")
+    serde_json::from_str(body).context("the answer is not valid JSON")
 }
 
 #[cfg(test)]

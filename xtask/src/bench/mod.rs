@@ -1,7 +1,7 @@
 //! Benchmarks of the real binary, beside the goals of the design and what Nomad needs.
 //!
 //! Limits: one binary on this machine, over loopback. A figure is the median of a few runs; nothing is averaged
-//! over machines, and a missed goal is shown but is no failure.
+//! over machines, and a missed goal is shown but is not a failure.
 
 mod client;
 mod cluster;
@@ -15,6 +15,7 @@ mod http;
 mod jobspec;
 mod load;
 mod process;
+mod programs;
 mod scheduler;
 mod server;
 mod table;

@@ -142,7 +142,7 @@ fn field(text: &str, name: &str) -> Result<Memory> {
         .find_map(|line| line.strip_prefix(name))
         .with_context(|| format!("the kernel says no {name}"))?;
     let number = line.trim().trim_end_matches("kB").trim();
-    let kibibytes = number.parse().with_context(|| format!("{name} {number:?} is no number"))?;
+    let kibibytes = number.parse().with_context(|| format!("{name} {number:?} is not a number"))?;
     Ok(Memory { kibibytes })
 }
 

@@ -16,8 +16,7 @@ const VAGUE_NAMES: [&str; 5] = ["common.rs", "helpers.rs", "misc.rs", "types.rs"
 const QUESTIONS: [&str; 10] =
     ["How", "What", "When", "Where", "Whether", "Which", "Who", "Whom", "Whose", "Why"];
 /// Texts that do not belong into a finished line. Written in two parts, so that this file passes.
-const FORBIDDEN: [(&str, &str); 6] = [
-    (concat!("#[", "ignore"), "a test that does not run is not a test"),
+const FORBIDDEN: [(&str, &str); 5] = [
     (concat!("#[", "allow("), "use #[expect(lint, reason = ..)]"),
     (concat!("#![", "allow("), "use #![expect(lint, reason = ..)]"),
     (concat!("#[", "should_panic"), "assert on a Result instead"),
@@ -41,6 +40,9 @@ pub(super) fn check(path: &Path, text: &str, findings: &mut Vec<Finding>) {
         find(1, format!("a file called {name} says nothing about what is in it"));
     }
     for (number, line) in (1..).zip(text.lines()) {
+        if ignores_without_need(line) {
+            find(number, r#"an ignored test says what it lacks, as in #[ignore = "needs root"]"#.to_owned());
+        }
         for (forbidden, why) in FORBIDDEN {
             if line.contains(forbidden) {
                 find(number, format!("{forbidden}: {why}"));
@@ -68,6 +70,11 @@ fn module_doc_problem(first: &str) -> Option<String> {
     QUESTIONS
         .contains(&word)
         .then(|| format!("a module starts with the name of what it is, not with {word:?}"))
+}
+
+/// Whether a line ignores a test for any reason other than something that the host must provide.
+fn ignores_without_need(line: &str) -> bool {
+    line.trim_start().strip_prefix("#[ignore").is_some_and(|rest| !rest.starts_with(" = \"needs "))
 }
 
 /// Whether a line begins a function, whatever its visibility and qualifiers are.
@@ -102,7 +109,14 @@ fn long_functions(text: &str, most: usize) -> Vec<(usize, usize)> {
 
 #[cfg(test)]
 mod tests {
-    use super::{is_function, module_doc_problem};
+    use super::{ignores_without_need, is_function, module_doc_problem};
+
+    #[test]
+    fn a_test_is_ignored_only_for_what_it_needs() {
+        assert!(!ignores_without_need(r#"    #[ignore = "needs root"]"#));
+        assert!(ignores_without_need(r#"    #[ignore = "flaky"]"#));
+        assert!(ignores_without_need("#[ignore]"));
+    }
 
     #[test]
     fn functions_are_found_by_any_visibility() {

@@ -14,33 +14,17 @@ mod measure;
 mod million;
 mod tenfold;
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use anyhow::{Result, bail};
 
+use super::programs::Programs;
 use super::table::table;
-use crate::run::{cargo, stage, target_dir};
-
-/// The paths of the programs.
-struct Programs {
-    server: PathBuf,
-    fleet: PathBuf,
-    load: PathBuf,
-}
-
-impl Programs {
-    /// Those that cargo left in the directory of a profile.
-    fn in_directory(dir: &Path) -> Self {
-        let examples = dir.join("examples");
-        Self { server: dir.join("nomadctl"), fleet: examples.join("fleet"), load: examples.join("load") }
-    }
-}
 
 /// Measures and prints the table.
 pub(crate) fn cluster(args: &[&str]) -> Result<()> {
-    const USAGE: &str =
-        "usage: bench cluster [--c2m|--tenfold] [--runs N] [--profile release|ci] [--built DIRECTORY]";
-    let (mut profile, mut built, mut mode, mut runs) = ("release", None, "", 3);
+    const USAGE: &str = "usage: bench cluster [--c2m|--tenfold] [--runs N] [--built DIRECTORY]";
+    let (mut built, mut mode, mut runs) = (None, "", 3);
     let mut args = args.iter();
     while let Some(arg) = args.next() {
         match (*arg, args.clone().next()) {
@@ -49,13 +33,12 @@ pub(crate) fn cluster(args: &[&str]) -> Result<()> {
                 continue;
             }
             ("--runs", Some(count)) => runs = count.parse()?,
-            ("--profile", Some(name)) => profile = name,
             ("--built", Some(dir)) => built = Some(Programs::in_directory(Path::new(dir))),
             _ => bail!(USAGE),
         }
         args.next();
     }
-    let programs = built.map_or_else(|| build(profile), Ok)?;
+    let programs = built.map_or_else(Programs::build, Ok)?;
     let mut rows = Vec::new();
     let done = match mode {
         "--c2m" => million::measure(&programs, &mut rows),
@@ -64,21 +47,4 @@ pub(crate) fn cluster(args: &[&str]) -> Result<()> {
     };
     println!("\n{}", table(&rows));
     done
-}
-
-fn build(profile: &str) -> Result<Programs> {
-    let mut build = cargo(&["build", "--quiet", "--profile", profile]);
-    build.args([
-        "--package",
-        "nomadctl",
-        "--bin",
-        "nomadctl",
-        "--package",
-        "server_link",
-        "--example",
-        "fleet",
-    ]);
-    build.args(["--package", "api", "--example", "load"]);
-    stage("build of server, nodes and generator", &mut build)?;
-    Ok(Programs::in_directory(&target_dir().join(profile)))
 }
