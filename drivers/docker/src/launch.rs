@@ -2,8 +2,9 @@
 
 use driver::signal::Signal;
 use driver::{StartError, TaskHandle};
-use executor::{Collector, chain};
+use executor::Collector;
 use serde_json::Value;
+use text::with_causes;
 
 use crate::api::Error;
 use crate::container::{self, Parts, TASK_LABEL};
@@ -72,7 +73,7 @@ impl Tasks {
                 if let Err(left) = remove(connection, &record).await {
                     tracing::warn!(task = %task.id, reason = left, "a container that did not start is left");
                 } else if let Err(error) = self.records.remove(&task.id) {
-                    tracing::warn!(task = %task.id, error = chain(&error), "a record is left");
+                    tracing::warn!(task = %task.id, error = with_causes(&error), "a record is left");
                 }
                 Err(error)
             }

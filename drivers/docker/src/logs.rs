@@ -8,8 +8,9 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use executor::{RotatingFiles, chain};
+use executor::RotatingFiles;
 use jiff::Timestamp;
+use text::with_causes;
 use tokio::sync::watch;
 
 use crate::answer::Cut;
@@ -164,7 +165,7 @@ impl Copier {
         self.unsaved = 0;
         self.record.positions = self.positions();
         if let Err(error) = self.records.checkpoint(&self.record) {
-            tracing::warn!(task = %self.record.task, error = chain(&error), "cannot save the position in the output");
+            tracing::warn!(task = %self.record.task, error = with_causes(&error), "cannot save the position in the output");
         }
     }
 }

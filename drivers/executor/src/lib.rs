@@ -36,7 +36,6 @@ pub use protocol::{Command, CommandExit, ProtocolError, Request, Response};
 pub use spec::{CgroupPlan, Isolation, LaunchSpec, LogSpec};
 pub use start::{StartFailure, now_ns};
 pub use state_file::{Phase, ProcessId, State, StateError, TaskExit};
-pub use text::with_causes as chain;
 pub use usage::{ProcessUsage, Usage};
 
 /// Name of the subcommand, as the first argument of the binary.
