@@ -12,6 +12,7 @@ mod vault;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use integrations::{Backoff, Budget, LimitError, RemoteError, Reservation};
 use render::{Need, NeedValue};
@@ -24,6 +25,8 @@ use crate::shared::access::Access;
 use crate::shared::watchers::{Entry, Problem, Table, certificate_file};
 
 const MAX_WATCHERS: usize = 1_000;
+/// The pause after a response that did not fit. A quick retry could hide that error from the task behind another.
+const OVER_LIMIT_PAUSE: Duration = Duration::from_mins(1);
 
 /// All that the watchers knew at one moment.
 #[derive(Default)]
@@ -46,8 +49,8 @@ pub(crate) const fn is_watched(need: &Need) -> bool {
     matches!(need, Need::Consul(_) | Need::Vault(_))
 }
 
-/// Starts the watchers that are missing, and waits until each has made its first attempt. `rendered` has the present
-/// content of the files that certificates are for.
+/// Starts the watchers that are missing, and waits until each has made its first attempt or one exceeds a limit.
+/// `rendered` has the present content of the files that certificates are for.
 pub(crate) async fn observe(
     shared: &Arc<Shared>,
     access: &Arc<Access>,
@@ -78,6 +81,7 @@ pub(crate) async fn observe(
     });
     let attempted = |table: &Table| {
         needs.iter().filter_map(|need| table.entries.get(need)).all(|entry| entry.answer.is_some())
+            || table.entries.values().any(|entry| entry.exceeded_limit().is_some())
     };
     let mut over_limit = None;
     if let Ok(table) = access.watchers.0.subscribe().wait_for(attempted).await {
@@ -191,7 +195,10 @@ impl Watcher {
 
     /// Reports the first error of a kind and the last attempt, then waits until the next attempt is due.
     async fn failed(&self, backoff: &mut Backoff, error: RemoteError) {
-        let pause = backoff.failed(&error);
+        let pause = match error {
+            RemoteError::TooLarge(_) => OVER_LIMIT_PAUSE,
+            RemoteError::Unavailable(_) | RemoteError::Refused { .. } => backoff.failed(&error),
+        };
         let problem = Problem { error, is_final: backoff.is_exhausted() };
         let kind = |problem: &Problem| {
             (std::mem::discriminant(&problem.error), problem.error.status(), problem.is_final)

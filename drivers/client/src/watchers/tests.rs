@@ -1,7 +1,6 @@
 //! Memory limits of watchers, with one mock server as Consul and Vault.
 
 use std::future::pending;
-use std::time::Duration;
 
 use connector::fixture::{Mock, Security, response};
 use driver::BoxFuture;
@@ -51,6 +50,18 @@ async fn ordinary_answers_fit_on_a_full_node() {
         assert_eq!(read(&shared, &task(&shared), kind, "large", 1).await, Err(LimitError::Node));
         assert_eq!(read(&shared, &task(&shared), kind, "small", 20).await, Ok(20));
     }
+}
+
+#[tokio::test]
+async fn an_exceeded_limit_does_not_wait_for_slow_queries() {
+    let (_server, shared) = node();
+    shared.throttles.vault_reads.forget_permits(usize::MAX);
+    let one_stalls = |name: String| if name.ends_with("/0") { secret(name) } else { key(name) };
+
+    let task = task(&shared);
+    let outcome =
+        tokio::time::timeout(Duration::from_mins(2), read(&shared, &task, one_stalls, "large", 11)).await;
+    assert_eq!(outcome, Ok(Err(LimitError::Task)));
 }
 
 /// Watches `count` keys or secrets, and returns the number of answers.
