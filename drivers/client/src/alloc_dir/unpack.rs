@@ -133,7 +133,7 @@ mod tests {
         assert_eq!(fs::metadata(to.join("alloc/data")).expect("data").mode() & 0o777, 0o777);
         assert!(!to.join("alloc/logs").exists() && !to.join("web/secrets").exists());
 
-        for (length, bytes, what) in [(archive.len() / 2, 10_000, "EOF"), (archive.len(), 10, "room")] {
+        for (length, bytes, what) in [(archive.len() / 2, 10_000, "EOF"), (archive.len(), 10, "space")] {
             let again = dir.path().join(what);
             fs::create_dir(&again).expect("directory");
             let error = unpack(&archive[..length], &again, bytes).expect_err("error").to_string();
