@@ -84,6 +84,8 @@ const BROWSER: Need = All(&[Program("chromium"), Program("chromedriver")]);
 const CSI: Need = All(&[Isolation, Program("go")]);
 const NETWORKS: Need = All(&[Root, Program("ip"), Program("nft"), CURL]);
 const RELEASE: Need = Nightly("released", || process::released_binary().is_some());
+/// For inputs of many megabytes, with which an unoptimised program takes minutes.
+const OPTIMISED: Need = Nightly("release-build", || std::env::var_os("NOMADCTL_BINARY").is_some());
 const CHURN: Need = Nightly("churn", || std::env::var_os("NOMADCTL_CHURN_SECONDS").is_some());
 
 const GROUPS: &[Group] = &[
@@ -113,6 +115,13 @@ const GROUPS: &[Group] = &[
     ),
     (&[python_nomad::INSTALLED], &[("python_nomad_runs_a_job", python_nomad::runs_a_job)]),
     (&[RELEASE], &[("a_released_cluster_is_imported", moving::a_released_cluster_is_taken_over)]),
+    (
+        &[OPTIMISED],
+        &[
+            ("budgets_bound_recursion_in_the_largest_job_files", budgets::hcl::recursion_at_full_size),
+            ("budgets_bound_repetition_in_the_largest_job_files", budgets::hcl::repetition_at_full_size),
+        ],
+    ),
     (&[CHURN], &[("clients_vanish_and_come_back_at_random", churn::clients_vanish_and_come_back)]),
     (&[BROWSER], web::TESTS),
     (&[BROWSER, Program("busybox")], web::WITH_BUSYBOX),

@@ -40,10 +40,17 @@ fn with_config(content: &str) -> String {
 }
 
 pub(crate) fn recursion() {
+    recursion_up_to(256 << 10);
+}
+
+pub(crate) fn recursion_at_full_size() {
+    recursion_up_to(FULL_SOURCE);
+}
+
+fn recursion_up_to(bytes: usize) {
     let server = CappedServer::start("budget-recursion");
     let check = |parts: [&str; 3], (levels, limit): (usize, &str), file: &dyn Fn(&str) -> String| {
-        let [above, full] =
-            nestings(parts, levels, FULL_SOURCE).map(|text| server.reader.parse(&file(&text)));
+        let [above, full] = nestings(parts, levels, bytes).map(|text| server.reader.parse(&file(&text)));
         above.assert_refused(&parts.concat(), &[limit]);
         full.assert_refused(&parts.concat(), &[limit, PROCESS_LIMITS[0], PROCESS_LIMITS[1]]);
     };
@@ -76,11 +83,13 @@ pub(crate) fn recursion() {
     server.assert_registers_job(1);
 }
 
-pub(crate) fn repetition() {
-    let server = CappedServer::start("budget-repetition");
-    let check = |source: String, limit: &str| {
-        server.reader.parse(&source).assert_refused(&source, &[limit, PROCESS_LIMITS[0], PROCESS_LIMITS[1]]);
-    };
+fn assert_over_limit(server: &CappedServer, source: &str, limit: &str) {
+    server.reader.parse(source).assert_refused(source, &[limit, PROCESS_LIMITS[0], PROCESS_LIMITS[1]]);
+}
+
+pub(crate) fn repetition_at_full_size() {
+    let server = CappedServer::start("budget-full-size");
+    let check = |source: String, limit: &str| assert_over_limit(&server, &source, limit);
     let fill = |item: &str| numbered(item, FULL_SOURCE / item.replace('#', "1000000").len());
 
     for [open, item, close] in [
@@ -96,11 +105,17 @@ pub(crate) fn repetition() {
     ] {
         check(with_local(&format!("{open}{}{close}", fill(item))), "Job too large");
     }
-    check(with_local(&format!("{{{}}}", numbered("k#=1,", 5_001))), "5000 entries");
     check(with_config(&fill("k#=[1]\n")), "Job too large");
     check(with_config(&fill("b {}\n")), "30000 blocks");
-    check(with_config(&numbered("b {}\n", 30_001)), "30000 blocks");
     check(" ".repeat(FULL_BODY), "at most 12582912 are read");
+    server.assert_registers_job(9_000_000);
+}
+
+pub(crate) fn repetition() {
+    let server = CappedServer::start("budget-repetition");
+    let check = |source: String, limit: &str| assert_over_limit(&server, &source, limit);
+    check(with_local(&format!("{{{}}}", numbered("k#=1,", 5_001))), "5000 entries");
+    check(with_config(&numbered("b {}\n", 30_001)), "30000 blocks");
 
     // Short texts that ask for much.
     let thrice = |parts| nestings(parts, 3, 1_000)[0].clone();
@@ -120,7 +135,7 @@ pub(crate) fn repetition() {
             scope.spawn(|| server.reader.parse(&expansion).assert_refused("at once", &["MiB"]));
         }
     });
-    server.assert_registers_job(9_000_000);
+    server.assert_registers_job(500_000);
 }
 
 pub(crate) fn policies() {
