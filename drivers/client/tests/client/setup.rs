@@ -123,7 +123,7 @@ fn hostile() {
         let cases: [Case<'_>; 7] = [
             ("not found; looked for", &|job| set_config(job, json!({ "command": "no-such-program" }))),
             ("did you mean", &|job| set_config(job, json!({ "command": "true", "arg": [] }))),
-            ("task name \"../../up\" cannot be", &|job| {
+            ("task name \"../../up\" is not a valid", &|job| {
                 job.task_groups[0].tasks[0].name = "../../up".to_owned();
             }),
             ("this client has no secrets plugin", &|job| {

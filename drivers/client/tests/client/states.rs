@@ -72,8 +72,11 @@ fn job(state: &str, dir: &Path) -> Arc<Job> {
             set_config(&mut job, serde_json::json!({ "start_block_for": "500ms", "run_for": "1h" }));
         }
         "stopping" => {
-            let script =
-                format!("trap 'touch {told}; sleep 0.5; exit 0' INT; echo $$; while :; do sleep 0.01; done");
+            // It exits at the second signal, which comes from the next agent, however long that takes to start.
+            group.tasks[0].kill_timeout = Nanos::from_secs(15);
+            let script = format!(
+                "trap 'trap \"exit 0\" INT; touch {told}' INT; echo $$; while :; do sleep 0.01; done"
+            );
             set_config(&mut job, serde_json::json!({ "command": "/bin/sh", "args": ["-c", script] }));
         }
         _ => {
