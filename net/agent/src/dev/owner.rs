@@ -3,9 +3,11 @@
 //!
 //! A record says pid and start time of the process, so that a pid that was reused is not taken for its owner.
 
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use rustix::process::geteuid;
 use serde::{Deserialize, Serialize};
 
 /// Longest record in bytes.
@@ -56,30 +58,58 @@ impl Record {
 
     /// Writes the record.
     pub fn save(&self) -> io::Result<()> {
-        fs::create_dir_all(folder())?;
+        let folder = folder();
+        fs::DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;
+        if owner_of(&folder) != Some(geteuid().as_raw()) {
+            return Err(io::Error::other("its directory belongs to another user"));
+        }
+
         let text = serde_json::to_vec_pretty(self).map_err(io::Error::other)?;
         fs::write(self.path(), text)
     }
 }
 
-/// Returns the folder that holds the records.
+/// Returns the folder that holds this user's records.
 fn folder() -> PathBuf {
-    std::env::temp_dir().join("nomadctl-dev")
+    folder_of(geteuid().as_raw(), &std::env::temp_dir())
+}
+
+/// The first user gets the plain name, under which earlier releases also look.
+fn folder_of(uid: u32, temp_dir: &Path) -> PathBuf {
+    let plain = temp_dir.join("nomadctl-dev");
+    if owner_of(&plain).is_none_or(|owner| owner == uid) {
+        plain
+    } else {
+        temp_dir.join(format!("nomadctl-dev-user-{uid}"))
+    }
+}
+
+fn owner_of(path: &Path) -> Option<u32> {
+    path.symlink_metadata().ok().map(|metadata| metadata.uid())
 }
 
 /// The records of clusters whose process is gone.
 pub fn orphans() -> Vec<Record> {
-    records().filter(|record| !record.is_alive()).collect()
+    records().into_iter().filter(|record| !record.is_alive()).collect()
 }
 
 /// The records of clusters that run.
 pub(crate) fn running() -> Vec<Record> {
-    records().filter(Record::is_alive).collect()
+    records().into_iter().filter(Record::is_alive).collect()
 }
 
-fn records() -> impl Iterator<Item = Record> {
-    let entries = fs::read_dir(folder()).into_iter().flatten().flatten();
-    entries.take(MAX_RECORDS).filter_map(|entry| read(&entry.path()))
+fn records() -> Vec<Record> {
+    records_of(geteuid().as_raw(), &folder())
+}
+
+/// A record names directories to delete, so a folder of another user is not trusted.
+fn records_of(uid: u32, folder: &Path) -> Vec<Record> {
+    if owner_of(folder) != Some(uid) {
+        return Vec::new();
+    }
+
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    entries.take(MAX_RECORDS).filter_map(|entry| read(&entry.path())).collect()
 }
 
 fn read(path: &Path) -> Option<Record> {
@@ -100,4 +130,25 @@ pub fn start_time(pid: u32) -> Option<u64> {
         return None;
     }
     fields.nth(18)?.parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn users_share_neither_the_folder_nor_its_records() {
+        let temp_dir = tempfile::tempdir().unwrap();
+        let (user, other_user) = (geteuid().as_raw(), geteuid().as_raw() + 1);
+        let folder = folder_of(user, temp_dir.path());
+        let record = r#"{"pid":1,"start_time":0,"dir":"data","persist":false,"cgroups":[],"clients":[]}"#;
+        fs::create_dir(&folder).unwrap();
+        fs::write(folder.join("1.json"), record).unwrap();
+
+        assert_eq!(folder_of(user, temp_dir.path()), folder);
+        assert_eq!(records_of(user, &folder).len(), 1);
+
+        assert_ne!(folder_of(other_user, temp_dir.path()), folder);
+        assert!(records_of(other_user, &folder).is_empty());
+    }
 }
