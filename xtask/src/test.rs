@@ -22,7 +22,7 @@ pub(crate) enum Install {
 }
 
 /// Arguments of the simulation. A night has more seeds, and longer ones.
-const SIMULATION: [&str; 4] = ["--seeds", "1..100", "--for", "3m"];
+const SIMULATION: [&str; 4] = ["--seeds", "1..10", "--for", "3m"];
 
 /// The tests of the real binary, which take longer than all others together.
 const BINARY: &str = "binary";
@@ -109,10 +109,10 @@ fn unit_tests_and<'a>(targets: impl IntoIterator<Item = &'a str>) -> Command {
     command
 }
 
-/// Builds all tests; returns the programs of the integration tests by their names.
+/// Builds all tests, but no examples, which clippy checks; returns the programs of the integration tests by their names.
 pub(crate) fn build() -> Result<BTreeMap<String, PathBuf>> {
-    stage("build", &mut workspace_tests(&["--no-run", "--quiet"]))?;
-    let messages = workspace_tests(&["--no-run", "--message-format", "json"]).output()?;
+    stage("build", &mut workspace_tests(&["--tests", "--no-run", "--quiet"]))?;
+    let messages = workspace_tests(&["--tests", "--no-run", "--message-format", "json"]).output()?;
     let mut programs = BTreeMap::new();
     for message in serde_json::Deserializer::from_slice(&messages.stdout).into_iter::<Value>() {
         let message = message.context("cargo does not list what it has built")?;

@@ -135,6 +135,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs root"]
     fn directories_are_made_twice_and_leave_nothing_behind() {
         let dir = tempfile::tempdir().expect("directory");
         let paths = paths(dir.path());

@@ -272,6 +272,7 @@ mod tests {
     }
 
     #[tokio::test]
+    #[ignore = "needs root"]
     async fn mkdir_makes_a_directory_of_its_own_and_removes_it() {
         let dir = tempfile::tempdir().expect("directory");
         let settings = VolumeSettings::below(dir.path());
