@@ -120,6 +120,8 @@ const GROUPS: &[Group] = &[
         &[
             ("budgets_bound_recursion_in_the_largest_job_files", budgets::hcl::recursion_at_full_size),
             ("budgets_bound_repetition_in_the_largest_job_files", budgets::hcl::repetition_at_full_size),
+            ("budgets_bound_json_also_of_many_requests_at_once", budgets::bodies::json),
+            ("four_jobs_of_nine_megabytes_run_on_one_node", large_jobs::run_on_one_node),
         ],
     ),
     (&[CHURN], &[("clients_vanish_and_come_back_at_random", churn::clients_vanish_and_come_back)]),
@@ -166,9 +168,7 @@ const TESTS: &[Test] = &[
     ("budgets_bound_policies", budgets::hcl::policies),
     ("budgets_bound_filters", budgets::filters::expressions),
     ("budgets_bound_diffs", budgets::answers::diffs),
-    ("budgets_bound_json_also_of_many_requests_at_once", budgets::bodies::json),
     ("budgets_leave_little_to_callers_without_rights", budgets::bodies::without_rights),
-    ("four_jobs_of_nine_megabytes_run_on_one_node", large_jobs::run_on_one_node),
     ("a_periodic_job_is_launched_at_every_tick", launches::a_cron_of_seconds),
     ("a_parameterized_job_runs_once_for_each_dispatch", launches::a_dispatch),
     ("who_waits_for_a_job_learns_how_it_ended", batch::ends_are_told),
