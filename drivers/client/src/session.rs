@@ -38,15 +38,25 @@ pub(crate) async fn run(shared: Arc<Shared>, engine: mpsc::Sender<Message>) {
         let is_refused = matches!(outcome, Err(LinkError::Refused(_)));
         let wait = match outcome {
             Ok(registered) => {
-                if outage.end() {
-                    tracing::info!("this client is registered with a server again");
-                }
                 shared.contact.was_heard();
                 shared.contact.registration.send_replace(Registration::Registered(registered));
                 if engine.send(Message::Connected(true)).await.is_err() {
                     return;
                 }
-                let error = serve(&shared, &engine, registered).await;
+
+                // A leader that has lost its quorum takes a known node back, but then refuses to say what it should run.
+                let mut is_served = false;
+                let on_push = || {
+                    is_served = true;
+                    if outage.end() {
+                        tracing::info!("this client is registered with a server again");
+                    }
+                };
+                let error = serve(&shared, &engine, registered, on_push).await;
+                if !is_served {
+                    tell(&mut outage, began, &error.to_string());
+                }
+
                 tracing::debug!(%error, "the connection to the servers ended");
                 shared.contact.registration.send_replace(Registration::Pending);
                 backoff(node(), 0, Duration::ZERO)
@@ -112,11 +122,16 @@ fn tell(outage: &mut Outage, began: Instant, reason: &str) {
 }
 
 /// Serves one registration until something of it fails.
-async fn serve(shared: &Shared, engine: &mpsc::Sender<Message>, registered: Registered) -> LinkError {
+async fn serve(
+    shared: &Shared,
+    engine: &mpsc::Sender<Message>,
+    registered: Registered,
+    on_push: impl FnMut(),
+) -> LinkError {
     let link = &*shared.link;
     tokio::select! {
         error = ping(shared, registered) => error,
-        error = receive(link, engine) => error,
+        error = receive(link, engine, on_push) => error,
         error = renew(shared) => error,
         () = shared.reports.send(link) => LinkError::Unavailable("reports are not sent any more".to_owned()),
     }
@@ -137,9 +152,14 @@ async fn ping(shared: &Shared, mut registered: Registered) -> LinkError {
     }
 }
 
-async fn receive(link: &dyn ServerLink, engine: &mpsc::Sender<Message>) -> LinkError {
+async fn receive(
+    link: &dyn ServerLink,
+    engine: &mpsc::Sender<Message>,
+    mut on_push: impl FnMut(),
+) -> LinkError {
     let mut pushes = link.watch();
     while let Some(push) = pushes.recv().await {
+        on_push();
         if engine.send(Message::Push(push)).await.is_err() {
             break;
         }
