@@ -25,8 +25,6 @@ pub(crate) fn released(version: Option<&str>) -> Result<()> {
 
     let mut build = cargo(&["build", "--release", "--package", "nomadctl", "--quiet"]);
     build.current_dir(&tree).env("CARGO_TARGET_DIR", tree.join("target"));
-    // Cargo would join the release's flags with those of this checkout, which lies above it.
-    build.env("RUSTFLAGS", "");
     stage(&format!("program of {version}"), &mut build)?;
 
     let program = tree.join("target/release/nomadctl");
