@@ -28,6 +28,7 @@ pub(super) const LAST_CALL: u32 = 466;
 
 const DAC_READ_SEARCH: u32 = 2;
 const SYS_MODULE: u32 = 16;
+#[cfg(target_arch = "x86_64")]
 const SYS_RAWIO: u32 = 17;
 const SYS_PTRACE: u32 = 19;
 const SYS_PACCT: u32 = 20;
