@@ -15,7 +15,7 @@ use tokio::net::{TcpListener, TcpStream};
 use super::show;
 
 /// The time a user has to log in at the issuer.
-const PATIENCE: Duration = Duration::from_secs(300);
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(300);
 /// Longest line of a browser's request, in bytes.
 const MAX_LINE: u64 = 16 << 10;
 
@@ -96,7 +96,7 @@ impl LoginArgs {
             asked.map_err(|error| CommandError::request("getting the address of the issuer", &error))?;
         context.ui.warn(&format!("Open this address in a browser to log in:\n\n    {}\n", url.value));
         let late = |_| CommandError::failed("Error: nobody logged in within five minutes");
-        let outcome = tokio::time::timeout(PATIENCE, callback(&listener)).await.map_err(late)?;
+        let outcome = tokio::time::timeout(LOGIN_TIMEOUT, callback(&listener)).await.map_err(late)?;
         let Grant { state, code } = outcome.map_err(CommandError::because)?;
         let asked = client.acl().finish_oidc(method, &redirect, &nonce, [&state, &code]).await;
         asked.map_err(|error| CommandError::request("performing login", &error))

@@ -99,7 +99,7 @@ fn addresses() -> Vec<HostAddress> {
             Some(HostAddress { name: entry.interface_name, ip, is_default })
         })
         .collect();
-    found.sort_by_key(|one| (!one.is_default, one.ip.is_ipv6()));
+    found.sort_by_key(|address| (!address.is_default, address.ip.is_ipv6()));
     found
 }
 

@@ -144,7 +144,7 @@ async fn describe(endpoint: &Endpoint, config: &CsiPlugin) -> Result<CsiNodePlug
     let about: proto::PluginInfo = endpoint.call("Identity/GetPluginInfo", &()).await?;
     let own: proto::Capabilities = endpoint.call("Identity/GetPluginCapabilities", &()).await?;
     let mut instance = CsiInstance {
-        has_controller: own.capabilities.iter().any(|one| one.kind == Some(CONTROLLER_SERVICE)),
+        has_controller: own.capabilities.iter().any(|capability| capability.kind == Some(CONTROLLER_SERVICE)),
         expands_offline: own.capabilities.iter().any(|one| one.volume_expansion == Some(OFFLINE_EXPANSION)),
         ..CsiInstance::default()
     };
@@ -170,7 +170,7 @@ async fn describe(endpoint: &Endpoint, config: &CsiPlugin) -> Result<CsiNodePlug
 
 async fn capabilities(endpoint: &Endpoint, method: &str) -> Result<BTreeSet<i32>, CsiError> {
     let response: proto::Capabilities = optional(endpoint.call(method, &()).await)?;
-    Ok(response.capabilities.iter().filter_map(|one| one.kind).collect())
+    Ok(response.capabilities.iter().filter_map(|capability| capability.kind).collect())
 }
 
 /// A method that the plugin does not have counts as an empty response.

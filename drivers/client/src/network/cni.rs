@@ -1,7 +1,7 @@
 //! CNI plugins: programs that make a network, called one after another by their protocol.
 //!
 //! Each gets its configuration and the result of the one before as JSON, and answers with its own result. Bounds:
-//! [`PATIENCE`] a call, [`MAX_FILES`] configurations and programs, [`MAX_PLUGINS`] in one network.
+//! [`PLUGIN_TIMEOUT`] a call, [`MAX_FILES`] configurations and programs, [`MAX_PLUGINS`] in one network.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -18,7 +18,7 @@ use super::make::MakeError;
 use crate::NetworkSettings;
 use crate::state_db::{Config, Made, Subject};
 
-const PATIENCE: Duration = Duration::from_secs(30);
+const PLUGIN_TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_FILES: usize = 256;
 const MAX_PLUGINS: usize = 32;
 
@@ -64,7 +64,7 @@ pub(super) async fn versions(settings: &NetworkSettings) -> BTreeMap<String, Str
     for path in programs(settings) {
         let mut command = tokio::process::Command::new(&path);
         let output = command.arg("--version").stdin(Stdio::null()).kill_on_drop(true).output();
-        let Ok(Ok(output)) = tokio::time::timeout(PATIENCE, output).await else { continue };
+        let Ok(Ok(output)) = tokio::time::timeout(PLUGIN_TIMEOUT, output).await else { continue };
         let said = [output.stdout, output.stderr].concat();
         let version = version(&String::from_utf8_lossy(&said));
         if let (Some(name), Some(version)) = (path.file_name().and_then(|name| name.to_str()), version) {
@@ -180,8 +180,8 @@ async fn call(
         }
         child.wait_with_output().await
     };
-    let output = tokio::time::timeout(PATIENCE, answered).await;
-    let output = output.map_err(|_| failed(format!("timeout: no answer within {PATIENCE:?}")))?;
+    let output = tokio::time::timeout(PLUGIN_TIMEOUT, answered).await;
+    let output = output.map_err(|_| failed(format!("timeout: no answer within {PLUGIN_TIMEOUT:?}")))?;
     let output = output.map_err(|error| failed(error.to_string()))?;
     let answer: Value = serde_json::from_slice(&output.stdout).unwrap_or(Value::Null);
     if output.status.success() {

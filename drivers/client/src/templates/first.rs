@@ -159,7 +159,7 @@ pub(super) async fn render_known(
 
 /// Everything that templates read.
 pub(super) fn needs_of(rendered: &[Rendered]) -> BTreeSet<Need> {
-    rendered.iter().flat_map(|one| one.needs.iter().cloned()).collect()
+    rendered.iter().flat_map(|template| template.needs.iter().cloned()).collect()
 }
 
 /// Writes rendered templates to their places, and records them.

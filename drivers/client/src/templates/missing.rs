@@ -25,7 +25,7 @@ impl Missing {
         known: &TemplateData,
         rendered: &[Rendered],
     ) -> Result<(), TemplateError> {
-        let mut needs: BTreeSet<&Need> = rendered.iter().flat_map(|one| &one.missing).collect();
+        let mut needs: BTreeSet<&Need> = rendered.iter().flat_map(|template| &template.missing).collect();
         let mut reasons = BTreeSet::new();
         let answers = known.answers();
         for (need, problem) in

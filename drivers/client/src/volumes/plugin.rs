@@ -1,7 +1,7 @@
 //! Plugins that make and delete volumes: `mkdir`, which is built in, and programs of the operator.
 //!
 //! A program is called with one word, `fingerprint`, `create` or `delete`, and everything else in variables that begin
-//! with `DHV_`; it answers with JSON. Bounds: [`PATIENCE`] a call, [`MAX_ANSWER`] bytes an answer, [`MAX_PLUGINS`]
+//! with `DHV_`; it answers with JSON. Bounds: [`PLUGIN_TIMEOUT`] a call, [`MAX_ANSWER`] bytes an answer, [`MAX_PLUGINS`]
 //! programs.
 
 use std::collections::BTreeMap;
@@ -23,7 +23,7 @@ const MKDIR: &str = "mkdir";
 /// Its version, as the job language's clients know it.
 const MKDIR_VERSION: &str = "0.0.1";
 /// The timeout of a plugin program.
-const PATIENCE: Duration = Duration::from_secs(60);
+const PLUGIN_TIMEOUT: Duration = Duration::from_secs(60);
 /// Longest answer of a program, in bytes.
 const MAX_ANSWER: usize = 64 << 10;
 /// Programs that are looked at.
@@ -240,8 +240,8 @@ async fn execute(
     command.env("DHV_VOLUMES_DIR", &settings.dir);
     command.env("DHV_PLUGIN_DIR", &settings.plugin_dir);
     let output = command.stdin(Stdio::null()).kill_on_drop(true).output();
-    let output = tokio::time::timeout(PATIENCE, output).await;
-    let output = output.map_err(|_| failed(format!("timeout: no answer within {PATIENCE:?}")))?;
+    let output = tokio::time::timeout(PLUGIN_TIMEOUT, output).await;
+    let output = output.map_err(|_| failed(format!("timeout: no answer within {PLUGIN_TIMEOUT:?}")))?;
     let output = output.map_err(|error| failed(error.to_string()))?;
     if !output.status.success() {
         let text = String::from_utf8_lossy(&output.stderr);

@@ -72,7 +72,7 @@ async fn list<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
                 .filter(|one| !by_prefix || one.id.to_string().starts_with(&call.query.prefix))
                 .collect();
             if !by_prefix {
-                deployments.sort_by_key(|one| (one.create_index, one.id));
+                deployments.sort_by_key(|deployment| (deployment.create_index, deployment.id));
             }
             let entry = |one: &&Arc<Deployment>| Entry {
                 namespace: Some(one.job.namespace.to_string()),

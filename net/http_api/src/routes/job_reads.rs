@@ -84,7 +84,7 @@ pub(super) async fn deployments<C: Cluster>(call: Call<C>) -> Result<Reply, ApiE
             .deployments_of_job(&key)
             .filter(|one| all || created.is_none_or(|created| one.job_create_index == created))
             .collect();
-        deployments.sort_by_key(|one| std::cmp::Reverse((one.create_index, one.id)));
+        deployments.sort_by_key(|deployment| std::cmp::Reverse((deployment.create_index, deployment.id)));
         let index =
             newest(deployments.iter().map(|one| one.modify_index), state.indexes.of(Table::Deployments))
                 .max(1);

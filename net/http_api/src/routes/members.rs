@@ -38,7 +38,7 @@ async fn members<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     let agent = call.backend.agent();
     let known = call.backend.members();
     let mut members: Vec<&Member> = known.iter().collect();
-    members.sort_by_key(|one| (&one.profile.region, &one.profile.name, one.profile.id));
+    members.sort_by_key(|member| (&member.profile.region, &member.profile.name, member.profile.id));
     let show = |one: &Member| {
         let mut shown = member(one, agent.version);
         if one.status == gossip::Status::Alive && call.backend.is_leaving(one.profile.id) {

@@ -152,7 +152,7 @@ fn group_of(peers: &[Peer], group: &[GroupMember], this: &Member) -> Result<Vec<
             kept.push(GroupMember { member, voter: !peer.non_voter });
         }
     }
-    kept.sort_by_key(|one| one.member.id);
+    kept.sort_by_key(|server| server.member.id);
     if !kept.iter().any(|one| one.member.id == this.id) {
         return Err(Problem::NotThis(this.clone()));
     }

@@ -23,7 +23,7 @@ const MAX_FAILURES: usize = 2;
 /// The deployment that the address names, or the newest one, and the history.
 pub(super) fn deployments(state: &State, reader: &Reader<'_>, question: &Question, job: &Job) -> Markup {
     let mut all: Vec<&Arc<Deployment>> = state.deployments_of_job(&job.key()).collect();
-    all.sort_by_key(|one| std::cmp::Reverse((one.create_index, one.id)));
+    all.sort_by_key(|deployment| std::cmp::Reverse((deployment.create_index, deployment.id)));
     let Some(shown) = all.iter().find(|one| one.id.to_string() == question.text("id")).or(all.first()) else {
         return html! { p .none { "The job has no deployments: only jobs with an update strategy have them." } };
     };
