@@ -21,10 +21,11 @@ use telemetry::metrics;
 use tower::Service;
 use wire::http::ListenerKind;
 
-use crate::answer::{AnswerBudget, Charge, Owner, ResponseFormat, SharedAnswers, render, render_error};
+use crate::answer::{AnswerBudget, Charge, ResponseFormat, SharedAnswers, render, render_error};
 use crate::audit::{Audit, Recording};
 use crate::authorize::{Authorized, Caller, Nothing, Permit, Scope, Token, authorize};
 use crate::body::BodyMemory;
+use crate::fair_pool::Owner;
 use crate::query::Consistency;
 use crate::requests::{Measured, Target};
 use crate::route::{Cleaned, Filter, HandlerFuture, Params, Reach, Route, RouteMatch, clean};

@@ -22,6 +22,7 @@ mod call;
 mod cors;
 mod error;
 pub mod exec;
+mod fair_pool;
 pub mod filter;
 pub mod forward;
 mod guard;

@@ -14,9 +14,9 @@ use http::StatusCode;
 use parking_lot::Mutex;
 use tokio::time::timeout;
 
-use super::fair_pool::{FairPool, Grant, Owner};
 use super::{Reply, ReplyBody};
 use crate::ApiError;
+use crate::fair_pool::{FairPool, Grant, Owner};
 
 /// Largest answer that is not counted: a connection's own buffer is as large, and the listeners bound connections.
 const UNCOUNTED: usize = 64 << 10;
@@ -75,8 +75,8 @@ struct ChargedBytes {
 impl Default for AnswerBudget {
     fn default() -> Self {
         Self {
-            small: FairPool::new(SMALL_SHARE, FULL_SHARES),
-            large: FairPool::new(LARGE_SHARE, FULL_SHARES),
+            small: FairPool::new(SMALL_SHARE, SMALL_SHARE * FULL_SHARES),
+            large: FairPool::new(LARGE_SHARE, LARGE_SHARE * FULL_SHARES),
             turns: FairPool::new(1, FULL_SHARES),
             shared: Mutex::default(),
         }

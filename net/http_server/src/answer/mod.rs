@@ -5,7 +5,6 @@
 
 mod budget;
 mod compress;
-mod fair_pool;
 mod pretty;
 mod render;
 mod reply;
@@ -18,6 +17,5 @@ pub use reply::{ContactMeta, Meta, Reply, ReplyBody};
 pub use shared::Asker;
 
 pub(crate) use budget::AnswerBudget;
-pub(crate) use fair_pool::Owner;
 pub(crate) use render::{render, render_error};
 pub(crate) use shared::SharedAnswers;

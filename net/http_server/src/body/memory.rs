@@ -5,16 +5,15 @@
 //! so requests cannot deadlock.
 //! Limits: what is smaller than a connection's own buffers is not counted; the listeners bound connections.
 
-use std::collections::HashMap;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 use std::time::Duration;
 
 use http::StatusCode;
-use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::ApiError;
 use crate::authorize::Token;
+use crate::fair_pool::{FairPool, Grant, Owner};
 
 /// Bytes for decoding and evaluating bodies. One request may take all of them.
 pub const WORKING_MEMORY: usize = 384 << 20;
@@ -39,11 +38,12 @@ const QUEUE_TIMEOUT: Duration = Duration::from_secs(30);
 #[derive(Debug)]
 pub(crate) struct BodyMemory {
     working: Arc<Semaphore>,
-    buffers: Arc<Semaphore>,
+    /// A token has one place in the queue for working memory, so tokens take turns.
+    queue_places: FairPool,
+    buffers: FairPool,
     reserve: Arc<Semaphore>,
     anybody: Arc<Semaphore>,
     blocking_queries: Arc<Semaphore>,
-    shares: Mutex<HashMap<Option<Token>, Weak<Share>>>,
 }
 
 /// The sender of a body, which decides what it may draw on.
@@ -62,6 +62,7 @@ pub(crate) struct Lease {
     memory: Arc<BodyMemory>,
     account: Account,
     buffer_bytes: usize,
+    buffer_grants: Vec<Grant>,
     buffer_permits: Vec<OwnedSemaphorePermit>,
     working_permit: Option<OwnedSemaphorePermit>,
 }
@@ -70,26 +71,18 @@ pub(crate) struct Lease {
 enum Account {
     /// Takes everything from one small pool, and never waits.
     Restricted(Arc<Semaphore>),
-    Entitled(Arc<Share>),
-}
-
-/// The limits that all requests of one token have in common.
-#[derive(Debug)]
-struct Share {
-    buffers: Arc<Semaphore>,
-    /// A token has one place in the queue for working memory, so tokens take turns.
-    queue_place: Semaphore,
+    Entitled(Owner),
 }
 
 impl Default for BodyMemory {
     fn default() -> Self {
         BodyMemory {
             working: pool(WORKING_MEMORY),
-            buffers: pool(BUFFER_MEMORY),
+            queue_places: FairPool::new(1, Semaphore::MAX_PERMITS),
+            buffers: FairPool::new(BUFFERS_PER_TOKEN, BUFFER_MEMORY),
             reserve: pool(RESERVE_MEMORY),
             anybody: pool(RESTRICTED_MEMORY),
             blocking_queries: pool(RESTRICTED_MEMORY),
-            shares: Mutex::default(),
         }
     }
 }
@@ -100,27 +93,16 @@ impl BodyMemory {
         let account = match sender {
             Sender::Anybody => Account::Restricted(Arc::clone(&self.anybody)),
             Sender::BlockingQuery => Account::Restricted(Arc::clone(&self.blocking_queries)),
-            Sender::Entitled(token) => Account::Entitled(self.share_of(token)),
+            Sender::Entitled(token) => Account::Entitled(token.map_or(Owner::Anonymous, Owner::Token)),
         };
         Lease {
             memory: Arc::clone(self),
             account,
             buffer_bytes: UNCOUNTED_BUFFER,
+            buffer_grants: Vec::new(),
             buffer_permits: Vec::new(),
             working_permit: None,
         }
-    }
-
-    fn share_of(&self, token: Option<Token>) -> Arc<Share> {
-        let mut shares = self.shares.lock();
-        if let Some(share) = shares.get(&token).and_then(Weak::upgrade) {
-            return share;
-        }
-
-        let share = Arc::new(Share { buffers: pool(BUFFERS_PER_TOKEN), queue_place: Semaphore::new(1) });
-        shares.retain(|_, share| share.strong_count() > 0);
-        shares.insert(token, Arc::downgrade(&share));
-        share
     }
 }
 
@@ -142,15 +124,14 @@ impl Lease {
         }
 
         let memory = &self.memory;
-        let permits = match &self.account {
-            Account::Restricted(pool) => vec![take(pool, extra)?],
-            Account::Entitled(share) => match (take(&share.buffers, extra), take(&memory.buffers, extra)) {
-                (Ok(own), Ok(common)) => vec![own, common],
-                _ if capacity <= SMALL => vec![take(&memory.reserve, extra)?],
-                _ => return Err(exhausted()),
+        match &self.account {
+            Account::Restricted(pool) => self.buffer_permits.push(take(pool, extra)?),
+            Account::Entitled(owner) => match memory.buffers.try_acquire(owner, permits(extra)?) {
+                Some(grant) => self.buffer_grants.push(grant),
+                None if capacity <= SMALL => self.buffer_permits.push(take(&memory.reserve, extra)?),
+                None => return Err(exhausted()),
             },
-        };
-        self.buffer_permits.extend(permits);
+        }
         self.buffer_bytes = capacity;
         Ok(())
     }
@@ -166,9 +147,9 @@ impl Lease {
 
     async fn acquire(&self, bytes: usize) -> Result<OwnedSemaphorePermit, ApiError> {
         let memory = &self.memory;
-        let share = match &self.account {
+        let owner = match &self.account {
             Account::Restricted(pool) => return take(pool, bytes),
-            Account::Entitled(share) => share,
+            Account::Entitled(owner) => owner,
         };
         if bytes <= SMALL
             && let Ok(permit) = take(&memory.working, bytes).or_else(|_| take(&memory.reserve, bytes))
@@ -177,7 +158,7 @@ impl Lease {
         }
 
         let queued = async {
-            let _place = share.queue_place.acquire().await.ok()?;
+            let _place = memory.queue_places.acquire(owner, 1).await;
             Arc::clone(&memory.working).acquire_many_owned(u32::try_from(bytes).ok()?).await.ok()
         };
         tokio::time::timeout(QUEUE_TIMEOUT, queued).await.ok().flatten().ok_or_else(exhausted)
@@ -189,8 +170,11 @@ fn pool(bytes: usize) -> Arc<Semaphore> {
 }
 
 fn take(pool: &Arc<Semaphore>, bytes: usize) -> Result<OwnedSemaphorePermit, ApiError> {
-    let bytes = u32::try_from(bytes).map_err(|_| exhausted())?;
-    Arc::clone(pool).try_acquire_many_owned(bytes).map_err(|_| exhausted())
+    Arc::clone(pool).try_acquire_many_owned(permits(bytes)?).map_err(|_| exhausted())
+}
+
+fn permits(bytes: usize) -> Result<u32, ApiError> {
+    u32::try_from(bytes).map_err(|_| exhausted())
 }
 
 fn exhausted() -> ApiError {

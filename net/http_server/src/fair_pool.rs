@@ -21,7 +21,7 @@ pub(crate) enum Owner {
 }
 
 #[derive(Debug)]
-pub(super) struct FairPool {
+pub(crate) struct FairPool {
     common: Arc<Semaphore>,
     share_size: usize,
     shares: Mutex<HashMap<Owner, Weak<Semaphore>>>,
@@ -29,27 +29,23 @@ pub(super) struct FairPool {
 
 /// Units of a pool, which go back when this is dropped.
 #[derive(Debug)]
-pub(super) struct Grant {
+pub(crate) struct Grant {
     common: OwnedSemaphorePermit,
     _share: OwnedSemaphorePermit,
 }
 
 impl FairPool {
-    pub(super) fn new(share_size: usize, full_shares: usize) -> Self {
-        Self {
-            common: Arc::new(Semaphore::new(share_size * full_shares)),
-            share_size,
-            shares: Mutex::default(),
-        }
+    pub(crate) fn new(share_size: usize, total_size: usize) -> Self {
+        Self { common: Arc::new(Semaphore::new(total_size)), share_size, shares: Mutex::default() }
     }
 
-    pub(super) fn try_acquire(&self, owner: &Owner, units: u32) -> Option<Grant> {
+    pub(crate) fn try_acquire(&self, owner: &Owner, units: u32) -> Option<Grant> {
         let share = self.share_of(owner).try_acquire_many_owned(units).ok()?;
         let common = Arc::clone(&self.common).try_acquire_many_owned(units).ok()?;
         Some(Grant { common, _share: share })
     }
 
-    pub(super) async fn acquire(&self, owner: &Owner, units: u32) -> Grant {
+    pub(crate) async fn acquire(&self, owner: &Owner, units: u32) -> Grant {
         let share = self.share_of(owner).acquire_many_owned(units).await.expect("shares are never closed");
         let common =
             Arc::clone(&self.common).acquire_many_owned(units).await.expect("pools are never closed");
@@ -70,7 +66,7 @@ impl FairPool {
 }
 
 impl Grant {
-    pub(super) fn covers(&self, units: u32) -> bool {
+    pub(crate) fn covers(&self, units: u32) -> bool {
         self.common.num_permits() >= units as usize
     }
 }
