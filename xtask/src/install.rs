@@ -1,6 +1,7 @@
 //! The programs that tests declare as their needs, and their installation from Debian and PyPI.
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::process::Command;
 
 use anyhow::Result;
@@ -22,6 +23,7 @@ const PROGRAMS: &[(&str, &str)] = &[
     ("go", "golang-go"),
     ("ip", "iproute2"),
     ("iptables", "iptables"),
+    ("jq", "jq"),
     ("mkfs.ext4", "e2fsprogs"),
     ("nft", "nftables"),
     ("nginx", "nginx"),
@@ -37,8 +39,11 @@ const PROGRAMS: &[(&str, &str)] = &[
 
 /// Returns the Debian packages that tests need and this host lacks.
 pub(crate) fn missing_packages() -> BTreeSet<&'static str> {
-    let mut missing: BTreeSet<_> =
-        PROGRAMS.iter().filter(|(program, _)| !is_installed(program)).map(|(_, package)| *package).collect();
+    let mut missing: BTreeSet<_> = PROGRAMS
+        .iter()
+        .filter(|(program, _)| find_program(program).is_none())
+        .map(|(_, package)| *package)
+        .collect();
 
     // Test images hold BusyBox and no libraries.
     if succeeds("ldd", &["/bin/busybox"]) {
@@ -69,9 +74,10 @@ pub(crate) fn local_tools() -> Result<()> {
     Ok(())
 }
 
-fn is_installed(program: &str) -> bool {
+/// Looks a program up on the `PATH`.
+pub(crate) fn find_program(program: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    std::env::split_paths(&path).any(|folder| folder.join(program).is_file())
+    std::env::split_paths(&path).map(|folder| folder.join(program)).find(|file| file.is_file())
 }
 
 fn succeeds(program: &str, args: &[&str]) -> bool {

@@ -8,6 +8,7 @@
 mod bench;
 mod cgroup2;
 mod churn;
+mod compare;
 mod compat;
 mod crash;
 mod dist;
@@ -40,6 +41,9 @@ Usage: cargo xtask <tool>
   sim [--seed N | --seeds A..B] [--for DURATION] [--plant NAME] [--threads N]
                      simulates three servers with crashes and checks that nothing diverges
   sim --plants all   looks for every planted bug
+  compare [--record] [--quick] [--binary PATH] [--jobs N] [--keep] [NAME ...]
+                     replays the scenarios of testdata/compare against Nomad's recordings, as root;
+                     --record runs them on a real Nomad first
   compat [BINARY]    says of every endpoint, command, flag and setting of Nomad whether it is here, or why not
   dist [--target aarch64-unknown-linux-gnu] [--profile NAME]
                      a tarball and Debian packages for glibc 2.28 below target/dist, the same bytes for the same commit
@@ -91,6 +95,7 @@ fn dispatch(args: &[&str]) -> Result<ExitCode> {
         ["tidy"] => tidy::tidy()?,
         ["test"] => return test::test(test::Install::Refuse),
         ["test", "--install"] => return test::test(test::Install::Allow),
+        ["compare", rest @ ..] => compare::compare(rest)?,
         ["compat"] => compat::compat(None)?,
         ["compat", binary] => compat::compat(Some(binary))?,
         ["dist", rest @ ..] => dist::dist(rest)?,

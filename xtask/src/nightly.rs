@@ -6,8 +6,8 @@
 
 use anyhow::{Result, bail};
 
-use crate::run::{cargo_optimised, stage, tests, tests_of_release};
-use crate::{cgroup2, churn, crash, install, released, sim};
+use crate::run::{cargo_optimised, release, stage, tests, tests_of_release};
+use crate::{cgroup2, churn, compare, crash, install, released, sim};
 
 /// Generated cases of each property.
 const CASES: &str = "100000";
@@ -18,7 +18,7 @@ const SEEDS: &str = "1..20";
 /// A part with its name.
 type Part = (&'static str, fn() -> Result<()>);
 
-const PARTS: [Part; 25] = [
+const PARTS: [Part; 26] = [
     ("scheduler", || properties("scheduler")),
     ("jobspec", || properties("jobspec")),
     ("lives", || lives("lives_of", "NOMADCTL_LIVES", "2000")),
@@ -28,6 +28,7 @@ const PARTS: [Part; 25] = [
     }),
     ("csi", csi),
     ("release-build", release_build),
+    ("compare", || compare::compare(&["--binary", &release()?.to_string_lossy()])),
     ("released", || released::released(None)),
     ("released-0.1.0", || released::released(Some("0.1.0"))),
     ("cgroup2", || cgroup2::cgroup2(&[])),

@@ -9,8 +9,8 @@ use anyhow::{Context, Result};
 use serde_json::Value;
 
 use crate::lanes::{at_low_priority, side_by_side};
-use crate::run::{INCLUDE_IGNORED, root, stage, workspace_tests};
-use crate::{install, sim, verify, web};
+use crate::run::{INCLUDE_IGNORED, root, stage, target_dir, workspace_tests};
+use crate::{compare, install, sim, verify, web};
 
 /// Whether missing packages may be installed.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -80,8 +80,10 @@ fn run_lanes(mut programs: BTreeMap<String, PathBuf>) -> Result<()> {
     // `--quiet` also keeps its ignored tests out of the list below.
     unprivileged.args(["--quiet", "--config", &format!("target.'cfg(unix)'.runner='{UNPRIVILEGED_RUNNER}'")]);
 
+    let scenarios = compare::quick_replay(&target_dir().join("debug/nomadctl"));
+
     let lanes = vec![
-        vec![("tests of the binary", of_binary(&["--skip", DRILLS]))],
+        vec![("tests of the binary", of_binary(&["--skip", DRILLS])), ("scenarios", scenarios)],
         vec![("tests of the crates", of_crates), ("drills", of_binary(&[DRILLS]))],
         // Clippy comes when cargo has begun the tests of the crates.
         vec![

@@ -1,0 +1,83 @@
+//! The two programs under comparison, and the installation of those that Debian does not have.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context, Result};
+
+use crate::install::find_program;
+use crate::run::{cargo, stage, target_dir};
+
+/// Packages of conda-forge, each named after its program.
+const VERSIONS: [(&str, &str); 4] =
+    [("consul", "1.7.3"), ("nomad", "1.11.3"), ("traefik", "3.7.1"), ("vault", "2.0.1")];
+
+const INSTALLERS: [&str; 3] = ["micromamba", "mamba", "conda"];
+
+/// The program that a scenario calls `nomad`.
+#[derive(Debug)]
+pub(super) enum Program {
+    Nomad(PathBuf),
+    Nomadctl(PathBuf),
+}
+
+impl Program {
+    /// Finds or installs the real Nomad.
+    pub(super) fn nomad() -> Result<Self> {
+        locate("nomad").map(Self::Nomad)
+    }
+
+    /// Uses the given binary, or builds one.
+    pub(super) fn nomadctl(binary: Option<&str>) -> Result<Self> {
+        let Some(binary) = binary else {
+            stage("build", &mut cargo(&["build", "--quiet", "--package", "nomadctl"]))?;
+            return Ok(Self::Nomadctl(target_dir().join("debug/nomadctl")));
+        };
+        std::fs::canonicalize(binary).map(Self::Nomadctl).with_context(|| format!("cannot find {binary}"))
+    }
+
+    pub(super) fn name(&self) -> &'static str {
+        match self {
+            Self::Nomad(_) => "nomad",
+            Self::Nomadctl(_) => "nomadctl",
+        }
+    }
+
+    pub(super) fn path(&self) -> &Path {
+        let (Self::Nomad(path) | Self::Nomadctl(path)) = self;
+        path
+    }
+
+    /// Returns the first line that the `version` command prints.
+    pub(super) fn version(&self) -> Result<String> {
+        let output = Command::new("unshare").arg("--net").arg(self.path()).arg("version").output()?;
+        let version = String::from_utf8(output.stdout)?.lines().next().map(str::to_owned);
+        version.with_context(|| format!("{} prints no version", self.path().display()))
+    }
+}
+
+/// Finds a program on the `PATH`, or else installs its pinned version below `target`.
+pub(super) fn locate(name: &str) -> Result<PathBuf> {
+    if let Some(path) = find_program(name) {
+        // One of our packages installs `nomad` as a link to nomadctl.
+        let path = path.canonicalize()?;
+        if !path.ends_with("nomadctl") {
+            return Ok(path);
+        }
+    }
+
+    let pinned = VERSIONS.iter().find(|(package, _)| *package == name);
+    let (_, version) = pinned.with_context(|| format!("{name} has no pinned version"))?;
+    let prefix = target_dir().join(format!("conda/{name}-{version}"));
+    let path = prefix.join("bin").join(name);
+
+    if !path.exists() {
+        let installer = INSTALLERS.into_iter().find_map(find_program).with_context(|| {
+            format!("put {name} {version} on the PATH, or one of {} to install it", INSTALLERS.join(", "))
+        })?;
+        let mut install = Command::new(installer);
+        install.args(["create", "--yes", "--quiet", "--override-channels", "--channel", "conda-forge"]);
+        stage(name, install.arg("--prefix").arg(prefix).arg(format!("{name}=={version}")))?;
+    }
+    Ok(path)
+}
