@@ -30,10 +30,16 @@ remove_cgroups() {
 
 supervise() {
   mapfile -t cgroups < <(run_cgroups)
-  trap 'kill -KILL $(jobs -p) 2>/dev/null || true; remove_cgroups' EXIT
+  setpriv --pdeathsig KILL bash "$0" enter "${cgroups[@]}" &
+  local sandbox=$! status=0
 
-  bash "$0" enter "${cgroups[@]}" &
-  wait $!
+  # The first signal ends the run. Later ones must not interrupt the cleanup.
+  trap 'trap "" HUP INT TERM; kill -KILL $sandbox || true' HUP INT TERM
+  wait $sandbox || status=$?
+  trap '' HUP INT TERM
+
+  remove_cgroups
+  exit $status
 }
 
 # On cgroup v1, all Nomad clients of a host share their groups. A cgroup namespace keeps runs apart.

@@ -75,16 +75,19 @@ await_allocs() { await_api "job/$1/allocations" "map(select(.ClientStatus == \"$
 
 await_deployment() { await_api "job/$1/deployments" "any(.JobVersion == $2 and .Status == \"$3\")"; }
 
+scheduler_state() { api '{evaluations,allocations,deployments}?namespace=*' --no-globoff "$@"; }
+
+# Compares indexes rather than bodies, because Nomad writes maps in a random order.
 is_settled_for() {
   local previous=$_state now=${EPOCHREALTIME/./}
-  _state=$(api '{evaluations,allocations,deployments}?namespace=*' --no-globoff) || return 1
+  _state=$(scheduler_state --include | grep -i '^x-nomad-index:') || return 1
   [ "$_state" = "$previous" ] || _changed_at=$now
   ((now - _changed_at >= $1 * 1000000)) || return 1
 
-  jq -e --slurp '
+  scheduler_state | jq -e --slurp '
     (.[0] | all(.Status != "pending" or (.WaitUntil // "") > (now | todate))) and
     (.[1] | all(.ClientStatus != "pending" and (.ClientStatus != "running" or .DesiredStatus == "run")))
-  ' <<<"$_state"
+  '
 }
 
 settle() {
