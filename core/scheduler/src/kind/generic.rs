@@ -4,15 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::{
-    Alloc, ClientStatus, DeploymentId, Eval, InPlaceUpdate, Job, Name, NodeId, Outcome, PlacementRare,
-    StopReason,
+    Alloc, AllocMetric, ClientStatus, DeploymentId, Eval, InPlaceUpdate, Job, Name, NodeId, Outcome,
+    PlacementRare, StopReason,
 };
 use state::Snapshot;
 
 use super::stay::Stay;
 use crate::cluster::Cluster;
 use crate::options::Options;
-use crate::place::{Placer, Request, RuledOut};
+use crate::place::{Placed, Placer, Request, RuledOut};
 use crate::plan_builder::{Extras, PlanBuilder};
 use crate::reconcile::{
     Deployments, Followups, GroupOutcome, PendingPlacement, Scope, Stop, Taint, UnclaimedDisks, next_tracker,
@@ -168,7 +168,7 @@ impl Writer<'_, '_> {
                 canary: false,
                 job: Arc::clone(self.job),
             };
-            if self.place_one(outcome, &place) {
+            if self.place_one(outcome, &place, &mut Vec::new()) {
                 self.builder.stop(&Stop::new(Arc::clone(alloc), StopReason::Updating));
             } else {
                 self.placer.unstop(alloc);
@@ -178,8 +178,9 @@ impl Writer<'_, '_> {
 
     fn place(&mut self, outcome: &GroupOutcome) {
         self.placer.expect(outcome.place.len());
+        let mut surplus = outcome.surplus.clone();
         for place in &outcome.place {
-            let placed = self.place_one(outcome, place);
+            let placed = self.place_one(outcome, place, &mut surplus);
             let Some(previous) = &place.previous else { continue };
             if placed && place.stop_previous {
                 let over = previous.client_terminal();
@@ -191,8 +192,14 @@ impl Writer<'_, '_> {
         }
     }
 
-    /// Places one allocation; after a first failure the others of the group are only counted.
-    fn place_one(&mut self, outcome: &GroupOutcome, place: &PendingPlacement) -> bool {
+    /// Places one allocation; after a first failure the others of the group are only counted. A canary that finds no
+    /// room may take that of the `surplus`.
+    fn place_one(
+        &mut self,
+        outcome: &GroupOutcome,
+        place: &PendingPlacement,
+        surplus: &mut Vec<Arc<Alloc>>,
+    ) -> bool {
         let group = &*outcome.group;
         let at = place.job.group_position(group);
         let Some(at) = at.filter(|_| !self.builder.has_failed(group)) else {
@@ -200,7 +207,12 @@ impl Writer<'_, '_> {
             return false;
         };
         let mut request = request(self.snapshot, &place.job, at, place);
-        match self.placer.place(&place.job, at, &mut request) {
+        let mut result = self.placer.place(&place.job, at, &mut request);
+        if result.is_err() && place.canary && !surplus.is_empty() {
+            result = self.place_instead_of(&std::mem::take(surplus), at, &mut request);
+        }
+
+        match result {
             Ok(placed) => {
                 let extras = Extras { index: place.index, canary: place.canary, rare: self.rare(place) };
                 self.builder.place(&place.job, group, self.deployment_of(&place.job), placed, extras);
@@ -211,6 +223,33 @@ impl Writer<'_, '_> {
                 false
             }
         }
+    }
+
+    /// Tries a placement again without the `surplus`, which is stopped only if that helps.
+    fn place_instead_of(
+        &mut self,
+        surplus: &[Arc<Alloc>],
+        group: usize,
+        request: &mut Request,
+    ) -> Result<Placed, Box<AllocMetric>> {
+        for alloc in surplus {
+            self.placer.stop_for(alloc, StopReason::NotNeeded);
+        }
+        let result = self.placer.place(self.job, group, request);
+
+        // Their share of a quota becomes free only when they have ended.
+        let helps = result.as_ref().err().is_none_or(|metric| !metric.pass.quota_exhausted.is_empty());
+        for alloc in surplus {
+            if helps {
+                self.builder.stop(&Stop::new(Arc::clone(alloc), StopReason::NotNeeded));
+                let desired = self.builder.desired_of(&alloc.group);
+                desired.stop += 1;
+                desired.ignore = desired.ignore.saturating_sub(1);
+            } else {
+                self.placer.unstop_surplus(alloc);
+            }
+        }
+        result
     }
 
     /// The deployment that an allocation counts for: beside canaries, one of an earlier version counts for that one's.

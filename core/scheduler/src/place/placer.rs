@@ -176,6 +176,12 @@ impl<'a> Placer<'a> {
         }
     }
 
+    /// Like [`Self::unstop`], for a surplus allocation, which [`Self::stop_for`] left its share of the quota.
+    pub(crate) fn unstop_surplus(&mut self, alloc: &Alloc) {
+        self.quota.stop(alloc);
+        self.unstop(alloc);
+    }
+
     fn record(&mut self, alloc: &Alloc, row: Option<usize>, kind: ChangeKind) {
         let (node, group) = (alloc.node, alloc.group.clone());
         self.log.push(Change { node, row, group, kind, live: !alloc.is_terminal() });

@@ -17,8 +17,9 @@ use super::followup::Followups;
 use super::names::Names;
 use super::outcome::{GroupOutcome, Note, PendingPlacement, Stop};
 use super::place::{PlacementSources, version};
-use super::reschedule::{Sorted, sort, sort_disconnecting};
+use super::reschedule::{Sorted, is_held_back, sort, sort_disconnecting};
 use super::scope::Scope;
+use super::surplus;
 use super::taint::{Class, classify, replaces};
 
 /// The allocations of a group by what is done with them.
@@ -29,6 +30,12 @@ struct Kinds {
     lost: Vec<Arc<Alloc>>,
     now: Vec<Arc<Alloc>>,
     later: Vec<(Timestamp, Arc<Alloc>)>,
+}
+
+impl Kinds {
+    fn all(&self) -> impl Iterator<Item = &Arc<Alloc>> {
+        self.untainted.iter().chain(&self.migrate).chain(&self.now).chain(&self.lost)
+    }
 }
 
 /// The updates to the allocations that stay.
@@ -61,7 +68,7 @@ pub(crate) fn reconcile_group(
         stop_all(scope, &mut outcome, allocs);
         return outcome;
     };
-    let had_version = allocs.iter().any(|alloc| is_current(scope, alloc));
+    let had_version = allocs.iter().any(|alloc| scope.is_current(alloc));
     let mut state = deployment_state(scope, group);
     let stopping = allocs.iter().any(|alloc| stops_by_itself(scope, alloc));
     let mut allocs = remembered(scope, &mut outcome, allocs);
@@ -71,6 +78,7 @@ pub(crate) fn reconcile_group(
     note_later(&mut outcome, followups, std::mem::take(&mut kinds.later));
 
     let count = usize::try_from(group.count).unwrap_or(0);
+    let serving = surplus::serving_count(scope, group, &state, kinds.all(), can_stay).unwrap_or(count);
     let mut names = Names::new(u32::try_from(count).unwrap_or(u32::MAX), indexes(scope, &kinds));
     let canarying = state.desired_canaries > 0 && !state.promoted;
     let doubles = Excess {
@@ -79,25 +87,23 @@ pub(crate) fn reconcile_group(
         canaries: &canaries,
         canarying,
         rescheduled: rescheduled(scope, &kinds.now, canarying),
-        count,
+        count: serving,
     }
     .stop(scope, &mut outcome, &mut names);
     let updates = sort_updates(scope, group, &mut outcome, &kinds.untainted, &doubles, can_stay);
 
     let missing = missing_canaries(group, &state, &updates, &canaries);
     if missing > 0 {
-        state.desired_canaries =
-            update_of(group).map_or(0, |update| u32::try_from(update.canary).unwrap_or(0));
+        state.desired_canaries = update_of(group).map_or(0, |update| update.canary.try_into().unwrap_or(0));
         place_canaries(scope, &mut outcome, &mut names, &updates, &kinds.untainted, &canaries, missing);
+        outcome.surplus = surplus::beyond(count, &updates.destructive);
     }
     let canarying = state.desired_canaries > 0 && !state.promoted;
     let limit = limit(scope, group, &kinds, &updates, canarying, count);
-    let settled = |alloc: &&Arc<Alloc>| !(canarying && canaries.contains(&alloc.id));
-    let existing = kinds.untainted.iter().filter(settled).chain(&kinds.migrate).map(|alloc| alloc.index);
-    let existing = existing.collect();
-    let wanted = PlacementSources { count, existing, reschedule: &kinds.now, lost: &kinds.lost, canarying };
-    let place =
-        if delayed { Vec::new() } else { wanted.placements(scope, &outcome.group.clone(), &mut names) };
+    let existing = settled(&kinds, &canaries, canarying);
+    let (reschedule, lost) = (&kinds.now, &kinds.lost);
+    let wanted = PlacementSources { count, serving, existing, reschedule, lost, canarying };
+    let place = if delayed { Vec::new() } else { wanted.placements(scope, &group.name, &mut names) };
     let ready = !scope.paused() && !scope.failed() && !canarying;
     let left = limit.saturating_sub(if ready { place.len() } else { 0 });
     take_placements(scope, &mut outcome, place, ready);
@@ -105,7 +111,7 @@ pub(crate) fn reconcile_group(
     let mut bearers = Bearers::new(if delayed { 0 } else { count }, planned(&kinds, &outcome), doubles);
     destroy(&mut outcome, &updates, if ready { left } else { 0 }, &mut bearers);
     migrate(scope, &mut outcome, &kinds.migrate, canarying, &mut bearers);
-    truncate(&mut outcome, count);
+    truncate(&mut outcome, serving);
 
     let replaced = updates.replaced();
     outcome.desired.in_place_update += updates.in_place.len() as u64;
@@ -123,15 +129,11 @@ fn update_of(group: &TaskGroup) -> Option<&Update> {
     group.update.as_ref().filter(|update| update.max_parallel > 0)
 }
 
-fn is_current(scope: &Scope<'_>, alloc: &Alloc) -> bool {
-    alloc.job.version == scope.job.version && alloc.job.create_index == scope.job.create_index
-}
-
 /// The allocations that count. What an older version of a batch job ran is ignored.
 fn remembered(scope: &Scope<'_>, outcome: &mut GroupOutcome, allocs: Vec<Arc<Alloc>>) -> Vec<Arc<Alloc>> {
     let allocs = allocs.into_iter().filter(|alloc| is_remembered(scope, alloc));
     let (old, kept): (Vec<_>, Vec<_>) =
-        allocs.partition(|alloc| scope.batch && alloc.is_terminal() && !is_current(scope, alloc));
+        allocs.partition(|alloc| scope.batch && alloc.is_terminal() && !scope.is_current(alloc));
     outcome.desired.ignore += old.len() as u64;
     kept
 }
@@ -279,6 +281,12 @@ fn indexes(scope: &Scope<'_>, kinds: &Kinds) -> impl Iterator<Item = u32> {
     kinds.untainted.iter().chain(&kinds.migrate).chain(&kinds.now).chain(lost).map(|alloc| alloc.index)
 }
 
+/// The numbers of what stays or moves, without canaries that await their promotion.
+fn settled(kinds: &Kinds, canaries: &BTreeSet<AllocId>, canarying: bool) -> Vec<u32> {
+    let staying = kinds.untainted.iter().filter(|alloc| !(canarying && canaries.contains(&alloc.id)));
+    staying.chain(&kinds.migrate).map(|alloc| alloc.index).collect()
+}
+
 /// The numbers of what stays, moves or is placed.
 fn planned(kinds: &Kinds, outcome: &GroupOutcome) -> impl Iterator<Item = u32> {
     let placed = outcome.place.iter().map(|place| place.index);
@@ -386,13 +394,13 @@ fn limit(
 }
 
 /// Takes placements into the plan: all when the deployment allows it, else only what an older version lacks, what replaces
-/// lost ones and what failed outside of the failed deployment.
+/// lost ones and failed ones that are not held back.
 fn take_placements(scope: &Scope<'_>, outcome: &mut GroupOutcome, place: Vec<PendingPlacement>, ready: bool) {
     for place in place {
         let previous = place.previous.as_ref();
-        let of_failed = previous.is_some_and(|alloc| is_of_failed_deployment(scope, alloc));
+        let held_back = previous.is_some_and(|alloc| is_held_back(scope, alloc));
         let of_older = previous.is_none() && place.job.version < scope.job.version;
-        if !(ready || place.lost || of_older || (place.reschedule && !of_failed)) {
+        if !(ready || place.lost || of_older || (place.reschedule && !held_back)) {
             continue;
         }
         outcome.desired.place += 1;
@@ -401,14 +409,9 @@ fn take_placements(scope: &Scope<'_>, outcome: &mut GroupOutcome, place: Vec<Pen
     }
 }
 
-fn is_of_failed_deployment(scope: &Scope<'_>, alloc: &Alloc) -> bool {
-    scope.failed() && scope.deployment.as_ref().is_some_and(|failed| alloc.deployment == failed.id)
-}
-
 /// Counts the failed ones whose replacements are placed at once and take a place in the count.
 fn rescheduled(scope: &Scope<'_>, due: &[Arc<Alloc>], canarying: bool) -> usize {
-    let is_left_out =
-        |alloc: &Alloc| (canarying && alloc.is_canary()) || is_of_failed_deployment(scope, alloc);
+    let is_left_out = |alloc: &Alloc| (canarying && alloc.is_canary()) || is_held_back(scope, alloc);
     due.iter().filter(|alloc| !is_left_out(alloc)).count()
 }
 

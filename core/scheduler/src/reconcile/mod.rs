@@ -17,6 +17,7 @@ mod place;
 mod reschedule;
 mod scope;
 mod sticky;
+mod surplus;
 mod taint;
 
 pub(crate) use delay::next_tracker;

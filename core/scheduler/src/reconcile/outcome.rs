@@ -61,6 +61,8 @@ pub(crate) struct GroupOutcome {
     /// Replaced one by one: stopped when their replacement, which gets this number, finds a node.
     pub(crate) destructive: Vec<(u32, Arc<Alloc>)>,
     pub(crate) in_place: Vec<Arc<Alloc>>,
+    /// Old allocations beyond a lowered count. They run until the promotion, unless a canary needs their room.
+    pub(crate) surplus: Vec<Arc<Alloc>>,
     pub(crate) notes: Vec<Note>,
     pub(crate) desired: DesiredUpdates,
     /// Nothing is left to do, as far as a deployment is concerned.
@@ -77,6 +79,7 @@ impl GroupOutcome {
             place: Vec::new(),
             destructive: Vec::new(),
             in_place: Vec::new(),
+            surplus: Vec::new(),
             notes: Vec::new(),
             desired: DesiredUpdates::default(),
             complete: false,

@@ -14,6 +14,8 @@ use super::taint::{Taint, taint};
 /// The sources of the allocations to place.
 pub(super) struct PlacementSources<'a> {
     pub(super) count: usize,
+    /// The count up to which lost ones are replaced; higher while a scale-down waits for canaries.
+    pub(super) serving: usize,
     /// Numbers of the allocations that stay or move, canaries that are not counted left out.
     pub(super) existing: Vec<u32>,
     pub(super) reschedule: &'a [Arc<Alloc>],
@@ -33,18 +35,20 @@ impl PlacementSources<'_> {
             self.reschedule.iter().map(|alloc| self.replacing(scope, group, alloc, false)).collect();
         let existing = self.existing.len() + self.reschedule.len();
         let lost = self.lost.iter().filter(|alloc| !has_heir(scope, alloc));
-        let lost = lost.take(self.count.saturating_sub(existing));
+        let lost = lost.take(self.serving.saturating_sub(existing));
         place.extend(lost.map(|alloc| self.replacing(scope, group, alloc, true)));
         self.rename_doubles(&mut place, names);
         let job = version(scope, group, None, self.canarying);
         let older = job.version < scope.job.version;
         // Beside canaries an older version gets back what it wanted itself; the rest comes with the promotion.
         let of_older = || job.group(group).and_then(|group| usize::try_from(group.count).ok()).unwrap_or(0);
-        let wanted = if older { self.count.min(of_older()) } else { self.count };
+        // A surplus that made room for canaries comes back once they have failed.
+        let ceiling = if scope.failed() { self.serving } else { self.count };
+        let wanted = if older { ceiling.min(of_older()) } else { self.count };
         let missing = wanted.saturating_sub(self.existing.len() + place.len());
         let taken = self.existing.iter().copied().chain(place.iter().map(|place| place.index));
         let indexes = if older {
-            Names::new(u32::try_from(self.count).unwrap_or(u32::MAX), taken).next(missing)
+            Names::new(u32::try_from(ceiling).unwrap_or(u32::MAX), taken).next(missing)
         } else {
             names.next(missing)
         };
@@ -68,7 +72,7 @@ impl PlacementSources<'_> {
         let doubles: Vec<&mut PendingPlacement> =
             counted.filter_map(|place| (!taken.insert(place.index)).then_some(place)).collect();
         for place in doubles {
-            let free = (0..).take(self.count).find(|index| !taken.contains(index));
+            let free = (0..).take(self.serving).find(|index| !taken.contains(index));
             place.index = free.unwrap_or(place.index);
             taken.insert(place.index);
             names.take(place.index);

@@ -97,6 +97,16 @@ fn is_deployed(scope: &Scope<'_>, alloc: &Alloc) -> bool {
     own.is_some_and(|deployment| deployment.status.is_active())
 }
 
+/// Whether a failed deployment keeps an allocation from being replaced. One that was healthy has shown that its version
+/// can run, and an operator may force any other.
+pub(super) fn is_held_back(scope: &Scope<'_>, alloc: &Alloc) -> bool {
+    let belongs = scope.deployment.as_ref().is_some_and(|deployment| deployment.id == alloc.deployment);
+    let was_healthy = alloc.health.is_some_and(|health| health.healthy == Some(true));
+    let is_forced = alloc.transition().force_reschedule == Some(true);
+
+    scope.failed() && belongs && !was_healthy && !is_forced
+}
+
 fn last_attempt_failed(alloc: &Alloc) -> bool {
     alloc.reschedule().is_some_and(|tracker| tracker.last_failed)
 }

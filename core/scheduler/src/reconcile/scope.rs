@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::{Deployment, DeploymentStatus, Eval, Job, Timestamp};
+use model::{Alloc, Deployment, DeploymentStatus, Eval, Job, Timestamp};
 use state::State;
 
 /// One job in one evaluation.
@@ -20,6 +20,11 @@ pub(crate) struct Scope<'a> {
 }
 
 impl Scope<'_> {
+    /// Whether an allocation has the job's current version.
+    pub(crate) fn is_current(&self, alloc: &Alloc) -> bool {
+        alloc.job.version == self.job.version && alloc.job.create_index == self.job.create_index
+    }
+
     /// Whether the deployment waits for somebody.
     pub(crate) fn paused(&self) -> bool {
         self.deployment.as_ref().is_some_and(|deployment| {

@@ -322,3 +322,27 @@ fn an_unhealthy_one_that_runs_on_stops_once_its_replacement_has_a_place() {
     // A failed release stays as it is.
     check(&world("failed", ""), &expect![""]);
 }
+
+#[test]
+fn a_failed_deployment_holds_back_only_what_was_never_healthy_and_is_not_forced() {
+    let world = |marks: &str| {
+        format!(
+            r#"
+            now 1000
+            node a
+            job web service {{"Group": {{"Update": {{"MaxParallel": 1}}, "ReschedulePolicy": {{"Unlimited": true, "Delay": 5000000000, "DelayFunction": "constant"}}}}}}
+            alloc web 0 a failed ended=990 deployment=1 {marks}
+            deployment web 1 {{"Status": "failed", "DesiredTotal": 1, "Placed": 1}}
+            eval web alloc-failure
+            "#
+        )
+    };
+    let replaced = expect![[r#"
+        place g[0] on a after web/0 moved@1000+5
+        stop web/0 ""
+    "#]];
+
+    check(&world("unhealthy"), &expect![""]);
+    check(&world("unhealthy force"), &replaced);
+    check(&world("healthy"), &replaced);
+}

@@ -1,0 +1,44 @@
+//! Deferred scale-down: a version that lowers the count stops nothing until its canaries are promoted.
+
+use std::sync::Arc;
+
+use model::{Alloc, ClientStatus, DeploymentGroup, TaskGroup};
+
+use super::difference::needs_replacement;
+use super::scope::Scope;
+
+/// Returns the count of the version that still serves, if it is higher than the new one and canaries come first.
+pub(super) fn serving_count<'a>(
+    scope: &Scope<'_>,
+    group: &TaskGroup,
+    state: &DeploymentGroup,
+    allocs: impl Iterator<Item = &'a Arc<Alloc>>,
+    can_stay: &mut dyn FnMut(&Alloc, &TaskGroup) -> bool,
+) -> Option<usize> {
+    let has_canaries =
+        group.update.as_ref().is_some_and(|update| update.max_parallel > 0 && update.canary > 0);
+    if scope.batch || !has_canaries || state.promoted {
+        return None;
+    }
+
+    let (current, older): (Vec<_>, Vec<_>) = allocs.partition(|alloc| scope.is_current(alloc));
+    let serving = older.iter().max_by_key(|alloc| alloc.job.job_modify_index)?.task_group()?;
+    if serving.count <= group.count {
+        return None;
+    }
+
+    // Without a replacement among those that remain, this is plain scaling.
+    let mut remaining = older.iter().filter(|alloc| i64::from(alloc.index) < group.count);
+    let is_replaced = |alloc: &&Arc<Alloc>| {
+        needs_replacement(&alloc.job, scope.job, &group.name) || !can_stay(alloc, group)
+    };
+    let is_new = scope.deployment.is_none() && current.is_empty();
+    let awaits_canaries = state.desired_canaries > 0 || (is_new && remaining.any(is_replaced));
+
+    usize::try_from(serving.count).ok().filter(|_| awaits_canaries)
+}
+
+/// Returns the running allocations beyond `count`, given the outdated ones in the order of their indexes.
+pub(super) fn beyond(count: usize, outdated: &[Arc<Alloc>]) -> Vec<Arc<Alloc>> {
+    outdated.iter().filter(|alloc| alloc.client == ClientStatus::Running).skip(count).cloned().collect()
+}
