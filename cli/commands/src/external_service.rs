@@ -4,7 +4,7 @@
 
 use std::path::PathBuf;
 
-use api::{Address, ApiError, Body, Client, ClientConfig, Method, Query, Request, TlsFiles};
+use api::{Address, ApiError, Body, Client, ClientConfig, Method, Query, Request, Response, TlsFiles};
 use frontend::{CommandError, Environment};
 use serde_json::Value;
 
@@ -97,7 +97,24 @@ impl ExternalService {
         let body = if body.is_null() { Body::Empty } else { Body::Json(body) };
         let headers = self.headers.clone();
         let request = Request { body, headers, ..Request::new(method, path, Query::default()) };
-        Ok(self.client.json::<Value>(request).await?.value)
+
+        let mut response = self.client.send(request.clone()).await?;
+        if let Some(address) = self.active_server(&response) {
+            let client = Client::new(ClientConfig { address, ..self.client.config().clone() })?;
+            response = client.send(request).await?;
+        }
+        Ok(response.json::<Value>().await?.value)
+    }
+
+    /// Returns the server to which a standby redirects, unless the token would lose the protection of TLS.
+    fn active_server(&self, response: &Response) -> Option<Address> {
+        let location = response.headers.get("location").filter(|_| response.status == 307)?;
+        let (origin, _) = location.to_str().ok()?.split_once("/v1/")?;
+
+        let needs_tls = matches!(self.client.config().address, Address::Tcp { tls: true, .. });
+        Address::parse(origin)
+            .ok()
+            .filter(|address| matches!(address, Address::Tcp { tls, .. } if *tls || !needs_tls))
     }
 
     /// Reads something; none when it is not there.

@@ -1,5 +1,6 @@
 //! `setup` against a Consul and a Vault of tables.
 
+use connector::fixture::{Certificates, Mock, Security};
 use frontend::Environment;
 
 use crate::agent::Agent;
@@ -100,5 +101,31 @@ fn the_check_points_out_a_role_that_mixes_namespaces() {
         ]);
         let ran = setup(&["vault", "-check", "-address", &both.address], &both);
         assert!(ran.out.contains(&format!("{mark} role ")), "{}{}", ran.out, ran.err);
+    }
+}
+
+#[test]
+fn the_redirect_of_a_standby_is_followed_unless_it_drops_tls() {
+    let certificates = Certificates::generate();
+    for (scheme, security, expected) in
+        [("http", Security::Plain, (0, 1)), ("https", Security::Tls(&certificates), (1, 0))]
+    {
+        let active = Agent::start(&[
+            ("GET /v1/sys/auth", 200, r#"{"data":{"jwt-nomad/":{"accessor":"auth_jwt_7"}}}"#),
+            ("DELETE /v1/sys/auth/jwt-nomad", 204, ""),
+        ]);
+        let origin = active.address.clone();
+        let standby = Mock::server(security, move |request| {
+            let path = request.split(' ').nth(1).unwrap();
+            format!(
+                "HTTP/1.1 307 Standby\r\nlocation: {origin}{path}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n"
+            )
+        });
+
+        let (address, ca) = (format!("{scheme}://{}", standby.address), certificates.path("ca.pem"));
+        let env = Environment::of([("VAULT_ADDR", address.as_str()), ("VAULT_CACERT", ca.as_str())]);
+        let ran = run_with(&["setup", "vault", "-destroy", "-y"], env, "");
+        assert_eq!((ran.code, written(&active).len()), expected, "{}", ran.err);
+        assert_eq!(ran.err.contains("307"), scheme == "https", "{}", ran.err);
     }
 }

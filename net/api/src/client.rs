@@ -26,6 +26,8 @@ use crate::{ApiError, LeaderlessReads, Reply};
 pub(crate) const MAX_BODY: usize = 256 << 20;
 /// Longest text of an error that is kept, in bytes.
 const MAX_ERROR: usize = 64 << 10;
+/// The time limit for requests that wait for a storage plugin. They may make several calls of two minutes each.
+const STORAGE_TIMEOUT: Duration = Duration::from_mins(15);
 
 /// The settings for reaching an agent, and the caller's credentials.
 #[derive(Clone, Debug)]
@@ -159,6 +161,12 @@ impl Client {
         let mut config = (*self.config).clone();
         config.region = region.map(str::to_owned).or(config.region);
         config.namespace = namespace.map(str::to_owned).or(config.namespace);
+        Client { config: Arc::new(config), transport: self.transport.clone() }
+    }
+
+    /// Returns the same client with enough time for a storage plugin to do its work.
+    pub(crate) fn for_storage(&self) -> Client {
+        let config = ClientConfig { timeout: STORAGE_TIMEOUT, ..(*self.config).clone() };
         Client { config: Arc::new(config), transport: self.transport.clone() }
     }
 
@@ -297,6 +305,11 @@ impl Response {
         let status = self.status;
         let text = self.collect(MAX_ERROR).await?;
         Err(ApiError::Status { status, text: String::from_utf8_lossy(&text).trim().to_owned() })
+    }
+
+    /// Decodes the body; another status than 2xx is an error.
+    pub async fn json<T: DeserializeOwned>(self) -> Result<Reply<T>, ApiError> {
+        RawReply::read(self).await?.decode()
     }
 
     /// Returns the next piece of the body; `None` at its end.
