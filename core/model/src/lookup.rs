@@ -8,7 +8,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{AllocId, Name};
+use crate::{AllocId, Name, Timestamp};
 
 /// Questions of one [`LookUp`].
 pub const MAX_QUESTIONS: usize = 1_024;
@@ -53,6 +53,22 @@ pub struct Findings {
     pub index: u64,
     /// One for each question, in their order.
     pub answers: Vec<Finding>,
+    /// One for each variable that the answers hold or list, in their order. Servers up to 0.2 send none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub revisions: Vec<VariableRevision>,
+}
+
+/// The creation and the last change of a variable.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VariableRevision {
+    /// The index that created it.
+    pub create_index: u64,
+    /// The index that last changed it.
+    pub modify_index: u64,
+    /// The time of its creation.
+    pub create_time: Timestamp,
+    /// The time of its last change.
+    pub modify_time: Timestamp,
 }
 
 /// The answer to a [`Question`].
@@ -97,7 +113,7 @@ pub struct FoundService {
     pub job: Name,
     /// Its allocation.
     pub alloc: AllocId,
-    /// Name of its node.
+    /// Id of its node; its name from servers up to 0.2.
     pub node: Name,
     /// Datacenter of its node.
     pub datacenter: Name,

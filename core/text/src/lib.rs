@@ -6,7 +6,9 @@
 
 mod boolean;
 mod causes;
+mod go_regex;
 mod nearest;
+mod path;
 mod percent;
 mod query;
 mod wildcard;
@@ -14,7 +16,9 @@ mod wrap;
 
 pub use boolean::parse_bool;
 pub use causes::with_causes;
+pub use go_regex::translate_go_regex;
 pub use nearest::nearest_name;
+pub use path::{base_name, clean_path, dir_name};
 pub use percent::{percent_decode, percent_encode};
 pub use query::query_pairs;
 pub use wildcard::matches_wildcard;

@@ -10,13 +10,17 @@ use std::sync::Arc;
 use gotmpl::Value;
 use parking_lot::Mutex;
 
-use crate::need::{NamespacedName, VariableName};
+use crate::go_maps::Entries;
+use crate::need::VariableMetadata;
+use crate::scalars::Scalar;
+use crate::template::World;
 
 /// The type information for the values of one rendering.
 #[derive(Default)]
 pub(crate) struct Kinds {
     kinds: Mutex<BTreeMap<usize, Kind>>,
-    variables: Mutex<BTreeMap<NamespacedName, Value>>,
+    /// Items by namespace and path.
+    variables: Mutex<BTreeMap<(String, String), Value>>,
     /// Metadata by namespace and path.
     metadata: Mutex<BTreeMap<(String, String), Value>>,
 }
@@ -32,49 +36,44 @@ impl Kinds {
     /// Returns the items of a variable, made once.
     pub(crate) fn variable(
         &self,
-        place: &NamespacedName,
-        namespace: &str,
+        world: &World,
+        variable: &VariableMetadata,
         items: &BTreeMap<String, String>,
     ) -> Value {
         let mut variables = self.variables.lock();
-        let made = variables.entry(place.clone()).or_insert_with(|| {
-            let name = VariableName { namespace: namespace.to_owned(), path: place.name.clone() };
-            let metadata = self.metadata(&name);
-            let items: BTreeMap<Arc<str>, Value> = items
-                .iter()
-                .map(|(key, value)| (key.as_str().into(), Value::String(value.as_str().into())))
-                .collect();
-            let all = Value::Map(Arc::new(items.clone()));
-            let parent = [
-                ("Namespace", Value::String(namespace.into())),
-                ("Path", Value::String(place.name.as_str().into())),
-                ("Items", all.clone()),
-                ("Metadata", metadata.clone()),
-            ];
-            let parent = Value::Map(Arc::new(parent.map(|(key, value)| (key.into(), value)).into()));
-            for (key, item) in items {
-                let own = vec![
-                    ("Key", Value::String(key)),
-                    ("Value", item.clone()),
-                    ("Metadata", metadata.clone()),
-                    ("Parent", parent.clone()),
-                ];
-                self.add(item, own, None);
-            }
-            self.add(all.clone(), vec![("Metadata", metadata), ("Parent", parent)], None);
-            all
-        });
+        let made =
+            variables.entry((variable.namespace.clone(), variable.path.clone())).or_insert_with(|| {
+                let metadata = self.metadata(world, variable);
+                let items: Entries = items
+                    .iter()
+                    .map(|(key, value)| (key.as_str().into(), Value::String(value.as_str().into())))
+                    .collect();
+                let all = world.maps.typed(items.clone(), Value::String("".into()));
+                let fields = metadata_fields(world, variable).into_iter().chain([("Items", all.clone())]);
+                let parent = world.records.structure(fields);
+                self.add(parent.clone(), vec![("Metadata", metadata.clone())], None);
+
+                for (key, item) in items {
+                    let own = vec![
+                        ("Key", Value::String(key)),
+                        ("Value", item.clone()),
+                        ("Metadata", metadata.clone()),
+                        ("Parent", parent.clone()),
+                    ];
+                    self.add(item, own, None);
+                }
+                self.add(all.clone(), vec![("Metadata", metadata), ("Parent", parent)], None);
+                all
+            });
         made.clone()
     }
 
     /// Returns what is known of a variable besides its items.
-    pub(crate) fn metadata(&self, variable: &VariableName) -> Value {
+    pub(crate) fn metadata(&self, world: &World, variable: &VariableMetadata) -> Value {
         let mut known = self.metadata.lock();
         let made = known.entry((variable.namespace.clone(), variable.path.clone())).or_insert_with(|| {
-            let text = |text: &str| Value::String(text.into());
-            let entries = [("Namespace", text(&variable.namespace)), ("Path", text(&variable.path))];
-            let value = Value::Map(Arc::new(entries.map(|(key, value)| (key.into(), value)).into()));
-            self.add(value.clone(), Vec::new(), Some(text(&variable.path)));
+            let value = world.records.structure(metadata_fields(world, variable));
+            self.add(value.clone(), Vec::new(), Some(Value::String(variable.path.as_str().into())));
             value
         });
         made.clone()
@@ -87,32 +86,35 @@ impl Kinds {
         fields.iter().find(|(own, _)| *own == name).map(|(_, field)| field.clone())
     }
 
-    /// Returns what the value gives for a key that it does not have: items of variables are texts, and a missing one is
-    /// empty.
-    pub(crate) fn missing(&self, value: &Value) -> Option<Value> {
-        let kinds = self.kinds.lock();
-        let is_items = matches!(value, Value::Map(_)) && !kinds.get(&place_of(value)?)?.fields.is_empty();
-        is_items.then(|| Value::String("".into()))
+    /// Returns what is printed in the place of a value.
+    pub(crate) fn shown(&self, value: &Value) -> Option<Value> {
+        self.kinds.lock().get(&place_of(value)?)?.shown.clone()
     }
 
-    /// Returns what a value prints as.
-    pub(crate) fn shown(&self, value: &Value) -> Value {
-        let kinds = self.kinds.lock();
-        let kind = place_of(value).and_then(|place| kinds.get(&place));
-        kind.and_then(|kind| kind.shown.as_ref()).unwrap_or(value).clone()
-    }
-
-    fn add(&self, value: Value, fields: Vec<(&'static str, Value)>, shown: Option<Value>) {
+    /// Gives a value fields that encoders do not see, or something else to print.
+    pub(crate) fn add(&self, value: Value, fields: Vec<(&'static str, Value)>, shown: Option<Value>) {
         if let Some(place) = place_of(&value) {
             self.kinds.lock().insert(place, Kind { _value: value, fields, shown });
         }
     }
 }
 
+fn metadata_fields(world: &World, variable: &VariableMetadata) -> [(&'static str, Value); 6] {
+    [
+        ("Namespace", Value::String(variable.namespace.as_str().into())),
+        ("Path", Value::String(variable.path.as_str().into())),
+        ("CreateIndex", Value::Uint(variable.create_index)),
+        ("ModifyIndex", Value::Uint(variable.modify_index)),
+        ("CreateTime", world.scalars.add(Scalar::UnixNanos(variable.create_time))),
+        ("ModifyTime", world.scalars.add(Scalar::UnixNanos(variable.modify_time))),
+    ]
+}
+
 pub(crate) fn place_of(value: &Value) -> Option<usize> {
     match value {
         Value::String(text) => Some(Arc::as_ptr(text).cast::<u8>().addr()),
         Value::Map(entries) => Some(Arc::as_ptr(entries).addr()),
+        Value::List(items) => Some(Arc::as_ptr(items).cast::<Value>().addr()),
         _ => None,
     }
 }

@@ -11,8 +11,11 @@
 #![warn(missing_docs)]
 
 mod binary;
+mod builtins;
 mod format;
+mod function_names;
 mod functions;
+mod go_maps;
 mod go_time;
 mod kinds;
 mod limits;
@@ -21,16 +24,19 @@ mod need;
 mod process;
 mod query;
 mod records;
+mod scalars;
 mod sprig;
+mod syntax;
 mod template;
 #[cfg(test)]
 mod tests;
 
 pub use binary::{from_bytes, to_bytes};
 pub use format::{FormatError, format};
+pub use function_names::FunctionSupport;
 pub use go_time::go_time;
 pub use limits::Limit;
-pub use need::{Instance, NamespacedName, Need, NeedValue, ServiceName, VariableName};
+pub use need::{Instance, NamespacedName, Need, NeedValue, ServiceName, VariableMetadata};
 pub use process::{ProcessError, Renderer, Replies, SUBCOMMAND, main};
 pub use query::{ConsulEndpoint, ConsulQuery, VaultOperation, VaultQuery};
 pub use template::{Inputs, RenderError, Rendered, Template, render};

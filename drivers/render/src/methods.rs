@@ -11,9 +11,8 @@ use gotmpl::parse::{ActionNode, CommandNode, Expr, ListNode, Node, Number, PipeN
 use gotmpl::{TemplateError, Value};
 
 use crate::records::Shape;
+use crate::sprig::{Arguments, Function};
 use crate::template::World;
-
-type Function = fn(&World, &[Value]) -> Result<Value, TemplateError>;
 
 // Functions that no template can name.
 const CALL: &str = "a method";
@@ -22,25 +21,41 @@ const SHOWN: &str = "what is shown";
 const LINE: &str = "the line";
 
 /// The functions into which member accesses are rewritten.
-pub(crate) const FUNCTIONS: [(&str, Function); 4] = [
-    (CALL, |world, values| match values {
-        [value, Value::String(name), args @ ..] => member(world, value, name, args),
-        _ => Ok(Value::Nil),
+pub(crate) const FUNCTIONS: &[(&str, Function)] = &[
+    (CALL, |of| Ok(of.world.maps.refresh(member(of.world, of.value(0)?, &of.text(1)?, of.rest(2))?))),
+    (FIELDS, |of| {
+        let mut names = of.rest(1).iter().filter_map(Value::as_str);
+        let value =
+            names.try_fold(of.value(0)?.clone(), |value, name| member(of.world, &value, name, &[]))?;
+        Ok(of.world.maps.refresh(value))
     }),
-    (FIELDS, |world, values| {
-        let (value, names) = values.split_first().unwrap_or((&Value::Nil, &[]));
-        names.iter().try_fold(value.clone(), |value, name| member(world, &value, &name.to_string(), &[]))
-    }),
-    (SHOWN, |world, values| Ok(world.kinds.shown(values.first().unwrap_or(&Value::Nil)))),
-    (LINE, |world, values| {
-        let line = values.first().and_then(Value::as_int).and_then(|line| usize::try_from(line).ok());
-        world.line.store(line.unwrap_or(0), Ordering::Relaxed);
+    (SHOWN, |of| Ok(of.world.shown(of.value(0)?))),
+    (LINE, |of| {
+        let line = of.value(0)?.as_int().and_then(|line| usize::try_from(line).ok());
+        of.world.line.store(line.unwrap_or(0), Ordering::Relaxed);
         Ok(Value::Nil)
     }),
 ];
 
 /// Methods that take arguments.
-const METHODS: [&str; 8] = ["Contains", "Get", "Key", "MapSet", "MapSetX", "MapValues", "Set", "SetX"];
+const METHODS: [&str; 16] = [
+    "AddDate",
+    "After",
+    "Before",
+    "Compare",
+    "Contains",
+    "Equal",
+    "Format",
+    "Get",
+    "GreaterThan",
+    "Key",
+    "LessThan",
+    "MapSet",
+    "MapSetX",
+    "MapValues",
+    "Set",
+    "SetX",
+];
 
 /// Replaces fields and methods in everything below a node.
 pub(crate) fn rewrite(list: &mut ListNode) {
@@ -120,6 +135,7 @@ fn names(expr: &Expr) -> Option<(Pos, &[SmolStr])> {
         Expr::Field(pos, names) | Expr::Variable(pos, _, names) | Expr::Chain(pos, _, names) => {
             Some((*pos, names))
         }
+        Expr::Dot(pos) => Some((*pos, &[])),
         _ => None,
     }
 }
@@ -142,7 +158,8 @@ fn expression(expr: &mut Expr) {
         Expr::Chain(_, inner, _) => expression(inner),
         _ => {}
     }
-    let Some((pos, all)) = names(expr).filter(|(_, all)| !all.is_empty()) else { return };
+    // A bare dot or variable becomes a call too: it may hold a map that has changed since.
+    let Some((pos, all)) = names(expr) else { return };
     let mut args = vec![Expr::Identifier(pos, FIELDS.into()), with_names(expr, &[])];
     args.extend(all.iter().map(|name| Expr::String(pos, name.as_str().into())));
     let commands = vec![CommandNode { pos, args }];
@@ -155,7 +172,7 @@ pub(crate) const SCRATCH: &str = "\u{0}scratch";
 /// Returns a field of a value, or calls a method.
 fn member(world: &World, value: &Value, name: &str, args: &[Value]) -> Result<Value, TemplateError> {
     if let Value::Map(entries) = value {
-        if let Some(own) = entries.get(name) {
+        if let Some(own) = world.maps.latest(entries).get(name) {
             return Ok(own.clone());
         }
         if entries.contains_key(SCRATCH) {
@@ -164,6 +181,11 @@ fn member(world: &World, value: &Value, name: &str, args: &[Value]) -> Result<Va
     }
     if let Some(field) = world.kinds.field(value, name) {
         return Ok(field);
+    }
+    if let Some(scalar) = world.scalars.get(value)
+        && let Some(result) = scalar.call(&Arguments { world, name, values: args })?
+    {
+        return Ok(result);
     }
     let no_field =
         |kind: &str| world.public(TemplateError::Exec(format!("can't evaluate field {name} in {kind}")));
@@ -187,7 +209,8 @@ fn member(world: &World, value: &Value, name: &str, args: &[Value]) -> Result<Va
         (Value::Map(_), _, []) if world.error_on_missing_key => {
             Err(TemplateError::MissingKey { key: name.to_owned() })
         }
-        (Value::Map(_), _, []) => Ok(world.missing_entry(value).unwrap_or(Value::Nil)),
+        (Value::Map(_), _, []) => Ok(world.maps.zero_value(value).unwrap_or(Value::Nil)),
+        (Value::String(text), "String", []) => Ok(Value::String(Arc::from(&**text))),
         // Of an item that is missing.
         (Value::String(text), "Value", []) if text.is_empty() => Ok(value.clone()),
         _ => Err(no_field(&format!("type {}", value.type_name()))),
@@ -210,6 +233,7 @@ fn scratch(world: &World, name: &str, args: &[Value]) -> Result<Value, TemplateE
             let Value::Map(map) = map else {
                 return Err(TemplateError::Exec(format!("scratch: {key:?} is not a map")));
             };
+            *map = world.maps.latest(map);
             let map = Arc::make_mut(map);
             if name == "MapSet" || !map.contains_key(inner) {
                 map.insert(Arc::clone(inner), value.clone());
@@ -217,7 +241,7 @@ fn scratch(world: &World, name: &str, args: &[Value]) -> Result<Value, TemplateE
         }
         ("MapValues", [Value::String(key)]) => {
             return Ok(match store.get(key) {
-                Some(Value::Map(map)) => Value::List(map.values().cloned().collect()),
+                Some(Value::Map(map)) => Value::List(world.maps.latest(map).values().cloned().collect()),
                 _ => Value::List(Arc::from([])),
             });
         }

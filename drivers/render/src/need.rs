@@ -94,10 +94,10 @@ pub enum NeedValue {
     Refused(String),
     /// The text of a file, or an address.
     Text(String),
-    /// The items of a variable.
-    Items(BTreeMap<String, String>),
+    /// A variable with its items.
+    Variable(VariableMetadata, BTreeMap<String, String>),
     /// Variables without their items.
-    Variables(Vec<VariableName>),
+    Variables(Vec<VariableMetadata>),
     /// Instances of a service.
     Service(Vec<Instance>),
     /// Services by name.
@@ -107,12 +107,20 @@ pub enum NeedValue {
 }
 
 /// A variable without its items.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct VariableName {
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VariableMetadata {
     /// Its namespace.
     pub namespace: String,
     /// Its path.
     pub path: String,
+    /// The index that created it.
+    pub create_index: u64,
+    /// The index that last changed it.
+    pub modify_index: u64,
+    /// The time of its creation, in Unix nanoseconds.
+    pub create_time: i64,
+    /// The time of its last change, in Unix nanoseconds.
+    pub modify_time: i64,
 }
 
 /// A service without its instances.

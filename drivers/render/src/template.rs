@@ -4,18 +4,23 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
-use gotmpl::parse::Parser;
-use gotmpl::{TemplateError, Value};
+use gotmpl::{FuncMap, TemplateError, Value};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
+use crate::builtins::{self, Builtins};
+use crate::go_maps::GoMaps;
 use crate::kinds::Kinds;
 use crate::limits::{Limit, MAX_LOOPS, MAX_MESSAGE, MAX_TEXT};
 use crate::need::{Need, NeedValue};
 use crate::query::{ConsulEndpoint, VaultOperation};
-use crate::records::{Records, Shape};
-use crate::sprig::Arguments;
-use crate::{functions, methods};
+use crate::records::Records;
+use crate::scalars::Scalars;
+use crate::sprig::{Arguments, bind};
+use crate::{functions, methods, syntax};
+
+/// The name of a template's own tree, beside those that it defines.
+pub(crate) const MAIN: &str = "template";
 
 /// A template.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,6 +89,7 @@ pub enum RenderError {
 }
 
 /// The state that the functions of one rendering share.
+#[derive(Default)]
 pub(crate) struct World {
     pub(crate) env: Arc<BTreeMap<String, String>>,
     answers: Arc<BTreeMap<Need, NeedValue>>,
@@ -91,6 +97,11 @@ pub(crate) struct World {
     pub(crate) scratch: Mutex<BTreeMap<Arc<str>, Value>>,
     pub(crate) kinds: Kinds,
     pub(crate) records: Records,
+    pub(crate) maps: GoMaps,
+    pub(crate) scalars: Scalars,
+    pub(crate) builtins: Builtins,
+    /// Whether this formats the output of a command, where fields may be null or unknown.
+    is_command: bool,
     pub(crate) destination: String,
     secret_variables: Arc<BTreeSet<String>>,
     /// Whether one of them was read.
@@ -110,6 +121,11 @@ struct Read {
 }
 
 impl World {
+    /// Makes the state for formatting the output of a command.
+    pub(crate) fn of_command(env: BTreeMap<String, String>) -> Self {
+        Self { env: Arc::new(env), is_command: true, ..Self::default() }
+    }
+
     /// Returns a variable of the environment.
     pub(crate) fn variable(&self, name: &str) -> Option<&str> {
         self.read_secret_variable.fetch_or(self.secret_variables.contains(name), Ordering::Relaxed);
@@ -163,10 +179,11 @@ impl World {
         error
     }
 
-    /// Returns what a map gives for a key that it lacks, if that is not nil.
-    pub(crate) fn missing_entry(&self, map: &Value) -> Option<Value> {
-        let of_strings = matches!(self.records.shape(map), Some(Shape::Strings { .. }));
-        if of_strings { Some(Value::String("".into())) } else { self.kinds.missing(map) }
+    /// Whether nil passes for an empty argument. It stands in for data that has not arrived, and the template has to run
+    /// on to name all that it needs.
+    pub(crate) fn tolerates_nil(&self) -> bool {
+        let read = self.read.lock();
+        self.is_command || !read.unknown.is_empty() || !read.missing.is_empty()
     }
 
     /// Remembers that something must be there.
@@ -183,16 +200,11 @@ pub fn render(template: &Template, inputs: &Inputs) -> Result<Rendered, RenderEr
     let world = Arc::new(World {
         env: Arc::clone(&inputs.env),
         answers: Arc::clone(&inputs.answers),
-        read: Mutex::default(),
-        scratch: Mutex::default(),
-        kinds: Kinds::default(),
-        records: Records::default(),
         destination: template.destination.clone(),
         secret_variables: Arc::clone(&inputs.secret_variables),
-        read_secret_variable: AtomicBool::new(false),
-        error_is_public: AtomicBool::new(false),
         error_on_missing_key: template.error_on_missing_key,
         line: AtomicUsize::new(1),
+        ..World::default()
     });
     let result = execute(template, &world, &inputs.denied);
     let read = std::mem::take(&mut *world.read.lock());
@@ -268,22 +280,34 @@ pub(crate) fn describe(error: &TemplateError) -> String {
 }
 
 fn execute(template: &Template, world: &Arc<World>, denied: &[String]) -> gotmpl::Result<String> {
-    let or =
-        |text: &str, otherwise: &str| if text.is_empty() { otherwise.to_owned() } else { text.to_owned() };
-    let (left, right) = (or(&template.left, "{{"), or(&template.right, "}}"));
-    let (mut main, mut defined) = Parser::new(&template.text, &left, &right)?.parse()?;
-    methods::rewrite(&mut main);
-    let mut engine = gotmpl::Template::new("template")
-        .max_range_iters(MAX_LOOPS)
-        .funcs(functions::all(world, denied))
-        .add_parse_tree("template", main);
-    for define in &mut defined {
-        methods::rewrite(&mut define.body);
-        engine = engine.add_parse_tree(&define.name, define.body.clone());
-    }
+    let engine = compile(template, world, functions::all(world, denied))?;
+    let no_data = Value::Map(Arc::default());
+    world.kinds.add(no_data.clone(), Vec::new(), Some(Value::Nil));
+
     let mut text = Bounded(String::new());
-    engine.execute_template_fmt(&mut text, "template", &Value::Map(Arc::default()))?;
+    engine.execute_template_fmt(&mut text, MAIN, &no_data)?;
     Ok(text.0)
+}
+
+/// Prepares a template to run as [`MAIN`].
+pub(crate) fn compile(
+    template: &Template,
+    world: &Arc<World>,
+    functions: FuncMap,
+) -> gotmpl::Result<gotmpl::Template> {
+    let (mut main, defined) = syntax::parse(template)?;
+    methods::rewrite(&mut main);
+
+    let mut engine = gotmpl::Template::new(MAIN)
+        .max_range_iters(MAX_LOOPS)
+        .funcs(functions)
+        .funcs(bind(world, "", &[builtins::FUNCTIONS, methods::FUNCTIONS]))
+        .add_parse_tree(MAIN, main);
+    for mut define in defined {
+        methods::rewrite(&mut define.body);
+        engine = engine.add_parse_tree(&define.name, define.body);
+    }
+    Ok(engine)
 }
 
 /// A text that takes no more than [`MAX_TEXT`].

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::{
     ConsulEndpoint, ConsulQuery, Inputs, Instance, NamespacedName, Need, NeedValue, ServiceName, Template,
-    VariableName, render,
+    VariableMetadata, VaultOperation, VaultQuery, render,
 };
 
 fn answers() -> BTreeMap<Need, NeedValue> {
@@ -17,14 +17,22 @@ fn answers() -> BTreeMap<Need, NeedValue> {
         namespace: "default".to_owned(),
         address: "10.0.0.1".to_owned(),
         port,
-        tags: vec!["blue".to_owned(), id.to_owned()],
+        tags: vec![id.to_owned(), "blue".to_owned()],
         job: "j".to_owned(),
         alloc: "a".to_owned(),
         node: "n".to_owned(),
         datacenter: "dc1".to_owned(),
     };
     let items = [("password", "<x>"), ("user", "u")].map(|(key, value)| (key.to_owned(), value.to_owned()));
-    let variable = VariableName { namespace: "default".to_owned(), path: "nomad/jobs/j".to_owned() };
+    let variable = |namespace: &str| VariableMetadata {
+        namespace: namespace.to_owned(),
+        path: "nomad/jobs/j".to_owned(),
+        create_index: 3,
+        modify_index: 4,
+        create_time: 0,
+        modify_time: 1_500_000_000,
+    };
+    let secret = VaultQuery { operation: VaultOperation::Read, path: "db".to_owned(), data: BTreeMap::new() };
     let own = |name: &str| NamespacedName { name: name.to_owned(), ..NamespacedName::default() };
     let prod = |name: &str| NamespacedName { namespace: "prod".to_owned(), name: name.to_owned() };
     let other = BTreeMap::from([("user".to_owned(), "p".to_owned())]);
@@ -39,16 +47,17 @@ fn answers() -> BTreeMap<Need, NeedValue> {
     };
     let keys = ["app/", "app/a", "app/db/port"].map(|key| json!({ "Key": key, "Value": "MQ==" }));
     BTreeMap::from([
+        (Need::Vault(secret), NeedValue::Json(json!({ "data": { "port": 5432, "load": 1.5 } }).into())),
         consul(ConsulEndpoint::Key, "none", json!(null)),
         consul(ConsulEndpoint::Key, "empty", json!([{ "Value": null }])),
         consul(ConsulEndpoint::Keys, "none", json!(null)),
         consul(ConsulEndpoint::Keys, "app", json!(keys)),
         consul(ConsulEndpoint::Service, "web", json!([entry("b", "passing"), entry("a", "warning")])),
-        (Need::Variable(own("nomad/jobs/j")), NeedValue::Items(items.into())),
-        (Need::Variable(prod("nomad/jobs/j")), NeedValue::Items(other)),
+        (Need::Variable(own("nomad/jobs/j")), NeedValue::Variable(variable("default"), items.into())),
+        (Need::Variable(prod("nomad/jobs/j")), NeedValue::Variable(variable("prod"), other)),
         (Need::Variable(own("none")), NeedValue::Missing),
         (Need::VariableExists(own("none")), NeedValue::Missing),
-        (Need::Variables(own("nomad/jobs")), NeedValue::Variables(vec![variable])),
+        (Need::Variables(own("nomad/jobs")), NeedValue::Variables(vec![variable("default")])),
         (Need::Variables(prod("")), NeedValue::Variables(Vec::new())),
         (Need::Service(own("web")), NeedValue::Service(vec![instance("s1", 80), instance("s2", 81)])),
         (Need::Service(prod("web")), NeedValue::Service(vec![instance("s3", 82)])),
@@ -63,7 +72,7 @@ fn answers() -> BTreeMap<Need, NeedValue> {
     ])
 }
 
-fn show(text: &str, missing_key: bool) -> String {
+pub(crate) fn show(text: &str, missing_key: bool) -> String {
     let template =
         Template { text: text.to_owned(), error_on_missing_key: missing_key, ..Template::default() };
     let env =
@@ -73,7 +82,7 @@ fn show(text: &str, missing_key: bool) -> String {
         env,
         secret_variables: Arc::new(["PASSWORD".to_owned()].into()),
         answers: Arc::new(answers()),
-        denied: vec!["md5sum".to_owned()],
+        denied: vec!["md5*".to_owned()],
     };
     match render(&template, &inputs) {
         Err(error) => format!("error: {error}"),
@@ -130,6 +139,8 @@ fn an_item_of_a_variable_is_a_text_that_knows_where_it_is_from() {
         ("{{ .user.Parent.Items.password }}{{ .Parent.Metadata }}", "<x>nomad/jobs/j"),
         ("<{{ .typo }}{{ .typo.Value }}{{ index . \"my-typo\" }}>", "<>"),
         ("{{ if .typo }}y{{ else }}n{{ end }}{{ $v := .user }}{{ $v.Value }}", "nu"),
+        ("{{ .Metadata.ModifyTime }}", "1970-01-01 00:00:01.5 +0000 UTC"),
+        ("{{ .Parent.CreateIndex }} {{ .Metadata.ModifyTime.Time.Unix }}", "3 1"),
         ("{{ .user.Nonsense }}", "error: line 1: can't evaluate field Nonsense in type string"),
     ] {
         assert_eq!(show(&with(inner), false), expected, "{inner}");
@@ -139,7 +150,7 @@ fn an_item_of_a_variable_is_a_text_that_knows_where_it_is_from() {
         ("{{ range nomadVarList \"nomad/jobs\" }}{{ . }}{{ .Namespace }}{{ end }}", "nomad/jobs/jdefault"),
         (
             "{{ nomadVarList \"nomad/jobs\" | toJSON }}",
-            "[{\"Namespace\":\"default\",\"Path\":\"nomad/jobs/j\"}]",
+            r#"[{"Namespace":"default","Path":"nomad/jobs/j","CreateIndex":3,"ModifyIndex":4,"CreateTime":0,"ModifyTime":1500000000}]"#,
         ),
     ]);
 }
@@ -254,7 +265,7 @@ fn base64_carries_any_bytes_and_may_be_folded() {
 fn what_is_wrong_is_said() {
     check(&[
         ("{{ .a", "error: line 1: unclosed action"),
-        ("{{ key \"a\" }}", "unknown: kv.block(a)"),
+        ("{{ key \"a//b\" }}", "unknown: kv.block(a/b)"),
         ("{{ secret \"a\" }}", "unknown: vault.read(a)"),
         ("{{ md5sum \"a\" }}", "error: line 1: md5sum: the function is disabled on this client"),
         ("{{ writeToFile \"a\" }}", "error: line 1: writeToFile: it is not supported"),
@@ -316,4 +327,64 @@ fn no_credential_is_requested_with_a_placeholder() {
         ("{{ if not (keyExists `off`) }}{{ secret `creds` }}{{ end }}", "unknown: kv.block(off)"),
         ("{{ secret `a` }}{{ secret `b` }}{{ secret `c` `k=v` }}", "unknown: vault.read(a), vault.read(b)"),
     ]);
+}
+
+#[test]
+fn a_comment_trims_only_the_side_that_asks_for_it() {
+    check(&[
+        ("A=1\n{{- /* note */}}\nB=2", "A=1\nB=2"),
+        ("a {{/* it's */ -}} b {{- /* }} */ -}} c {{- /* \"\n */}} d", "a bc d"),
+        ("{{ `}}{{- /* a */}}` }} {{ \"\\\"}}{{- /**/}}\" }}", "}}{{- /* a */}} \"}}{{- /**/}}"),
+    ]);
+    assert_eq!(crate::format("a {{- /**/}} b", &json!(null)).unwrap(), "a b");
+}
+
+#[test]
+fn a_misspelt_key_is_no_empty_argument() {
+    for call in
+        ["base64Decode", "sha256Hex", "indent 2", "sprig_trim", "add 1", "service", "keyOrDefault `none`"]
+    {
+        let outcome = show(&format!("{{{{ (secret `db`).Data.typo | {call} }}}}"), false);
+        assert!(outcome.ends_with("has no value; is a key misspelt?"), "{call}: {outcome}");
+    }
+    check(&[
+        ("{{ (secret `db`).Data.typo | sprig_default `a` | toUpper }}", "A"),
+        ("{{ (secret `a`).Data.word | toUpper }}{{ secret `b` }}", "unknown: vault.read(a), vault.read(b)"),
+    ]);
+}
+
+#[test]
+fn numbers_from_vault_are_strings_that_can_be_counted_with() {
+    for (inner, expected) in [
+        ("{{ printf `h:%s %q %T` .port .load .port }}", r#"h:5432 "1.5" json.Number"#),
+        ("{{ eq .port `5432` }} {{ len .port }} {{ .port.Int64 }}", "true 4 5432"),
+        (
+            "{{ toJSON . }} {{ sprig_toJson .port }} {{ toYAML .port }}",
+            r#"{"load":1.5,"port":5432} 5432 5432"#,
+        ),
+        (
+            "{{ gt .port 600 }} {{ add 1 .load }} {{ printf `%%%05d %.2f` .port .load }}",
+            "true 2.5 %05432 1.50",
+        ),
+    ] {
+        check(&[(&format!("{{{{ with (secret `db`).Data }}}}{inner}{{{{ end }}}}"), expected)]);
+    }
+}
+
+#[test]
+fn typed_maps_and_lists_have_zero_values() {
+    check(&[
+        ("{{ len (service `web` | byTag).none }}{{ len (index (service `web` | byPort) 1) }}", "00"),
+        ("{{ len (tree `app` | byKey).none }}{{ len (secret `db`).Warnings }}", "00"),
+        ("{{ (splitToMap `,` `=` `a=1`).b | toUpper }}{{ (sprig_split `,` `a`)._1 | toUpper }}", ""),
+        ("{{ range service `web` }}{{ .ServiceTaggedAddresses.wan.Port }}{{ end }}", "0"),
+    ]);
+}
+
+#[test]
+fn an_instance_has_the_fields_of_nomad_and_sorted_tags() {
+    check(&[(
+        "{{ . }} {{ range nomadService `s1.web` }}{{ . }} {{ .Namespace }}{{ end }}",
+        "<no value> {s1 web n 10.0.0.1 80 dc1 [blue s1] j a} default",
+    )]);
 }

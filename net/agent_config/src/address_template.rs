@@ -50,6 +50,14 @@ pub(crate) fn expand(text: &str) -> Result<String, ConfigError> {
     if text.contains("{{") { expand_on(&addresses(), text) } else { Ok(text.to_owned()) }
 }
 
+/// As [`expand`], for a task's template, which can do without the address.
+pub(crate) fn expand_or_empty(text: &str) -> Result<String, ConfigError> {
+    match expand(text) {
+        Err(ConfigError::NoSuchAddress(_)) => Ok(String::new()),
+        outcome => outcome,
+    }
+}
+
 fn expand_on(host: &[HostAddress], text: &str) -> Result<String, ConfigError> {
     let mut expanded = String::new();
     let mut rest = text;

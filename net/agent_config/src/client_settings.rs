@@ -11,7 +11,7 @@ use model::{HostNetwork, HostVolume, PortRange, Reserved};
 use plugin::PluginConfig;
 use serde_json::Value;
 
-use crate::address_template::expand;
+use crate::address_template::{expand, expand_or_empty};
 use crate::{
     AgentConfig, ClientSection, ConfigError, ConsulSection, HostNetworkSection, HostVolumeSection,
     NetworkSection, client_options,
@@ -89,7 +89,7 @@ pub fn client_config(config: &AgentConfig, data_dir: &Path) -> Result<Config, Co
     client.volumes.configured = host_volumes(section)?;
     client.artifacts = section.artifact.clone();
     client.templates = section.template.clone();
-    client.expand_address = |template| expand(template).map_err(|error| error.to_string());
+    client.expand_address = |template| expand_or_empty(template).map_err(|error| error.to_string());
     client.drivers = drivers(config);
     client.fingerprints = client_options::filter(&section.options, "fingerprint");
     set_gpus(&mut client, config);

@@ -12,8 +12,10 @@ use std::time::Duration;
 use acl::Permit;
 use control::identity::permit_of_task;
 use keyring::Keyring;
-use model::lookup::{Finding, Findings, FoundService, Items, LookUp, MAX_QUESTIONS, Question};
-use model::{Name, NodeId, VariableKey};
+use model::lookup::{
+    Finding, Findings, FoundService, Items, LookUp, MAX_QUESTIONS, Question, VariableRevision,
+};
+use model::{Name, NodeId, Variable, VariableKey};
 use state::watch::WatchKey;
 use state::{State, Table};
 use wire::frame::Refusal;
@@ -63,35 +65,44 @@ fn answer(
     let allows = |namespace: &str, path: &str, what: &str| {
         permit.as_ref().is_none_or(|permit| permit.on_variable(namespace, path, what))
     };
-    let read = |namespace: &str, path: &str| {
-        if allows(namespace, path, "read") {
-            variable(state, keyring, namespace, path)
-        } else {
-            Ok(Finding::Denied)
+    let read = |namespace: &str, path: &str, revisions: &mut Vec<VariableRevision>| {
+        if !allows(namespace, path, "read") {
+            return Ok(Finding::Denied);
         }
+        let Some(variable) = state.variable(&VariableKey::new(namespace, path)) else {
+            return Ok(Finding::Variable(None));
+        };
+        revisions.push(revision(variable));
+        unseal(keyring, variable)
     };
+
+    let mut revisions = Vec::new();
     let answer = |question: &Question| match question {
         Question::Services => Ok(services(state, namespace)),
         Question::Service(name) => {
             let sees = permit.as_ref().is_none_or(|permit| sees_services(permit, namespace, name));
             Ok(if sees { one_or_all(state, namespace, name) } else { Finding::Denied })
         }
-        Question::Variable(path) => read(namespace, path),
-        Question::VariableOf { namespace, path } => read(namespace, path),
+        Question::Variable(path) => read(namespace, path, &mut revisions),
+        Question::VariableOf { namespace, path } => read(namespace, path, &mut revisions),
         Question::Variables(prefix) => {
             let (prefix, namespace) = prefix.split_once('@').unwrap_or((prefix, namespace));
-            let found = state.variables_below(namespace, prefix).map(|variable| &variable.key.path);
-            Ok(Finding::Variables(found.filter(|path| allows(namespace, path, "list")).cloned().collect()))
+            let mut found: Vec<_> = state.variables_below(namespace, prefix).collect();
+            found.retain(|variable| allows(namespace, &variable.key.path, "list"));
+            revisions.extend(found.iter().map(|variable| revision(variable)));
+            Ok(Finding::Variables(found.iter().map(|variable| Name::clone(&variable.key.path)).collect()))
         }
     };
     let answers = asked.questions.iter().map(answer).collect::<Result<_, Refusal>>()?;
-    Ok(Findings { index: index_of(state), answers })
+    Ok(Findings { index: index_of(state), answers, revisions })
 }
 
-fn variable(state: &State, keyring: &Keyring, namespace: &str, path: &str) -> Result<Finding, Refusal> {
-    let Some(variable) = state.variable(&VariableKey::new(namespace, path)) else {
-        return Ok(Finding::Variable(None));
-    };
+const fn revision(variable: &Variable) -> VariableRevision {
+    let &Variable { create_index, modify_index, create_time, modify_time, .. } = variable;
+    VariableRevision { create_index, modify_index, create_time, modify_time }
+}
+
+fn unseal(keyring: &Keyring, variable: &Variable) -> Result<Finding, Refusal> {
     // The key may be on its way to this server: the client asks again.
     let plain = keyring.unseal(&variable.key.to_string(), &variable.items);
     let plain = plain.map_err(|error| Refusal::new(503, error.to_string()))?;
@@ -140,7 +151,7 @@ fn service(state: &State, namespace: &str, name: &str) -> Finding {
             tags: instance.tags.clone(),
             job: Name::from(alloc.job.id.as_str()),
             alloc: alloc.id,
-            node: node.map_or_else(|| Name::from(""), |node| Name::clone(&node.name)),
+            node: Name::from(alloc.node.to_string()),
             datacenter: node.map_or_else(|| Name::from(""), |node| Name::clone(&node.datacenter)),
         })
     });
@@ -196,6 +207,9 @@ mod tests {
             other => panic!("{other:?}"),
         };
         assert_eq!(["web", "web?ns=prod", "?ns=prod", "?ns=default"].map(found), [0, 1, 10, 0]);
+
+        let Finding::Service(instances) = one_or_all(&state, "prod", "web") else { panic!("no instances") };
+        assert_eq!(&*instances[0].node, node(1).id.to_string());
     }
 
     #[test]

@@ -46,7 +46,7 @@ mod tests {
     #[test]
     fn a_broken_template_and_an_unknown_function_are_refused() {
         assert!(render_template("{{.ID", &Value::Null).is_err());
-        let error = render_template("{{sprig_env .ID}}", &Value::Null).unwrap_err().to_string();
-        assert!(error.contains("sprig_env"), "{error}");
+        let error = render_template("{{sprig_nope .ID}}", &Value::Null).unwrap_err().to_string();
+        assert!(error.contains("sprig_nope"), "{error}");
     }
 }

@@ -57,39 +57,10 @@ pub(super) fn pathexpand(context: &FunctionContext<'_>, args: &[Value]) -> Funct
 
 pub(super) fn basename(context: &FunctionContext<'_>, args: &[Value]) -> FunctionResult {
     context.files()?;
-    let path = text(args, 0);
-    let trimmed = path.trim_end_matches('/');
-    Ok(Value::string(match (path.is_empty(), trimmed.rsplit('/').next()) {
-        (true, _) => ".",
-        (false, None | Some("")) => "/",
-        (false, Some(name)) => name,
-    }))
+    Ok(Value::string(::text::base_name(&text(args, 0))))
 }
 
 pub(super) fn dirname(context: &FunctionContext<'_>, args: &[Value]) -> FunctionResult {
     context.files()?;
-    let path = text(args, 0);
-    let Some((directory, _)) = path.rsplit_once('/') else { return Ok(Value::string(".")) };
-    Ok(Value::string(clean(directory, path.starts_with('/'))))
-}
-
-/// Returns the shortest equal path, as Go's `path.Clean` does.
-fn clean(path: &str, rooted: bool) -> String {
-    let mut kept: Vec<&str> = Vec::new();
-    for part in path.split('/') {
-        match part {
-            "" | "." => {}
-            ".." if kept.last().is_some_and(|last| *last != "..") => {
-                kept.pop();
-            }
-            ".." if rooted => {}
-            other => kept.push(other),
-        }
-    }
-    let joined = kept.join("/");
-    match (rooted, joined.is_empty()) {
-        (true, _) => format!("/{joined}"),
-        (false, true) => ".".to_owned(),
-        (false, false) => joined,
-    }
+    Ok(Value::string(::text::dir_name(&text(args, 0))))
 }

@@ -5,30 +5,28 @@ use base64::engine::general_purpose::STANDARD;
 use gotmpl::{TemplateError, Value};
 use serde_json::{Value as Json, json};
 
-use super::sources::Source;
 use crate::need::Need;
 use crate::query::{ConsulEndpoint as Endpoint, ConsulQuery};
-use crate::sprig::Arguments;
-use crate::template::World;
+use crate::sprig::{Arguments, Function};
 
 /// States of health, the worst first.
 const STATES: [&str; 4] = ["maintenance", "critical", "warning", "passing"];
 
-pub(super) const FUNCTIONS: [(&str, Source); 15] = [
-    ("key", |world, of| Ok(key(world, of, true)?.unwrap_or_else(|| Value::String("".into())))),
-    ("keyExists", |world, of| Ok(Value::Bool(key(world, of, false)?.is_some()))),
-    ("keyOrDefault", |world, of| {
-        let default = of.value(1)?;
-        Ok(key(world, of, false)?.filter(Value::is_truthy).unwrap_or_else(|| default.clone()))
+pub(super) const FUNCTIONS: &[(&str, Function)] = &[
+    ("key", |of| Ok(key(of, true)?.unwrap_or_else(|| Value::String("".into())))),
+    ("keyExists", |of| Ok(Value::Bool(key(of, false)?.is_some()))),
+    ("keyOrDefault", |of| {
+        let default = of.present(1)?;
+        Ok(key(of, false)?.filter(Value::is_truthy).unwrap_or_else(|| default.clone()))
     }),
-    ("ls", |world, of| keys(world, of, is_child, false)),
-    ("safeLs", |world, of| keys(world, of, is_child, true)),
-    ("tree", |world, of| keys(world, of, is_leaf, false)),
-    ("safeTree", |world, of| keys(world, of, is_leaf, true)),
-    ("service", |world, of| health(world, of, Endpoint::Service)),
-    ("connect", |world, of| health(world, of, Endpoint::Connect)),
-    ("services", |world, of| {
-        read(world, of, Endpoint::Services, &joined(of, ""), |_, response| {
+    ("ls", |of| keys(of, is_child, false)),
+    ("safeLs", |of| keys(of, is_child, true)),
+    ("tree", |of| keys(of, is_leaf, false)),
+    ("safeTree", |of| keys(of, is_leaf, true)),
+    ("service", |of| health(of, Endpoint::Service)),
+    ("connect", |of| health(of, Endpoint::Connect)),
+    ("services", |of| {
+        read(of, Endpoint::Services, &of.joined("")?, |_, response| {
             let services = response.as_object().into_iter().flatten();
             sorted(
                 services.map(|(name, tags)| json!({ "Name": name, "Tags": sorted_texts(tags) })),
@@ -36,65 +34,61 @@ pub(super) const FUNCTIONS: [(&str, Source); 15] = [
             )
         })
     }),
-    ("node", |world, of| {
-        read(world, of, Endpoint::Node, &joined(of, ""), |_, response| node_with_services(response))
-    }),
-    ("nodes", |world, of| {
-        read(world, of, Endpoint::Nodes, &joined(of, ""), |query, response| {
+    ("node", |of| read(of, Endpoint::Node, &of.joined("")?, |_, response| node_with_services(response))),
+    ("nodes", |of| {
+        read(of, Endpoint::Nodes, &of.joined("")?, |query, response| {
             sorted(items(response).map(node), unless_near(query, &["Node", "Address"]))
         })
     }),
-    ("datacenters", |world, of| {
+    ("datacenters", |of| {
         let reachable = of.values.first().is_some_and(Value::is_truthy);
         let endpoint = if reachable { Endpoint::ReachableDatacenters } else { Endpoint::Datacenters };
-        read(world, of, endpoint, "", |_, response| sorted_texts(response))
+        read(of, endpoint, "", |_, response| sorted_texts(response))
     }),
-    ("caRoots", |world, of| {
+    ("caRoots", |of| {
         let root = |root: &Json| {
             json!({
                 "ID": root["ID"], "Name": root["Name"], "RootCertPEM": root["RootCert"], "Active": root["Active"],
                 "CreateIndex": root["CreateIndex"], "ModifyIndex": root["ModifyIndex"],
             })
         };
-        read(world, of, Endpoint::CaRoots, "", |_, response| items(&response["Roots"]).map(root).collect())
+        read(of, Endpoint::CaRoots, "", |_, response| items(&response["Roots"]).map(root).collect())
     }),
-    ("caLeaf", |world, of| read(world, of, Endpoint::CaLeaf, &of.text(0)?, |_, response| leaf(response))),
+    ("caLeaf", |of| read(of, Endpoint::CaLeaf, &of.text(0)?, |_, response| leaf(response))),
 ];
 
-fn parse(
-    world: &World,
-    of: &Arguments<'_>,
-    endpoint: Endpoint,
-    text: &str,
-) -> Result<ConsulQuery, TemplateError> {
-    ConsulQuery::parse(endpoint, text).map_err(|problem| world.public(of.failed(problem)))
+fn parse(of: &Arguments<'_>, endpoint: Endpoint, text: &str) -> Result<ConsulQuery, TemplateError> {
+    ConsulQuery::parse(endpoint, text).map_err(|problem| of.world.public(of.failed(problem)))
 }
 
 /// Reads a query and shapes its response; nil while there is none.
 fn read(
-    world: &World,
     of: &Arguments<'_>,
     endpoint: Endpoint,
     text: &str,
     shape: impl FnOnce(&ConsulQuery, &Json) -> Json,
 ) -> Result<Value, TemplateError> {
-    let query = parse(world, of, endpoint, text)?;
+    let query = parse(of, endpoint, text)?;
     let need = Need::Consul(query.clone());
-    let Some(response) = world.response(of, &need)? else { return Ok(Value::Nil) };
+    let Some(response) = of.world.response(of, &need)? else { return Ok(Value::Nil) };
     // The default of a key does not change its value.
     let view =
-        if endpoint == Endpoint::Key { String::new() } else { format!("{} {}", of.name, joined(of, "|")) };
-    Ok(world.records.view(need, &view, || shape(&query, response)))
+        if endpoint == Endpoint::Key { String::new() } else { format!("{} {}", of.name, of.joined("|")?) };
+    Ok(of.world.view(need, &view, || shape(&query, response)))
 }
 
-fn key(world: &World, of: &Arguments<'_>, required: bool) -> Result<Option<Value>, TemplateError> {
-    let path = of.text(0)?;
+fn key(of: &Arguments<'_>, required: bool) -> Result<Option<Value>, TemplateError> {
+    // Consul would redirect to the path without double slashes.
+    let mut path = of.text(0)?;
+    while path.contains("//") {
+        path = path.replace("//", "/");
+    }
     if path.is_empty() {
         return Ok(None);
     }
-    let value = read(world, of, Endpoint::Key, &path, |_, response| response.get(0).map(decoded).into())?;
+    let value = read(of, Endpoint::Key, &path, |_, response| response.get(0).map(decoded).into())?;
     if required && value == Value::Nil {
-        world.miss(Need::Consul(parse(world, of, Endpoint::Key, &path)?));
+        of.world.miss(Need::Consul(parse(of, Endpoint::Key, &path)?));
     }
     Ok(Some(value).filter(|value| *value != Value::Nil))
 }
@@ -107,17 +101,12 @@ fn is_leaf(key: &str) -> bool {
     !key.ends_with('/')
 }
 
-fn keys(
-    world: &World,
-    of: &Arguments<'_>,
-    wanted: fn(&str) -> bool,
-    required: bool,
-) -> Result<Value, TemplateError> {
+fn keys(of: &Arguments<'_>, wanted: fn(&str) -> bool, required: bool) -> Result<Value, TemplateError> {
     let prefix = of.text(0)?;
     if prefix.is_empty() {
         return Ok(Value::List([].into()));
     }
-    let pairs = read(world, of, Endpoint::Keys, &prefix, |query, response| {
+    let pairs = read(of, Endpoint::Keys, &prefix, |query, response| {
         let pair = |entry: &Json| {
             let key = text(&entry["Key"]).strip_prefix(&query.name)?.trim_start_matches('/');
             (!key.is_empty() && wanted(key)).then(|| json!({
@@ -129,7 +118,7 @@ fn keys(
         items(response).filter_map(pair).collect()
     })?;
     if required && !pairs.is_truthy() {
-        world.miss(Need::Consul(parse(world, of, Endpoint::Keys, &prefix)?));
+        of.world.miss(Need::Consul(parse(of, Endpoint::Keys, &prefix)?));
     }
     Ok(pairs)
 }
@@ -138,17 +127,17 @@ fn decoded(entry: &Json) -> String {
     crate::from_bytes(&STANDARD.decode(text(&entry["Value"])).unwrap_or_default())
 }
 
-fn health(world: &World, of: &Arguments<'_>, endpoint: Endpoint) -> Result<Value, TemplateError> {
-    let asked = joined(of, "|");
+fn health(of: &Arguments<'_>, endpoint: Endpoint) -> Result<Value, TemplateError> {
+    let asked = of.joined("|")?;
     let (name, states) = asked.split_once('|').unwrap_or((&asked, "passing"));
     if name.is_empty() {
         return Ok(Value::List([].into()));
     }
     let states: Vec<&str> = states.split(',').map(str::trim).collect();
     if !states.iter().all(|state| *state == "any" || STATES.contains(state)) {
-        return Err(world.public(of.failed(format!("the filters are any, {}", STATES.join(", ")))));
+        return Err(of.world.public(of.failed(format!("the filters are any, {}", STATES.join(", ")))));
     }
-    read(world, of, endpoint, name, |query, response| {
+    read(of, endpoint, name, |query, response| {
         let wanted =
             items(response).filter(|entry| states.contains(&"any") || states.contains(&status(entry)));
         sorted(wanted.map(instance), unless_near(query, &["Node", "ID"]))
@@ -173,7 +162,7 @@ fn instance(entry: &Json) -> Json {
     let address = if text(&service["Address"]).is_empty() { &node["Address"] } else { &service["Address"] };
     let checks: Json = items(&entry["Checks"]).map(check).collect();
     json!({
-        "Node": node["Node"], "NodeID": node["ID"], "NodeAddress": node["Address"],
+        "Node": node["Node"], "NodeID": text(&node["ID"]), "NodeAddress": node["Address"],
         "NodeTaggedAddresses": node["TaggedAddresses"], "NodeMeta": node["Meta"], "ServiceMeta": service["Meta"],
         "Address": address, "ServiceTaggedAddresses": service["TaggedAddresses"], "ID": service["ID"],
         "Name": service["Service"], "Tags": sorted_texts(&service["Tags"]), "Checks": checks,
@@ -251,10 +240,6 @@ pub(super) fn sorted_texts(list: &Json) -> Json {
     let mut texts: Vec<&str> = items(list).map(text).collect();
     texts.sort_unstable();
     texts.into()
-}
-
-fn joined(of: &Arguments<'_>, separator: &str) -> String {
-    (0..of.values.len()).filter_map(|at| of.text(at).ok()).collect::<Vec<_>>().join(separator)
 }
 
 fn items(list: &Json) -> impl Iterator<Item = &Json> {

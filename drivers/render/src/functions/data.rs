@@ -2,18 +2,15 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE};
-use gotmpl::TemplateError;
 use hmac::{Hmac, Mac};
 use sha2::{Digest, Sha256};
 
-use super::sources::Source;
-use crate::sprig::{Arguments, Function, base64_decode};
-use crate::template::World;
+use crate::sprig::{Function, base64_decode, escape_html, json};
 
-pub(super) const FUNCTIONS: [(&str, Function); 9] = [
-    ("base64Decode", |of| base64_decode(of, &STANDARD)),
+pub(super) const FUNCTIONS: &[(&str, Function)] = &[
+    ("base64Decode", |of| base64_decode(of, 0, &STANDARD)),
     ("base64Encode", |of| of.answer(STANDARD.encode(of.bytes(0)?))),
-    ("base64URLDecode", |of| base64_decode(of, &URL_SAFE)),
+    ("base64URLDecode", |of| base64_decode(of, 0, &URL_SAFE)),
     ("base64URLEncode", |of| of.answer(URL_SAFE.encode(of.bytes(0)?))),
     ("hmacSHA256Hex", |of| {
         let mut mac = Hmac::<Sha256>::new_from_slice(&of.bytes(1)?).map_err(|error| of.failed(error))?;
@@ -37,30 +34,17 @@ pub(super) const FUNCTIONS: [(&str, Function); 9] = [
 ];
 
 /// Functions that write a value in a data format.
-pub(super) const ENCODERS: [(&str, Source); 6] = [
-    // As Go writes JSON: fit for a page of HTML.
-    ("toJSON", |world, of| of.answer(escaped(&json(world, of)?.to_string()))),
-    ("toJSONPretty", |world, of| of.answer(escaped(&format!("{:#}", json(world, of)?)))),
-    ("toUnescapedJSON", |world, of| of.answer(json(world, of)?.to_string())),
-    ("toUnescapedJSONPretty", |world, of| of.answer(format!("{:#}", json(world, of)?))),
-    ("toTOML", |world, of| {
-        let value = json(world, of)?;
+pub(super) const ENCODERS: &[(&str, Function)] = &[
+    ("toJSON", |of| of.answer(escape_html(&json(of)?.to_string()))),
+    ("toJSONPretty", |of| of.answer(escape_html(&format!("{:#}", json(of)?)))),
+    ("toUnescapedJSON", |of| of.answer(json(of)?.to_string())),
+    ("toUnescapedJSONPretty", |of| of.answer(format!("{:#}", json(of)?))),
+    ("toTOML", |of| {
+        let value = of.world.json(of.value(0)?, str::to_owned);
         of.answer(super::toml::encode(value.as_object().ok_or_else(|| of.failed("it takes a map"))?))
     }),
-    ("toYAML", |world, of| {
-        let value = world.records.json(of.value(0)?, str::to_lowercase);
+    ("toYAML", |of| {
+        let value = of.world.json(of.value(0)?, str::to_lowercase);
         of.answer(super::yaml::encode(&value).map_err(|error| of.failed(error))?)
     }),
 ];
-
-fn json(world: &World, of: &Arguments<'_>) -> Result<serde_json::Value, TemplateError> {
-    Ok(world.records.json(of.value(0)?, str::to_owned))
-}
-
-fn escaped(json: &str) -> String {
-    let escape = |letter: char| match letter {
-        '<' | '>' | '&' | '\u{2028}' | '\u{2029}' => format!("\\u{:04x}", u32::from(letter)),
-        other => other.to_string(),
-    };
-    json.chars().map(escape).collect()
-}

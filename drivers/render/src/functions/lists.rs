@@ -5,19 +5,18 @@ use std::sync::Arc;
 
 use gotmpl::{TemplateError, Value};
 
-use crate::sprig::{Arguments, Function};
-
-type Entries = BTreeMap<Arc<str>, Value>;
+use crate::go_maps::Entries;
+use crate::sprig::{Arguments, Conflict, Function, merge};
 
 /// Longest list that `loop` makes.
 const MAX_LOOP: i64 = 1_000_000;
 /// Deepest map that `explode` makes.
 const MAX_DEPTH: usize = 100;
 
-pub(super) const FUNCTIONS: [(&str, Function); 15] = [
+pub(super) const FUNCTIONS: &[(&str, Function)] = &[
     ("byKey", by_key),
     ("byMeta", by_meta),
-    ("byPort", |of| Ok(grouped(of.list(0)?.iter().map(|service| (field(service, "Port"), service))))),
+    ("byPort", |of| Ok(grouped(of, of.list(0)?.iter().map(|service| (field(service, "Port"), service))))),
     ("byTag", by_tag),
     ("contains", |of| Ok(Value::Bool(holds(of.value(1)?, of.value(0)?)))),
     ("containsAll", |of| found(of, |missing, _| !missing)),
@@ -37,8 +36,8 @@ pub(super) const FUNCTIONS: [(&str, Function); 15] = [
         }
         Ok(Value::List((start..end).map(Value::Int).collect()))
     }),
-    ("mergeMap", |of| merge(of, false)),
-    ("mergeMapWithOverride", |of| merge(of, true)),
+    ("mergeMap", |of| merge(of, Conflict::Keep)),
+    ("mergeMapWithOverride", |of| merge(of, Conflict::Overwrite)),
 ];
 
 /// Whether a list has an item, or a text a part.
@@ -62,14 +61,13 @@ fn field(value: &Value, name: &str) -> String {
     value.field(name).map(ToString::to_string).unwrap_or_default()
 }
 
-fn grouped<'a>(members: impl IntoIterator<Item = (String, &'a Value)>) -> Value {
+fn grouped<'a>(of: &Arguments<'_>, members: impl IntoIterator<Item = (String, &'a Value)>) -> Value {
     let mut groups: BTreeMap<String, Vec<Value>> = BTreeMap::new();
     for (name, member) in members {
         groups.entry(name).or_default().push(member.clone());
     }
-    Value::Map(Arc::new(
-        groups.into_iter().map(|(name, group)| (name.into(), Value::List(group.into()))).collect(),
-    ))
+    let groups = groups.into_iter().map(|(name, group)| (name.into(), Value::List(group.into())));
+    of.world.maps.typed(groups.collect(), Value::List([].into()))
 }
 
 fn by_tag(of: &Arguments<'_>) -> Result<Value, TemplateError> {
@@ -79,7 +77,7 @@ fn by_tag(of: &Arguments<'_>) -> Result<Value, TemplateError> {
             members.extend(tags.iter().map(|tag| (tag.to_string(), service)));
         }
     }
-    Ok(grouped(members))
+    Ok(grouped(of, members))
 }
 
 /// Groups services by the values of metadata keys: `"zone,rank|int"` gives names such as `west_00007`.
@@ -102,7 +100,7 @@ fn by_meta(of: &Arguments<'_>) -> Result<Value, TemplateError> {
             service,
         ));
     }
-    Ok(grouped(members))
+    Ok(grouped(of, members))
 }
 
 /// Groups the pairs of `tree` by their first folder, which is removed from their keys.
@@ -115,9 +113,8 @@ fn by_key(of: &Arguments<'_>) -> Result<Value, TemplateError> {
             folders.entry(folder.into()).or_default().insert(key.into(), Value::Map(Arc::new(fields)));
         }
     }
-    Ok(Value::Map(Arc::new(
-        folders.into_iter().map(|(name, pairs)| (name, Value::Map(Arc::new(pairs)))).collect(),
-    )))
+    let folders = folders.into_iter().map(|(name, pairs)| (name, Value::Map(Arc::new(pairs))));
+    Ok(of.world.maps.typed(folders.collect(), Value::Map(Arc::default())))
 }
 
 /// `a/b` becomes a map in a map.
@@ -138,24 +135,4 @@ fn explode(of: &Arguments<'_>, pairs: impl Iterator<Item = (String, Value)>) -> 
         map.insert(Arc::from(last), value);
     }
     Ok(Value::Map(Arc::new(root)))
-}
-
-/// Adds the entries of the further maps to the first.
-fn merge(of: &Arguments<'_>, wins: bool) -> Result<Value, TemplateError> {
-    let mut merged = of.map(0)?.clone();
-    for at in 1..of.values.len() {
-        merge_into(&mut merged, of.map(at)?, wins);
-    }
-    Ok(Value::Map(Arc::new(merged)))
-}
-
-/// Inner maps are merged too, and an empty value always gives way.
-fn merge_into(merged: &mut Entries, other: &Entries, wins: bool) {
-    for (key, value) in other {
-        match (merged.entry(Arc::clone(key)).or_insert(Value::Nil), value) {
-            (Value::Map(inner), Value::Map(other)) => merge_into(Arc::make_mut(inner), other, wins),
-            (present, _) if wins || !present.is_truthy() => *present = value.clone(),
-            _ => {}
-        }
-    }
 }

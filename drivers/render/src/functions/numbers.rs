@@ -4,7 +4,7 @@ use gotmpl::{TemplateError, Value};
 
 use crate::sprig::{Arguments, Function, float_of, int_of};
 
-pub(super) const FUNCTIONS: [(&str, Function); 11] = [
+pub(super) const FUNCTIONS: &[(&str, Function)] = &[
     ("add", |of| compute(of, i64::checked_add, |a, b| a + b)),
     ("divide", |of| compute(of, i64::checked_div, |a, b| a / b)),
     ("maximum", |of| compute(of, |a, b| Some(a.max(b)), f64::max)),
@@ -28,7 +28,7 @@ fn compute(
     whole: fn(i64, i64) -> Option<i64>,
     broken: fn(f64, f64) -> f64,
 ) -> Result<Value, TemplateError> {
-    let (b, a) = (of.value(0)?, of.value(1)?);
+    let (b, a) = (&of.number(0)?, &of.number(1)?);
     if matches!(a, Value::Float(_)) || matches!(b, Value::Float(_)) {
         return Ok(Value::Float(broken(float_of(a), float_of(b))));
     }

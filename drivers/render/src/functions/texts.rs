@@ -5,7 +5,7 @@ use regex::Regex;
 
 use crate::sprig::{Arguments, Function};
 
-pub(super) const FUNCTIONS: [(&str, Function); 15] = [
+pub(super) const FUNCTIONS: &[(&str, Function)] = &[
     ("indent", |of| {
         let width = usize::try_from(of.int(0)?).map_err(|_| of.failed("the width is negative"))?;
         let text = of.text(1)?;
@@ -29,7 +29,7 @@ pub(super) const FUNCTIONS: [(&str, Function); 15] = [
         let (between, within, text) = (of.text(0)?, of.text(1)?, of.text(2)?);
         let pairs = text.trim().split(&between).filter_map(|pair| pair.split_once(&within));
         let pairs = pairs.map(|(key, value)| (key.into(), Value::String(value.into())));
-        Ok(Value::Map(std::sync::Arc::new(pairs.collect())))
+        Ok(of.world.maps.typed(pairs.collect(), Value::String("".into())))
     }),
     ("timestamp", |of| {
         let now = jiff::Timestamp::now();
@@ -74,5 +74,5 @@ pub(super) const FUNCTIONS: [(&str, Function); 15] = [
 ];
 
 fn regex(of: &Arguments<'_>) -> Result<Regex, gotmpl::TemplateError> {
-    Regex::new(&of.text(0)?).map_err(|error| of.failed(error))
+    Regex::new(&text::translate_go_regex(&of.text(0)?)).map_err(|error| of.failed(error))
 }

@@ -6,26 +6,17 @@ use gotmpl::{TemplateError, Value};
 use serde_json::{Value as Json, json};
 
 use super::consul::sorted_texts;
-use super::sources::Source;
 use crate::need::Need;
 use crate::query::{VaultOperation, VaultQuery};
-use crate::sprig::Arguments;
-use crate::template::World;
+use crate::sprig::{Arguments, Function};
 
-pub(super) const FUNCTIONS: [(&str, Source); 3] = [
-    ("secret", |world, of| {
-        read(
-            world,
-            of,
-            if of.values.len() > 1 { VaultOperation::Write } else { VaultOperation::Read },
-            secret,
-        )
+pub(super) const FUNCTIONS: &[(&str, Function)] = &[
+    ("secret", |of| {
+        read(of, if of.values.len() > 1 { VaultOperation::Write } else { VaultOperation::Read }, secret)
     }),
-    ("secrets", |world, of| {
-        read(world, of, VaultOperation::List, |response| sorted_texts(&response["data"]["keys"]))
-    }),
-    ("pkiCert", |world, of| {
-        read(world, of, VaultOperation::Certificate(world.destination.clone()), |bundle| {
+    ("secrets", |of| read(of, VaultOperation::List, |response| sorted_texts(&response["data"]["keys"]))),
+    ("pkiCert", |of| {
+        read(of, VaultOperation::Certificate(of.world.destination.clone()), |bundle| {
             // Older templates say `.Data.Cert`.
             let mut both = bundle.as_object().cloned().unwrap_or_default();
             both.insert("Data".to_owned(), bundle.clone());
@@ -35,14 +26,13 @@ pub(super) const FUNCTIONS: [(&str, Source); 3] = [
 ];
 
 fn read(
-    world: &World,
     of: &Arguments<'_>,
     operation: VaultOperation,
     shape: fn(&Json) -> Json,
 ) -> Result<Value, TemplateError> {
     let path = of.text(0)?.trim().trim_matches('/').to_owned();
     if path.is_empty() {
-        return Err(world.public(of.failed("the path is empty")));
+        return Err(of.world.public(of.failed("the path is empty")));
     }
     let mut data = BTreeMap::new();
     for at in 1..of.values.len() {
@@ -51,12 +41,12 @@ fn read(
             Some((key, value)) => drop(data.insert(key.trim().to_owned(), value.trim().to_owned())),
             // An empty argument makes it a write without data.
             None if pair.is_empty() => {}
-            None => return Err(world.public(of.failed(format!("argument {} is not key=value", at + 1)))),
+            None => return Err(of.world.public(of.failed(format!("argument {} is not key=value", at + 1)))),
         }
     }
     let need = Need::Vault(VaultQuery { operation, path, data });
-    let Some(response) = world.response(of, &need)? else { return Ok(Value::Nil) };
-    Ok(world.records.view(need, "", || shape(response)))
+    let Some(response) = of.world.response(of, &need)? else { return Ok(Value::Nil) };
+    Ok(of.world.view(need, "", || shape(response)))
 }
 
 fn secret(response: &Json) -> Json {
@@ -68,7 +58,7 @@ fn secret(response: &Json) -> Json {
     let wrapped = part("wrap_info").map(|info| {
         json!({
             "Token": info["token"], "TTL": info["ttl"], "CreationTime": info["creation_time"],
-            "WrappedAccessor": info["wrapped_accessor"],
+            "WrappedAccessor": info["wrapped_accessor"].as_str().unwrap_or_default(),
         })
     });
     json!({

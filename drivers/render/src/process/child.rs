@@ -37,12 +37,12 @@ fn serve() -> io::Result<()> {
                 send(&parent, &reply)
             })
         }
-        Request::Format { template, document } => {
+        Request::Format { template, document, env } => {
             // The response of a large cluster does not count against the template.
             let document = gotmpl::to_value(&*document).map_err(io::Error::other)?;
             confine()?;
 
-            send(&parent, &format::execute(&template, &document))
+            send(&parent, &format::execute(&template, &document, env))
         }
     }
 }

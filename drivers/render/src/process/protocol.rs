@@ -3,6 +3,7 @@
 //! Both sides are the same build of the program, so the format is free to change.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 
 use serde::de::DeserializeOwned;
@@ -15,7 +16,7 @@ pub(super) enum Request<'a> {
     /// Answered with a `Result<Rendered, RenderError>` for each template.
     Render { templates: Cow<'a, [Template]>, inputs: Cow<'a, Inputs> },
     /// Answered with a `Result<String, FormatError>`.
-    Format { template: Cow<'a, str>, document: Cow<'a, serde_json::Value> },
+    Format { template: Cow<'a, str>, document: Cow<'a, serde_json::Value>, env: BTreeMap<String, String> },
 }
 
 pub(super) fn send(mut stream: impl Write, message: &impl Serialize) -> io::Result<()> {

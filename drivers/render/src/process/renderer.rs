@@ -14,7 +14,7 @@ use serde::de::DeserializeOwned;
 use super::child::SUBCOMMAND;
 use super::confine::exceeded_limit;
 use super::protocol::{Request, receive, send};
-use crate::format::FormatError;
+use crate::format::{FormatError, environment};
 use crate::limits::Limit;
 use crate::template::{Inputs, RenderError, Rendered, Template};
 
@@ -78,7 +78,11 @@ impl Renderer {
     /// # Errors
     /// The template is wrong or exceeds a limit, or the child fails.
     pub fn format(&self, template: &str, document: &serde_json::Value) -> Result<String, ProcessError> {
-        let request = Request::Format { template: template.into(), document: Cow::Borrowed(document) };
+        let request = Request::Format {
+            template: template.into(),
+            document: Cow::Borrowed(document),
+            env: environment(),
+        };
         Ok(self.start(&request)?.receive::<Result<String, FormatError>>()??)
     }
 

@@ -2,10 +2,12 @@
 //!
 //! Limits: numbers, texts and lists are converted as sprig does it; what cannot be converted is named.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use gotmpl::{TemplateError, Value};
+
+use crate::go_maps::Entries;
+use crate::template::World;
 
 /// Longest text that a function makes, in bytes.
 pub(crate) const MAX_TEXT: usize = 16 << 20;
@@ -16,6 +18,7 @@ pub(crate) type Function = fn(&Arguments<'_>) -> Result<Value, TemplateError>;
 /// The arguments of one call.
 #[derive(Clone, Copy)]
 pub(crate) struct Arguments<'a> {
+    pub(crate) world: &'a World,
     /// Name of the function.
     pub(crate) name: &'a str,
     /// The arguments; what a pipe hands over is the last.
@@ -33,9 +36,30 @@ impl<'a> Arguments<'a> {
         self.values.get(at).ok_or_else(|| self.failed(format!("argument {} is missing", at + 1)))
     }
 
+    /// Returns an argument that must not be nil: a misspelt key would become an empty password.
+    pub(crate) fn present(&self, at: usize) -> Result<&'a Value, TemplateError> {
+        match self.value(at)? {
+            Value::Nil if !self.world.tolerates_nil() => Err(self
+                .world
+                .public(self.failed(format!("argument {} has no value; is a key misspelt?", at + 1)))),
+            value => Ok(value),
+        }
+    }
+
+    /// Returns an argument for arithmetic.
+    pub(crate) fn number(&self, at: usize) -> Result<Value, TemplateError> {
+        self.present(at).map(|value| self.world.scalars.to_number(value))
+    }
+
+    /// Returns all arguments as one text.
+    pub(crate) fn joined(&self, separator: &str) -> Result<String, TemplateError> {
+        let texts = (0..self.values.len()).map(|at| self.text(at));
+        Ok(texts.collect::<Result<Vec<_>, _>>()?.join(separator))
+    }
+
     /// Returns an argument as text; numbers and others are written as a template writes them.
     pub(crate) fn text(&self, at: usize) -> Result<String, TemplateError> {
-        self.value(at).map(text_of)
+        self.present(at).map(text_of)
     }
 
     /// Returns an argument as the bytes that its text stands for.
@@ -45,7 +69,7 @@ impl<'a> Arguments<'a> {
 
     /// Returns an argument as a whole number; text is read, what is no number is 0.
     pub(crate) fn int(&self, at: usize) -> Result<i64, TemplateError> {
-        self.value(at).map(int_of)
+        self.number(at).map(|number| int_of(&number))
     }
 
     /// Returns an argument as a number; text is read, what is no number is 0.
@@ -63,7 +87,7 @@ impl<'a> Arguments<'a> {
     }
 
     /// Returns an argument that must be a map.
-    pub(crate) fn map(&self, at: usize) -> Result<&'a BTreeMap<Arc<str>, Value>, TemplateError> {
+    pub(crate) fn map(&self, at: usize) -> Result<&'a Arc<Entries>, TemplateError> {
         match self.value(at)? {
             Value::Map(entries) => Ok(entries),
             other => Err(self.failed(format!("{} is not a map", described(other)))),
@@ -108,7 +132,10 @@ pub(crate) fn text_of(value: &Value) -> String {
 pub(crate) fn int_of(value: &Value) -> i64 {
     match value {
         Value::Bool(set) => i64::from(*set),
-        Value::String(text) => text.trim().parse().unwrap_or(0),
+        Value::String(text) => match text.strip_prefix("0x") {
+            Some(digits) => i64::from_str_radix(digits, 16).unwrap_or(0),
+            None => text.trim().split('.').next().and_then(|whole| whole.parse().ok()).unwrap_or(0),
+        },
         other => other.as_int().unwrap_or(0),
     }
 }

@@ -1,7 +1,5 @@
 //! Lists.
 
-use std::sync::Arc;
-
 use gotmpl::{TemplateError, Value};
 
 use super::arguments::text_of;
@@ -10,16 +8,21 @@ use super::{Arguments, Function};
 /// Longest list that a function makes.
 const MAX_ITEMS: usize = 1_000_000;
 
-type SprigResult = Result<Value, TemplateError>;
-
-pub(super) const FUNCTIONS: [(&str, Function); 22] = [
+pub(super) const FUNCTIONS: &[(&str, Function)] = &[
     ("list", |of| Ok(Value::List(of.values.into()))),
     ("tuple", |of| Ok(Value::List(of.values.into()))),
     ("join", |of| of.answer(texts(of, 1)?.join(&of.text(0)?))),
-    ("splitList", |of| Ok(Value::List(parts(of)?.into_iter().map(text).collect()))),
-    ("split", |of| {
-        let named = parts(of)?.into_iter().enumerate();
-        Ok(Value::Map(Arc::new(named.map(|(at, part)| (format!("_{at}").into(), text(part))).collect())))
+    ("toStrings", |of| Ok(Value::List(texts(of, 0)?.into_iter().map(text).collect()))),
+    ("splitList", |of| Ok(Value::List(split(&of.text(1)?, &of.text(0)?, usize::MAX).into()))),
+    ("split", |of| Ok(numbered(of, split(&of.text(1)?, &of.text(0)?, usize::MAX)))),
+    ("splitn", |of| {
+        let limit = usize::try_from(of.int(1)?).unwrap_or(usize::MAX);
+        Ok(numbered(of, split(&of.text(2)?, &of.text(0)?, limit)))
+    }),
+    ("chunk", |of| {
+        let size = usize::try_from(of.int(0)?).ok().filter(|size| *size > 0);
+        let chunks = of.list(1)?.chunks(size.ok_or_else(|| of.failed("the size must be above 0"))?);
+        Ok(Value::List(chunks.map(|chunk| Value::List(chunk.into())).collect()))
     }),
     ("first", |of| Ok(of.list(0)?.first().cloned().unwrap_or(Value::Nil))),
     ("last", |of| Ok(of.list(0)?.last().cloned().unwrap_or(Value::Nil))),
@@ -67,23 +70,15 @@ pub(super) const FUNCTIONS: [(&str, Function); 22] = [
         };
         Ok(Value::List(items.get(place(1, 0)?..place(2, items.len())?).unwrap_or_default().into()))
     }),
-    ("until", |of| numbers(of, 0, of.int(0)?)),
-    ("untilStep", |of| {
-        let (start, end, step) = (of.int(0)?, of.int(1)?, of.int(2)?);
-        if step <= 0 {
-            return Err(of.failed("the step must be above 0"));
-        }
-        Ok(Value::List(
-            (start..end)
-                .step_by(usize::try_from(step).unwrap_or(1))
-                .take(MAX_ITEMS)
-                .map(Value::Int)
-                .collect(),
-        ))
-    }),
+    ("until", |of| Ok(Value::List(numbers(of, 0, of.int(0)?, of.int(0)?.signum())?.into()))),
+    ("untilStep", |of| Ok(Value::List(numbers(of, of.int(0)?, of.int(1)?, of.int(2)?)?.into()))),
     ("seq", |of| {
-        let (start, end) = if of.values.len() > 1 { (of.int(0)?, of.int(1)?) } else { (1, of.int(0)?) };
-        let Value::List(items) = numbers(of, start, end + 1)? else { return Ok(Value::Nil) };
+        let count = of.values.len();
+        let (start, last) = if count > 1 { (of.int(0)?, of.int(count - 1)?) } else { (1, of.int(0)?) };
+        let direction = if last < start { -1 } else { 1 };
+        let step = if count > 2 { of.int(1)? } else { direction };
+
+        let items = numbers(of, start, last.saturating_add(direction), step)?;
         of.answer(items.iter().map(text_of).collect::<Vec<_>>().join(" "))
     }),
 ];
@@ -92,8 +87,19 @@ fn text(text: String) -> Value {
     Value::String(text.into())
 }
 
-fn parts(of: &Arguments<'_>) -> Result<Vec<String>, TemplateError> {
-    Ok(of.text(1)?.split(&of.text(0)?).map(str::to_owned).collect())
+/// Splits into at most `limit` parts. An empty separator splits between characters.
+fn split(whole: &str, separator: &str, limit: usize) -> Vec<Value> {
+    let value = |part: &str| Value::String(part.into());
+    if separator.is_empty() {
+        whole.splitn(limit.saturating_add(1), "").skip(1).filter(|part| !part.is_empty()).map(value).collect()
+    } else {
+        whole.splitn(limit, separator).map(value).collect()
+    }
+}
+
+fn numbered(of: &Arguments<'_>, parts: Vec<Value>) -> Value {
+    let entries = parts.into_iter().enumerate().map(|(at, part)| (format!("_{at}").into(), part));
+    of.world.maps.typed(entries.collect(), text(String::new()))
 }
 
 /// The items of a list as texts; one value counts as a list of one.
@@ -111,10 +117,15 @@ fn same(a: &Value, b: &Value) -> bool {
     format!("{a:?}") == format!("{b:?}")
 }
 
-fn numbers(of: &Arguments<'_>, start: i64, end: i64) -> SprigResult {
-    let count = usize::try_from(end.saturating_sub(start)).unwrap_or(0);
-    if count > MAX_ITEMS {
-        return Err(of.failed(format!("a list of {count} numbers; at most {MAX_ITEMS} are made")));
+/// Counts from `start` to just before `end`. A step that leads elsewhere gives nothing.
+fn numbers(of: &Arguments<'_>, start: i64, end: i64, step: i64) -> Result<Vec<Value>, TemplateError> {
+    let numbers: Vec<Value> = std::iter::successors(Some(start), |number| number.checked_add(step))
+        .take_while(|number| step != 0 && end.cmp(number) == step.cmp(&0))
+        .take(MAX_ITEMS + 1)
+        .map(Value::Int)
+        .collect();
+    if numbers.len() > MAX_ITEMS {
+        return Err(of.failed(format!("the list has more than {MAX_ITEMS} numbers")));
     }
-    Ok(Value::List((start..end).map(Value::Int).collect()))
+    Ok(numbers)
 }

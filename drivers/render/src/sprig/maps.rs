@@ -1,17 +1,23 @@
 //! Maps, and choices between values.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use gotmpl::{TemplateError, Value};
 
 use super::arguments::text_of;
 use super::{Arguments, Function};
+use crate::go_maps::{Entries, GoMaps};
 
 type SprigResult = Result<Value, TemplateError>;
-type Entries = BTreeMap<Arc<str>, Value>;
 
-pub(super) const FUNCTIONS: [(&str, Function); 15] = [
+/// The outcome for a key that both maps of a merge have. An empty value always gives way.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Conflict {
+    Keep,
+    Overwrite,
+}
+
+pub(super) const FUNCTIONS: &[(&str, Function)] = &[
     ("dict", dict),
     ("get", |of| Ok(of.map(0)?.get(of.text(1)?.as_str()).cloned().unwrap_or(Value::String("".into())))),
     ("hasKey", |of| Ok(Value::Bool(of.map(0)?.contains_key(of.text(1)?.as_str())))),
@@ -25,8 +31,24 @@ pub(super) const FUNCTIONS: [(&str, Function); 15] = [
     ("values", |of| Ok(Value::List(of.map(0)?.values().cloned().collect()))),
     ("pick", |of| chosen(of, true)),
     ("omit", |of| chosen(of, false)),
-    ("merge", |of| merged(of, 0..of.values.len())),
-    ("mergeOverwrite", |of| merged(of, (0..of.values.len()).rev())),
+    ("merge", |of| merge(of, Conflict::Keep)),
+    ("mergeOverwrite", |of| merge(of, Conflict::Overwrite)),
+    ("set", |of| {
+        let (key, value) = (of.text(1)?, of.value(2)?.clone());
+        Ok(of.world.maps.update(of.map(0)?, |entries| drop(entries.insert(key.into(), value))))
+    }),
+    ("unset", |of| {
+        let key = of.text(1)?;
+        Ok(of.world.maps.update(of.map(0)?, |entries| drop(entries.remove(key.as_str()))))
+    }),
+    ("pluck", |of| {
+        let key = of.text(0)?;
+        Ok(Value::List(of.rest(1).iter().filter_map(|map| map.field(&key)).cloned().collect()))
+    }),
+    ("deepCopy", |of| of.value(0).map(deep_copy)),
+    ("deepEqual", |of| Ok(Value::Bool(of.value(0)? == of.value(1)?))),
+    ("all", |of| Ok(Value::Bool(of.values.iter().all(Value::is_truthy)))),
+    ("any", |of| Ok(Value::Bool(of.values.iter().any(Value::is_truthy)))),
     ("dig", dig),
     ("default", |of| {
         let given = of.values.get(1).filter(|value| value.is_truthy());
@@ -53,15 +75,34 @@ fn chosen(of: &Arguments<'_>, named: bool) -> SprigResult {
     Ok(Value::Map(Arc::new(kept.map(|(key, value)| (Arc::clone(key), value.clone())).collect())))
 }
 
-/// All entries; of the same key the one in the earliest map of the order.
-fn merged(of: &Arguments<'_>, order: impl Iterator<Item = usize>) -> SprigResult {
-    let mut all = Entries::new();
-    for at in order {
-        for (key, value) in of.map(at)? {
-            all.entry(Arc::clone(key)).or_insert_with(|| value.clone());
+/// Adds the entries of the further maps to the first, in place. Inner maps are merged too.
+pub(crate) fn merge(of: &Arguments<'_>, conflict: Conflict) -> SprigResult {
+    let target = of.map(0)?;
+    (1..of.values.len())
+        .try_fold(of.value(0)?.clone(), |_, at| Ok(merge_into(&of.world.maps, target, of.map(at)?, conflict)))
+}
+
+fn merge_into(maps: &GoMaps, target: &Arc<Entries>, source: &Entries, conflict: Conflict) -> Value {
+    maps.update(target, |entries| {
+        for (key, value) in source {
+            let merged = match (entries.get(key), value) {
+                (Some(Value::Map(target)), Value::Map(source)) => merge_into(maps, target, source, conflict),
+                (Some(present), _) if conflict == Conflict::Keep && present.is_truthy() => continue,
+                _ => value.clone(),
+            };
+            entries.insert(Arc::clone(key), merged);
         }
+    })
+}
+
+fn deep_copy(value: &Value) -> Value {
+    match value {
+        Value::List(items) => Value::List(items.iter().map(deep_copy).collect()),
+        Value::Map(entries) => Value::Map(Arc::new(
+            entries.iter().map(|(key, value)| (Arc::clone(key), deep_copy(value))).collect(),
+        )),
+        scalar => scalar.clone(),
     }
-    Ok(Value::Map(Arc::new(all)))
 }
 
 /// `dig "a" "b" DEFAULT MAP`

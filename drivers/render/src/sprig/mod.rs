@@ -1,128 +1,129 @@
 //! The functions of sprig, named `sprig_…`.
 //!
-//! Purpose: what people use to shape output: texts, lists, maps, numbers, JSON and base64.
-//! Limits: nothing that draws random numbers, reads files, variables of the environment or the network, hashes
-//! passwords or makes certificates. A text that a function makes has at most 16 MiB.
+//! Limits: no `getHostByName`. A function fails where sprig would return the text of an error as its result. A text that a
+//! function makes has at most 16 MiB.
 
 mod arguments;
+mod certificates;
 mod convert;
+mod crypto;
+mod dates;
+mod environment;
 mod lists;
 mod maps;
+mod master_password;
 mod numbers;
+mod paths;
+mod random;
+#[cfg(test)]
+mod tests;
 mod texts;
+mod versions;
 
 use std::sync::Arc;
 
 use gotmpl::{FuncMap, Value};
 
+use crate::template::World;
 use arguments::text_of;
 pub(super) use arguments::{Arguments, Function, float_of, int_of};
-pub(super) use convert::{base64_decode, json};
+pub(super) use convert::{base64_decode, escape_html, go_type, json};
+pub(super) use dates::time_method;
+pub(super) use maps::{Conflict, merge};
+pub(super) use versions::version_method;
 
-/// Returns all functions by name.
-pub(crate) fn sprig_functions() -> FuncMap {
-    let groups: [&[(&'static str, Function)]; 5] =
-        [&texts::FUNCTIONS, &lists::FUNCTIONS, &maps::FUNCTIONS, &numbers::FUNCTIONS, &convert::FUNCTIONS];
-    let mut all = FuncMap::new();
-    for (name, function) in groups.into_iter().flatten().copied() {
-        let name = format!("sprig_{name}");
-        let own = name.clone();
-        all.insert(name, Arc::new(move |values: &[Value]| function(&Arguments { name: &own, values })));
-    }
-    all
+type Group = &'static [(&'static str, Function)];
+
+const PREFIX: &str = "sprig_";
+
+const GROUPS: &[Group] = &[
+    certificates::FUNCTIONS,
+    convert::FUNCTIONS,
+    crypto::FUNCTIONS,
+    dates::FUNCTIONS,
+    lists::FUNCTIONS,
+    maps::FUNCTIONS,
+    numbers::FUNCTIONS,
+    paths::FUNCTIONS,
+    random::FUNCTIONS,
+    texts::FUNCTIONS,
+    versions::FUNCTIONS,
+];
+
+/// Functions that Nomad offers to `-t`, but not to tasks.
+const COMMAND_GROUPS: &[Group] =
+    &[dates::COMMAND_FUNCTIONS, environment::COMMAND_FUNCTIONS, random::COMMAND_FUNCTIONS];
+
+/// Other names of functions.
+const ALIASES: &[(&str, &str)] = &[
+    ("date_in_zone", "dateInZone"),
+    ("date_modify", "dateModify"),
+    ("int64", "int"),
+    ("mustAppend", "append"),
+    ("mustChunk", "chunk"),
+    ("mustCompact", "compact"),
+    ("mustDeepCopy", "deepCopy"),
+    ("mustFirst", "first"),
+    ("mustHas", "has"),
+    ("mustInitial", "initial"),
+    ("mustLast", "last"),
+    ("mustMerge", "merge"),
+    ("mustMergeOverwrite", "mergeOverwrite"),
+    ("mustPrepend", "prepend"),
+    ("mustPush", "append"),
+    ("mustRegexFind", "regexFind"),
+    ("mustRegexFindAll", "regexFindAll"),
+    ("mustRegexMatch", "regexMatch"),
+    ("mustRegexReplaceAll", "regexReplaceAll"),
+    ("mustRegexReplaceAllLiteral", "regexReplaceAllLiteral"),
+    ("mustRegexSplit", "regexSplit"),
+    ("mustRest", "rest"),
+    ("mustReverse", "reverse"),
+    ("mustSlice", "slice"),
+    ("mustToJson", "toJson"),
+    ("mustToPrettyJson", "toPrettyJson"),
+    ("mustToRawJson", "toRawJson"),
+    ("mustUniq", "uniq"),
+    ("mustWithout", "without"),
+    ("must_date_modify", "mustDateModify"),
+    ("osBase", "base"),
+    ("osClean", "clean"),
+    ("osDir", "dir"),
+    ("osExt", "ext"),
+    ("osIsAbs", "isAbs"),
+    ("push", "append"),
+    ("trimall", "trimAll"),
+    ("typeIsLike", "typeIs"),
+];
+
+/// Returns the functions for the templates of tasks.
+pub(crate) fn task_functions(world: &Arc<World>) -> FuncMap {
+    with_aliases(bind(world, PREFIX, GROUPS))
 }
 
-#[cfg(test)]
-mod tests {
-    use serde_json::Value;
+/// Returns the functions for the output of commands.
+pub(crate) fn command_functions(world: &Arc<World>) -> FuncMap {
+    with_aliases(bind(world, PREFIX, &[GROUPS, COMMAND_GROUPS].concat()))
+}
 
-    use super::sprig_functions;
-
-    fn render_template(template: &str, data: &Value) -> Result<String, gotmpl::TemplateError> {
-        let template = gotmpl::Template::new("").funcs(sprig_functions()).parse(template)?;
-        template.execute_to_string(&gotmpl::to_value(data)?)
+/// Binds functions to a rendering.
+pub(crate) fn bind(world: &Arc<World>, prefix: &str, groups: &[Group]) -> FuncMap {
+    let mut functions = FuncMap::new();
+    for (name, function) in groups.concat() {
+        let (world, name) = (Arc::clone(world), format!("{prefix}{name}"));
+        functions.insert(
+            name.clone(),
+            Arc::new(move |values: &[Value]| function(&Arguments { world: &world, name: &name, values })),
+        );
     }
+    functions
+}
 
-    /// Renders each template over `{"ID":"web-1","N":[3,1,2],"Tags":["b","a","b"],"Meta":{"k":"v","x":"y"}}`.
-    fn check(cases: &[(&str, &str)]) {
-        let data = serde_json::json!({
-            "ID": "web-1", "N": [3, 1, 2], "Tags": ["b", "a", "b"], "Meta": { "k": "v", "x": "y" },
-        });
-        for (template, wanted) in cases {
-            let text = render_template(template, &data).unwrap_or_else(|error| format!("error: {error}"));
-            assert_eq!(text, *wanted, "{template}");
+fn with_aliases(mut functions: FuncMap) -> FuncMap {
+    for (alias, name) in ALIASES {
+        if let Some(function) = functions.get(&format!("{PREFIX}{name}")).cloned() {
+            functions.insert(format!("{PREFIX}{alias}"), function);
         }
     }
-
-    #[test]
-    fn texts_are_shaped() {
-        check(&[
-            ("{{.ID | sprig_upper}}", "WEB-1"),
-            ("{{sprig_title \"hello world\"}}", "Hello World"),
-            ("{{.ID | sprig_trimPrefix \"web-\"}}", "1"),
-            ("{{.ID | sprig_trimSuffix \"-1\" | sprig_quote}}", "\"web\""),
-            ("{{.ID | sprig_replace \"-\" \"_\"}}", "web_1"),
-            ("{{sprig_contains \"eb\" .ID}} {{sprig_hasPrefix \"web\" .ID}}", "true true"),
-            ("{{.ID | sprig_trunc 3}} {{.ID | sprig_trunc -2}}", "web -1"),
-            ("{{sprig_substr 1 3 .ID}}", "eb"),
-            ("{{sprig_repeat 3 \"ab\"}}", "ababab"),
-            ("{{\"a\\nb\" | sprig_indent 2}}", "  a\n  b"),
-            ("{{sprig_regexReplaceAll \"[0-9]+\" .ID \"N\"}}", "web-N"),
-            ("{{sprig_cat \"a\" 1 \"b\"}}", "a 1 b"),
-            ("{{sprig_plural \"job\" \"jobs\" 2}}", "jobs"),
-        ]);
-    }
-
-    #[test]
-    fn lists_are_shaped() {
-        check(&[
-            ("{{.Tags | sprig_uniq | sprig_sortAlpha | sprig_join \",\"}}", "a,b"),
-            ("{{sprig_splitList \"-\" .ID | sprig_last}}", "1"),
-            ("{{(sprig_split \"-\" .ID)._0}}", "web"),
-            ("{{.N | sprig_reverse}} {{sprig_first .N}} {{sprig_rest .N}}", "[2 1 3] 3 [1 2]"),
-            ("{{sprig_has \"a\" .Tags}} {{sprig_without .Tags \"b\"}}", "true [a]"),
-            ("{{sprig_list 1 2 | sprig_join \"+\"}}", "1+2"),
-            ("{{sprig_append .N 9}} {{sprig_compact (sprig_list \"\" \"a\")}}", "[3 1 2 9] [a]"),
-            ("{{sprig_until 3}}", "[0 1 2]"),
-        ]);
-    }
-
-    #[test]
-    fn maps_numbers_and_defaults() {
-        check(&[
-            ("{{sprig_keys .Meta | sprig_sortAlpha}} {{sprig_get .Meta \"k\"}}", "[k x] v"),
-            ("{{sprig_hasKey .Meta \"z\"}} {{sprig_pick .Meta \"k\"}}", "false map[k:v]"),
-            ("{{(sprig_dict \"a\" 1).a}} {{sprig_omit .Meta \"k\"}}", "1 map[x:y]"),
-            ("{{sprig_add 1 2 3}} {{sprig_sub 5 2}} {{sprig_mul 2 3}} {{sprig_div 7 2}}", "6 3 6 3"),
-            ("{{sprig_mod 7 4}} {{sprig_max 1 5 2}} {{sprig_min 4 2}} {{sprig_add1 1}}", "3 5 2 2"),
-            ("{{sprig_round 1.256 2}} {{sprig_ceil 1.1}} {{sprig_floor 1.9}}", "1.26 2 1"),
-            ("{{sprig_default \"none\" .Nothing}} {{sprig_coalesce \"\" \"b\"}}", "none b"),
-            ("{{sprig_ternary \"yes\" \"no\" true}} {{sprig_empty .Tags}}", "yes false"),
-            ("{{sprig_div 1 0}}", "error: execution error: sprig_div: division by zero"),
-        ]);
-    }
-
-    #[test]
-    fn values_are_converted() {
-        check(&[
-            ("{{sprig_toJson .Meta}}", "{\"k\":\"v\",\"x\":\"y\"}"),
-            ("{{sprig_b64enc .ID}} {{sprig_b64dec \"d2Vi\"}}", "d2ViLTE= web"),
-            ("{{(sprig_fromJson \"[1,2]\") | len}}", "2"),
-            ("{{sprig_atoi \"7\"}} {{sprig_toString 7 | printf \"%q\"}}", "7 \"7\""),
-            ("{{sprig_kindOf .Tags}} {{sprig_int \"12\"}} {{sprig_float64 \"1.5\"}}", "slice 12 1.5"),
-            ("{{sprig_date \"2006-01-02\" 1795363800000000000}}", "2026-11-22"),
-        ]);
-    }
-
-    #[test]
-    fn what_cannot_be_done_is_named() {
-        check(&[
-            ("{{sprig_upper}}", "error: execution error: sprig_upper: argument 1 is missing"),
-            ("{{sprig_first 3}}", "error: execution error: sprig_first: 3 is not a list"),
-            ("{{sprig_fail \"no\"}}", "error: execution error: no"),
-        ]);
-        let data = serde_json::Value::Null;
-        let error = render_template("{{sprig_repeat 99999999 \"aaaaaaaa\"}}", &data).unwrap_err();
-        assert!(error.to_string().contains("more than 16777216 bytes"), "{error}");
-    }
+    functions
 }
