@@ -68,6 +68,7 @@ const GROUPS: &[Group] = &[
             template_limits::each_limit_fails_only_its_task,
             template_limits::syntax_as_large_as_a_job_fails_only_its_task,
             template_limits::many_large_results_do_not_add_up,
+            template_limits::files_that_tasks_write_do_not_add_up,
             template_limits::a_command_names_the_limit,
             template_limits::artifacts_are_fetched_under_the_agents_limit,
         ],

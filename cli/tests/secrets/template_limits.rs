@@ -182,3 +182,32 @@ pub(crate) fn artifacts_are_fetched_under_the_agents_limit() {
     task.await_start(1);
     assert!(task.read("local/regions").contains("global"));
 }
+
+pub(crate) fn files_that_tasks_write_do_not_add_up() {
+    let agent = capped_agent();
+    let run = |id: &str, tasks: Value| {
+        let group = json!({
+            "Name": "g", "Tasks": tasks, "ReschedulePolicy": { "Attempts": 0 },
+            "RestartPolicy": { "Attempts": 1, "Delay": 0, "Mode": "fail" },
+        });
+        agent.api.put("jobs", json!({ "Job": { "ID": id, "Type": "batch", "TaskGroups": [group] } }));
+        agent.task_of(id)
+    };
+    let task = |name: &str, script: &str| json!({ "Name": name, "Driver": "raw_exec", "Config": { "command": "/bin/sh", "args": ["-c", script] } });
+    let templates = |text: &str, is_env: bool| -> Value {
+        let template = |number| json!({ "DestPath": format!("../alloc/{number}"), "EmbeddedTmpl": text, "Envvars": is_env });
+        (1..=5).map(template).collect()
+    };
+
+    let (mut writer, mut reader) =
+        (task("writer", "cd ../alloc; truncate -s 15M 1 2 3 4 5"), task("t", "true"));
+    writer["Lifecycle"] = json!({ "Hook": "prestart" });
+    reader["Templates"] = templates("{{pkiCert `pki/issue/web`}}", false);
+    let certificates = run("certificates", json!([writer, reader]));
+
+    let mut restarting =
+        task("t", "cd ../alloc; for n in 1 2 3 4 5; do seq -f A$n%g=1 30000 >$n; done; exit 1");
+    restarting["Templates"] = templates("A=1", true);
+    run("environment", json!([restarting])).await_failure("100000 lines");
+    certificates.await_failure("read exceed the limit of 64 MiB");
+}

@@ -18,6 +18,12 @@ use crate::watchers::read_secret;
 
 /// References that one event names.
 const MAX_NAMED: usize = 5;
+/// Bytes of the keys and values that a task keeps from Vault and from plugins.
+const MAX_BYTES: usize = 16 << 20;
+
+#[derive(Debug, thiserror::Error)]
+#[error("the task's secret blocks exceed the limit of {} MiB", MAX_BYTES >> 20)]
+struct TooLarge;
 
 /// A variable that the task may not read.
 #[derive(Debug, thiserror::Error)]
@@ -44,7 +50,7 @@ pub(crate) async fn fetch(
         Scope { node: &scene.node, region: &shared.config.region, env: &scene.env, secrets: &NO_SECRETS };
     let (variables, others): (Vec<SecretBlock>, Vec<SecretBlock>) =
         task.secrets.iter().cloned().partition(|secret| secret.provider == "nomad");
-    let mut secrets = BTreeMap::new();
+    let (mut secrets, mut bytes) = (BTreeMap::new(), 0);
     if !variables.is_empty() {
         secrets = from_variables(shared, context, notes, &variables, &scope).await?;
     }
@@ -69,10 +75,13 @@ pub(crate) async fn fetch(
             )?
         };
         for (key, value) in values.as_object().into_iter().flatten() {
-            secrets.insert(
-                format!("{name}.{key}"),
-                value.as_str().map_or_else(|| value.to_string(), str::to_owned),
-            );
+            let key = format!("{name}.{key}");
+            let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+            bytes += 2 * size_of::<String>() + key.len() + value.len();
+            if bytes > MAX_BYTES {
+                return Err(SetupError::new(&TooLarge, false));
+            }
+            secrets.insert(key, value);
         }
     }
     let unknown = unknown_references(task, &secrets).join(", ");

@@ -9,6 +9,10 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 /// Bytes of a task's template sources, and again of the files that they read.
 pub(crate) const MAX_TASK_FILES: usize = 64 << 20;
+/// Bytes of a task's `env` templates: more than Linux passes to a program.
+pub(crate) const MAX_ENV_BYTES: usize = 8 << 20;
+/// Lines of those, since a short one takes many times its length in memory.
+pub(crate) const MAX_ENV_LINES: usize = 100_000;
 /// Bytes of files and results that the agent holds for all tasks, beyond their allowances.
 pub(crate) const MAX_NODE_BYTES: usize = 128 << 20;
 /// Bytes that need no reservation, so that large templates cannot crowd out ordinary ones.

@@ -11,6 +11,26 @@ use sandbox::beneath::{Links, Root};
 use super::TemplateError;
 use super::file::read;
 use crate::alloc_dir::{AllocPaths, inside};
+use crate::shared::render_budget::{MAX_ENV_BYTES, MAX_ENV_LINES};
+
+/// The running size of a task's environment files, which the task can write to.
+#[derive(Default)]
+pub(crate) struct TotalSize {
+    bytes: usize,
+    lines: usize,
+}
+
+impl TotalSize {
+    /// Counts a file before it is parsed.
+    pub(crate) fn add(&mut self, text: &str) -> Result<(), TemplateError> {
+        self.bytes += text.len();
+        self.lines += text.lines().count();
+        if self.bytes > MAX_ENV_BYTES || self.lines > MAX_ENV_LINES {
+            return Err(TemplateError::EnvironmentTooLarge);
+        }
+        Ok(())
+    }
+}
 
 /// Reads the variables of every `env` template; `destinations` are as the job has them, with references replaced.
 pub(crate) fn env_of_templates(
@@ -18,11 +38,12 @@ pub(crate) fn env_of_templates(
     task: &str,
     destinations: impl Iterator<Item = String>,
 ) -> Result<BTreeMap<String, String>, TemplateError> {
-    let mut env = BTreeMap::new();
+    let (mut env, mut size) = (BTreeMap::new(), TotalSize::default());
     for destination in destinations {
         let path = inside(paths, task, &destination)?;
         let text = Root::open(&paths.root).and_then(|root| read(&root, &path, Links::Refused));
         let text = text.map_err(|source| TemplateError::Source { path: path.clone(), source })?;
+        size.add(&text)?;
         env.extend(parse(&text).map_err(|line| TemplateError::Environment { path, line })?);
     }
     Ok(env)

@@ -13,8 +13,12 @@ const MAX_FILE: u64 = 16 << 20;
 
 /// Reads a text below a root.
 pub(crate) fn read(root: &Root, path: &Path, links: Links) -> io::Result<String> {
+    read_text(root.open_file(path, links)?)
+}
+
+/// Reads an open file, unless it is too long.
+pub(crate) fn read_text(file: impl Read) -> io::Result<String> {
     let mut bytes = Vec::new();
-    let file = root.open_file(path, links)?;
     if file.take(MAX_FILE + 1).read_to_end(&mut bytes)? as u64 > MAX_FILE {
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, format!("more than {MAX_FILE} bytes")));
     }

@@ -8,7 +8,7 @@ use render::ProcessError;
 
 use super::ResolveError;
 use crate::alloc_dir::Outside;
-use crate::shared::render_budget::{MAX_NODE_BYTES, MAX_TASK_FILES};
+use crate::shared::render_budget::{MAX_ENV_BYTES, MAX_ENV_LINES, MAX_NODE_BYTES, MAX_TASK_FILES};
 
 /// An error from rendering a template.
 #[derive(Debug, thiserror::Error)]
@@ -67,6 +67,9 @@ pub(crate) enum TemplateError {
         /// The line.
         line: usize,
     },
+    /// The files that make up the environment are too large together.
+    #[error("the task's env templates exceed the limit of {} MiB or {MAX_ENV_LINES} lines", MAX_ENV_BYTES >> 20)]
+    EnvironmentTooLarge,
     /// The result cannot be written.
     #[error("cannot write {path:?}")]
     Write {

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use integrations::Reservation;
-use model::lookup::{Finding, FoundService, LookUp, MAX_QUESTIONS, Question};
+use model::lookup::{Finding, FoundService, LookUp, MAX_QUESTIONS, Question, VariableRevision};
 use model::{Name, SERVICE_ID_PREFIX};
 use parking_lot::Mutex;
-use render::{Instance, NamespacedName, Need, NeedValue, ServiceName, VariableName};
+use render::{Instance, NamespacedName, Need, NeedValue, ServiceName, VariableMetadata};
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::missing::without_secrets;
@@ -26,6 +26,19 @@ const FILES_EVERY: Duration = Duration::from_secs(1);
 /// The time that the services of a restarted task get to reappear.
 const REGISTRATION_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// A share of the memory that the node has for templates.
+#[derive(Default)]
+struct Memory(Mutex<Option<OwnedSemaphorePermit>>);
+
+impl Memory {
+    fn resize(&self, shared: &Shared, bytes: usize) -> Result<(), TemplateError> {
+        let mut permit = self.0.lock();
+        *permit = None;
+        *permit = Some(shared.throttles.rendering.reserve(bytes).ok_or(TemplateError::NodeMemory)?);
+        Ok(())
+    }
+}
+
 /// The data available to templates so far.
 pub(super) struct TemplateData {
     answers: Arc<BTreeMap<Need, NeedValue>>,
@@ -40,7 +53,9 @@ pub(super) struct TemplateData {
     pinned: BTreeMap<Need, NeedValue>,
     pub(super) last_pass: LastPass,
     /// Covers the files among the answers.
-    file_memory: Mutex<Option<OwnedSemaphorePermit>>,
+    file_memory: Memory,
+    /// Covers the variables among them.
+    variable_memory: Memory,
     /// Covers the watchers' answers, which they may have replaced since.
     response_memory: Vec<Arc<Reservation>>,
 }
@@ -56,7 +71,8 @@ impl TemplateData {
             version: 0,
             pinned: BTreeMap::new(),
             last_pass: LastPass::default(),
-            file_memory: Mutex::default(),
+            file_memory: Memory::default(),
+            variable_memory: Memory::default(),
             response_memory: Vec::new(),
         }
     }
@@ -124,7 +140,7 @@ impl TemplateData {
             found = self.look_up(shared, context, plan, needs, wait) => found?,
             () = self.watched_change(), if wait => unchanged(),
         };
-        let rendered = self.certificate_files(shared, plan, needs).await;
+        let (rendered, _memory) = self.certificate_files(shared, context, plan, needs).await?;
         let watched = watchers::observe(shared, &self.access, needs, &rendered).await;
         let watched = watched.map_err(|OverLimit { need, limit }| {
             TemplateError::ResponseTooLarge(without_secrets(&self.answers, &need.to_string()), limit)
@@ -158,22 +174,24 @@ impl TemplateData {
     async fn certificate_files(
         &self,
         shared: &Shared,
+        context: &AllocContext,
         plan: &Arc<Plan>,
         needs: &BTreeSet<Need>,
-    ) -> BTreeMap<Need, String> {
+    ) -> Result<(BTreeMap<Need, String>, Memory), TemplateError> {
         // Only the first need of a file can use it, and a template may have thousands.
         let mut files = BTreeSet::new();
         let is_new = |need: &&Need| {
             !self.answers.contains_key(need)
                 && certificate_file(need).is_some_and(|file| files.insert(file.to_owned()))
         };
-        let (new, plan): (Vec<Need>, _) = (needs.iter().filter(is_new).cloned().collect(), Arc::clone(plan));
+        let new: Vec<Need> = needs.iter().filter(is_new).cloned().collect();
         if new.is_empty() {
-            return BTreeMap::new();
+            return Ok(Default::default());
         }
-        let read =
-            move |need: Need| plan.rendered(certificate_file(&need)?.as_ref()).map(|text| (need, text));
-        shared.block(move || new.into_iter().filter_map(read).collect()).await.unwrap_or_default()
+
+        let memory = Memory::default();
+        let texts = read_files(shared, context, plan, new, &memory).await?;
+        Ok((texts, memory))
     }
 
     /// Returns the answers of our own servers and of this host, with the servers' index.
@@ -185,7 +203,7 @@ impl TemplateData {
         needs: &BTreeSet<Need>,
         wait: bool,
     ) -> Result<(BTreeMap<Need, NeedValue>, u64), TemplateError> {
-        let files: Vec<String> = needs.iter().filter_map(file).collect();
+        let files: Vec<Need> = needs.iter().filter(|need| matches!(need, Need::File(_))).cloned().collect();
         let asked: Vec<(&Need, Question)> =
             needs.iter().filter_map(|need| Some((need, question(need)?))).collect();
         if asked.len() > MAX_QUESTIONS {
@@ -201,17 +219,23 @@ impl TemplateData {
             )
             .await;
             index = found.index;
+            self.variable_memory.resize(shared, found.answers.iter().map(item_bytes).sum())?;
+
+            let mut revisions = found.revisions.into_iter();
             let pairs = asked.iter().zip(found.answers);
             let namespace = &context.job.namespace;
-            answers
-                .extend(pairs.map(|((need, _), finding)| ((*need).clone(), known(need, finding, namespace))));
+            answers.extend(pairs.map(|((need, _), finding)| {
+                ((*need).clone(), known(need, finding, namespace, &mut revisions))
+            }));
         } else if wait && files.is_empty() {
             return std::future::pending().await;
         } else if wait {
             tokio::time::sleep(FILES_EVERY).await;
         }
         if !files.is_empty() {
-            answers.extend(self.read_files(shared, context, plan, files).await?);
+            answers.extend(files.iter().map(|need| (need.clone(), NeedValue::Missing)));
+            let texts = read_files(shared, context, plan, files, &self.file_memory).await?;
+            answers.extend(texts.into_iter().map(|(need, text)| (need, NeedValue::Text(text))));
         }
         let addresses: Vec<Need> =
             needs.iter().filter(|need| matches!(need, Need::Address(_))).cloned().collect();
@@ -230,37 +254,40 @@ impl TemplateData {
         }
         Ok((answers, index))
     }
+}
 
-    /// Reads the files that templates ask for, within the limits of the task and of the node.
-    async fn read_files(
-        &self,
-        shared: &Shared,
-        context: &AllocContext,
-        plan: &Arc<Plan>,
-        paths: Vec<String>,
-    ) -> Result<Vec<(Need, NeedValue)>, TemplateError> {
-        let (budget, plan) = (&shared.throttles.rendering, Arc::clone(plan));
-        let turn = budget.turn(context.job.key()).await;
-        let read = move || {
-            let _turn = turn;
-            let (mut files, mut bytes) = (Vec::new(), 0);
-            for path in paths {
-                let text = plan.file(&path);
-                bytes += text.as_ref().map_or(0, String::len);
-                if bytes > MAX_TASK_FILES {
-                    return Err(TemplateError::FilesTooLarge);
-                }
-                files.push((Need::File(path), text.map_or(NeedValue::Missing, NeedValue::Text)));
+/// Reads the files behind needs, as far as they exist, within the limits of the task and of the node.
+async fn read_files(
+    shared: &Shared,
+    context: &AllocContext,
+    plan: &Arc<Plan>,
+    needs: Vec<Need>,
+    memory: &Memory,
+) -> Result<BTreeMap<Need, String>, TemplateError> {
+    let plan = Arc::clone(plan);
+    let turn = shared.throttles.rendering.turn(context.job.key()).await;
+    let read = move || {
+        let (mut texts, mut bytes) = (BTreeMap::new(), 0);
+        for need in needs {
+            let Some(text) = file(&plan, &need) else { continue };
+            bytes += text.len();
+            if bytes > MAX_TASK_FILES {
+                return Err(TemplateError::FilesTooLarge);
             }
-            Ok((files, bytes))
-        };
-        let (files, bytes) = shared.block(read).await.ok_or(TemplateError::ShuttingDown)??;
+            texts.insert(need, text);
+        }
+        // The turn covers the texts until they have their reservation.
+        Ok((texts, bytes, turn))
+    };
 
-        let mut memory = self.file_memory.lock();
-        *memory = None;
-        *memory = Some(budget.reserve(bytes).ok_or(TemplateError::NodeMemory)?);
-        Ok(files)
-    }
+    let (texts, bytes, _turn) = shared.block(read).await.ok_or(TemplateError::ShuttingDown)??;
+    memory.resize(shared, bytes)?;
+    Ok(texts)
+}
+
+fn item_bytes(finding: &Finding) -> usize {
+    let Finding::Variable(Some(items)) = finding else { return 0 };
+    items.0.iter().map(|(key, value)| 2 * size_of::<String>() + key.len() + value.len()).sum()
 }
 
 /// Whether an answer is a list of services or instances with one of the allocation's among them.
@@ -278,8 +305,12 @@ fn lists_alloc(answer: &NeedValue, alloc: &AllocContext) -> bool {
     }
 }
 
-fn file(need: &Need) -> Option<String> {
-    if let Need::File(path) = need { Some(path.clone()) } else { None }
+fn file(plan: &Plan, need: &Need) -> Option<String> {
+    if let Need::File(path) = need {
+        plan.file(path)
+    } else {
+        plan.rendered(certificate_file(need)?.as_ref())
+    }
 }
 
 /// Answers what is asked of go-sockaddr, which has templates of its own.
@@ -312,30 +343,49 @@ fn question(need: &Need) -> Option<Question> {
     }
 }
 
-fn known(need: &Need, finding: Finding, namespace: &str) -> NeedValue {
+fn known(
+    need: &Need,
+    finding: Finding,
+    own_namespace: &str,
+    revisions: &mut impl Iterator<Item = VariableRevision>,
+) -> NeedValue {
+    let place = match need {
+        Need::Variable(place)
+        | Need::VariableExists(place)
+        | Need::Variables(place)
+        | Need::Service(place) => place.clone(),
+        Need::File(_) | Need::Services(_) | Need::Address(_) | Need::Consul(_) | Need::Vault(_) => {
+            NamespacedName::default()
+        }
+    };
+    let namespace = if place.namespace.is_empty() { own_namespace } else { &place.namespace };
+    let mut metadata = |path: &str| {
+        let revision = revisions.next().unwrap_or_default();
+        VariableMetadata {
+            namespace: namespace.to_owned(),
+            path: path.to_owned(),
+            create_index: revision.create_index,
+            modify_index: revision.modify_index,
+            create_time: revision.create_time.0,
+            modify_time: revision.modify_time.0,
+        }
+    };
+
     let texts = |names: Vec<Name>| names.iter().map(ToString::to_string).collect();
     match finding {
         Finding::Denied => NeedValue::Denied,
-        Finding::Variable(found) => found.map_or(NeedValue::Missing, |items| NeedValue::Items(items.0)),
-        Finding::Variables(paths) => {
-            let namespace = match need {
-                Need::Variables(place) if !place.namespace.is_empty() => &place.namespace,
-                _ => namespace,
-            };
-            let variable =
-                |path: Name| VariableName { namespace: namespace.to_owned(), path: path.to_string() };
-            NeedValue::Variables(paths.into_iter().map(variable).collect())
-        }
+        Finding::Variable(None) => NeedValue::Missing,
+        Finding::Variable(Some(items)) => NeedValue::Variable(metadata(&place.name), items.0),
+        Finding::Variables(paths) => NeedValue::Variables(paths.iter().map(|path| metadata(path)).collect()),
         Finding::Services(found) => {
             let service =
                 |(name, tags): (Name, Vec<Name>)| ServiceName { name: name.to_string(), tags: texts(tags) };
             NeedValue::Services(found.into_iter().map(service).collect())
         }
         Finding::Service(found) => {
-            let name = if let Need::Service(place) = need { place.name.as_str() } else { "" };
             let instance = |found: FoundService| Instance {
                 id: found.id.to_string(),
-                name: name.to_owned(),
+                name: place.name.clone(),
                 namespace: found.namespace.to_string(),
                 address: found.address.to_string(),
                 port: found.port,

@@ -50,7 +50,7 @@ pub(crate) async fn render_first(
 pub(crate) async fn are_rendered(shared: &Shared, context: &AllocContext, task: &str) -> bool {
     let Ok(Some(plan)) = Plan::new(shared, context, task) else { return false };
     let all_exist =
-        move || plan.templates.iter().all(|planned| plan.rendered(&planned.destination).is_some());
+        move || plan.templates.iter().all(|planned| plan.open_rendered(&planned.destination).is_some());
     shared.block(all_exist).await.unwrap_or(false)
 }
 
@@ -112,7 +112,7 @@ async fn kept_history(
     let plan = Arc::clone(plan);
     let kept = shared.block(move || {
         for template in &plan.templates {
-            if renders_again || plan.rendered(&template.destination).is_none() {
+            if renders_again || plan.open_rendered(&template.destination).is_none() {
                 history.forget(template);
             }
         }
@@ -171,10 +171,12 @@ pub(super) async fn write(
 ) -> Result<(), TemplateError> {
     let root = plan.paths.root.clone();
     let written = shared.block(move || {
+        let mut env_size = env_file::TotalSize::default();
         for Output { template, text, .. } in &outputs {
             let path = || -> PathBuf { template.destination.clone() };
             if template.spec.env {
                 let bad = |line| TemplateError::Environment { path: path(), line };
+                env_size.add(text)?;
                 env_file::parse(text).map_err(bad)?;
             }
             file::write(&root, &template.destination, text, &Rights::of(&template.spec))

@@ -62,7 +62,7 @@ impl Missing {
 pub(super) fn without_secrets(answers: &BTreeMap<Need, NeedValue>, text: &str) -> String {
     let mut secrets = Vec::new();
     for (need, answer) in answers {
-        if let NeedValue::Items(items) = answer {
+        if let NeedValue::Variable(_, items) = answer {
             secrets.extend(items.values().map(String::as_str));
         } else if let (Need::Vault(query), NeedValue::Json(response)) = (need, answer)
             && query.operation != VaultOperation::List
@@ -92,7 +92,7 @@ pub(super) async fn note_own_services(context: &AllocContext, notes: &Notes, kno
 mod tests {
     use std::sync::Arc;
 
-    use render::{NamespacedName, VaultQuery};
+    use render::{NamespacedName, VariableMetadata, VaultQuery};
     use serde_json::json;
 
     use super::*;
@@ -107,7 +107,10 @@ mod tests {
         let answers = BTreeMap::from([
             (vault(VaultOperation::Read), response(json!({ "data": { "word": "hunter2", "short": "kv" } }))),
             (vault(VaultOperation::List), response(json!({ "keys": ["listed"] }))),
-            (Need::Variable(NamespacedName::default()), NeedValue::Items(items)),
+            (
+                Need::Variable(NamespacedName::default()),
+                NeedValue::Variable(VariableMetadata::default(), items),
+            ),
         ]);
         assert_eq!(
             without_secrets(&answers, "kv.block(listed/hunter2), file(/hunter2-long)"),

@@ -1,6 +1,8 @@
 //! The templates of a task, with every reference replaced.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +14,7 @@ use sandbox::beneath::{Links, Root};
 use super::answers::TemplateData;
 use crate::alloc_dir::{AllocPaths, Outside, inside};
 use crate::shared::Shared;
-use crate::task::file::read;
+use crate::task::file::{read, read_text};
 use crate::task::{AllocContext, Scene, Scope, TemplateError};
 
 /// A template of a task.
@@ -94,7 +96,7 @@ impl Plan {
             None => planned.spec.data.clone(),
             Some(path) => {
                 let read = if self.open_files && path.is_absolute() {
-                    std::fs::read_to_string(path)
+                    File::open(path).and_then(read_text)
                 } else {
                     Root::open(&self.paths.root).and_then(|root| read(&root, path, Links::Inside))
                 };
@@ -132,13 +134,25 @@ impl Plan {
 
     /// Reads what was rendered to a destination.
     pub(super) fn rendered(&self, destination: &Path) -> Option<String> {
-        Root::open(&self.paths.root).and_then(|root| read(&root, destination, Links::Refused)).ok()
+        read_text(self.open_rendered(destination)?).ok()
+    }
+
+    /// Opens the file at a destination. The task may have made it any size.
+    pub(super) fn open_rendered(&self, destination: &Path) -> Option<File> {
+        Root::open(&self.paths.root).and_then(|root| root.open_file(destination, Links::Refused)).ok()
+    }
+
+    /// Whether the file at a destination has exactly these bytes. It reads one more at most.
+    pub(super) fn has_content(&self, destination: &Path, expected: &[u8]) -> bool {
+        let Some(file) = self.open_rendered(destination) else { return false };
+        let mut content = Vec::new();
+        file.take(expected.len() as u64 + 1).read_to_end(&mut content).is_ok() && content == expected
     }
 
     /// Reads a file for a template.
     pub(super) fn file(&self, path: &str) -> Option<String> {
         if self.open_files && Path::new(path).is_absolute() {
-            return std::fs::read_to_string(path).ok();
+            return File::open(path).and_then(read_text).ok();
         }
         let place = inside(&self.paths, &self.task, path).ok()?;
         Root::open(&self.paths.root).and_then(|root| read(&root, &place, Links::Inside)).ok()

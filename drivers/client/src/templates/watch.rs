@@ -191,8 +191,9 @@ async fn changes(
             Comparison::Unrecorded if once || !output.is_dynamic => false,
             Comparison::Changed | Comparison::Unrecorded => {
                 let (plan, path) = (Arc::clone(plan), output.template.destination.clone());
-                let file = shared.block(move || plan.rendered(&path)).await;
-                file.ok_or(TemplateError::ShuttingDown)?.as_ref() != Some(&output.text)
+                let content = render::to_bytes(&output.text);
+                let differs = shared.block(move || !plan.has_content(&path, &content)).await;
+                differs.ok_or(TemplateError::ShuttingDown)?
             }
         };
 

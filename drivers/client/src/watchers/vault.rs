@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use hyper::StatusCode;
-use integrations::{Backoff, Document, Lease, RemoteError, Vault, chance};
+use integrations::{Backoff, Document, Lease, RemoteError, Vault, canonical_path, chance};
 use model::Secret;
 use render::{Need, VaultOperation, VaultQuery};
 use serde_json::{Value, json};
@@ -23,7 +23,12 @@ pub(super) async fn watch(watcher: &Watcher, query: &VaultQuery, rendered: Optio
     let recorded = watcher.access.get(|tokens| tokens.issued.get(&key(query)).cloned());
     let in_file = || {
         let found = certificate::from_text(&rendered?, query.data.get("common_name").map(String::as_str));
-        found.filter(|issued| clock::now() < issued.lease.due)
+        let issued = found.filter(|issued| clock::now() < issued.lease.due)?;
+
+        // The task can pad the blocks in its file.
+        let bytes = integrations::strings(&issued.response).iter().map(|block| block.len()).sum();
+        let memory = budget(&watcher.shared, &watcher.access).reserve(bytes).ok()?;
+        Some(Issued { memory: Some(memory.into()), ..issued })
     };
     let mut inherited = recorded.filter(|issued| clock::now() < issued.lease.expires).or_else(in_file);
     let mut backoff = Backoff::new(watcher.shared.config.templates.vault_retry);
@@ -66,7 +71,7 @@ pub(crate) async fn read(
 ) -> Result<Document, RemoteError> {
     let _permit = shared.throttles.vault_reads.acquire().await;
     let vault = session(shared, access)?.with_budget(budget(shared, access));
-    let (path, data) = (&query.path, json!(query.data));
+    let (path, data) = (&canonical_path(&query.path), json!(query.data));
     let response = match query.operation {
         VaultOperation::Read => {
             let versioned = versioned_path(&vault, path, "data").await?;
