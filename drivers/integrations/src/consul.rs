@@ -3,6 +3,7 @@
 //!
 //! Limits: one agent.
 
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -13,12 +14,13 @@ use hyper::{Request, StatusCode};
 use primitives::{Name, Secret};
 use serde_json::{Value, json};
 
-use super::exchange::{Peer, RemoteError, Response, decode};
-use crate::{Budget, Document};
+use super::exchange::{Peer, RemoteError, Response, decode, foreign_response};
+use crate::{Budget, Document, KeptConnection};
 
 const NAME: &str = "Consul";
 const TIMEOUT: Duration = Duration::from_secs(5);
 const AUTH_METHOD: &str = "nomad-workloads";
+const LIMIT_HINT: &str = " (this host may have reached Consul's limits.http_max_conns_per_client)";
 
 /// The settings for connecting to the Consul agent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -43,12 +45,19 @@ pub struct ConsulSettings {
     pub service_auth_method: String,
     /// The same for tasks.
     pub task_auth_method: String,
+    /// The connection for all requests; without one, each opens its own.
+    pub connection: Option<KeptConnection>,
 }
 
 impl ConsulSettings {
     /// The same agent, asked with another token.
     pub fn with_token(&self, token: Secret) -> Self {
         Self { token, ..self.clone() }
+    }
+
+    /// The same agent, asked over a connection that stays open.
+    pub fn with_connection(&self, connection: KeptConnection) -> Self {
+        Self { connection: Some(connection), ..self.clone() }
     }
 
     /// Reads a path.
@@ -75,7 +84,10 @@ impl ConsulSettings {
         let number = |header: &str| answer.headers.get(header)?.to_str().ok()?.parse::<u64>().ok();
         let index = number("x-consul-index");
         // A 404 without an index is a proxy's, and says nothing about the key.
-        let is_absent = answer.status == StatusCode::NOT_FOUND && index.is_some();
+        let is_absent = answer.status == StatusCode::NOT_FOUND;
+        if is_absent && index.is_none() {
+            return Err(foreign_response(NAME, &answer, &Value::Null));
+        }
         Ok(Indexed {
             body: if is_absent { Document::default() } else { decode(NAME, &answer, &Value::Null)? },
             index,
@@ -90,6 +102,9 @@ impl ConsulSettings {
         let answer = self.with_token(Secret::default()).send("POST", "/v1/acl/login", &body).await?;
         if answer.status == StatusCode::UNAUTHORIZED && answer.body.starts_with(b"ACL support disabled") {
             return Ok(Secret::default());
+        }
+        if answer.status == StatusCode::NOT_FOUND {
+            return Err(foreign_response(NAME, &answer, &body["BearerToken"]));
         }
         let response = decode(NAME, &answer, &body["BearerToken"])?.json;
         let token =
@@ -140,14 +155,28 @@ impl ConsulSettings {
             auth => format!("Basic {}", STANDARD.encode(auth)),
         };
         let timeout = self.timeout.unwrap_or(TIMEOUT) + wait;
-        let peer = Peer { name: NAME, address: &self.address, tls, timeout, budget };
+        let peer = Peer {
+            name: NAME,
+            address: &self.address,
+            tls,
+            timeout,
+            budget,
+            connection: self.connection.as_ref(),
+            hangup_hint: LIMIT_HINT,
+        };
         let headers = [("x-consul-token", self.token.reveal()), ("authorization", &auth)];
-        peer.send(Request::builder().method(method).uri(path), &headers, body).await
+        let response = peer.send(Request::builder().method(method).uri(path), &headers, body).await?;
+
+        // Newer versions say so before they hang up.
+        if response.status == StatusCode::TOO_MANY_REQUESTS {
+            return Err(RemoteError::Unavailable(format!("{NAME} responded with 429{LIMIT_HINT}")));
+        }
+        Ok(response)
     }
 }
 
-/// The node attributes that follow from the response of `/v1/agent/self`.
-pub fn attributes(own: &Value) -> Vec<(Name, Name)> {
+/// The node attributes that follow from the response of `/v1/agent/self`. `private_ip` finds the host's address.
+pub fn attributes(own: &Value, private_ip: impl FnOnce() -> Option<String>) -> Vec<(Name, Name)> {
     let config = &own["Config"];
     let version = config["Version"].as_str();
     let is_enterprise = version.map(|version| version.contains("+ent"));
@@ -156,6 +185,8 @@ pub fn attributes(own: &Value) -> Vec<(Name, Name)> {
     // A port that is switched off is -1.
     let ports = ["GRPCPort", "GRPCTLSPort"].map(|name| debug[name].as_i64());
     let grpc = ports.into_iter().flatten().find(|port| *port > 0).or(ports[0]).map(|port| port.to_string());
+    let dns_port = debug["DNSPort"].as_i64().map(|port| port.to_string());
+    let dns_address = dns_address(&debug["DNSAddrs"], private_ip);
     let all = [
         ("consul.version", version),
         ("consul.sku", is_enterprise.map(|yes| if yes { "ent" } else { "oss" })),
@@ -164,10 +195,20 @@ pub fn attributes(own: &Value) -> Vec<(Name, Name)> {
         ("consul.ft.namespaces", is_enterprise.map(word)),
         ("consul.connect", debug["ConnectEnabled"].as_bool().map(word)),
         ("consul.grpc", grpc.as_deref()),
+        ("consul.dns.port", dns_port.as_deref()),
+        ("unique.consul.dns.addr", dns_address.as_deref()),
         ("consul.datacenter", config["Datacenter"].as_str()),
         ("unique.consul.name", config["NodeName"].as_str()),
     ];
     all.into_iter().filter_map(|(key, value)| Some((Name::from(key), Name::from(value?)))).collect()
+}
+
+/// Picks, from listeners such as `udp://0.0.0.0:8600`, an address that tasks with a network of their own can reach.
+fn dns_address(listeners: &Value, private_ip: impl FnOnce() -> Option<String>) -> Option<String> {
+    let ip_of =
+        |listener: &Value| Some(listener.as_str()?.split_once("://")?.1.parse::<SocketAddr>().ok()?.ip());
+    let ip = listeners.as_array()?.iter().filter_map(ip_of).find(|ip| !ip.is_loopback())?;
+    if ip.is_unspecified() { private_ip().filter(|ip| !ip.is_empty()) } else { Some(ip.to_string()) }
 }
 
 /// The response to a blocking query.

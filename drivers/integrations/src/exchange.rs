@@ -1,11 +1,11 @@
 //! One JSON request to Vault or Consul, and the ways in which it fails.
 //!
-//! Limits: a connection for each request; responses of [`MAX_RESPONSE`] bytes; errors of [`MAX_MESSAGE`] characters.
+//! Limits: responses of [`MAX_RESPONSE`] bytes; errors of [`MAX_MESSAGE`] characters.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use connector::{ConnectError, Connector, Endpoint, Tls};
+use connector::{ConnectError, Endpoint, Tls};
 use http_body_util::{BodyExt, Full};
 use hyper::body::Bytes;
 use hyper::http::request::Builder;
@@ -14,6 +14,7 @@ use serde_json::Value;
 use text::with_causes;
 
 use crate::budget::{Budget, Document, LimitError, MAX_RESPONSE, Reservation, parsed_size};
+use crate::connection::{Connection, KeptConnection};
 use crate::redaction::redacted;
 
 const MAX_MESSAGE: usize = 300;
@@ -85,6 +86,10 @@ pub(super) struct Peer<'a> {
     pub(super) tls: Option<Tls>,
     pub(super) timeout: Duration,
     pub(super) budget: &'a Budget,
+    /// Without one, the request has a connection of its own.
+    pub(super) connection: Option<&'a KeptConnection>,
+    /// Appended to the error if the server accepts a connection and then hangs up.
+    pub(super) hangup_hint: &'static str,
 }
 
 impl Peer<'_> {
@@ -122,9 +127,16 @@ impl Peer<'_> {
         server: &Endpoint,
         request: Request<Full<Bytes>>,
     ) -> Result<Response, RemoteError> {
-        let failed = |error: ConnectError| self.unreachable(&with_causes(&error));
-        let (response, _connection) =
-            Connector::global().send(server, self.tls.as_ref(), request).await.map_err(failed)?;
+        let failed = |error: ConnectError| {
+            let hint = if is_hangup(&error) { self.hangup_hint } else { "" };
+            self.unreachable(&(with_causes(&error) + hint))
+        };
+
+        // It is put back only after a whole response, so a timeout closes it.
+        let kept = self.connection.cloned().unwrap_or_default();
+        let mut idle = kept.0.lock().await;
+        let (response, connection) =
+            Connection::send(idle.take(), server, self.tls.as_ref(), request).await.map_err(failed)?;
 
         let (head, mut body) = response.into_parts();
         let memory = self.budget.reserve(0)?;
@@ -138,12 +150,19 @@ impl Peer<'_> {
                 Err(_) => break,
             }
         }
+        *idle = Some(connection);
         Ok(response)
     }
 
     fn unreachable(&self, reason: &str) -> RemoteError {
         RemoteError::Unavailable(format!("{} at {} is unreachable: {reason}", self.name, self.address))
     }
+}
+
+fn is_hangup(error: &ConnectError) -> bool {
+    // A TLS error, such as an untrusted certificate, is invalid data.
+    matches!(error, ConnectError::Http(_))
+        || matches!(error, ConnectError::Handshake(cause) if cause.kind() != std::io::ErrorKind::InvalidData)
 }
 
 /// Returns the JSON of a successful response, null if it is empty. An error has the strings of `secret` removed.
@@ -170,6 +189,14 @@ pub(super) fn decode(name: &str, answer: &Response, secret: &Value) -> Result<Do
     let passes = status.is_server_error()
         || matches!(status, StatusCode::TOO_MANY_REQUESTS | StatusCode::PRECONDITION_FAILED);
     Err(if passes { RemoteError::Unavailable(message) } else { RemoteError::Refused { status, message } })
+}
+
+/// Describes a response that the server itself would not give, such as the 404 of a proxy without a healthy backend.
+pub(super) fn foreign_response(name: &str, response: &Response, secret: &Value) -> RemoteError {
+    RemoteError::Unavailable(match decode(name, response, secret) {
+        Ok(_) => format!("the response of {name} is empty"),
+        Err(error) => format!("{error} (from a proxy, or from the wrong address?)"),
+    })
 }
 
 /// Every string in a document, however deep.

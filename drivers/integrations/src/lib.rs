@@ -8,6 +8,7 @@
 #![forbid(unsafe_code)]
 
 mod budget;
+mod connection;
 mod consul;
 mod exchange;
 mod lease;
@@ -19,6 +20,7 @@ mod tests;
 mod vault;
 
 pub use budget::{Budget, Document, LimitError, MemoryUsage, Reservation};
+pub use connection::KeptConnection;
 pub use consul::ConsulSettings;
 pub use consul::attributes as consul_attributes;
 pub use exchange::RemoteError;
@@ -28,4 +30,4 @@ pub use pacer::Pacer;
 pub use retry::RetryPolicy;
 pub use retry::{Backoff, chance};
 pub use vault::VaultSettings;
-pub use vault::{Vault, VaultServer, attributes as vault_attributes};
+pub use vault::{Vault, VaultServer, attributes as vault_attributes, canonical_path};

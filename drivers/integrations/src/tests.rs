@@ -9,7 +9,8 @@ use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader
 use tokio::net::{TcpListener, UnixListener};
 
 use super::{
-    Budget, ConsulSettings, LimitError, RemoteError, VaultServer, VaultSettings, consul_attributes, vault,
+    Budget, ConsulSettings, KeptConnection, LimitError, RemoteError, VaultServer, VaultSettings,
+    consul_attributes, vault,
 };
 
 /// Answers one request without a body with its own head, as a JSON string that begins with `name`.
@@ -48,6 +49,19 @@ async fn consul_is_reached_by_a_unix_socket_and_with_a_password() {
     for part in ["socket: GET /v1/agent/self ", "host: localhost", "authorization: Basic dXNlcjp3b3Jk"] {
         assert!(head.contains(part), "{head}");
     }
+}
+
+#[tokio::test]
+async fn vault_is_reached_by_a_unix_socket() {
+    let dir = tempfile::tempdir().unwrap();
+    let socket = dir.path().join("vault.sock");
+    let listener = UnixListener::bind(&socket).unwrap();
+    tokio::spawn(async move { echo("socket", listener.accept().await.unwrap().0).await });
+
+    let address = format!("unix://{}", socket.display());
+    let vault = VaultServer::new(VaultSettings { address, ..VaultSettings::default() });
+    let head = vault.status().await.unwrap().to_string();
+    assert!(head.contains("socket: GET /v1/sys/seal-status "), "{head}");
 }
 
 #[tokio::test]
@@ -126,7 +140,7 @@ fn what_consul_says_of_itself_becomes_attributes() {
     let own = json!({ "Config": { "Version": "1.22.0", "Revision": "abc", "Server": false },
         "DebugConfig": { "ConnectEnabled": true, "GRPCPort": -1, "GRPCTLSPort": 8503 } });
     let found: Vec<String> =
-        consul_attributes(&own).iter().map(|(key, value)| format!("{key}={value}")).collect();
+        consul_attributes(&own, || None).iter().map(|(key, value)| format!("{key}={value}")).collect();
     assert_eq!(
         found.join(" "),
         "consul.version=1.22.0 consul.sku=oss consul.revision=abc consul.server=false \
@@ -135,8 +149,70 @@ fn what_consul_says_of_itself_becomes_attributes() {
 }
 
 #[test]
+fn the_dns_address_of_consul_is_never_loopback() {
+    for (listener, expected) in [("127.0.0.1", "53"), ("10.0.0.2", "53 10.0.0.2"), ("[::]", "53 10.0.0.1")] {
+        let own = json!({ "DebugConfig": { "DNSPort": 53, "DNSAddrs": [format!("udp://{listener}:53")] } });
+        let found = consul_attributes(&own, || Some("10.0.0.1".to_owned()));
+        assert_eq!(found.iter().map(|(_, value)| &**value).collect::<Vec<_>>().join(" "), expected);
+    }
+}
+
+#[tokio::test]
+async fn a_kept_connection_works_while_consul_takes_no_more() {
+    let (listener, address) = listen().await;
+    tokio::spawn(async move {
+        let (mut kept, _) = listener.accept().await.unwrap();
+        echo("kept", &mut kept).await;
+        drop(listener.accept().await.unwrap());
+        echo("kept", kept).await;
+        echo("reopened", listener.accept().await.unwrap().0).await;
+    });
+    let consul = consul_at(&address).with_connection(KeptConnection::default());
+    consul.get("/").await.unwrap();
+
+    let error = consul_at(&address).get("/").await.unwrap_err().to_string();
+    assert!(error.contains("http_max_conns_per_client"), "{error}");
+    for connection in ["kept", "reopened"] {
+        assert!(consul.get("/").await.unwrap().as_str().unwrap().starts_with(connection));
+    }
+}
+
+#[test]
 fn a_vault_that_answers_is_accessible() {
     let found = vault::attributes(&json!({ "version": "1.20.0", "sealed": false }));
     let found: Vec<String> = found.iter().map(|(key, value)| format!("{key}={value}")).collect();
     assert_eq!(found, ["vault.version=1.20.0", "vault.accessible=true"]);
+}
+
+async fn read_secret(server: &Mock, path: &str) -> Result<Value, RemoteError> {
+    let address = format!("http://{}", server.address);
+    let vault = VaultServer::new(VaultSettings { address, ..VaultSettings::default() });
+    vault.session("", Secret::default()).request("GET", path, &Value::Null).await
+}
+
+#[tokio::test]
+async fn the_refusal_of_a_proxy_is_an_outage() {
+    for (status, body, is_outage) in [
+        (404, "404 page not found", true),
+        (404, r#"{"message":"no route"}"#, true),
+        (403, "", true),
+        (200, "", true),
+        (404, r#"{"errors":[]}"#, false),
+        (404, r#"{"request_id":"1","data":{"data":null}}"#, false),
+    ] {
+        let server = Mock::server(Security::Plain, move |_| response(status, body));
+        let error = read_secret(&server, "kv/a").await.unwrap_err();
+        assert_eq!(matches!(error, RemoteError::Unavailable(_)), is_outage, "{error}");
+    }
+
+    let proxy = Mock::server(Security::Plain, |_| response(404, "404 page not found"));
+    let outcome = consul_at(&proxy.address).query("/v1/kv/a", Duration::ZERO, &Budget::default()).await;
+    assert!(matches!(outcome, Err(RemoteError::Unavailable(_))));
+}
+
+#[tokio::test]
+async fn vault_is_asked_for_canonical_paths() {
+    let server = Mock::server(Security::Plain, |_| response(200, "{}"));
+    read_secret(&server, "../kv//a/./b/../c?from=x//y").await.unwrap();
+    assert_eq!(server.request_lines(), ["GET /v1/kv/a/c?from=x//y"]);
 }

@@ -14,10 +14,12 @@ use primitives::{Name, Secret};
 use serde_json::{Value, json};
 use url::{Position, Url};
 
-use super::exchange::{Peer, RemoteError, Response, decode, encode_path};
+use super::exchange::{Peer, RemoteError, Response, decode, encode_path, foreign_response};
 use crate::{Budget, Document};
 
 const NAME: &str = "Vault";
+/// Stands for a unix socket in URLs. A redirect to anywhere else goes over TCP.
+const SOCKET_URL: &str = "http://localhost/";
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// The timeout for Vault to report whether it is sealed.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(3);
@@ -65,11 +67,20 @@ impl Default for VaultSettings {
 }
 
 impl VaultSettings {
-    /// Whether the address is an HTTP or HTTPS URL that API paths can be appended to.
+    /// Whether the address is a unix socket, or an HTTP or HTTPS URL that API paths can be appended to.
     #[must_use]
     pub fn has_valid_address(&self) -> bool {
         let is_plain = |url: &Url| url[Position::AfterPath..].is_empty() && !url.authority().contains('@');
-        Url::parse(&self.address).is_ok_and(|url| matches!(url.scheme(), "http" | "https") && is_plain(&url))
+        Url::parse(self.base_url())
+            .is_ok_and(|url| matches!(url.scheme(), "http" | "https") && is_plain(&url))
+    }
+
+    fn socket(&self) -> Option<&str> {
+        self.address.strip_prefix("unix://").filter(|path| path.starts_with('/'))
+    }
+
+    fn base_url(&self) -> &str {
+        if self.socket().is_some() { SOCKET_URL } else { &self.address }
     }
 }
 
@@ -154,7 +165,7 @@ impl Vault<'_> {
         let role = if role.is_empty() { &settings.role } else { role };
         let path = format!("auth/{}/login", settings.auth_path.trim_matches('/'));
         let body = json!({ "role": role, "jwt": identity.reveal() });
-        Ok(decode(NAME, &self.send("POST", &path, &body).await?, &body["jwt"])?.json["auth"].clone())
+        Ok(decode_own(&self.send("POST", &path, &body).await?, &body["jwt"])?.json["auth"].clone())
     }
 
     /// Makes a request to a path below `/v1/`, which may have a query.
@@ -164,13 +175,14 @@ impl Vault<'_> {
 
     /// As [`Self::request`], for a response that is kept and goes on counting against the budget.
     pub async fn fetch(&self, method: &str, path: &str, body: &Value) -> Result<Document, RemoteError> {
-        decode(NAME, &self.send(method, path, body).await?, body)
+        decode_own(&self.send(method, path, body).await?, body)
     }
 
     async fn send(&self, method: &str, path: &str, body: &Value) -> Result<Response, RemoteError> {
+        let path = canonical_path(path);
         let (path, query) = path.split_at(path.find('?').unwrap_or(path.len()));
         let settings = self.server.settings();
-        let url = format!("{}/v1/{}{query}", settings.address.trim_end_matches('/'), encode_path(path));
+        let url = format!("{}/v1/{}{query}", settings.base_url().trim_end_matches('/'), encode_path(path));
         let url =
             Url::parse(&url).map_err(|error| RemoteError::Unavailable(format!("vault.address: {error}")))?;
         let answer = self.send_to(method, &url, body).await?;
@@ -194,16 +206,49 @@ impl Vault<'_> {
             ),
             identity: settings.cert_file.clone().zip(settings.key_file.clone()),
         });
-        let address = format!("{host}:{}", url.port_or_known_default().unwrap_or_default());
+        let address = match settings.socket() {
+            Some(socket) if url.as_str().starts_with(SOCKET_URL) => socket.to_owned(),
+            _ => format!("{host}:{}", url.port_or_known_default().unwrap_or_default()),
+        };
         let request = Request::builder().method(method).uri(&url[Position::BeforePath..]);
         let headers = [
             ("x-vault-token", self.token.reveal()),
             ("x-vault-namespace", &self.namespace),
             ("x-vault-request", "true"),
         ];
-        let peer = Peer { name: NAME, address: &address, tls, timeout: self.timeout, budget: &self.budget };
+        let peer = Peer {
+            name: NAME,
+            address: &address,
+            tls,
+            timeout: self.timeout,
+            budget: &self.budget,
+            connection: None,
+            hangup_hint: "",
+        };
         peer.send(request, &headers, body).await
     }
+}
+
+/// Removes empty and relative segments, which Vault refuses. A query stays as it is.
+pub fn canonical_path(path: &str) -> String {
+    let (path, query) = path.split_at(path.find('?').unwrap_or(path.len()));
+    format!("{}{query}", text::clean_path(&format!("/{path}")).trim_start_matches('/'))
+}
+
+/// Only Vault itself can say that a secret is gone or a token invalid. Anybody else's word counts as an outage.
+fn decode_own(response: &Response, secret: &Value) -> Result<Document, RemoteError> {
+    let decoded = decode(NAME, response, secret);
+    let is_foreign = match &decoded {
+        // Vault has 204 for that.
+        Ok(_) => response.status == StatusCode::OK && response.body.is_empty(),
+        Err(RemoteError::Refused { .. }) => {
+            // The 404 for a deleted version has the form of a secret.
+            let json: Value = serde_json::from_slice(&response.body).unwrap_or_default();
+            !json["errors"].is_array() && !json["request_id"].is_string()
+        }
+        Err(RemoteError::Unavailable(_) | RemoteError::TooLarge(_)) => false,
+    };
+    if is_foreign { Err(foreign_response(NAME, response, secret)) } else { decoded }
 }
 
 /// The node attributes that follow from a response of `sys/seal-status`.
