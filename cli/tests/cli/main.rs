@@ -17,6 +17,7 @@ mod follow;
 mod import;
 mod job_text;
 mod jobs;
+mod key_coverage;
 mod manual;
 mod operator;
 mod plan;
