@@ -160,7 +160,10 @@ impl AuthorityFolder {
                 && !text.contains("PRIVATE KEY")
                 && each(&text).all(|one| self.knows(&name_of(&one)))
         };
-        if read_text(&copy).is_ok_and(is_stale) { overwrite(&copy, &trusted) } else { Ok(()) }
+        if read_text(&copy).is_ok_and(is_stale) {
+            overwrite(&copy, &trusted)?;
+        }
+        Ok(())
     }
 }
 

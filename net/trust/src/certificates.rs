@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 use wire::ca::{CaRequest, ClusterCa, LeafRequest};
@@ -74,21 +74,37 @@ pub(crate) fn write_secret(path: &Path, text: &str) -> Result<(), CertificateErr
     replace_file(path, text, 0o600)
 }
 
+/// A failure to read or replace a file.
+#[derive(Debug, thiserror::Error)]
+pub enum FileError {
+    #[error("cannot read {}", path.display())]
+    Read { path: PathBuf, source: std::io::Error },
+    #[error("cannot write {}", path.display())]
+    Write { path: PathBuf, source: std::io::Error },
+}
+
+/// For callers whose errors are sentences for the operator.
+impl From<FileError> for String {
+    fn from(error: FileError) -> Self {
+        with_causes(&error)
+    }
+}
+
 /// Replaces the text of a file, whole or not at all. Its mode, its owner and links to it stay.
-pub fn overwrite(path: &Path, text: &str) -> Result<(), String> {
+pub fn overwrite(path: &Path, text: &str) -> Result<(), FileError> {
     use std::os::unix::fs::MetadataExt as _;
-    let failed = |error: std::io::Error| format!("cannot write {}: {error}", path.display());
+    let failed = |source| FileError::Write { path: path.to_owned(), source };
     let real = fs::canonicalize(path).map_err(failed)?;
     let before = fs::metadata(&real).map_err(failed)?;
-    replace_file(&real, text, before.mode()).map_err(|error| with_causes(&error))?;
+    files::write_atomic(&real, text, before.mode()).map_err(failed)?;
     // Only root can give a file away; whoever else has written it can read it.
     let _ = std::os::unix::fs::chown(&real, Some(before.uid()), Some(before.gid()));
     Ok(())
 }
 
 /// Reads a text file.
-pub fn read_text(path: &Path) -> Result<String, String> {
-    fs::read_to_string(path).map_err(|error| format!("cannot read {}: {error}", path.display()))
+pub fn read_text(path: &Path) -> Result<String, FileError> {
+    fs::read_to_string(path).map_err(|source| FileError::Read { path: path.to_owned(), source })
 }
 
 /// Writes a file whole or not at all.

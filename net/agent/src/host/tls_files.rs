@@ -8,11 +8,44 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use agent_config::TlsSection;
+use http_api::ApiError;
 use trust::authority_folder::{is_link_to, with_chain};
-use trust::certificates::{overwrite, read_text};
+use trust::certificates::{FileError, overwrite, read_text};
 use trust::each;
 use wire::ca::CertInfo;
-use wire::{Credentials, with_causes};
+use wire::{Credentials, CredentialsError};
+
+/// A reason why the files cannot be read, or cannot take a new certificate or CA.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum TlsFilesError {
+    #[error(transparent)]
+    File(#[from] FileError),
+    #[error(transparent)]
+    Invalid(#[from] CredentialsError),
+    #[error("it is for another key, role or region")]
+    OtherIdentity,
+    #[error("no CA in tls.ca_file has signed it")]
+    UntrustedCertificate,
+    #[error("no CA has vouched for a new one")]
+    MissingLink,
+    #[error("no CA in tls.ca_file has vouched for the new one")]
+    UntrustedCa,
+    #[error("the new CA has not signed the certificate")]
+    NotSignedByNewCa,
+    #[error("tls.ca_file holds a CA that the servers do not know")]
+    WouldDropCa,
+    /// An agent that signs certificates itself does not follow others.
+    #[error(
+        "it has a CA's key itself: copy ca-link.pem, ca.pem and ca-key.pem there from the server that has the new ones"
+    )]
+    HasCaKey,
+}
+
+impl From<TlsFilesError> for ApiError {
+    fn from(error: TlsFilesError) -> Self {
+        Self::internal(wire::with_causes(&error))
+    }
+}
 
 /// The contents of the files.
 pub(crate) struct Files {
@@ -22,7 +55,7 @@ pub(crate) struct Files {
 }
 
 impl Files {
-    pub(crate) fn read(tls: &TlsSection) -> Result<Self, String> {
+    pub(crate) fn read(tls: &TlsSection) -> Result<Self, TlsFilesError> {
         let read = |path: &str| read_text(Path::new(path));
         Ok(Self { ca: read(&tls.ca_file)?, cert: read(&tls.cert_file)?, key: read(&tls.key_file)? })
     }
@@ -50,32 +83,30 @@ impl Files {
     }
 
     /// Checks a new certificate, and the authorities that are to be trusted with it.
-    pub(crate) fn check(&self, chain: &str, wanted: Option<&str>) -> Result<(), String> {
-        let load = |chain: &str| {
-            Credentials::from_pem(&self.ca, chain, &self.key).map_err(|error| with_causes(&error))
-        };
+    pub(crate) fn check(&self, chain: &str, wanted: Option<&str>) -> Result<(), TlsFilesError> {
+        let load = |chain: &str| Credentials::from_pem(&self.ca, chain, &self.key);
         if load(chain)?.identity() != load(&self.cert)?.identity() {
-            return Err("it is for another key, role or region".to_owned());
+            return Err(TlsFilesError::OtherIdentity);
         }
         if !self.is_vouched_for(chain, &self.ca) {
-            return Err("no CA in tls.ca_file has signed it".to_owned());
+            return Err(TlsFilesError::UntrustedCertificate);
         }
         let Some(wanted) = wanted else { return Ok(()) };
         let (chain, wanted): (Vec<String>, Vec<String>) = (each(chain).collect(), each(wanted).collect());
         let ([own, link], Some((first, others))) = (chain.as_slice(), wanted.split_first()) else {
-            return Err("no CA has vouched for a new one".to_owned());
+            return Err(TlsFilesError::MissingLink);
         };
         let trusted: Vec<String> = each(&self.ca).collect();
         // If the certificate counts with the link and not without it, a trusted authority has signed the link.
         let is_vouched = is_link_to(link, first) && !self.is_vouched_for(own, &self.ca);
         if !(is_vouched || trusted.contains(first)) || !others.iter().all(|one| trusted.contains(one)) {
-            return Err("no CA in tls.ca_file has vouched for the new one".to_owned());
+            return Err(TlsFilesError::UntrustedCa);
         }
         if !self.is_vouched_for(own, first) {
-            return Err("the new CA has not signed the certificate".to_owned());
+            return Err(TlsFilesError::NotSignedByNewCa);
         }
         if !trusted.iter().all(|one| wanted.contains(one) || self.has_left(one)) {
-            return Err("tls.ca_file holds a CA that the servers do not know".to_owned());
+            return Err(TlsFilesError::WouldDropCa);
         }
         Ok(())
     }
@@ -87,25 +118,22 @@ impl Files {
     }
 
     /// Writes the authorities that are trusted from now on.
-    pub(crate) fn trust(&self, tls: &TlsSection, authorities: &str) -> Result<(), String> {
+    pub(crate) fn trust(&self, tls: &TlsSection, authorities: &str) -> Result<(), TlsFilesError> {
         let authorities: String = each(authorities).collect();
         if authorities == self.authorities() {
             return Ok(());
         }
         if !tls.ca_key_file.is_empty() || self.ca.contains("PRIVATE KEY") {
-            return Err(HAS_KEY.to_owned());
+            return Err(TlsFilesError::HasCaKey);
         }
-        overwrite(Path::new(&tls.ca_file), &authorities)
+        Ok(overwrite(Path::new(&tls.ca_file), &authorities)?)
     }
 
     /// Writes the certificate that is shown from now on.
-    pub(crate) fn show(&self, tls: &TlsSection, chain: &str) -> Result<(), String> {
-        overwrite(Path::new(&tls.cert_file), &with_chain(&self.cert, chain))
+    pub(crate) fn show(&self, tls: &TlsSection, chain: &str) -> Result<(), TlsFilesError> {
+        Ok(overwrite(Path::new(&tls.cert_file), &with_chain(&self.cert, chain))?)
     }
 }
-
-/// The reason that an agent that signs certificates itself does not follow others.
-pub(crate) const HAS_KEY: &str = "it has a CA's key itself: copy ca-link.pem, ca.pem and ca-key.pem there from the server that has the new ones";
 
 #[cfg(test)]
 mod tests {
@@ -135,9 +163,10 @@ mod tests {
         assert!(!takes([signed(&new), link(&old, &new)], &[&new]), "others still need the old one");
         assert!(!takes([signed(&foreign), link(&new, &foreign)], &[&foreign, &old]));
         assert!(!takes([signed(&old), link(&new, &foreign)], &[&foreign, &old]));
-        assert!(
-            files.check(&old.issue(&request, now).unwrap().cert_pem, None).is_err(),
-            "that is for another key"
-        );
+        let for_another_key = old.issue(&request, now).unwrap().cert_pem;
+        assert!(matches!(
+            files.check(&for_another_key, None),
+            Err(TlsFilesError::Invalid(_) | TlsFilesError::OtherIdentity)
+        ));
     }
 }

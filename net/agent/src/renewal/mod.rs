@@ -20,7 +20,8 @@ use wire::{Expect, PeerIdentity, Role, Target, with_causes};
 
 use crate::backend::AgentBackend;
 use crate::certificates::exchange::{self, Failure};
-use crate::host::tls_files::Files;
+use crate::error::AgentError;
+use crate::host::tls_files::{Files, TlsFilesError};
 
 /// Time between two looks at the certificate, and the longest between two attempts.
 const LOOK: Duration = Duration::from_hours(1);
@@ -87,7 +88,7 @@ async fn renew(backend: &AgentBackend, config: &AgentConfig, wanted: Option<&str
             }
         };
         let file = &config.tls.cert_file;
-        match install(backend, config, &certificate, wanted) {
+        match install(backend, config, &certificate, wanted).map_err(|error| with_causes(&error)) {
             Ok(()) => tracing::info!(file, "this agent has got a new certificate"),
             Err(error) if wanted.is_some() => {
                 tracing::warn!(address, error, "this agent cannot follow its region to a new CA");
@@ -113,20 +114,28 @@ async fn ask(backend: &AgentBackend, address: &str, member: &Renewal) -> Result<
     exchange::answer(backend.pass_to(address, request)).await
 }
 
+#[derive(Debug, thiserror::Error)]
+enum InstallError {
+    #[error(transparent)]
+    Files(#[from] TlsFilesError),
+    #[error(transparent)]
+    Reload(#[from] Box<AgentError>),
+}
+
 /// Checks a certificate and the authorities that it comes with, writes them to their files and uses them.
 fn install(
     backend: &AgentBackend,
     config: &AgentConfig,
     chain: &str,
     wanted: Option<&str>,
-) -> Result<(), String> {
+) -> Result<(), InstallError> {
     let files = Files::read(&config.tls)?;
     files.check(chain, wanted)?;
     if let Some(wanted) = wanted {
         files.trust(&config.tls, wanted)?;
     }
     files.show(&config.tls, chain)?;
-    backend.reload.use_certificates(config).map_err(|error| with_causes(&error))
+    Ok(backend.reload.use_certificates(config).map_err(Box::new)?)
 }
 
 /// Signs the certificate anew that a member of the cluster has shown on its connection.

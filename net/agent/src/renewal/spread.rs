@@ -28,7 +28,7 @@ use crate::backend::AgentBackend;
 use crate::certificates::distribute::AT_ONCE;
 use crate::certificates::exchange::{self, Failure, MEMBERSHIP};
 use crate::certificates::rotate;
-use crate::host::tls_files::{Files, HAS_KEY};
+use crate::host::tls_files::{Files, TlsFilesError};
 
 /// Time between two looks at the files and at the members.
 const LOOK: Duration = Duration::from_secs(2);
@@ -150,14 +150,14 @@ fn announce_here(backend: &AgentBackend, authorities: String) {
 /// Hears what a server of the region announces; succeeds once this agent has followed.
 pub(crate) fn hear(backend: &AgentBackend, announced: &str) -> Result<(), ApiError> {
     let config = backend.reload.in_force(&backend.config);
-    let files = Files::read(&config.tls).map_err(ApiError::internal)?;
+    let files = Files::read(&config.tls)?;
     let authorities: String = each(announced).collect();
     let is_known = authorities == files.authorities();
     if !is_known && !config.tls.ca_key_file.is_empty() {
-        return Err(ApiError::bad_request(HAS_KEY));
+        return Err(ApiError::bad_request(TlsFilesError::HasCaKey.to_string()));
     }
     if files.is_finished_by(&authorities) {
-        files.trust(&config.tls, &authorities).map_err(ApiError::internal)?;
+        files.trust(&config.tls, &authorities)?;
         tracing::info!("this agent no longer trusts the old CA of its region");
     } else if !(is_known && files.has_moved()) {
         announce_here(backend, authorities);
@@ -172,7 +172,7 @@ pub(crate) fn hear(backend: &AgentBackend, announced: &str) -> Result<(), ApiErr
 
 /// Returns the region's progress in adopting the authorities of this server.
 pub(crate) async fn progress(backend: &AgentBackend) -> Result<Rollover, ApiError> {
-    let files = Files::read(&backend.reload.in_force(&backend.config).tls).map_err(ApiError::internal)?;
+    let files = Files::read(&backend.reload.in_force(&backend.config).tls)?;
     let authorities = files.authorities();
     let is_moving = files.has_moved() && each(&authorities).count() > 1;
     let stage = if is_moving { Stage::Replacing } else { Stage::Settled };
