@@ -4,6 +4,7 @@ use std::io;
 use std::path::PathBuf;
 
 use hyper::StatusCode;
+use rustls::{AlertDescription, CertificateError};
 
 /// An error from connecting to a server, or from sending it a request.
 #[derive(Debug, thiserror::Error)]
@@ -16,7 +17,7 @@ pub enum ConnectError {
     #[error(transparent)]
     Dial(io::Error),
     /// The TLS handshake failed. The I/O error may wrap a [`rustls::Error`].
-    #[error(transparent)]
+    #[error("{}", explain_handshake(.0))]
     Handshake(io::Error),
     #[error("i/o timeout")]
     Timeout,
@@ -50,6 +51,46 @@ pub enum TlsError {
     InvalidFile { what: &'static str, path: PathBuf },
     #[error("the configured CA is not a valid certificate in PEM format")]
     InvalidCa,
+    #[error("cannot use the TLS files: {key} is not the key of {cert}")]
+    KeyMismatch { cert: PathBuf, key: PathBuf },
     #[error("cannot use the TLS files: {0}")]
     Unusable(#[from] rustls::Error),
+}
+
+fn explain_handshake(error: &io::Error) -> String {
+    match error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>()) {
+        Some(rustls::Error::InvalidCertificate(reason)) => {
+            format!("invalid peer certificate: {}", explain_certificate(reason))
+        }
+        Some(rustls::Error::InvalidMessage(_)) => "the server does not speak TLS on this port".to_owned(),
+        Some(rustls::Error::AlertReceived(
+            AlertDescription::BadCertificate | AlertDescription::UnknownCA,
+        )) => "the server requires a client certificate that it trusts".to_owned(),
+        _ => error.to_string(),
+    }
+}
+
+/// Describes why a server's certificate was refused. For these common reasons, rustls prints only the name of a variant.
+#[must_use]
+pub fn explain_certificate(reason: &CertificateError) -> String {
+    let explanation = match reason {
+        CertificateError::UnknownIssuer => {
+            "it is signed by an unknown authority; check the configured CA file"
+        }
+        CertificateError::BadSignature => "a signature does not match its key; check the configured CA file",
+        CertificateError::Expired => "it has expired",
+        CertificateError::NotValidYet => "it is not valid yet",
+        CertificateError::InvalidPurpose => "its extended key usage lacks serverAuth",
+        CertificateError::Other(other) => match other.0.downcast_ref::<webpki::Error>() {
+            Some(webpki::Error::CaUsedAsEndEntity) => {
+                "it is marked as a CA; add this very certificate to the CA file, or reissue it with CA:FALSE"
+            }
+            Some(webpki::Error::UnsupportedCertVersion) => {
+                "it is not of X.509 version 3; reissue it with a subjectAltName"
+            }
+            _ => return reason.to_string(),
+        },
+        _ => return reason.to_string(),
+    };
+    explanation.to_owned()
 }

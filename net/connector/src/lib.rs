@@ -17,10 +17,11 @@ mod http;
 mod proxy;
 mod system_cas;
 mod tls;
+mod verify;
 
 pub use connect::{Connector, Stream};
 pub use endpoint::Endpoint;
-pub use error::{ConnectError, ProxyError, TlsError};
+pub use error::{ConnectError, ProxyError, TlsError, explain_certificate};
 pub use http::{Driver, RequestBody, Sender, Usage};
 pub use system_cas::CaLocations;
 pub use tls::{Tls, TlsClient, Trust};

@@ -8,10 +8,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use rustls::RootCertStore;
 use rustls::pki_types::CertificateDer;
 use rustls_native_certs::load_certs_from_paths;
 use serde::{Deserialize, Serialize};
+
+use crate::verify::Roots;
 
 /// Loading reads over a hundred files, which is too much for every request or health check.
 const CACHE_TTL: Duration = Duration::from_secs(10);
@@ -56,7 +57,7 @@ impl CaLocations {
 #[derive(Debug, Default)]
 pub(crate) struct SystemCas {
     pub(crate) locations: CaLocations,
-    cache: Mutex<Option<(Instant, Arc<RootCertStore>)>>,
+    cache: Mutex<Option<(Instant, Arc<Roots>)>>,
 }
 
 impl SystemCas {
@@ -64,15 +65,12 @@ impl SystemCas {
         Self { locations, cache: Mutex::default() }
     }
 
-    pub(crate) fn roots(&self) -> Arc<RootCertStore> {
+    pub(crate) fn roots(&self) -> Arc<Roots> {
         let mut cache = self.cache.lock();
         cache.take_if(|(loaded_at, _)| loaded_at.elapsed() > CACHE_TTL);
 
-        let (_, roots) = cache.get_or_insert_with(|| {
-            let mut roots = RootCertStore::empty();
-            roots.add_parsable_certificates(self.locations.load());
-            (Instant::now(), Arc::new(roots))
-        });
+        let (_, roots) =
+            cache.get_or_insert_with(|| (Instant::now(), Arc::new(Roots::new(self.locations.load()))));
         Arc::clone(roots)
     }
 }

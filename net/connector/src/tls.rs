@@ -6,15 +6,16 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
+use rustls::ClientConfig;
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
-use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls_native_certs::load_certs_from_paths;
 use tokio_rustls::TlsConnector;
 
 use crate::system_cas::SystemCas;
+use crate::verify::{Roots, Verifier, public_key};
 use crate::{ConnectError, Endpoint, Stream, TlsError};
 
 /// The TLS settings for a connection.
@@ -58,23 +59,22 @@ pub struct TlsClient {
 impl TlsClient {
     pub(crate) fn new(tls: &Tls, system_cas: &SystemCas) -> Result<Self, TlsError> {
         let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
-        let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
-            .with_safe_default_protocol_versions()?;
-
-        let builder = match &tls.trust {
-            Trust::System => builder.with_root_certificates(system_cas.roots()),
-            Trust::Path(path) => builder.with_root_certificates(read_cas(path)?),
-            Trust::Pem(pem) => {
-                let roots = root_store(CertificateDer::pem_slice_iter(pem.as_bytes()).flatten());
-                builder.with_root_certificates(roots.ok_or(TlsError::InvalidCa)?)
-            }
-            Trust::Unverified => {
-                builder.dangerous().with_custom_certificate_verifier(Arc::new(AcceptAny(provider)))
-            }
+        let roots = match &tls.trust {
+            Trust::System => Some(system_cas.roots()),
+            Trust::Path(path) => Some(read_cas(path)?),
+            Trust::Pem(pem) => Some(parse_cas(pem.as_bytes()).ok_or(TlsError::InvalidCa)?),
+            Trust::Unverified => None,
         };
+        let verifier = Verifier { roots, algorithms: provider.signature_verification_algorithms };
+        let builder = ClientConfig::builder_with_provider(Arc::clone(&provider))
+            .with_safe_default_protocol_versions()?
+            .dangerous()
+            .with_custom_certificate_verifier(Arc::new(verifier));
 
         let mut config = match &tls.identity {
-            Some((cert, key)) => builder.with_client_auth_cert(read_chain(cert)?, read_key(key)?)?,
+            Some((cert, key)) => {
+                builder.with_client_cert_resolver(Arc::new(read_identity(cert, key, &provider)?))
+            }
             None => builder.with_no_client_auth(),
         };
         config.alpn_protocols = vec![b"http/1.1".to_vec()];
@@ -103,13 +103,26 @@ impl TlsClient {
     }
 }
 
-fn read_cas(path: &Path) -> Result<RootCertStore, TlsError> {
+fn read_cas(path: &Path) -> Result<Arc<Roots>, TlsError> {
     let what = "CA certificate";
     if path.is_dir() {
-        let roots = root_store(load_certs_from_paths(None, Some(path)).certs);
+        let roots = usable_roots(load_certs_from_paths(None, Some(path)).certs);
         return roots.ok_or_else(|| TlsError::InvalidFile { what, path: path.to_owned() });
     }
-    read_pem(what, path, |pem| root_store(CertificateDer::pem_slice_iter(pem).flatten()))
+    read_pem(what, path, parse_cas)
+}
+
+/// Reads a client certificate and its key. Unlike rustls' own loader it takes any X.509 version: that is for the server to judge.
+fn read_identity(cert: &Path, key: &Path, provider: &CryptoProvider) -> Result<SingleCertAndKey, TlsError> {
+    let chain = read_chain(cert)?;
+    let signer = provider.key_provider.load_private_key(read_key(key)?)?;
+
+    let certified = public_key(&chain[0])
+        .map_err(|_| TlsError::InvalidFile { what: "client certificate", path: cert.to_owned() })?;
+    if signer.public_key().is_some_and(|own| own != certified) {
+        return Err(TlsError::KeyMismatch { cert: cert.to_owned(), key: key.to_owned() });
+    }
+    Ok(CertifiedKey::new(chain, signer).into())
 }
 
 fn read_chain(path: &Path) -> Result<Vec<CertificateDer<'static>>, TlsError> {
@@ -128,48 +141,11 @@ fn read_pem<T>(what: &'static str, path: &Path, parse: fn(&[u8]) -> Option<T>) -
     parse(&pem).ok_or_else(|| TlsError::InvalidFile { what, path: path.to_owned() })
 }
 
-/// Returns a store of the usable certificates, if there are any.
-fn root_store(certificates: impl IntoIterator<Item = CertificateDer<'static>>) -> Option<RootCertStore> {
-    let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(certificates);
-    (!roots.is_empty()).then_some(roots)
+fn parse_cas(pem: &[u8]) -> Option<Arc<Roots>> {
+    usable_roots(CertificateDer::pem_slice_iter(pem).flatten().collect())
 }
 
-/// Accepts every certificate, but still checks that the server has its key.
-#[derive(Debug)]
-struct AcceptAny(Arc<CryptoProvider>);
-
-impl ServerCertVerifier for AcceptAny {
-    fn verify_server_cert(
-        &self,
-        _: &CertificateDer<'_>,
-        _: &[CertificateDer<'_>],
-        _: &ServerName<'_>,
-        _: &[u8],
-        _: UnixTime,
-    ) -> Result<ServerCertVerified, rustls::Error> {
-        Ok(ServerCertVerified::assertion())
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        cert: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        verify_tls12_signature(message, cert, signature, &self.0.signature_verification_algorithms)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        cert: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        verify_tls13_signature(message, cert, signature, &self.0.signature_verification_algorithms)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.0.signature_verification_algorithms.supported_schemes()
-    }
+fn usable_roots(certificates: Vec<CertificateDer<'static>>) -> Option<Arc<Roots>> {
+    let roots = Roots::new(certificates);
+    (!roots.is_empty()).then(|| Arc::new(roots))
 }

@@ -142,7 +142,7 @@ fn explain_handshake(error: &std::io::Error) -> ConnectFailure {
             return ConnectFailure::WrongName(reason.to_string());
         }
         Some(rustls::Error::InvalidCertificate(reason)) => {
-            format!("failed to verify the agent's certificate: {reason}")
+            format!("failed to verify the agent's certificate: {}", connector::explain_certificate(reason))
         }
         _ => error.to_string(),
     })
