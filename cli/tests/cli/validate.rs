@@ -7,6 +7,7 @@ use frontend::Environment;
 use wire::ca::{CaRequest, ClusterCa, LeafRequest};
 use wire::{Region, Role};
 
+use crate::agent::Agent;
 use crate::{golden, run_with};
 
 #[test]
@@ -71,7 +72,7 @@ fn without_an_agent_the_whole_job_is_checked_here() {
     };
     let ran = checked("job \"j\" {\n  priority = 40000\n  group \"g\" {\n    count = -1\n  }\n}\n");
     assert_eq!((ran.code, ran.out.as_str()), (1, ""));
-    assert!(ran.err.contains("The drivers' configuration was not validated."), "{}", ran.err);
+    assert!(ran.err.contains("The drivers' configuration was not validated"), "{}", ran.err);
     let verdict = ran.err.split_once("Job validation errors:\n").unwrap().1;
     for problem in ["Task group count can't be negative", "job priority must be between [1, 32766]"] {
         assert!(verdict.contains(problem), "{verdict}");
@@ -204,4 +205,58 @@ fn a_certificate_that_cannot_be_used_gets_a_warning() {
     warns_of("cert.pem belongs to server.global.nomad");
     write("cert.pem", "junk");
     warns_of("the certificate");
+}
+
+const JOB_WITH_GAPS: &str = r#"job "j" {
+  spread { attribute = "${attr.platform.aws.placement.availability-zone}" }
+  constraint {
+    attribute = "${attr.kernel.name}"
+    value     = "windows"
+  }
+  group "g" {
+    task "t" {
+      driver = "docker"
+      config {
+        imgae       = "redis"
+        dns_servers = ["${attr.consul.dns.addr}"]
+        privileged  = "${meta.privileged}"
+        mount { tagret = "/data" }
+      }
+      artifact { source = "gcs::https://example.test/a?token=hunter2" }
+      template {
+        destination = "local/a"
+        data        = "{{ if eq 1 1.5 }}{{ env `a` | toUper | sprig_trim | b64enc }}{{ else }}{{ plugin nil }}{{ end }}"
+      }
+    }
+  }
+}"#;
+
+#[test]
+fn gaps_and_misspellings_are_warned_of_with_and_without_an_agent() {
+    let answer = r#"{"DriverConfigValidated":true,"Warnings":"1 warning:\n\n* from the agent"}"#;
+    let (working, broken) = (Agent::start(&[("PUT /v1/validate/job", 200, answer)]), Agent::start(&[]));
+
+    for (agent, heading) in [(working, "10 warnings:\n\n* from the agent\n"), (broken, "\n9 warnings:")] {
+        let ran = run_with(
+            &["job", "validate", "-address", &agent.address, "-"],
+            Environment::default(),
+            JOB_WITH_GAPS,
+        );
+        assert_eq!(ran.code, 0, "{}", ran.err);
+        assert!(!ran.out.contains("hunter2"));
+        for expected in [
+            heading,
+            "attr.platform.aws.placement.availability-zone: cloud attributes",
+            "attr.consul.dns.addr: attributes of Consul's DNS server",
+            "windows: macOS and Windows are not supported yet",
+            r#"group "g" task "t": gcs:: artifacts are not supported yet"#,
+            r#"docker config: unknown key "imgae", did you mean "image"?"#,
+            r#"docker config.mount: unknown key "tagret", did you mean "target"?"#,
+            r#"calls "toUper": unknown function, did you mean "toUpper"?"#,
+            r#"calls "b64enc": unknown function, did you mean "sprig_b64enc"?"#,
+            r#"calls "plugin": template functions with side effects"#,
+        ] {
+            assert!(ran.out.contains(expected), "{expected}: {}", ran.out);
+        }
+    }
 }

@@ -3,16 +3,18 @@
 use api::view::ValidateResponse;
 use frontend::job_file::{JobFile, JobFileArgs};
 use frontend::{CommandError, CommandResult, Context, ErrorKind, Exit, GlobalArgs};
-use model::document::DecodeError;
-use model::{JobDraft, JobLimits};
-use serde_json::Value;
+use model::{Job, JobDraft, JobLimits};
 
 use crate::show;
+
+/// The start of an item in a list of warnings.
+const BULLET: &str = "\n* ";
 
 /// Check a job file
 ///
 /// The file is parsed locally and the job is validated by an agent. If no agent is reachable, the job is validated
-/// locally with a warning: checks that depend on drivers or on other jobs are skipped.
+/// locally with a warning: checks that depend on the cluster are skipped. Unsupported features, unknown keys of
+/// built-in drivers and unknown template functions are reported as warnings either way.
 #[derive(clap::Args, Debug)]
 pub(crate) struct ValidateArgs {
     #[command(flatten)]
@@ -35,7 +37,8 @@ impl ValidateArgs {
         let client =
             context.client(&self.global).map_err(|error| CommandError { kind: ErrorKind::Plan, ..error })?;
         let client = file.scope(&client);
-        let answer = match client.jobs().validate(&file.job).await {
+        let job = JobDraft::from_json(&file.job).map(|draft| draft.into_job("global"));
+        let mut answer = match client.jobs().validate(&file.job).await {
             Ok(reply) => reply.value,
             // It is so wrong that nothing of it was looked at.
             Err(error) if error.status() == Some(400) => {
@@ -44,15 +47,18 @@ impl ValidateArgs {
             Err(error) => {
                 let text = format!(
                     "The job was not checked by an agent, only here ({error}).\nThe drivers' configuration was not \
-                     validated."
+                     validated, apart from the names of its keys."
                 );
                 context.ui.warn(&text);
                 let no_job = |error| CommandError::failed(format!("Error getting job struct: {error}"));
-                return verdict(context, &validate_locally(&file.job).map_err(no_job)?);
+                return verdict(context, &validate_locally(&job.map_err(no_job)?));
             }
         };
         if !answer.driver_config_validated {
             context.ui.warn("Driver configuration not validated since no agent could check it.");
+        }
+        if let Ok(job) = &job {
+            answer.warnings = list_warnings(job, split_warnings(&answer.warnings));
         }
         verdict(context, &answer)
     }
@@ -73,24 +79,36 @@ fn verdict(context: &Context<'_>, answer: &ValidateResponse) -> CommandResult {
 }
 
 /// Checks a job as a server would, but for what only a server knows.
-fn validate_locally(job: &Value) -> Result<ValidateResponse, DecodeError> {
-    let draft = JobDraft::from_json(job)?;
+fn validate_locally(job: &Job) -> ValidateResponse {
     // Whether there is a Vault, and how high priorities may be, only a server knows.
     let limits =
         JobLimits { refuse_vault: false, max_priority: JobLimits::HIGHEST_PRIORITY, ..JobLimits::default() };
-    let job = draft.into_job("global");
-    let mut report = job.validate_within(&limits);
-    report.warnings.extend(job.unsupported().iter().map(ToString::to_string));
-    let warnings = report.warnings.iter().map(|warning| format!("* {warning}"));
-    let count = report.warnings.len();
-    let heading = format!("{count} {}:\n", if count == 1 { "warning" } else { "warnings" });
-    Ok(ValidateResponse {
+    let report = job.validate_within(&limits);
+    ValidateResponse {
         error: report.error_text().unwrap_or_default(),
-        warnings: if count == 0 {
-            String::new()
-        } else {
-            std::iter::once(heading).chain(warnings).collect::<Vec<_>>().join("\n")
-        },
+        warnings: list_warnings(job, report.warnings),
         ..ValidateResponse::default()
-    })
+    }
+}
+
+/// Takes an agent's list of warnings apart.
+fn split_warnings(text: &str) -> Vec<String> {
+    let items = text.split_once(BULLET).map_or(text, |(_heading, items)| items);
+    items.split_terminator(BULLET).map(|item| item.trim_end().to_owned()).collect()
+}
+
+/// Formats the given warnings, followed by those that they lack: no server knows drivers and templates, and an older one
+/// does not know every gap.
+fn list_warnings(job: &Job, mut warnings: Vec<String>) -> String {
+    for warning in job.gap_warnings().into_iter().chain(client::lint_job(job)) {
+        if !warnings.contains(&warning) {
+            warnings.push(warning);
+        }
+    }
+
+    match warnings.as_slice() {
+        [] => String::new(),
+        [warning] => format!("1 warning:\n{BULLET}{warning}"),
+        all => format!("{} warnings:\n{BULLET}{}", all.len(), all.join(BULLET)),
+    }
 }

@@ -5,6 +5,7 @@ mod connect;
 mod constraint;
 mod describe;
 mod disk;
+mod gap_warnings;
 mod gateway;
 mod group;
 mod identity;

@@ -1,4 +1,4 @@
-//! Unsupported parts of jobs: the one table of what is accepted and not obeyed yet.
+//! Unsupported parts of jobs: the [`Gap`]s that keep an allocation from starting.
 //!
 //! Such a job is parsed, validated, stored and returned; registering it warns with these texts, and an allocation of it
 //! fails with the same text before anything of it starts. Limits: what only a server would do is refused at
@@ -6,7 +6,7 @@
 
 use std::fmt;
 
-use crate::{ConsulBlock, Job, SecretBlock, Service, Task, TaskGroup};
+use crate::{ConsulBlock, Gap, Job, SecretBlock, Service, Task, TaskGroup};
 
 /// Something that a group or a task asks for and does not get.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -54,14 +54,11 @@ impl TaskGroup {
     #[must_use]
     pub fn unsupported(&self) -> Vec<String> {
         let rows = [
-            (OTHER_CONSUL, other_consul(self.consul.as_ref(), &self.services)),
-            (PART_OF_CONSUL, part_of_consul(self.consul.as_ref())),
-            (
-                "connect blocks are not supported yet",
-                self.services.iter().any(|service| service.connect.is_some()),
-            ),
+            (Gap::CONSUL_CLUSTERS, other_consul(self.consul.as_ref(), &self.services)),
+            (Gap::CONSUL_NAMESPACES, part_of_consul(self.consul.as_ref())),
+            (Gap::CONNECT, self.services.iter().any(|service| service.connect.is_some())),
         ];
-        rows.into_iter().filter(|(_, asked)| *asked).map(|(text, _)| text.to_owned()).collect()
+        rows.into_iter().filter(|(_, is_used)| *is_used).map(|(gap, _)| gap.to_string()).collect()
     }
 }
 
@@ -69,22 +66,16 @@ impl Task {
     /// Returns the unsupported features that the task requests.
     #[must_use]
     pub fn unsupported(&self) -> Vec<String> {
-        let blocks = [
-            ("schedule", self.schedule.is_some()),
-            ("connect", self.services.iter().any(|service| service.connect.is_some())),
-        ];
-        let asked = blocks.into_iter().filter(|(_, asked)| *asked);
-        let blocks = asked.map(|(block, _)| format!("{block} blocks are not supported yet"));
-        let consul = [
-            (OTHER_CONSUL, other_consul(self.consul.as_ref(), &self.services)),
-            (PART_OF_CONSUL, part_of_consul(self.consul.as_ref())),
-        ];
-        let consul = consul.into_iter().filter(|(_, asked)| *asked).map(|(text, _)| text.to_owned());
         let mut identities = self.identity.iter().chain(&self.identities);
-        let claims = identities.any(|identity| !identity.extra_claims.is_empty());
-        let claims = claims.then(|| "extra_claims of identities are not supported yet".to_owned());
-        let secrets = self.secrets.iter().filter_map(SecretBlock::unsupported);
-        blocks.chain(consul).chain(claims).chain(secrets).collect()
+        let rows = [
+            (Gap::TASK_SCHEDULES, self.schedule.is_some()),
+            (Gap::CONNECT, self.services.iter().any(|service| service.connect.is_some())),
+            (Gap::CONSUL_CLUSTERS, other_consul(self.consul.as_ref(), &self.services)),
+            (Gap::CONSUL_NAMESPACES, part_of_consul(self.consul.as_ref())),
+            (Gap::EXTRA_CLAIMS, identities.any(|identity| !identity.extra_claims.is_empty())),
+        ];
+        let gaps = rows.into_iter().filter(|(_, is_used)| *is_used).map(|(gap, _)| gap.to_string());
+        gaps.chain(self.secrets.iter().filter_map(SecretBlock::unsupported)).collect()
     }
 }
 
@@ -110,16 +101,12 @@ impl SecretBlock {
     }
 }
 
-const OTHER_CONSUL: &str = "Consul clusters other than \"default\" are not supported yet";
-
 /// Says whether a block or a service names a Consul cluster besides the one that an agent may be configured with.
 fn other_consul(block: Option<&ConsulBlock>, services: &[Service]) -> bool {
     let of_services = services.iter().filter(|service| service.provider != "nomad").map(|s| &s.cluster);
     let mut named = block.map(|block| &block.cluster).into_iter().chain(of_services);
     named.any(|cluster| !matches!(cluster.as_str(), "" | "default"))
 }
-
-const PART_OF_CONSUL: &str = "namespaces and partitions of Consul are not supported yet";
 
 /// Says whether a block names a part of Consul.
 fn part_of_consul(block: Option<&ConsulBlock>) -> bool {

@@ -62,6 +62,19 @@ pub(super) fn doubts(group: &TaskGroup, has_consul: bool, warnings: &mut Vec<Str
     }
 }
 
+impl Template {
+    /// Returns the names of the functions that the embedded text calls, without parsing it.
+    pub fn function_names(&self) -> impl Iterator<Item = &str> {
+        const KEYWORDS: [&str; 13] = [
+            "block", "break", "continue", "define", "else", "end", "false", "if", "nil", "range", "template",
+            "true", "with",
+        ];
+        called(self)
+            .into_iter()
+            .filter(|word| !KEYWORDS.contains(word) && !word.starts_with(char::is_numeric))
+    }
+}
+
 /// The functions that a template calls: bare words in its actions.
 fn called(template: &Template) -> BTreeSet<&str> {
     let or =
