@@ -61,6 +61,7 @@ mod separate;
 mod servers;
 mod sessions;
 mod states;
+mod statsd;
 mod sticky;
 mod strict_setup;
 mod trust;
@@ -96,6 +97,7 @@ const GROUPS: &[Group] = &[
     (
         &[CURL],
         &[
+            ("metrics_are_pushed_to_statsd_and_datadog", statsd::metrics_reach_both_collectors),
             ("details_that_others_rely_on_are_as_in_nomad", compatibility::details_are_as_in_nomad),
             ("a_task_proves_who_it_is_and_no_secret_gets_out", identities::a_task_says_who_it_is),
         ],
@@ -222,6 +224,7 @@ const WITH_NETWORKS: &[Test] = &[
     ("one_process_is_left_when_clients_come_back", returns::one_process_is_left),
     ("hosts_without_a_tls_block_form_a_cluster", open::five_hosts_form_a_cluster),
     ("a_client_without_servers_joins_the_one_that_it_is_told_of", open::a_client_is_told_of_its_server),
+    ("agents_find_servers_through_a_command", open::a_command_names_the_servers),
     ("servers_without_a_tls_block_are_joined_by_hand", open::servers_join_by_hand),
     ("servers_without_a_tls_block_found_a_cluster_through_one_of_them", open::one_seed_is_enough),
     ("servers_without_a_tls_block_are_not_called_away", open::nobody_is_called_away),

@@ -142,6 +142,32 @@ pub(crate) fn five_hosts_form_a_cluster() {
     eventually(SETTLE, || (running(&open) == 0).then_some(()));
 }
 
+/// Servers and a client find each other through a command that fails until all of them run.
+pub(crate) fn a_command_names_the_servers() {
+    let mut open = Open::new("exec");
+    let list = open.dir.path().join("servers.txt");
+    let join = format!(
+        r#"server_join {{ retry_join = ["provider=none key=hunter2", "exec=cat {}"] retry_interval = "1s" }}"#,
+        list.display()
+    );
+    for (name, last) in [("s1", 11), ("s2", 12)] {
+        open.host(name, last, &format!("server {{ enabled = true bootstrap_expect = 2 {join} }}"));
+    }
+    open.host("c1", 21, &format!("client {{ enabled = true {join} }}"));
+    for name in ["s1", "s2", "c1"] {
+        open.agent(name).await_line("a command of retry_join failed", SETTLE);
+    }
+
+    open.dir.write("servers.txt", "10.77.0.11\n10.77.0.12\n");
+    open.await_voters("s1", 2);
+    open.await_ready("s1", 1);
+    for name in ["s1", "c1"] {
+        let log = open.agent(name).output();
+        assert!(log.contains("cloud auto-join"), "{log}");
+        assert!(!log.contains("hunter2"), "{log}");
+    }
+}
+
 /// A client that names no server does not take itself for one, and joins when it is told of one.
 pub(crate) fn a_client_is_told_of_its_server() {
     let mut open = Open::new("told");

@@ -155,13 +155,14 @@ impl Agent {
                 agent = agent.with_client(config, link, &backend).await?;
             }
             agent.discover(&parts.config, &backend);
+            agent.tasks.spawn(crate::statsd::run(backend).boxed());
             // Last, when the locks say that the data directory is this agent's.
             agent.tasks.spawn(listeners::unix(parts.socket, Api::clone(&agent.api)).boxed());
             Ok(agent)
         })
     }
 
-    /// Registers this agent with Consul and looks for servers there, as far as the configuration wants that.
+    /// Registers this agent with Consul and looks for servers, as far as the configuration wants that.
     fn discover(&mut self, config: &AgentConfig, backend: &Arc<AgentBackend>) {
         self.advertisement = Advertisement::new(config, self).map(Arc::new);
         if let Some(advertisement) = self.advertisement.clone() {
@@ -396,6 +397,7 @@ fn server_config(
         heartbeat: heartbeat(&config.server),
         workers: server.workers.clone(),
         gc: config.server.limits.gc,
+        tracked_versions: config.server.limits.jobs.tracked_versions,
         root_keys: config.server.limits.root_keys,
         snapshot_key_file: config.server.limits.snapshot_key_file.clone(),
         event_buffer: config.server.limits.event_buffer,

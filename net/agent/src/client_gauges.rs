@@ -8,6 +8,14 @@ use telemetry::metrics::{Gauge, Gauges};
 
 use crate::gauges::float;
 
+/// The gauges of a task that only grow.
+pub(crate) const TOTALS: [&str; 4] = [
+    "nomad.client.allocs.restart",
+    "nomad.client.allocs.oom_killed",
+    "nomad.client.allocs.failed",
+    "nomad.client.allocs.complete",
+];
+
 /// Reads the gauges that the configuration wants.
 pub(crate) async fn gauges(
     client: &Client,
@@ -93,12 +101,9 @@ fn of_outcomes(one: &LocalAlloc, all: &mut Gauges) {
     for (task, state) in &one.tasks {
         let counts = one.counts.get(task).copied().unwrap_or_default();
         let labels = task_labels(&id, &one.job, &one.group, task);
-        for (name, count) in [
-            ("nomad.client.allocs.restart", counts.restarts),
-            ("nomad.client.allocs.oom_killed", counts.oom_kills),
-            ("nomad.client.allocs.failed", u32::from(counts.failed)),
-            ("nomad.client.allocs.complete", u32::from(*state == RunState::Dead && !counts.failed)),
-        ] {
+        let is_complete = *state == RunState::Dead && !counts.failed;
+        let totals = [counts.restarts, counts.oom_kills, u32::from(counts.failed), u32::from(is_complete)];
+        for (name, count) in TOTALS.into_iter().zip(totals) {
             all.add_of(name, &labels, f64::from(count));
         }
     }
@@ -108,9 +113,9 @@ fn task_labels<'a>(id: &'a str, job: &'a Job, group: &'a str, task: &'a str) -> 
     [
         ("job", job.id.as_str()),
         ("task_group", group),
+        ("alloc_id", id),
         ("task", task),
         ("namespace", job.namespace.as_str()),
-        ("alloc_id", id),
     ]
 }
 
@@ -189,7 +194,7 @@ fn of_group(one: &LocalAlloc, all: &mut Gauges) {
     all.add_of("nomad.client.allocs.running", &labels, 1.0);
     for task in one.job.group(&one.group).into_iter().flat_map(|group| &group.tasks) {
         let Some(resources) = &task.resources else { continue };
-        let labels = [&labels[..], &[("task", task.name.as_str())]].concat();
+        let labels = task_labels(&id, &one.job, &one.group, &task.name);
         all.add_of("nomad.client.allocs.cpu.allocated", &labels, size(resources.cpu));
         all.add_of("nomad.client.allocs.memory.allocated", &labels, size(resources.memory_mb << 20));
         let most = resources.memory_mb.max(resources.memory_max_mb);

@@ -14,7 +14,7 @@ use model::JobKind;
 use serde_json::{Value, json};
 use server::WorkerSettings;
 use telemetry::journal::JournalQuery;
-use telemetry::metrics::{self, Report};
+use telemetry::metrics::{self, Gauge, Report};
 
 use crate::backend::AgentBackend;
 use crate::gauges;
@@ -23,13 +23,19 @@ use crate::host::facts;
 /// Most bytes of log files that are read at once.
 const MAX_LOG: u64 = 64 << 20;
 
+impl AgentBackend {
+    /// Reads every gauge that the configuration wants.
+    pub(crate) async fn gauges(&self) -> Vec<Gauge> {
+        let client = self.local.get().map(|client| &**client);
+        let certificates = self.certificates.expiries(&self.reload.in_force(&self.config));
+        gauges::gauges(&self.config, &certificates, self.server.as_ref(), client).await
+    }
+}
+
 impl Diagnostics for AgentBackend {
     fn metrics(&self) -> BoxFuture<'_, Report> {
         async move {
-            let client = self.local.get().map(|client| &**client);
-            let certificates = self.certificates.expiries(&self.reload.in_force(&self.config));
-            let gauges = gauges::gauges(&self.config, &certificates, self.server.as_ref(), client).await;
-            let mut report = metrics::report(gauges);
+            let mut report = metrics::report(self.gauges().await);
             report.retain(|series| self.config.telemetry.shows(&series.name));
             report.label(&gauges::host_label(&self.config));
             report

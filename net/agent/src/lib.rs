@@ -33,6 +33,7 @@ mod secrets;
 pub mod server_link;
 mod show_stats;
 mod shutdown;
+mod statsd;
 mod task_command;
 mod tokens;
 

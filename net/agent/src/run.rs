@@ -12,6 +12,7 @@ use server::WorkerSettings;
 use trust::CertificateError;
 
 use crate::assemble::{Agent, Parts, ServerParts};
+use crate::discovery::JoinCommands;
 use crate::error::AgentError;
 use crate::host::directories::{make_dir, make_passable_dir, make_temporary_dir};
 use crate::host::names::host_name;
@@ -67,6 +68,7 @@ async fn run(
     }
     let open = config.openness();
     config.settle_address();
+    notify::patiently(add_discovered_servers(&mut config)).await;
     let agent = notify::patiently(start(&config, reload.clone())).await?;
     started(&AgentReport {
         name: agent.name.clone(),
@@ -111,6 +113,16 @@ async fn run(
                 other => AgentError::Fatal(other),
             })
         }
+    }
+}
+
+/// Runs a server's `exec=` commands before it starts: a new one that is given no addresses may found a cluster of its own,
+/// or follow any other server that calls it.
+async fn add_discovered_servers(config: &mut AgentConfig) {
+    if config.server.enabled
+        && let Some(mut commands) = JoinCommands::new(config)
+    {
+        config.server.join.discovered = commands.servers().await;
     }
 }
 

@@ -32,21 +32,25 @@ pub(crate) async fn in_vain(agent: &Agent, config: &AgentConfig) -> String {
         let interval = join.retry_interval.to_duration().max(Duration::from_secs(1));
         (join.retry_max > 0).then(|| interval.saturating_mul(join.retry_max))
     };
-    let others: Vec<String> = config.to_join();
+    let tried = |mut addresses: Vec<String>, join: &JoinSection| {
+        let programs = join.commands().filter_map(|line| line.split_whitespace().next());
+        addresses.extend(programs.map(|program| format!("exec={program}")));
+        addresses.join(", ")
+    };
     if let (Some(gossip), Some(limit)) = (&agent.gossip, patience(&config.server.join))
-        && !others.is_empty()
+        && !config.server.join.is_empty()
     {
         let mut members = gossip.watch();
         let met = members.wait_for(|all| all.iter().filter(|one| one.status == Status::Alive).count() > 1);
         if tokio::time::timeout(limit, met).await.is_err() {
-            return others.join(", ");
+            return tried(config.to_join(), &config.server.join);
         }
     }
     if let (Some(local), Some(limit)) = (&agent.client, patience(&config.client.join)) {
         let mut registration = local.registration();
         let registered = registration.wait_for(|now| matches!(now, Registration::Registered(_)));
         if tokio::time::timeout(limit, registered).await.is_err() {
-            return config.client.all_servers().join(", ");
+            return tried(config.client.all_servers(), &config.client.join);
         }
     }
     std::future::pending().await

@@ -300,7 +300,8 @@ impl ClientSection {
     /// Addresses of all servers that the client may talk to.
     #[must_use]
     pub fn all_servers(&self) -> Vec<String> {
-        self.servers.iter().chain(self.join.addresses()).cloned().collect()
+        let listed = self.servers.iter().filter(|entry| crate::join_section::is_address(entry));
+        listed.chain(self.join.addresses()).cloned().collect()
     }
 }
 

@@ -3,11 +3,12 @@
 use std::path::Path;
 
 use gossip::Keyring;
-use model::JobLimits;
+use model::{Gap, JobLimits};
 use trust::CertificateError;
 use wire::Region;
 
 use super::{AgentConfig, ConfigError};
+use crate::address_template::expand;
 use crate::addresses;
 use crate::client_settings::client_config;
 use crate::credentials::CredentialsError;
@@ -54,8 +55,9 @@ impl AgentConfig {
         }
         if let (true, Some(provider)) = (self.server.enabled, &self.server.limits.sealed_by) {
             return invalid(&format!(
-                "keyring {provider:?}: key services are not supported yet, and servers encrypt their root keys \
-                 themselves; set active = false in the block, or remove it"
+                "keyring {provider:?}: {}, and servers encrypt their root keys \
+                 themselves; set active = false in the block, or remove it",
+                Gap::KEY_SERVICES
             ));
         }
         self.log_settings()?;
@@ -113,7 +115,6 @@ impl AgentConfig {
         Keyring::new(&self.server.encrypt)
             .map_err(|error| ConfigError::Invalid(format!("server.encrypt: {error}")))?;
         self.response_headers()?;
-        self.vault.check()?;
         let consul = self.consul.as_ref();
         if consul.is_some_and(|consul| consul.cert_file.is_some() != consul.key_file.is_some()) {
             let text = "consul.cert_file and consul.key_file belong together";
@@ -128,8 +129,11 @@ impl AgentConfig {
         let client = self.client.enabled.then(|| client_config(self, data_dir).err()).flatten();
         let listeners =
             ["http", "rpc"].into_iter().filter_map(|listener| addresses::bind(self, listener, 0).err());
+        let consul = self.consul.as_ref().and_then(|consul| expand(&consul.address).err());
         listeners
             .chain(client)
+            .chain(consul)
+            .chain(self.vault.check().err())
             .min_by_key(|error| matches!(error, ConfigError::NoSuchAddress(_)))
             .map_or(Ok(()), Err)
     }

@@ -8,6 +8,7 @@ use integrations::ConsulSettings;
 use model::DefaultIdentity;
 use primitives::{Nanos, Secret};
 
+use super::address_template::expand;
 use super::section::Section;
 use super::vault_section::{identity, task_identity};
 use super::{AgentConfig, ConfigError};
@@ -94,9 +95,9 @@ impl AgentConfig {
     /// Whether the configuration leaves open where the servers are that this agent needs.
     pub(crate) fn lacks_servers(&self) -> bool {
         if self.server.enabled {
-            self.server.bootstrap_expect != 1 && self.server.join.addresses().next().is_none()
+            self.server.bootstrap_expect != 1 && self.server.join.is_empty()
         } else {
-            self.client.all_servers().is_empty()
+            self.client.all_servers().is_empty() && self.client.join.is_empty()
         }
     }
 
@@ -126,13 +127,16 @@ impl ConsulSection {
             timeout: (section.timeout > Nanos::ZERO).then(|| section.timeout.to_duration()),
             service_auth_method: section.service_auth_method,
             task_auth_method: section.task_auth_method,
+            connection: None,
         }
     }
 
     /// Returns `host:port` or the path of a socket, and whether it speaks TLS.
     #[must_use]
     pub fn endpoint(&self) -> (String, bool) {
-        let (scheme, address) = self.address.split_once("://").unwrap_or(("", &self.address));
+        // The check of the configuration reports a template that fails.
+        let expanded = expand(&self.address).unwrap_or_else(|_| self.address.clone());
+        let (scheme, address) = expanded.split_once("://").unwrap_or(("", &expanded));
         if scheme == "unix" {
             return (format!("/{}", address.trim_start_matches('/')), self.ssl);
         }
@@ -233,6 +237,10 @@ mod tests {
             ("consul.example", ("consul.example:8500", false)),
             ("https://10.0.0.1:8501/", ("10.0.0.1:8501", true)),
             ("http://[::1]:8500", ("[::1]:8500", false)),
+            (
+                "https://{{ GetAllInterfaces | include \"network\" \"127.0.0.1/32\" | attr \"address\" }}:8501",
+                ("127.0.0.1:8501", true),
+            ),
             ("unix:///run/c.sock", ("/run/c.sock", false)),
         ] {
             let section = ConsulSection { address: address.to_owned(), ..ConsulSection::default() };

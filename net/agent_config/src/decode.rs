@@ -92,6 +92,7 @@ fn plugin(name: &str, block: &mut Section<'_>, config: &mut AgentConfig) -> Resu
     if let Some(settings) = block.json("config", &|key| key == "socket" || !is_built_in(name)) {
         merge(known, settings);
     }
+    block.ignore_rest("a plugin's settings belong in its config block");
     Ok(())
 }
 

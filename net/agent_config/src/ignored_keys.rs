@@ -3,7 +3,8 @@
 //! A file that an operator already has loads all the same; what has no effect is said when the agent starts and by
 //! `config validate`. What would be dangerous to leave out is refused.
 
-use Effect::{Holds, None as Nothing, Refused};
+use Effect::{Holds, Missing, None as Nothing, Refused};
+use model::Gap;
 
 /// The effect of a key that no section reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -12,6 +13,8 @@ pub enum Effect {
     Holds(&'static str),
     /// It changes nothing, and that is said.
     None(&'static str),
+    /// It belongs to a feature that is missing, and that is said.
+    Missing(Gap),
     /// The agent does not start with it.
     Refused(&'static str),
 }
@@ -20,9 +23,7 @@ const LOG: &str = "the log of the servers is of another kind, without such a set
 const CONNECTION: &str = "signs of life are packets of a connection, which cost a server next to nothing";
 const EDITION: &str = "it belongs to Nomad Enterprise";
 const PLUGIN_PORTS: &str = "plugins are reached through Unix sockets";
-const PUSH: &str = "metrics are fetched from /v1/metrics, nobody is sent any";
 const META: &str = "metrics of allocations name their job, group and task, by which its metadata is found";
-const GETTERS: &str = "artifacts come by http, git and s3";
 const MESH: &str = "there is no service mesh";
 const OWN_CHECKS: &str = "agents report their own health to Consul";
 const TOKENS: &str = "tasks log in with their identities";
@@ -46,7 +47,6 @@ pub const KEYS: &[(&str, Effect)] = &[
     ),
     ("server.plan_apply_pipeline", Nothing("plans are always verified while earlier ones are committed")),
     ("server.deploy_query_rate_limit", Nothing("deployments are watched without queries")),
-    ("server.job_tracked_versions", Nothing("six versions are kept, besides tagged and stable ones")),
     ("server.start_timeout", Nothing("a server is started in milliseconds")),
     ("server.log_file", Nothing("an agent writes one log: see log_file")),
     ("server.non_voting_server", Refused(EDITION)),
@@ -65,21 +65,17 @@ pub const KEYS: &[(&str, Effect)] = &[
     ("client.client_max_port", Nothing(PLUGIN_PORTS)),
     ("client.no_host_uuid", Holds("the id of a node is random")),
     ("client.log_file", Nothing("an agent writes one log: see log_file")),
-    ("client.artifact.gcs_timeout", Nothing(GETTERS)),
-    ("client.artifact.hg_timeout", Nothing(GETTERS)),
+    ("client.artifact.gcs_timeout", Missing(Gap::GCS_ARTIFACTS)),
+    ("client.artifact.hg_timeout", Missing(Gap::HG_ARTIFACTS)),
     ("client.artifact.disable_artifact_inspection", Nothing("what is fetched is always checked")),
     ("client.template.nomad_retry", Nothing("templates wait for servers as long as it takes")),
     ("client.stats", Nothing("Nomad does not read it any more either")),
     ("tls.rpc_upgrade_mode", Nothing("agents always speak TLS among themselves")),
     ("tls.tls_cipher_suites", Nothing("only suites without known weaknesses are offered")),
     ("rpc", Nothing("agents talk over QUIC, which needs no such tuning")),
-    ("telemetry.collection_interval", Holds("metrics are read when somebody asks")),
     ("telemetry.in_memory_collection_interval", Nothing("metrics are gathered for 10 s")),
     ("telemetry.in_memory_retention_period", Nothing("metrics are gathered for 10 s")),
-    ("telemetry.statsite_address", Nothing(PUSH)),
-    ("telemetry.statsd_address", Nothing(PUSH)),
-    ("telemetry.datadog_address", Nothing(PUSH)),
-    ("telemetry.datadog_tags", Nothing(PUSH)),
+    ("telemetry.statsite_address", Missing(Gap::METRICS_SINKS)),
     ("telemetry.disable_rpc_rate_metrics_labels", Holds("there are no such labels")),
     ("telemetry.disable_allocation_hook_metrics", Holds("there are no such metrics")),
     ("telemetry.include_alloc_metadata_in_metrics", Nothing(META)),
@@ -117,7 +113,7 @@ pub(crate) fn effect(path: &str) -> Option<Effect> {
     };
     // The payers of Circonus' many keys are served by one rule.
     if path.to_lowercase().starts_with("telemetry.circonus_") {
-        return Some(Nothing(PUSH));
+        return Some(Missing(Gap::METRICS_SINKS));
     }
     KEYS.iter().find(|(known, _)| matches(known)).map(|(_, effect)| *effect)
 }

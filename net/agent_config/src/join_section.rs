@@ -7,13 +7,18 @@ use primitives::Nanos;
 use super::section::{COUNT, Section};
 use super::{AgentConfig, ConfigError, PortsSection};
 
+/// The prefix of an entry whose command prints the addresses.
+pub(crate) const EXEC: &str = "exec=";
+
 /// Servers to join, and how patiently.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct JoinSection {
-    /// Addresses of servers.
+    /// Addresses of servers, or commands that print them.
     pub retry_join: Vec<String>,
     /// More of them.
     pub start_join: Vec<String>,
+    /// The addresses that the commands printed when the agent started.
+    pub discovered: Vec<String>,
     /// Time between tries.
     pub retry_interval: Nanos,
     /// Tries after which the agent gives up and ends; 0 means never.
@@ -23,15 +28,45 @@ pub struct JoinSection {
 impl Default for JoinSection {
     fn default() -> Self {
         let retry_interval = Nanos::from_secs(30);
-        Self { retry_join: Vec::new(), start_join: Vec::new(), retry_interval, retry_max: 0 }
+        Self {
+            retry_join: Vec::new(),
+            start_join: Vec::new(),
+            discovered: Vec::new(),
+            retry_interval,
+            retry_max: 0,
+        }
     }
 }
 
 impl JoinSection {
-    /// Every address.
-    pub fn addresses(&self) -> impl Iterator<Item = &String> {
+    pub(crate) fn entries(&self) -> impl Iterator<Item = &String> {
         self.start_join.iter().chain(&self.retry_join)
     }
+
+    /// The host names and IP addresses to join.
+    pub fn addresses(&self) -> impl Iterator<Item = &String> {
+        self.entries().filter(|entry| is_address(entry)).chain(&self.discovered)
+    }
+
+    /// The command lines of the `exec=` entries.
+    pub fn commands(&self) -> impl Iterator<Item = &str> {
+        self.entries().filter_map(|entry| entry.strip_prefix(EXEC))
+    }
+
+    /// Whether no entry can lead to a server.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.entries().all(|entry| is_cloud_query(entry))
+    }
+}
+
+pub(crate) fn is_address(entry: &str) -> bool {
+    !entry.contains('=')
+}
+
+/// Whether an entry has the form `provider=aws tag_key=…`. It may contain credentials, so it is neither resolved nor shown.
+pub(crate) fn is_cloud_query(entry: &str) -> bool {
+    !is_address(entry) && !entry.starts_with(EXEC)
 }
 
 impl AgentConfig {

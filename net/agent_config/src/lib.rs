@@ -22,6 +22,7 @@ mod derived;
 mod error;
 mod expiry;
 mod files;
+mod gap_warnings;
 pub mod ignored_keys;
 mod join_section;
 mod load;

@@ -280,6 +280,18 @@ impl<'a> Section<'a> {
         self.notes.push(format!("{}: {} has no effect: {why}", self.file, self.path));
     }
 
+    /// Warns of each key that has not been taken, instead of refusing it.
+    pub(crate) fn ignore_rest(&mut self, why: &str) {
+        for item in std::mem::take(&mut self.items) {
+            self.notes.push(format!(
+                "{}:{}: {} has no effect: {why}",
+                self.file,
+                item.line,
+                self.name(&item.key)
+            ));
+        }
+    }
+
     /// Refuses what nobody knows; returns what was given and has no effect, with the reason.
     pub(crate) fn finish(mut self) -> Result<Vec<String>, ConfigError> {
         for item in std::mem::take(&mut self.items) {
@@ -288,6 +300,9 @@ impl<'a> Section<'a> {
                 Some(Effect::Holds(_)) => {}
                 Some(Effect::None(why)) => {
                     self.notes.push(format!("{file}:{line}: {key} has no effect: {why}"));
+                }
+                Some(Effect::Missing(gap)) => {
+                    self.notes.push(format!("{file}:{line}: {key} has no effect: {gap}"));
                 }
                 Some(Effect::Refused(why)) => return Err(ConfigError::Unsupported { file, line, key, why }),
                 None => {

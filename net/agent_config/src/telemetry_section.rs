@@ -1,5 +1,7 @@
 //! The `telemetry` block.
 
+use primitives::Nanos;
+
 use super::ConfigError;
 use super::section::Section;
 
@@ -22,6 +24,14 @@ pub struct TelemetrySection {
     pub filter_default: bool,
     /// Jobs that were dispatched have no figures of their own.
     pub disable_dispatched_job_summary: bool,
+    /// The `host:port` of a statsd server, or empty.
+    pub statsd_address: String,
+    /// The `host:port` or `unix://` socket of a Datadog agent, or empty.
+    pub datadog_address: String,
+    /// Tags for every metric that goes to Datadog.
+    pub datadog_tags: Vec<String>,
+    /// The interval at which gauges are sent.
+    pub collection_interval: Nanos,
 }
 
 impl Default for TelemetrySection {
@@ -35,6 +45,10 @@ impl Default for TelemetrySection {
             prefix_filter: Vec::new(),
             filter_default: true,
             disable_dispatched_job_summary: false,
+            statsd_address: String::new(),
+            datadog_address: String::new(),
+            datadog_tags: Vec::new(),
+            collection_interval: Nanos::from_secs(1),
         }
     }
 }
@@ -51,7 +65,13 @@ pub(crate) fn read(block: &mut Section<'_>, telemetry: &mut TelemetrySection) ->
     if let Some(filters) = block.texts("prefix_filter")? {
         telemetry.prefix_filter = filters;
     }
-    Ok(())
+
+    block.text("statsd_address", &mut telemetry.statsd_address)?;
+    block.text("datadog_address", &mut telemetry.datadog_address)?;
+    if let Some(tags) = block.texts("datadog_tags")? {
+        telemetry.datadog_tags = tags;
+    }
+    block.duration("collection_interval", &mut telemetry.collection_interval)
 }
 
 impl TelemetrySection {

@@ -2,9 +2,12 @@
 //!
 //! Limits: one cluster.
 
+use std::path::PathBuf;
+
 use integrations::VaultSettings;
 use model::{DefaultIdentity, Integrations};
 
+use super::address_template::expand;
 use super::decode::path;
 use super::section::Section;
 use super::{AgentConfig, ConfigError};
@@ -23,11 +26,33 @@ pub struct VaultSection {
 impl VaultSection {
     /// The settings of a client, with what the environment adds.
     pub fn for_client(&self) -> Option<VaultSettings> {
-        let mut settings = self.enabled.then(|| self.settings.clone())?;
-        if settings.namespace.is_empty() {
-            settings.namespace = std::env::var("VAULT_NAMESPACE").unwrap_or_default();
+        self.enabled.then(|| self.completed(|name| std::env::var(name).ok()))
+    }
+
+    /// Evaluates the address, and fills what the configuration leaves open from the variables of Vault's own command.
+    fn completed(&self, lookup: impl Fn(&str) -> Option<String>) -> VaultSettings {
+        let mut settings = self.settings.clone();
+        // `check` reports a template that fails.
+        settings.address = expand(&settings.address).unwrap_or(settings.address);
+
+        for (name, value) in [
+            ("VAULT_NAMESPACE", &mut settings.namespace),
+            ("VAULT_TLS_SERVER_NAME", &mut settings.tls_server_name),
+        ] {
+            if value.is_empty() {
+                *value = lookup(name).unwrap_or_default();
+            }
         }
-        Some(settings)
+
+        let file = |name: &str| lookup(name).filter(|path| !path.is_empty()).map(PathBuf::from);
+        if settings.ca_file.is_none() && settings.ca_path.is_none() {
+            (settings.ca_file, settings.ca_path) = (file("VAULT_CACERT"), file("VAULT_CAPATH"));
+        }
+        if settings.cert_file.is_none() {
+            (settings.cert_file, settings.key_file) =
+                file("VAULT_CLIENT_CERT").zip(file("VAULT_CLIENT_KEY")).unzip();
+        }
+        settings
     }
 
     /// Checks the settings of an enabled Vault.
@@ -35,14 +60,19 @@ impl VaultSection {
     /// # Errors
     /// The address is no URL, or a certificate lacks its key.
     pub fn check(&self) -> Result<(), ConfigError> {
-        let problem = if !self.settings.has_valid_address() {
+        if !self.enabled {
+            return Ok(());
+        }
+
+        let expanded = VaultSettings { address: expand(&self.settings.address)?, ..self.settings.clone() };
+        let problem = if !expanded.has_valid_address() {
             "vault.address must be a URL such as \"https://vault.example.com:8200\""
         } else if self.settings.cert_file.is_some() != self.settings.key_file.is_some() {
             "vault.cert_file and vault.key_file belong together"
         } else {
             return Ok(());
         };
-        if self.enabled { Err(ConfigError::Invalid(problem.to_owned())) } else { Ok(()) }
+        Err(ConfigError::Invalid(problem.to_owned()))
     }
 }
 
@@ -100,4 +130,38 @@ pub(crate) fn task_identity(block: &mut Section<'_>, into: &mut DefaultIdentity)
     block.choice("file", &mut into.file)?;
     block.text("filepath", &mut into.filepath)?;
     identity(block, into)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_environment_fills_in_tls_settings_that_are_not_configured() {
+        let mut vault = VaultSection::default();
+        let settings = vault.completed(|name| Some(name.to_owned()));
+        assert_eq!(settings.ca_file, Some("VAULT_CACERT".into()));
+        assert_eq!(settings.key_file, Some("VAULT_CLIENT_KEY".into()));
+        assert_eq!(settings.tls_server_name, "VAULT_TLS_SERVER_NAME");
+
+        vault.settings.ca_path = Some("/configured".into());
+        let settings = vault.completed(|name| Some(name.to_owned()));
+        assert_eq!((settings.ca_file, settings.ca_path), (None, vault.settings.ca_path));
+    }
+
+    #[test]
+    fn the_address_may_be_a_template_or_a_socket() {
+        for (address, expected) in [
+            (
+                "http://{{ GetAllInterfaces | include \"network\" \"127.0.0.1/32\" | attr \"address\" }}:8200",
+                "http://127.0.0.1:8200",
+            ),
+            ("unix:///run/vault.sock", "unix:///run/vault.sock"),
+        ] {
+            let settings = VaultSettings { address: address.to_owned(), ..VaultSettings::default() };
+            let vault = VaultSection { enabled: true, settings, default_identity: None };
+            vault.check().unwrap();
+            assert_eq!(vault.completed(|_| None).address, expected);
+        }
+    }
 }

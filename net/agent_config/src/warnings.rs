@@ -12,7 +12,7 @@ impl AgentConfig {
     /// Returns warnings about settings that are allowed but rarely wanted in production.
     #[must_use]
     pub fn warnings(&self) -> Vec<String> {
-        let mut warnings = Vec::new();
+        let mut warnings = self.gap_warnings();
         if self.tls.insecure {
             warnings.push(
                 "tls.insecure: whoever reaches the port for agents can join and run anything".to_owned(),
@@ -39,7 +39,7 @@ impl AgentConfig {
         }
         match self.server.bootstrap_expect {
             _ if !self.server.enabled => {}
-            0 if self.server.join.addresses().next().is_none() => warnings.push(
+            0 if self.server.join.is_empty() => warnings.push(
                 "server.bootstrap_expect and server.server_join.retry_join are missing: the server waits for \
                  `server join`"
                     .to_owned(),

@@ -194,3 +194,43 @@ fn the_api_is_open_without_loopback_tokens_or_certificates() {
     assert!(!is_open(r#"addresses { http = "127.0.0.1" }"#));
     assert!(!is_open("tls { http = true verify_https_client = true }"));
 }
+
+#[test]
+fn cloud_auto_join_is_skipped_with_a_warning_and_its_secrets_are_never_shown() {
+    let list = r#"["region=eu provider=aws secret_access_key=hunter2", "10.0.0.1"]"#;
+    let config = accepted(&format!(
+        "server {{ retry_join = {list} }} client {{ servers = {list} server_join {{ retry_join = {list} }} }}"
+    ));
+    assert_eq!(config.to_join(), ["10.0.0.1"]);
+    assert_eq!(config.client.all_servers(), ["10.0.0.1", "10.0.0.1"]);
+
+    let shown = format!("{:?} {}", config.warnings(), config.to_json(false));
+    assert_eq!(shown.matches("cloud auto-join").count(), 3, "{shown}");
+    assert!(!shown.contains("hunter2"), "{shown}");
+}
+
+#[test]
+fn a_command_counts_as_a_way_to_find_servers() {
+    let config = accepted(r#"client { enabled = true retry_join = ["exec=find provider=x"] } consul {}"#);
+    assert_eq!(config.client.join.commands().collect::<Vec<_>>(), ["find provider=x"]);
+    assert!(config.client.all_servers().is_empty());
+    assert!(config.gap_warnings().is_empty());
+    assert!(!config.joins_by_consul());
+}
+
+#[test]
+fn a_consul_that_is_used_but_not_configured_is_warned_of() {
+    for client in ["client { enabled = true }", r#"client { servers = ["nomad.service.consul"] }"#] {
+        assert!(accepted(client).gap_warnings()[0].contains("Add `consul {}`"), "{client}");
+        assert!(accepted(&format!("{client} consul {{}}")).gap_warnings().is_empty(), "{client}");
+    }
+}
+
+#[test]
+fn a_key_beside_the_config_of_a_plugin_is_ignored_with_a_warning() {
+    let config = accepted(r#"plugin "docker" { volumes { enabled = true } }"#);
+    let expected =
+        r#":1: plugin "docker".volumes has no effect: a plugin's settings belong in its config block"#;
+    assert!(config.notes[0].ends_with(expected), "{:?}", config.notes);
+    assert_eq!(config.plugins["docker"], serde_json::json!({}));
+}

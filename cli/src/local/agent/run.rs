@@ -14,7 +14,7 @@ impl AgentArgs {
         let config = args.configuration().map_err(CommandError::caused_by)?;
         let settings = config.log_settings().map_err(CommandError::caused_by)?;
         log::start(&settings).map_err(CommandError::caused_by)?;
-        for note in config.notes.iter().cloned().chain(args.notes()) {
+        for note in config.notes.iter().cloned().chain(config.gap_warnings()).chain(args.notes()) {
             context.ui.warn(&note);
         }
         let reload = Reload::new(move || args.configuration());

@@ -33,7 +33,7 @@ pub(super) fn show(client: &ClientSection) -> Value {
         "NomadServiceDiscovery": !client.no_service_discovery,
         "Options": client.options,
         "ServerJoin": join(&client.join),
-        "Servers": client.servers,
+        "Servers": super::redacted(&client.servers),
         "CommonPluginDir": client.common_plugin_dir.clone().unwrap_or_default(),
         "TemplateConfig": template(client),
     });

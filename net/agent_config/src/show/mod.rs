@@ -10,11 +10,19 @@ mod top_level;
 use serde_json::{Value, json};
 
 use crate::JoinSection;
+use crate::join_section::is_cloud_query;
 
 fn join(join: &JoinSection) -> Value {
-    let started = if join.start_join.is_empty() { Value::Null } else { json!(join.start_join) };
+    let started = if join.start_join.is_empty() { Value::Null } else { redacted(&join.start_join) };
     json!({
-        "RetryInterval": join.retry_interval.0, "RetryJoin": join.retry_join, "RetryMaxAttempts": join.retry_max,
-        "StartJoin": started,
+        "RetryInterval": join.retry_interval.0, "RetryJoin": redacted(&join.retry_join),
+        "RetryMaxAttempts": join.retry_max, "StartJoin": started,
     })
+}
+
+fn redacted(servers: &[String]) -> Value {
+    servers
+        .iter()
+        .map(|entry| if is_cloud_query(entry) { "provider=<redacted>" } else { entry.as_str() })
+        .collect()
 }

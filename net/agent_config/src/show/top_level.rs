@@ -186,7 +186,9 @@ fn plugin(agent: &AgentConfig, (name, config): (&String, &Value)) -> Value {
 fn telemetry(config: &AgentConfig) -> Value {
     let telemetry = &config.telemetry;
     json!({
-        "CollectionInterval": "1s",
+        "CollectionInterval": telemetry.collection_interval.to_string(),
+        "DataDogAddr": telemetry.datadog_address,
+        "DataDogTags": (!telemetry.datadog_tags.is_empty()).then_some(&telemetry.datadog_tags),
         "DisableDispatchedJobSummaryMetrics": telemetry.disable_dispatched_job_summary,
         "DisableHostname": telemetry.disable_hostname,
         "FilterDefault": telemetry.filter_default,
@@ -197,6 +199,7 @@ fn telemetry(config: &AgentConfig) -> Value {
         "PrometheusMetrics": telemetry.prometheus_metrics,
         "PublishAllocationMetrics": telemetry.publish_allocation_metrics,
         "PublishNodeMetrics": telemetry.publish_node_metrics,
+        "StatsdAddr": telemetry.statsd_address,
         "UseNodeName": telemetry.use_node_name,
     })
 }

@@ -9,9 +9,14 @@ mod gauge;
 mod prometheus;
 mod registry;
 mod report;
+mod sample;
 mod series;
+pub mod statsd;
 
 pub use gauge::{Gauge, Gauges};
-pub use registry::{INTERVAL, MAX_SERIES, Registry, count, count_of, report, time, time_all, took};
+pub use registry::{
+    INTERVAL, MAX_SERIES, Registry, count, count_of, report, subscribe, time, time_all, took,
+};
 pub use report::{Measured, Report};
+pub use sample::{Sample, SampleKind};
 pub use series::Series;

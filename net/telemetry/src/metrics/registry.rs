@@ -5,14 +5,18 @@ use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 use parking_lot::{Mutex, MutexGuard};
+use tokio::sync::mpsc;
 
-use super::{Gauge, Measured, Report, Series};
+use super::{Gauge, Measured, Report, Sample, SampleKind, Series};
 
 /// The interval over which figures are aggregated before they are shown.
 pub const INTERVAL: Duration = Duration::from_secs(10);
 
 /// Most series of counters and times.
 pub const MAX_SERIES: usize = 10_000;
+
+/// Samples that wait for one subscriber; further ones are dropped.
+const MAX_QUEUED: usize = 65_536;
 
 /// The window over which the quantiles of a series are computed.
 const RECENT: Duration = Duration::from_secs(60);
@@ -62,6 +66,16 @@ pub fn report(gauges: Vec<Gauge>) -> Report {
     OF_PROCESS.report(gauges)
 }
 
+/// Returns every count and timing of this process from now on. A receiver that falls behind misses some.
+#[must_use]
+pub fn subscribe() -> mpsc::Receiver<Sample> {
+    let (sender, receiver) = mpsc::channel(MAX_QUEUED);
+    let subscribers = &mut OF_PROCESS.inner.lock().subscribers;
+    subscribers.retain(|subscriber| !subscriber.is_closed());
+    subscribers.push(sender);
+    receiver
+}
+
 /// Gathers what an agent counts and measures.
 #[derive(Debug)]
 pub struct Registry {
@@ -75,6 +89,7 @@ struct Inner {
     has_turned: bool,
     counters: Table,
     times: Table,
+    subscribers: Vec<mpsc::Sender<Sample>>,
 }
 
 /// All figures of a series lie together: a job is measured some dozens of times on its way, each with one lookup.
@@ -100,8 +115,13 @@ pub(super) struct Interval {
 
 impl Default for Registry {
     fn default() -> Self {
-        let inner =
-            Inner { since: Instant::now(), has_turned: false, counters: Table::new(), times: Table::new() };
+        let inner = Inner {
+            since: Instant::now(),
+            has_turned: false,
+            counters: Table::new(),
+            times: Table::new(),
+            subscribers: Vec::new(),
+        };
         Self { inner: Mutex::new(inner) }
     }
 }
@@ -109,7 +129,9 @@ impl Default for Registry {
 impl Registry {
     /// Counts something.
     pub fn count(&self, series: Series, amount: f64) {
-        record(&mut self.turned(Instant::now()).counters, series, amount);
+        let mut inner = self.turned(Instant::now());
+        inner.publish(&series, SampleKind::Counter, amount);
+        record(&mut inner.counters, series, amount);
     }
 
     /// Notes how long something took; shown in milliseconds.
@@ -139,7 +161,7 @@ impl Registry {
         let mut inner = self.inner.lock();
         let passed = now.saturating_duration_since(inner.since);
         if passed >= INTERVAL {
-            let Inner { since, has_turned, counters, times } = &mut *inner;
+            let Inner { since, has_turned, counters, times, .. } = &mut *inner;
             for figures in counters.values_mut().chain(times.values_mut()) {
                 let ended = std::mem::take(&mut figures.now);
                 // After a long silence the last whole interval is an empty one.
@@ -153,8 +175,15 @@ impl Registry {
 }
 
 impl Inner {
+    fn publish(&self, series: &Series, kind: SampleKind, value: f64) {
+        for slot in self.subscribers.iter().flat_map(mpsc::Sender::try_reserve) {
+            slot.send(Sample { series: series.clone(), kind, value });
+        }
+    }
+
     fn time(&mut self, series: Series, now: Instant, took: Duration) {
         let millis = took.as_secs_f64() * 1e3;
+        self.publish(&series, SampleKind::Timer, millis);
         if let Some(figures) = record(&mut self.times, series, millis) {
             figures.recent.truncate(MAX_RECENT - 1);
             figures.recent.push_front((now, millis));
