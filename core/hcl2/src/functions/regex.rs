@@ -55,7 +55,8 @@ fn compiled(context: &FunctionContext<'_>, text: &Rc<str>) -> Result<Pattern, Fu
     let mut problem = None;
     for (size, work) in SIZES.into_iter().filter(|&(size, _)| size <= most) {
         context.effort(work * STEPS)?;
-        match RegexBuilder::new(text).size_limit(size).dfa_size_limit(most).build() {
+        match RegexBuilder::new(&text::translate_go_regex(text)).size_limit(size).dfa_size_limit(most).build()
+        {
             Ok(regex) => {
                 let pattern = Pattern { text: Rc::clone(text), regex, work };
                 return Ok(last.insert(pattern).clone());

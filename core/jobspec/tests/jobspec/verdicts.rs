@@ -136,7 +136,7 @@ const GROUPS: &[(&str, &str)] = &[
         "service",
         "network {\n port \"a\" {\n static = 80\n ignore_collision = true\n }\n port \"b\" {\n static = 80\n ignore_collision = true\n }\n}",
     ),
-    ("service", "network {\n mode = \"cni/x\"\n hostname = \"a_b\"\n cni {\n args = { a = \"b;c\" }\n }\n}"),
+    ("service", "network {\n mode = \"cni/x\"\n hostname = \"a/b\"\n cni {\n args = { a = \"b;c\" }\n }\n}"),
     ("service", "network {\n mode = \"host2\"\n}"),
     ("service", "network {\n hostname = \"web\"\n}"),
     ("service", "restart {\n attempts = 0\n mode = \"delay\"\n}"),
@@ -200,8 +200,8 @@ fn rules_of_a_group_are_checked() {
         service network {  port "a" {  static = 80  ignore_collision = true  }  port "b" {  static = 80  } }
         error: Static port 80 already reserved by a
         service network {  port "a" {  static = 80  ignore_collision = true  }  port "b" {  static = 80  ignore_collision = true  } }
-        service network {  mode = "cni/x"  hostname = "a_b"  cni {  args = { a = "b;c" }  } }
-        error: hostname is not a valid DNS name: "a_b"
+        service network {  mode = "cni/x"  hostname = "a/b"  cni {  args = { a = "b;c" }  } }
+        error: hostname is not a valid DNS name: "a/b"
         error: invalid ';' character in CNI arg "a=b;c"
         service network {  mode = "host2" }
         error: Invalid network mode "host2": host, bridge, none and cni/<name> exist
@@ -210,7 +210,7 @@ fn rules_of_a_group_are_checked() {
         service restart {  attempts = 0  mode = "delay" }
         error: Restart policy "delay" with 0 attempts is ambiguous
         service reschedule {  attempts = 9223372036854775807  interval = "2h"  delay = "5s"  unlimited = false  delay_function = "fibonacci"  max_delay = "5m" }
-        error: Nomad can only make 31 attempts in 2h0m0s with initial delay 5s and delay function "fibonacci"
+        error: Nomad can only make 35 attempts in 2h0m0s with initial delay 5s and delay function "fibonacci"
         service update {  canary = 0  auto_promote = true }
         error: Auto Promote requires a Canary count greater than zero
         service update {  max_parallel = 3 }  max_client_disconnect = "1h"  prevent_reschedule_on_lost = true
@@ -297,7 +297,6 @@ fn rules_of_a_task_are_checked() {
         error: Failed to parse "0888" as octal: strconv.ParseUint: parsing "0888": invalid syntax
         error: wait min must not be greater than its max
         template {  data = "x"  destination = "local/x"  env = true  change_mode = "signal" }
-        error: Must specify signal value when change mode is signal
         error: cannot use signals with env var templates
         artifact {  source = "https://example.invalid/a"  options {  checksum = "md5:zz"  } }
         error: invalid checksum "md5:zz"
@@ -332,6 +331,52 @@ fn rules_of_a_task_are_checked() {
         schedule {  cron {  start = "0 0 8 * * *"  end = "0 9"  } }
         error: task schedules requires Nomad Enterprise (group "g" task "t")
     "#]].assert_eq(&out);
+}
+
+#[test]
+fn unusual_jobs_that_nomad_runs_are_accepted() {
+    let groups = [
+        r#"constraint {; attribute = "${attr.a}"; version = ">= 1.2beta1"; }"#,
+        r#"constraint {; attribute = "${attr.a}"; regexp = "[\\w-.]+"; }"#,
+        r#"network {; mode = "bridge"; hostname = "a_b.example."; }"#,
+        r#"network {; port "a" { static = 80 }; port "b" {; static = 80; ignore_collision = true; }; }"#,
+        r#"reschedule {; attempts = 4; interval = "5m"; unlimited = false; }"#,
+        r#"reschedule {; attempts = 6; interval = "5m"; unlimited = false; delay_function = "fibonacci"; }"#,
+        r#"migrate {; max_parallel = 0; health_check = ""; }"#,
+        r#"count = 2; volume "v" {; type = "csi"; source = "s"
+           access_mode = "single-node-multi-writer"; attachment_mode = "file-system"; }"#,
+        r#"service {; name = "a"; port = "80"; task = "renamed"
+           check {; type = "http"; path = "/probe?url=http://b"; protocol = "${meta.scheme}"
+           interval = "5s"; timeout = "1s"; }; }"#,
+    ];
+    let tasks = [
+        r#"restart {; attempts = 0; mode = "delay"; interval = "1s"; }"#,
+        r#"template {; data = "x"; destination = "local/x"; perms = ""; }"#,
+        r#"artifact {; source = "https://example.invalid/a"; mode = ""
+           options { checksum = "md5:d41d8cd98f00b204e9800998ecf8427e\n" }; }"#,
+    ];
+
+    for (group, task) in groups.map(|group| (group, "")).into_iter().chain(tasks.map(|task| ("", task))) {
+        let job = admitted("service", "", &group.replace(';', "\n"), &task.replace(';', "\n"));
+        assert_eq!(job.validate().error_text(), None, "{group}{task}");
+    }
+}
+
+#[test]
+fn a_template_signals_with_sighup_by_default() {
+    let template = "template {\n data = \"x\"\n destination = \"local/x\"\n change_mode = \"signal\"\n}";
+    let job = admitted("service", "", "", template);
+
+    assert_eq!(verdict(&job), "");
+    assert_eq!(job.task_groups[0].tasks[0].templates[0].change_signal, "SIGHUP");
+}
+
+#[test]
+fn more_restarts_than_fit_the_interval_are_an_error_only_in_a_group() {
+    let restart = "restart {\n attempts = 100\n delay = \"30s\"\n}";
+
+    assert!(verdict(&admitted("service", "", restart, "")).starts_with("error: "));
+    assert!(verdict(&admitted("service", "", "", restart)).starts_with("warning: "));
 }
 
 #[test]

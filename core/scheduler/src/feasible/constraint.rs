@@ -105,7 +105,7 @@ impl Operand {
 }
 
 fn pattern(text: &str) -> Option<Regex> {
-    RegexBuilder::new(text).size_limit(MAX_PATTERN).build().ok()
+    RegexBuilder::new(&text::translate_go_regex(text)).size_limit(MAX_PATTERN).build().ok()
 }
 
 fn items(list: &str) -> impl Iterator<Item = &str> {

@@ -18,7 +18,7 @@ pub(crate) struct Version {
 }
 
 impl Version {
-    /// Reads `v1.2.3-beta+build`; the leading `v` and all but the first segment may be missing.
+    /// Reads `v1.2.3-beta+build`; the leading `v`, the dash and all but the first segment may be missing.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         if text.len() > MAX_BYTES {
             return None;
@@ -29,7 +29,9 @@ impl Version {
         if build.is_some_and(|build| !is_identifier_list(build)) {
             return None;
         }
-        let (numbers, pre) = text.split_once('-').map_or((text, ""), |(numbers, pre)| (numbers, pre));
+        let numbers_end = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
+        let (numbers, pre) = text.split_at(numbers_end);
+        let pre = pre.strip_prefix('-').unwrap_or(pre);
         if numbers.len() != text.len() && !is_identifier_list(pre) {
             return None;
         }

@@ -60,11 +60,15 @@ impl ResourcesDraft {
 
 impl ArtifactDraft {
     fn canonicalise(&mut self) {
-        fill_text(&mut self.mode, "any");
+        fill_empty(&mut self.mode, "any");
         fill(&mut self.insecure, false);
         // A block without entries says as little as none.
         for map in [&mut self.options, &mut self.headers] {
             map.take_if(|map| map.is_empty());
+        }
+        // A checksum that was read with `file()` ends in a line break.
+        if let Some(checksum) = self.options.as_mut().and_then(|options| options.get_mut("checksum")) {
+            *checksum = checksum.trim().to_owned();
         }
         if self.destination.is_none() {
             let file = self.mode.as_deref() == Some("file");
@@ -82,6 +86,9 @@ impl TemplateDraft {
         fill_text(&mut self.change_mode, "restart");
         match &mut self.change_signal {
             Some(signal) => *signal = signal.to_uppercase(),
+            None if self.change_mode.as_deref() == Some("signal") => {
+                self.change_signal = Some("SIGHUP".to_owned())
+            }
             None => self.change_signal = Some(String::new()),
         }
         if let Some(script) = &mut self.change_script {
@@ -90,7 +97,7 @@ impl TemplateDraft {
             fill(&mut script.timeout, Nanos::from_secs(5));
         }
         fill(&mut self.splay, Nanos::from_secs(5));
-        fill_text(&mut self.perms, "0644");
+        fill_empty(&mut self.perms, "0644");
         fill_text(&mut self.left_delimiter, "{{");
         fill_text(&mut self.right_delimiter, "}}");
         fill(&mut self.env, false);

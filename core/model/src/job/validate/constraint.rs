@@ -89,7 +89,8 @@ fn check(constraint: &Constraint, level: Level, problems: &mut Problems) {
 fn right_side(operand: &str, right: &str, problems: &mut Problems) {
     if operand == "regexp"
         && !right.contains("${")
-        && let Err(error) = regex::RegexBuilder::new(right).size_limit(LARGEST_PATTERN).build()
+        && let Err(error) =
+            regex::RegexBuilder::new(&text::translate_go_regex(right)).size_limit(LARGEST_PATTERN).build()
     {
         // The words quote the pattern, which may be long.
         let words: String = error.to_string().chars().take(MAX_WORDS).collect();
@@ -107,7 +108,8 @@ fn is_version_rule(text: &str) -> bool {
         || text.split(',').all(|rule| {
             let version = rule.trim().trim_start_matches(['=', '!', '<', '>', '~']).trim();
             let version = version.strip_prefix('v').unwrap_or(version);
-            let numbers = version.split(['-', '+']).next().unwrap_or("");
+            let numbers =
+                version.split(|c: char| c.is_ascii_alphabetic() || "-+~".contains(c)).next().unwrap_or("");
             numbers.split('.').all(is_number)
         })
 }

@@ -62,7 +62,7 @@ fn ports<'a>(network: &'a NetworkAsk, labels: &mut BTreeSet<&'a str>, problems: 
         problems.add_if(port.value < 1, || format!("Port {} ({}) must be positive", port.label, port.value));
         let key = (port.host_network.as_str(), port.value);
         match taken.get(&key) {
-            Some(other) if !(port.ignore_collision && other.ignore_collision) => {
+            Some(other) if !port.ignore_collision => {
                 problems.add(format!("Static port {} already reserved by {}", port.value, other.label));
             }
             Some(_) => {}
@@ -87,12 +87,12 @@ fn ports<'a>(network: &'a NetworkAsk, labels: &mut BTreeSet<&'a str>, problems: 
 
 /// Whether a text is nothing, a name of DNS, or has an interpolation that is checked where it is resolved.
 fn is_host_name(name: &str) -> bool {
-    let inner = |char: char| char.is_ascii_alphanumeric() || char == '-';
+    let inner = |char: char| char.is_ascii_alphanumeric() || char == '-' || char == '_';
     let is_label = |label: &str| {
         (1..=63).contains(&label.len())
             && label.chars().all(inner)
             && !label.starts_with('-')
             && !label.ends_with('-')
     };
-    name.is_empty() || name.contains("${") || (name.len() <= 253 && name.split('.').all(is_label))
+    name.is_empty() || name.contains("${") || (name.len() <= 253 && name.split_terminator('.').all(is_label))
 }

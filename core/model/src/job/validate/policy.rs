@@ -6,7 +6,8 @@ use crate::{JobKind, Migrate, Nanos, Reschedule, Restart, TaskGroup, Update};
 /// Checks every policy of a group.
 pub(super) fn check(group: &TaskGroup, kind: JobKind, problems: &mut Problems) {
     if let Some(restart) = &group.restart {
-        check_restart(restart, problems);
+        check_restart_mode(restart, problems);
+        check_restart_limits(restart, problems);
     }
     if let Some(reschedule) = &group.reschedule {
         problems.add_if(kind.is_system(), || {
@@ -46,11 +47,15 @@ pub(super) fn check(group: &TaskGroup, kind: JobKind, problems: &mut Problems) {
     }
 }
 
-/// Checks a restart policy of a group or task.
-pub(super) fn check_restart(restart: &Restart, problems: &mut Problems) {
+/// Checks the restart mode of a group or task.
+pub(super) fn check_restart_mode(restart: &Restart, problems: &mut Problems) {
     problems.add_if(!["delay", "fail"].contains(&restart.mode.as_str()), || {
         format!("Unsupported restart mode: {:?}", restart.mode)
     });
+}
+
+/// Checks that the numbers of a restart policy make sense together. Nomad enforces this for groups only.
+pub(super) fn check_restart_limits(restart: &Restart, problems: &mut Problems) {
     problems.add_if(restart.attempts == 0 && restart.mode != "fail", || {
         format!("Restart policy {:?} with 0 attempts is ambiguous", restart.mode)
     });
@@ -116,8 +121,10 @@ fn reschedule_policy(policy: &Reschedule, problems: &mut Problems) {
 }
 
 /// Returns the number of moves that fit into the interval with the policy's delays.
+///
+/// The count is generous, so that no policy is refused that Nomad accepts: delays that still grow are not added up.
 fn attempts_in_interval(policy: &Reschedule) -> i64 {
-    let (mut previous, mut delay, mut spent, mut attempts) = (0, policy.delay.0.max(1), 0_i64, 0);
+    let (mut previous, mut delay, mut attempts) = (0, policy.delay.0.max(1), 0_i64);
     // The delays double, or nearly, until they are constant, so there are fewer than a hundred of them.
     while attempts < policy.attempts {
         let next = match policy.delay_function.as_str() {
@@ -127,11 +134,10 @@ fn attempts_in_interval(policy: &Reschedule) -> i64 {
         };
         let next = if policy.max_delay > Nanos::ZERO { next.min(policy.max_delay.0) } else { next };
         if next == delay && (previous == delay || policy.delay_function != "fibonacci") {
-            let left = policy.interval.0.saturating_sub(spent).max(0) / delay;
+            let left = policy.interval.0.max(0) / delay;
             return attempts.saturating_add(left).min(policy.attempts);
         }
-        spent = spent.saturating_add(delay);
-        if spent > policy.interval.0 {
+        if delay > policy.interval.0 {
             break;
         }
         attempts += 1;
@@ -185,9 +191,11 @@ fn migrate_policy(migrate: &Migrate, problems: &mut Problems) {
     problems.add_if(migrate.max_parallel < 0, || {
         format!("MaxParallel must be >= 0 but found {}", migrate.max_parallel)
     });
-    problems.add_if(!["checks", "task_states"].contains(&migrate.health_check.as_str()), || {
-        format!("Invalid HealthCheck: {:?}", migrate.health_check)
-    });
+    let is_unused = migrate.max_parallel == 0 && migrate.health_check.is_empty();
+    problems
+        .add_if(!is_unused && !["checks", "task_states"].contains(&migrate.health_check.as_str()), || {
+            format!("Invalid HealthCheck: {:?}", migrate.health_check)
+        });
     problems.add_if(migrate.min_healthy_time > migrate.healthy_deadline, || {
         "MinHealthyTime must be less than HealthyDeadline".to_owned()
     });

@@ -19,7 +19,8 @@ pub(super) fn check_group(group: &TaskGroup, problems: &mut Problems) {
         "Multiple service providers used: task group services must use the same provider".to_owned()
     });
     check_all(&group.services, None, &mut inner);
-    for service in &group.services {
+    let is_script = |check: &Check| check.check_type.eq_ignore_ascii_case("script");
+    for service in group.services.iter().filter(|service| service.checks.iter().any(is_script)) {
         let task = &service.task_name;
         inner.add_if(!task.is_empty() && !group.tasks.iter().any(|known| known.name == *task), || {
             format!("service {:?} refers to the unknown task {task:?}", service.name)
@@ -116,11 +117,11 @@ fn check_check(check: &Check, service: &Service, owner: Option<&Task>, problems:
     }
     let invalid = |problem: &str| format!("Check {} invalid: {problem}", check.name);
     problems.add_if(kind == "http" && check.path.is_empty(), || invalid("http type must have http path"));
-    problems
-        .add_if(kind == "http" && check.path.contains("://"), || invalid("path must be relative, not a URL"));
-    problems.add_if(kind == "http" && !["", "http", "https"].contains(&check.protocol.as_str()), || {
-        invalid("protocol must be http or https")
-    });
+    let is_url = check.path.split_once("://").is_some_and(|(scheme, _)| !scheme.contains(['/', '?']));
+    problems.add_if(kind == "http" && is_url, || invalid("path must be relative, not a URL"));
+    let protocol = check.protocol.to_ascii_lowercase();
+    let is_known_protocol = ["", "http", "https"].contains(&protocol.as_str()) || protocol.contains("${");
+    problems.add_if(kind == "http" && !is_known_protocol, || invalid("protocol must be http or https"));
     problems.add_if(kind == "script" && check.command.is_empty(), || {
         invalid("script type must have a valid script path")
     });
@@ -134,7 +135,7 @@ fn check_check(check: &Check, service: &Service, owner: Option<&Task>, problems:
         invalid(&format!("timeout ({}) is lower than required minimum timeout {SHORTEST}", check.timeout))
     });
     let number = !check.port_label.is_empty() && check.port_label.bytes().all(|byte| byte.is_ascii_digit());
-    problems.add_if(number && owner.is_some() && check.address_mode != "driver", || {
+    problems.add_if(number && kind != "script" && owner.is_some() && check.address_mode != "driver", || {
         invalid("in the service of a task, a port that is a number needs address_mode = \"driver\"")
     });
     let no_port = check.port_label.is_empty() && service.port_label.is_empty() && kind != "script";

@@ -33,7 +33,7 @@ pub(super) fn check(task: &Task, group: &TaskGroup, kind: JobKind) -> Problems {
     constraint::check_affinities(&task.affinities, &mut problems);
     // What it has of its group is checked there.
     if let Some(restart) = task.restart.as_ref().filter(|_| task.restart != group.restart) {
-        policy::check_restart(restart, &mut problems);
+        policy::check_restart_mode(restart, &mut problems);
     }
     if let Some(lifecycle) = &task.lifecycle {
         let known = ["prestart", "poststart", "poststop"].contains(&lifecycle.hook.as_str());

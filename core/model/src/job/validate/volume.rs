@@ -50,8 +50,11 @@ fn check_csi(volume: &VolumeRequest, group: &TaskGroup, problems: &mut Problems)
     });
     problems.add_if(mode.is_empty(), || "CSI volumes must have an access mode".to_owned());
     let sharing = Sharing::of(mode);
-    let single = sharing
-        .is_some_and(|sharing| sharing.one_node || (sharing.writers == Writers::One && !volume.read_only));
+    let single = sharing.is_some_and(|sharing| match sharing.writers {
+        Writers::None => sharing.one_node,
+        Writers::One => sharing.one_node || !volume.read_only,
+        Writers::Many => false,
+    });
     problems.add_if(single && group.count > 1 && !volume.per_alloc, || {
         format!(
             "volume with access mode {mode:?} cannot be shared by {} allocations without per_alloc",

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Problems, identity, periodic, sources};
+use super::{Problems, identity, periodic, policy, sources};
 use crate::{Job, JobLimits, Nanos, Sharing, Task, TaskGroup};
 
 /// Everything doubtful about a job, one sentence each.
@@ -20,6 +20,7 @@ pub(super) fn of(job: &Job, limits: &JobLimits) -> Vec<String> {
     for group in &job.task_groups {
         ignored(job, group, &mut warnings);
         deprecated(group, &mut warnings);
+        task_restarts(group, &mut warnings);
         if !limits.memory_oversubscription {
             memory(group, &mut warnings);
         }
@@ -63,6 +64,21 @@ fn consul(job: &Job, warnings: &mut Vec<String>) {
             "services {}{more} ask for Consul, which is not configured: they are registered with provider \"nomad\"",
             listed.join(", ")
         )),
+    }
+}
+
+/// Warns of restart policies of tasks that would be refused in a group.
+fn task_restarts(group: &TaskGroup, warnings: &mut Vec<String>) {
+    for task in group.tasks.iter().filter(|task| task.restart != group.restart) {
+        let Some(restart) = &task.restart else { continue };
+
+        let mut doubts = Problems::default();
+        policy::check_restart_limits(restart, &mut doubts);
+        warnings.extend(
+            doubts
+                .lines()
+                .map(|doubt| format!("group {:?} task {:?}: restart: {doubt}", group.name, task.name)),
+        );
     }
 }
 
