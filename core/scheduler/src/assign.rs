@@ -16,6 +16,9 @@ use crate::rank::DeviceAffinity;
 use crate::reason::Reason;
 use crate::usage::NodeUse;
 
+/// The host network of ports that name none.
+const DEFAULT_NETWORK: &str = "default";
+
 /// The resources picked for an allocation.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub(crate) struct Picked {
@@ -54,30 +57,32 @@ fn pick_ports(
     let asked = group.all_networks().map(|(_, ask)| ask.reserved_ports.len() + ask.dynamic_ports.len());
     let mut ports: Vec<AssignedPort> = Vec::with_capacity(asked.sum());
     for (task, network) in group.all_networks() {
-        let of_others = ports.len();
         for ask in &network.reserved_ports {
             let (ips, host_network) = addresses(node, ask)?;
             let Ok(value) = u16::try_from(ask.value) else {
                 return Err(Reason::PortInvalid(ask.value));
             };
-            let taken = |ip: &&Name| {
-                !used.port_free(ip, value)
-                    || host_keeps(node, ip, value)
-                    || holds(&ports[..of_others], ip, value)
-            };
+
             // Only ports of a group can be shared.
             let shared = ask.ignore_collision && task.is_none();
-            if !shared && ips.iter().any(taken) {
+            let is_free = |ip: &Name| {
+                used.port_free(ip, value) && !host_keeps(node, ip, value) && !holds(&ports, ip, value)
+            };
+            let wildcard_collides = &*host_network == DEFAULT_NETWORK && !ips.iter().copied().all(is_free);
+            let free =
+                assignable(&ips, &host_network).find(|ip| shared || (is_free(ip) && !wildcard_collides));
+            let Some(ip) = free else {
                 return Err(Reason::PortTaken { label: ask.label.as_str().into(), port: value });
-            }
-            ports.push(assigned(task, ask, ips[0].clone(), host_network, value, true));
+            };
+            ports.push(assigned(task, ask, ip.clone(), host_network, value, true));
         }
     }
     for (task, network) in group.all_networks() {
         for ask in &network.dynamic_ports {
             let (ips, host_network) = addresses(node, ask)?;
-            let ip = ips[0];
-            let value = free_port(node, used, ip, &ports, id).ok_or(Reason::DynamicPorts)?;
+            let free = assignable(&ips, &host_network)
+                .find_map(|ip| Some((ip, free_port(node, used, ip, &ports, id)?)));
+            let (ip, value) = free.ok_or(Reason::DynamicPorts)?;
             ports.push(assigned(task, ask, ip.clone(), host_network, value, false));
         }
     }
@@ -132,6 +137,16 @@ fn addresses<'a>(node: &'a Node, ask: &PortAsk) -> Result<(SmallVec<[&'a Name; 2
     Ok((ips.collect(), first.alias.clone()))
 }
 
+/// The addresses of a host network on which ports are given out, in the order in which they are tried.
+///
+/// Ports of the default network are often bound to the wildcard address, so it gives out each only once. Other networks keep to
+/// one family: a task should not get an IPv6 address merely because its port was taken.
+fn assignable<'a>(ips: &[&'a Name], host_network: &str) -> impl Iterator<Item = &'a Name> {
+    let limit = if host_network == DEFAULT_NETWORK { 1 } else { ips.len() };
+    let is_ipv6 = |ip: &str| ip.contains(':');
+    ips.iter().copied().take(limit).filter(move |ip| is_ipv6(ip) == is_ipv6(ips[0]))
+}
+
 /// The first free dynamic port from a place that follows from the allocation.
 fn free_port(node: &Node, used: &NodeUse, ip: &Name, ports: &[AssignedPort], id: AllocId) -> Option<u16> {
     let range = node.resources.dynamic_ports;
@@ -144,12 +159,17 @@ fn free_port(node: &Node, used: &NodeUse, ip: &Name, ports: &[AssignedPort], id:
     free.next()
 }
 
-/// Counts the free dynamic ports on the address that a group's first dynamic port is taken from, excluding its static ones.
+/// Counts the free dynamic ports on the addresses that a group's first dynamic port is taken from, excluding its static ones.
 pub(crate) fn free_ports(node: &Node, used: &NodeUse, network: &NetworkAsk) -> u64 {
-    let Some(Ok((ips, _))) = network.dynamic_ports.first().map(|ask| addresses(node, ask)) else { return 0 };
+    let Some(Ok((ips, name))) = network.dynamic_ports.first().map(|ask| addresses(node, ask)) else {
+        return 0;
+    };
     let fixed = |port: u16| network.reserved_ports.iter().any(|ask| ask.value == i64::from(port));
     let range = node.resources.dynamic_ports;
-    let free = (range.min..=range.max)
-        .filter(|&port| !fixed(port) && used.port_free(ips[0], port) && !host_keeps(node, ips[0], port));
-    free.count() as u64
+    let free_on = |ip: &Name| {
+        (range.min..=range.max)
+            .filter(|&port| !fixed(port) && used.port_free(ip, port) && !host_keeps(node, ip, port))
+            .count()
+    };
+    assignable(&ips, &name).map(free_on).sum::<usize>() as u64
 }

@@ -96,10 +96,8 @@ impl<'p> Picking<'p> {
 
     /// Cores that may be taken, in the order of their ids.
     fn free_cores(&self) -> Vec<&'p Core> {
-        let taken = |id: u16| {
-            self.used.cores.binary_search(&id).is_ok()
-                || self.before.iter().any(|task| task.cores.contains(&id))
-        };
+        let taken =
+            |id: u16| !self.used.core_free(id) || self.before.iter().any(|task| task.cores.contains(&id));
         let cores = self.node.resources.cores.iter();
         let mut free: Vec<&Core> = cores.filter(|core| !core.disabled && !taken(core.id)).collect();
         free.sort_by_key(|core| core.id);

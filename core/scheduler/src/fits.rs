@@ -69,7 +69,7 @@ pub fn fits(node: &Node, used: &NodeUse) -> Result<(), Misfit> {
     if let Some((alloc, port)) = port_collision(node, used) {
         return Err(Misfit::Port { alloc, port });
     }
-    if used.devices.windows(2).any(|pair| pair[0] == pair[1]) {
+    if used.devices.windows(2).any(|pair| pair[0].0 == pair[1].0) {
         return Err(Misfit::Devices);
     }
     if used.shares_exclusive_volume() {
@@ -95,12 +95,12 @@ pub(crate) const fn amounts_fit(has: Amounts, used: Amounts) -> Result<(), Misfi
     Ok(())
 }
 
-fn cores_fit(node: &Node, cores: &[u16]) -> bool {
-    let usable = |id: &u16| {
+fn cores_fit(node: &Node, cores: &[(u16, AllocId)]) -> bool {
+    let usable = |(id, _): &(u16, AllocId)| {
         let known = node.resources.cores.iter().any(|core| core.id == *id && !core.disabled);
         known && !node.reserved.cores.contains(id)
     };
-    cores.windows(2).all(|pair| pair[0] != pair[1]) && cores.iter().all(usable)
+    cores.windows(2).all(|pair| pair[0].0 != pair[1].0) && cores.iter().all(usable)
 }
 
 /// The allocation and port of the first collision: two allocations, or one and the host.

@@ -61,9 +61,20 @@ impl<'a> LazyUse<'a> {
 
     fn read(&mut self, snapshot: &State) {
         let plain = (self.known.amounts, self.known.allocs);
+        let mut stopping = Vec::new();
         for alloc in snapshot.allocs_on_node(self.node).filter(|alloc| !alloc.client_terminal()) {
             self.known.add(&Claim::of(alloc));
+            if alloc.desired.is_terminal() {
+                stopping.push((alloc.create_index, alloc.id));
+            }
         }
+
+        // Oldest first, so that the last of a chain of replacements keeps the claim.
+        stopping.sort_unstable();
+        for (_, id) in stopping {
+            self.known.hand_over(id, |holder| snapshot.alloc(holder).is_some());
+        }
+
         (self.known.amounts, self.known.allocs) = plain;
         self.unread = None;
     }

@@ -124,12 +124,12 @@ pub struct NodeUse {
     pub amounts: Amounts,
     /// Allocations.
     pub allocs: u32,
-    /// Cores in use, in order; one used twice is here twice.
-    pub(crate) cores: Vec<u16>,
+    /// Cores in use with their holders, in order; one used twice is here twice.
+    pub(crate) cores: Vec<(u16, AllocId)>,
     /// Ports in use, in order of their numbers.
     pub(crate) ports: Vec<UsedPort>,
-    /// Ids of devices in use, in order; one used twice is here twice.
-    pub(crate) devices: Vec<Name>,
+    /// Ids of devices in use with their holders, in order; one used twice is here twice.
+    pub(crate) devices: Vec<(Name, AllocId)>,
     /// Host volumes in use, once for each allocation that has them.
     pub(crate) volumes: Vec<UsedVolume>,
 }
@@ -146,12 +146,12 @@ impl NodeUse {
         }
         for task in claim.assigned.exclusive.iter().flat_map(|exclusive| &exclusive.tasks) {
             for &core in &task.cores {
-                let at = self.cores.partition_point(|&other| other <= core);
-                self.cores.insert(at, core);
+                let at = self.cores.partition_point(|other| other.0 <= core);
+                self.cores.insert(at, (core, claim.id));
             }
             for id in task.devices.iter().flat_map(|device| &device.ids) {
-                let at = self.devices.partition_point(|other| other <= id);
-                self.devices.insert(at, id.clone());
+                let at = self.devices.partition_point(|other| other.0 <= *id);
+                self.devices.insert(at, (id.clone(), claim.id));
             }
         }
         let asked = claim.group.into_iter().flat_map(|group| group.volumes.values());
@@ -168,14 +168,44 @@ impl NodeUse {
         self.allocs = self.allocs.saturating_sub(1);
         self.ports.retain(|used| used.alloc != claim.id);
         self.volumes.retain(|used| used.alloc != claim.id);
-        for task in claim.assigned.exclusive.iter().flat_map(|exclusive| &exclusive.tasks) {
-            for core in &task.cores {
-                remove_one(&mut self.cores, core);
-            }
-            for id in task.devices.iter().flat_map(|device| &device.ids) {
-                remove_one(&mut self.devices, id);
-            }
-        }
+        self.cores.retain(|(_, holder)| *holder != claim.id);
+        self.devices.retain(|(_, holder)| *holder != claim.id);
+    }
+
+    /// Drops the claims of a stopping allocation to whatever has already been given to a successor.
+    ///
+    /// A plan may reuse the ports, cores, devices and volumes of an allocation that it stops. Both hold them until the old
+    /// one has ended, which is not a collision.
+    pub(crate) fn hand_over(&mut self, stopping: AllocId, is_committed: impl Fn(AllocId) -> bool) {
+        let is_successor = |holder: AllocId| holder != stopping && is_committed(holder);
+
+        remove_superseded(
+            &mut self.ports,
+            |old| old.alloc == stopping,
+            |old, new| old.port == new.port && old.ip == new.ip && is_successor(new.alloc),
+        );
+        remove_superseded(
+            &mut self.cores,
+            |old| old.1 == stopping,
+            |old, new| old.0 == new.0 && is_successor(new.1),
+        );
+        remove_superseded(
+            &mut self.devices,
+            |old| old.1 == stopping,
+            |old, new| old.0 == new.0 && is_successor(new.1),
+        );
+        remove_superseded(
+            &mut self.volumes,
+            |old| old.alloc == stopping,
+            |old, new| {
+                old.source == new.source && (old.exclusive || new.exclusive) && is_successor(new.alloc)
+            },
+        );
+    }
+
+    /// Whether a core is free.
+    pub(crate) fn core_free(&self, id: u16) -> bool {
+        self.cores.binary_search_by_key(&id, |(core, _)| *core).is_err()
     }
 
     /// Whether a port is free on an address.
@@ -209,13 +239,21 @@ impl NodeUse {
 
     /// Whether a device is free.
     pub(crate) fn device_free(&self, id: &str) -> bool {
-        self.devices.binary_search_by(|used| (**used).cmp(id)).is_err()
+        self.devices.binary_search_by(|(used, _)| (**used).cmp(id)).is_err()
     }
 }
 
-fn remove_one<T: Ord>(sorted: &mut Vec<T>, item: &T) {
-    if let Ok(at) = sorted.binary_search(item) {
-        sorted.remove(at);
+/// Removes each old entry that another entry supersedes.
+fn remove_superseded<T>(
+    entries: &mut Vec<T>,
+    is_old: impl Fn(&T) -> bool,
+    is_superseded_by: impl Fn(&T, &T) -> bool,
+) {
+    for at in (0..entries.len()).rev() {
+        let entry = &entries[at];
+        if is_old(entry) && entries.iter().any(|other| is_superseded_by(entry, other)) {
+            entries.remove(at);
+        }
     }
 }
 

@@ -68,6 +68,16 @@ impl<'a> Stay<'a> {
         }
         let (ask, assigned) = (GroupAsk::of(group), &alloc.assigned);
         used.add(&Claim { id: alloc.id, ask, group: Some(group), assigned, index: alloc.index });
+        if fits(node, used).is_ok() {
+            return true;
+        }
+
+        // A node can seem overfull while allocations and their replacements overlap, which is no reason to leave it.
+        for other in self.snapshot.allocs_on_node(node.id) {
+            if other.id != alloc.id && other.desired.is_terminal() && !other.client_terminal() {
+                used.remove(&Claim::of(other));
+            }
+        }
         fits(node, used).is_ok()
     }
 

@@ -282,7 +282,7 @@ fn missing_devices(node: &Node, used: &NodeUse, group: &TaskGroup) -> Lack {
 /// Returns a node's shortfall of the cores that a group requests.
 fn missing_cores(node: &Node, used: &NodeUse, asked: u64) -> Lack {
     let usable = |core: &&model::Core| !core.disabled && !node.reserved.cores.contains(&core.id);
-    let free = node.resources.cores.iter().filter(usable).filter(|core| !used.cores.contains(&core.id));
+    let free = node.resources.cores.iter().filter(usable).filter(|core| used.core_free(core.id));
     match asked.checked_sub(free.count() as u64) {
         None | Some(0) => Lack::Plain,
         Some(by) => Lack::Short { by, asked, unit: "cores".into() },

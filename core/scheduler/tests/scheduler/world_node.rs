@@ -69,7 +69,7 @@ fn of_node(node: &mut Node, key: &str, value: &str) {
     } else if let Some(key) = key.strip_prefix("meta.") {
         node.meta.insert(key.into(), value.into());
     } else if let Some(alias) = key.strip_prefix("net.") {
-        node.resources.networks.push(network("host", alias, value));
+        node.resources.networks.extend(value.split(',').map(|ip| network("host", alias, ip)));
     } else if let Some(name) = key.strip_prefix("volume.") {
         let volume = HostVolume { path: "/v".into(), read_only: value == "ro", ..HostVolume::default() };
         node.host_volumes.insert(name.into(), volume);
