@@ -145,6 +145,23 @@ async fn a_raw_request_sends_its_body_and_gives_any_status() {
     assert!(log.lock()[0].contains("POST /v1/any?pretty&region=eu"));
 }
 
+#[tokio::test]
+async fn requests_that_wait_for_a_storage_plugin_outlast_the_usual_timeout() {
+    let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = Address::parse(&format!("http://{}", silent.local_addr().unwrap())).unwrap();
+    let timeout = std::time::Duration::from_millis(10);
+    let client = Client::new(ClientConfig { timeout, ..ClientConfig::new(address) }).unwrap();
+    let (csi, volumes) = (client.csi(), client.volumes());
+
+    tokio::select! {
+        biased;
+        _ = csi.create("db", serde_json::Value::Null) => panic!("creating a CSI volume timed out"),
+        _ = csi.create_snapshot(serde_json::Value::Null) => panic!("creating a snapshot timed out"),
+        _ = volumes.delete("db", false) => panic!("deleting a host volume timed out"),
+        read = csi.info("db") => assert!(read.is_err_and(|error| error.to_string().contains("timeout"))),
+    }
+}
+
 /// The same API behind a QUIC endpoint of `wire`.
 #[tokio::test]
 async fn quic_needs_certificates_and_then_serves_the_same_api() {

@@ -127,6 +127,9 @@ fn text(volume: &Value, key: &str) -> String {
 async fn create_csi(context: &Context<'_>, client: &Client, volume: Value) -> CommandResult {
     let asked = client.csi().create(&text(&volume, "ID"), volume).await;
     let made = asked.map_err(|error| CommandError::request("creating volume", &error))?.value;
+    for warning in text(&made, "Warnings").lines() {
+        context.ui.warn(&format!("Warning: {warning}"));
+    }
     for volume in made["Volumes"].as_array().into_iter().flatten() {
         let (external, id) = (text(volume, "ExternalID"), text(volume, "ID"));
         context.ui.print(&format!("Created external volume {external} with ID {id}"));

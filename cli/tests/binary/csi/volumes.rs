@@ -86,7 +86,14 @@ pub(crate) fn whole_cycle() {
 pub(crate) fn sharing() {
     let storage = Storage::new(1, 1);
     storage.plugin("monolith", &[]);
-    storage.volume("create", "db", "").expect(0);
+
+    // A file that was written for `register` can be created, and created again.
+    for _ in 0..2 {
+        let created = storage.volume("create", "db", "external_id = \"mine\"\ncontext { server = \"nas\" }");
+        assert_has(&created.stderr, "external_id and context are ignored");
+        assert_has(&created.expect(0), "Created external volume vol-db");
+    }
+
     let mut shared = service("shared", "db");
     ask(&mut shared)["AccessMode"] = MULTI.into();
     group(&mut shared)["Count"] = 2.into();
@@ -184,8 +191,10 @@ fn copies(storage: &Storage) {
     for (volume, index) in [("clone", "0\n"), ("restored", "1\n")] {
         let mut reader = batch(volume, volume, "cat /data/index; ! touch /data/new");
         ask(&mut reader)["ReadOnly"] = true.into();
+        ask(&mut reader)["MountOptions"] = json!({ "FSType": "xfs" });
         assert_eq!(storage.output(&reader), index);
         assert_has(storage.calls("NodePublish").last().unwrap(), r#""readonly":true"#);
+        assert_has(storage.calls("NodePublish").last().unwrap(), r#""fs_type":"xfs""#);
     }
 }
 

@@ -77,7 +77,9 @@ impl Txn<'_> {
         let not_found = || ApplyError::VolumeNotFound(Name::from(id));
         let volume = self.state.volume(id).filter(|volume| volume.namespace == namespace);
         let volume = volume.cloned().ok_or_else(not_found)?;
-        let users: Vec<AllocId> = self.state.allocs_of_volume(&volume).map(|alloc| alloc.id).collect();
+        // Stopping allocations are checked before the files are deleted. Older servers ignore them here, so all must.
+        let users = self.state.allocs_of_volume(&volume).filter(|alloc| !alloc.is_terminal());
+        let users: Vec<AllocId> = users.map(|alloc| alloc.id).collect();
         if !users.is_empty() {
             return Err(ApplyError::VolumeInUse { volume: Name::from(id), allocs: users });
         }

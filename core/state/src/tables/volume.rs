@@ -25,7 +25,7 @@ impl State {
         self.volume_claims.values()
     }
 
-    /// The allocations that use a volume and have not ended, by id.
+    /// The allocations that use a volume, by id, including those that are still stopping.
     pub fn allocs_of_volume<'a>(
         &'a self,
         volume: &'a DynamicVolume,
@@ -36,7 +36,7 @@ impl State {
             alloc.job.namespace == volume.namespace
                 && asked.any(|ask| ask.volume_type == "host" && ask.source_of(alloc.index) == volume.name)
         };
-        self.allocs_on_node(volume.node()).filter(|alloc| !alloc.is_terminal()).filter(uses)
+        self.allocs_on_node(volume.node()).filter(|alloc| !self.is_released(alloc)).filter(uses)
     }
 
     pub(crate) fn put_volume(&mut self, volume: DynamicVolume) {

@@ -44,36 +44,36 @@ impl CsiApi<'_> {
     /// Has the servers know a volume that its plugin has already.
     pub async fn register(&self, id: &str, volume: Value) -> Result<Reply<Value>, ApiError> {
         let body = json!({ "Volumes": [volume] });
-        self.client.json(Request::put(path(id, ""), Query::default(), body)).await
+        self.client.for_storage().json(Request::put(path(id, ""), Query::default(), body)).await
     }
 
     /// Has the plugin make a volume.
     pub async fn create(&self, id: &str, volume: Value) -> Result<Reply<Value>, ApiError> {
         let body = json!({ "Volumes": [volume] });
-        self.client.json(Request::put(path(id, "/create"), Query::default(), body)).await
+        self.client.for_storage().json(Request::put(path(id, "/create"), Query::default(), body)).await
     }
 
     /// Has the servers forget a volume; with `force` also one that cannot be detached.
     pub async fn deregister(&self, id: &str, force: bool) -> Result<Reply<Value>, ApiError> {
         let query = if force { Query::default().with("force", "true") } else { Query::default() };
-        self.client.json(Request::new(Method::DELETE, path(id, ""), query)).await
+        self.client.for_storage().json(Request::new(Method::DELETE, path(id, ""), query)).await
     }
 
     /// Has the plugin delete a volume.
     pub async fn delete(&self, id: &str, secrets: &CsiSecrets) -> Result<Reply<Value>, ApiError> {
         let request = Request::new(Method::DELETE, path(id, "/delete"), Query::default());
-        self.client.json(with(request, secrets)).await
+        self.client.for_storage().json(with(request, secrets)).await
     }
 
     /// Has a volume taken off a node.
     pub async fn detach(&self, id: &str, node: &str) -> Result<Reply<Value>, ApiError> {
         let query = Query::default().with("node", node);
-        self.client.json(Request::new(Method::DELETE, path(id, "/detach"), query)).await
+        self.client.for_storage().json(Request::new(Method::DELETE, path(id, "/detach"), query)).await
     }
 
     /// Lists the volumes that the storage of a plugin has.
     pub async fn external(&self, query: Query) -> Result<Reply<CsiExternalVolumesView>, ApiError> {
-        self.client.json(Request::get("/v1/volumes/external", query)).await
+        self.client.for_storage().json(Request::get("/v1/volumes/external", query)).await
     }
 
     /// Lists the snapshots that a plugin has.
@@ -82,13 +82,13 @@ impl CsiApi<'_> {
         query: Query,
         secrets: &CsiSecrets,
     ) -> Result<Reply<CsiSnapshotsView>, ApiError> {
-        self.client.json(with(Request::get("/v1/volumes/snapshot", query), secrets)).await
+        self.client.for_storage().json(with(Request::get("/v1/volumes/snapshot", query), secrets)).await
     }
 
     /// Has the plugin make a snapshot of a volume.
     pub async fn create_snapshot(&self, snapshot: Value) -> Result<Reply<CsiSnapshotsView>, ApiError> {
         let body = json!({ "Snapshots": [snapshot] });
-        self.client.json(Request::put("/v1/volumes/snapshot", Query::default(), body)).await
+        self.client.for_storage().json(Request::put("/v1/volumes/snapshot", Query::default(), body)).await
     }
 
     /// Has a plugin delete a snapshot.
@@ -100,7 +100,7 @@ impl CsiApi<'_> {
     ) -> Result<Reply<Value>, ApiError> {
         let query = Query::default().with("plugin_id", plugin).with("snapshot_id", snapshot);
         let request = Request::new(Method::DELETE, "/v1/volumes/snapshot", query);
-        self.client.json(with(request, secrets)).await
+        self.client.for_storage().json(with(request, secrets)).await
     }
 
     /// Lists plugins.

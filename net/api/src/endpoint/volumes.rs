@@ -46,7 +46,10 @@ impl VolumesApi<'_> {
     /// Deletes a volume.
     pub async fn delete(&self, id: &str, force: bool) -> Result<Reply<Value>, ApiError> {
         let params = if force { vec![("force", "true".to_owned())] } else { Vec::new() };
-        self.client.json(Request::new(Method::DELETE, path(id), Query { params, ..Query::default() })).await
+        self.client
+            .for_storage()
+            .json(Request::new(Method::DELETE, path(id), Query { params, ..Query::default() }))
+            .await
     }
 
     /// Lists the volumes that groups hold on to.
@@ -62,7 +65,10 @@ impl VolumesApi<'_> {
 
     async fn put(&self, action: &str, volume: Value) -> Result<Reply<VolumeAnswer>, ApiError> {
         let path = format!("/v1/volume/host/{action}");
-        self.client.json(Request::put(path, Query::default(), json!({ "Volume": volume }))).await
+        self.client
+            .for_storage()
+            .json(Request::put(path, Query::default(), json!({ "Volume": volume })))
+            .await
     }
 }
 

@@ -13,6 +13,8 @@ use state::{Command, State, Table};
 use super::csi_register::{create, register};
 use super::csi_remove::{delete, deregister, detach};
 use super::csi_storage::{create_snapshots, delete_snapshot, external_volumes, snapshots};
+use super::derived::derived;
+use super::detached::detached;
 use super::errors::not_applied;
 use super::reading::{Entry, Listing, found, in_namespace, object};
 use crate::authorize::{Capability, On, Scope};
@@ -44,13 +46,13 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
     };
     let (region, leader) = (Reach::Region, Reach::Leader);
     vec![
-        route(Method::Write, "/v1/volumes", WRITE, leader, handler(register::<C>)),
+        route(Method::Write, "/v1/volumes", WRITE, leader, detached(register::<C>)),
         route(Method::Get, "/v1/volume/csi/*id", READ, region, handler(one::<C>)),
-        route(Method::Put, "/v1/volume/csi/*id", WRITE, leader, handler(register::<C>)),
-        route(Method::Delete, "/v1/volume/csi/*id", WRITE, leader, handler(deregister::<C>)),
-        route(Method::Put, "/v1/volume/csi/*id/create", WRITE, leader, handler(create::<C>)),
-        route(Method::Delete, "/v1/volume/csi/*id/delete", WRITE, leader, handler(delete::<C>)),
-        route(Method::Delete, "/v1/volume/csi/*id/detach", MOUNT, leader, handler(detach::<C>)),
+        route(Method::Put, "/v1/volume/csi/*id", WRITE, leader, detached(register::<C>)),
+        route(Method::Delete, "/v1/volume/csi/*id", WRITE, leader, detached(deregister::<C>)),
+        route(Method::Put, "/v1/volume/csi/*id/create", WRITE, leader, detached(create::<C>)),
+        route(Method::Delete, "/v1/volume/csi/*id/delete", WRITE, leader, detached(delete::<C>)),
+        route(Method::Delete, "/v1/volume/csi/*id/detach", MOUNT, leader, detached(detach::<C>)),
         route(Method::Get, "/v1/volumes/external", LIST, region, handler(external_volumes::<C>)),
         route(Method::Get, "/v1/volumes/snapshot", LIST, region, handler(snapshots::<C>)),
         route(Method::Write, "/v1/volumes/snapshot", WRITE, leader, handler(create_snapshots::<C>)),
@@ -157,15 +159,16 @@ async fn plugins<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 
 /// `GET /v1/plugin/csi/:id`
 async fn one_plugin<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    object(&call, &[Table::Nodes], |state| {
+    derived(&call, &[Table::Nodes, Table::Allocs], |state| {
         let plugins = views::csi_plugins(state);
         let nodes = plugins.get(call.param("id"));
-        let missing = || ApiError::not_found("plugin not found").with_meta(call.read_meta(0));
+        let missing = || {
+            ApiError::not_found("plugin not found").with_meta(call.read_meta(state.indexes.of(Table::Nodes)))
+        };
         let may_read = |namespace: &str| {
             call.authorized.allows(Capability::Namespace("read-job"), On::Namespace(namespace))
         };
-        let value = views::csi_plugin(state, call.param("id"), nodes.ok_or_else(missing)?, may_read);
-        Ok(Read { index: state.indexes.of(Table::Nodes), value })
+        Ok(views::csi_plugin(state, call.param("id"), nodes.ok_or_else(missing)?, may_read))
     })
     .await
 }

@@ -33,26 +33,48 @@ pub(super) async fn register<C: Cluster>(mut call: Call<C>) -> Result<Reply, Api
     let volumes = wanted(&call, &body)?;
     check_claims(&call.backend.snapshot(), &volumes)?;
     let index = store(&call, &volumes, false).await?;
-    answer(&call, &volumes, index)
+    answer(&call, &volumes, index, "")
 }
 
 /// `PUT /v1/volume/csi/:id/create`: each volume is stored as soon as it exists, so that a later failure loses none.
 pub(super) async fn create<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     require_plugin_right(&call.authorized)?;
     let body = call.take_json().await?;
-    let volumes = wanted(&call, &body)?;
+    let mut volumes = wanted(&call, &body)?;
+    let warnings: Vec<String> = volumes.iter_mut().filter_map(discard_plugin_fields).collect();
+
     let mut index = 0;
     for volume in volumes.chunks(1) {
         index = store(&call, volume, true).await?;
     }
-    answer(&call, &volumes, index)
+    answer(&call, &volumes, index, &warnings.join("\n"))
 }
 
-fn answer<C: Cluster>(call: &Call<C>, volumes: &[CsiVolume], index: u64) -> Result<Reply, ApiError> {
+/// Clears the fields that the plugin fills in when it creates a volume, and returns a warning if any was set.
+fn discard_plugin_fields(volume: &mut CsiVolume) -> Option<String> {
+    if volume.external_id.is_empty() && volume.context.is_empty() {
+        return None;
+    }
+
+    volume.external_id.clear();
+    volume.context.clear();
+    Some(format!(
+        "volume {:?}: external_id and context are ignored, because the plugin sets them; to use existing storage, \
+         register the volume",
+        volume.id
+    ))
+}
+
+fn answer<C: Cluster>(
+    call: &Call<C>,
+    volumes: &[CsiVolume],
+    index: u64,
+    warnings: &str,
+) -> Result<Reply, ApiError> {
     let state = call.backend.snapshot();
     let stored = volumes.iter().filter_map(|volume| state.csi().volume(&volume.namespace, &volume.id));
     let volumes: Vec<Value> = stored.map(|volume| views::csi_document(volume)).collect();
-    Ok(Reply::json(&json!({ "Index": index, "Volumes": volumes, "Warnings": "" }))?
+    Ok(Reply::json(&json!({ "Index": index, "Volumes": volumes, "Warnings": warnings }))?
         .with_meta(Meta::write(index)))
 }
 
@@ -183,11 +205,6 @@ async fn create_storage<C: Cluster>(
     plugin: &Plugin<'_, C>,
 ) -> Result<CsiVolume, ApiError> {
     let volume = plugin.volume;
-    if !volume.external_id.is_empty() || !volume.context.is_empty() {
-        return Err(invalid(
-            "external_id and context come from the plugin: to use existing storage, register the volume",
-        ));
-    }
     // The plugin would answer with the storage of the other volume.
     if state.csi().volumes().any(|other| other.plugin_id == volume.plugin_id && other.name == volume.name) {
         return Err(invalid(format!(

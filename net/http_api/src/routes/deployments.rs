@@ -8,8 +8,9 @@ use serde_json::{Value, json};
 use state::{Command, Table};
 
 use super::body::field;
+use super::derived::derived;
 use super::errors::{not_applied, refused};
-use super::reading::{self, Entry, Listing, found, in_namespace, newest, object, uuid_prefix};
+use super::reading::{self, Entry, Listing, found, in_namespace, object, uuid_prefix};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
@@ -104,15 +105,13 @@ async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 /// `GET /v1/deployment/allocations/:id`
 async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let id: DeploymentId = reading::id(call.param("id"), "deployment")?;
-    object(&call, &[Table::Allocs], |state| {
+    derived(&call, &[Table::Allocs, Table::Deployments], |state| {
         let table = state.indexes.of(Table::Deployments);
         let one = found(&call, state.deployment(id), table, "deployment not found")?;
         call.authorized.require(On::Namespace(&one.job.namespace))?;
-        let allocs: Vec<_> = state.allocs_of_deployment(id).collect();
-        let index = newest(allocs.iter().map(|alloc| alloc.modify_index), state.indexes.of(Table::Allocs));
         let mut placing = views::Placing::new(state);
         let stub = |alloc: &Arc<_>| placing.shown(alloc, views::alloc_stub(alloc, false, true));
-        Ok(Read { index, value: allocs.into_iter().map(stub).collect() })
+        Ok(state.allocs_of_deployment(id).map(stub).collect())
     })
     .await
 }

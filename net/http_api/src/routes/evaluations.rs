@@ -8,8 +8,9 @@ use state::watch::WatchKey;
 use state::{ApplyError, Command, Snapshot, Table};
 
 use super::body::field;
+use super::derived::derived;
 use super::errors::not_applied;
-use super::reading::{self, Entry, Listing, answer_once, found, in_namespace, newest, object, uuid_prefix};
+use super::reading::{self, Entry, Listing, answer_once, found, in_namespace, object, uuid_prefix};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
@@ -214,9 +215,8 @@ fn related_evals(state: &Snapshot, eval: &Eval) -> Vec<Value> {
 /// `GET /v1/evaluation/:id/allocations`
 async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let id: EvalId = reading::id(call.param("id"), "eval")?;
-    object(&call, &[Table::Allocs], |state| {
+    derived(&call, &[Table::Allocs, Table::Evals], |state| {
         let mut stubs = Vec::new();
-        let mut indexes = Vec::new();
         let mut placing = views::Placing::new(state);
         // What the evaluation placed may have been stopped by another one since.
         let job = state.eval(id).map(|eval| &eval.job);
@@ -229,11 +229,9 @@ async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
                 continue;
             }
             call.authorized.require(On::Namespace(&alloc.job.namespace))?;
-            indexes.push(alloc.modify_index);
             stubs.push(placing.shown(alloc, views::alloc_stub(alloc, false, true)));
         }
-        let index = newest(indexes.into_iter(), state.indexes.of(Table::Allocs));
-        Ok(Read { index, value: stubs.into() })
+        Ok(stubs.into())
     })
     .await
 }

@@ -10,7 +10,7 @@ use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 use state::{Snapshot, Table};
 
-use super::reading::{answer_once, job_key, newest};
+use super::reading::{answer_once, job_key};
 use crate::cluster::Cluster;
 use crate::query::{Parameters, parse_uint};
 use crate::{ApiError, Call, Read, Reply, blocking};
@@ -54,7 +54,7 @@ pub(super) async fn versions<C: Cluster>(call: Call<C>) -> Result<Reply, ApiErro
             return Err(ApiError::not_found("job versions not found").with_meta(call.read_meta(index)));
         }
 
-        let index = newest(versions.iter().map(|job| job.modify_index), 0);
+        let index = versions.iter().map(|job| job.modify_index).max().unwrap_or(0);
         let diffs = with_diffs.then(|| diffs(&versions, against.as_ref())).transpose()?;
         Ok(Read { index, value: History { diffs, versions, meta: call.with_read_meta(json!({}), index) } })
     };

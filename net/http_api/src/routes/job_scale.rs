@@ -10,13 +10,14 @@ use state::tables::ScalingEvent;
 use state::{Snapshot, Table};
 
 use super::body::field;
+use super::derived::derived;
 use super::errors::refused;
 use super::job_writes::commit;
-use super::reading::{found, job_key, object};
+use super::reading::{found, job_key};
 use crate::authorize::{Capability, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Method, Reach, handler};
-use crate::{ApiError, Call, Meta, Read, Reply, Route, views};
+use crate::{ApiError, Call, Meta, Reply, Route, views};
 
 /// The endpoints about the counts of groups.
 pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
@@ -41,11 +42,9 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
 /// `GET /v1/job/*id/scale`
 async fn status<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key = job_key(&call);
-    object(&call, &[Table::Jobs, Table::Allocs], |state| {
+    derived(&call, &[Table::Jobs, Table::Allocs], |state| {
         let table = state.indexes.of(Table::Jobs);
         let job = found(&call, state.job(&key), table, "job not found")?;
-        let allocs = state.allocs_of_job(&key).map(|alloc| alloc.modify_index).max().unwrap_or(0);
-        let scaled = state.job_record(&key).map_or(0, |record| record.scaling_index);
         let mut by_group: HashMap<&str, Vec<&Alloc>> = HashMap::new();
         for alloc in state.allocs_of_job(&key) {
             by_group.entry(&alloc.group).or_default().push(alloc);
@@ -54,12 +53,11 @@ async fn status<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
             let own = by_group.get(group.name.as_str()).map_or(&[][..], Vec::as_slice);
             (group.name.clone(), group_status(state, job, group, own))
         });
-        let value = json!({
+        Ok(json!({
             "JobCreateIndex": job.create_index, "JobID": &job.id, "JobModifyIndex": job.modify_index,
             "JobStopped": job.stop, "Namespace": &job.namespace,
             "TaskGroups": groups.collect::<Map<String, Value>>(),
-        });
-        Ok(Read { index: job.modify_index.max(allocs).max(scaled), value })
+        }))
     })
     .await
 }

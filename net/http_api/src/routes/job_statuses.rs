@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use state::{Snapshot, Table};
 
 use super::body::field;
+use super::derived::SelectionIndex;
 use super::reading::{in_namespace, job_key};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
@@ -90,6 +91,7 @@ async fn statuses<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
     }
     let order = if call.query.reverse { Order::Rising } else { Order::Falling };
     let tables = [Table::Jobs, Table::Allocs, Table::Deployments, Table::JobSummaries];
+    let mut index = SelectionIndex::new(&call.query, &tables);
     let found = blocking(&*call.backend, &call.query, &tables, |state| {
         let jobs = state.jobs().filter(|job| in_namespace(&call, &job.namespace) && wanted.has(job));
         let mut jobs: Vec<Arc<Job>> = jobs.cloned().collect();
@@ -106,25 +108,12 @@ async fn statuses<C: Cluster>(mut call: Call<C>) -> Result<Reply, ApiError> {
         // Clients know a refused filter of this list by 500.
         let page = paginate(seen, &call.query, order, key, |job| job.to_json())
             .map_err(|error| ApiError::internal(error.text()))?;
-        let shown = page.entries.as_slice().iter().map(|job| newest_of(state, job));
-        let index = shown.max().unwrap_or_else(|| state.indexes.of(Table::Jobs)).max(1);
         let entries = page.entries.map(|job| status(state, &job));
-        Ok(Read { index, value: (entries, page.next_token) })
+        Ok(Read { index: index.observe(state, entries.as_slice()), value: (entries, page.next_token) })
     })
     .await?;
     let (entries, next_token) = found.value;
     Ok(Reply::list(&entries)?.with_meta(call.read_meta(found.index).with_next_token(next_token)))
-}
-
-/// The newest index of what is shown of a job.
-fn newest_of(state: &Snapshot, job: &Job) -> u64 {
-    let key = job.key();
-    let allocs = state.allocs_of_job(&key).map(|alloc| alloc.modify_index);
-    let children =
-        state.job_children(&key).filter_map(|child| state.job(child)).map(|child| child.modify_index);
-    let summary = state.job_summary(&key).map(|summary| summary.modify_index);
-    let deployment = state.latest_deployment(&key).map(|deployment| deployment.modify_index);
-    allocs.chain(children).chain(summary).chain(deployment).fold(job.modify_index, u64::max)
 }
 
 /// Renders the status of one job.

@@ -3,8 +3,8 @@
 //! The index of an answer (`X-Nomad-Index`):
 //!
 //! - A record has its own modify index, and its table's when it is not there.
-//! - A list has the newest of the tables that it is made from. The allocations, evaluations or deployments of one object have
-//!   the newest among them, and `/v1/jobs/statuses` the newest on its page.
+//! - A list has the newest of the tables that it is made from. So have the allocations, evaluations or deployments of one
+//!   object and `/v1/jobs/statuses`, but a query that already waits for those is answered only when they change.
 //! - Answers that are computed from the whole state (`…/explain`, `/v1/whatif`, `/v1/ui/…`) have the state's.
 //! - A write has its own.
 //! - Answers that do not come from the state (`/v1/status`, `/v1/agent`, `/v1/client`, Raft, parse, validate) have none.
@@ -22,6 +22,8 @@ mod csi_register;
 mod csi_remove;
 mod csi_storage;
 mod deployments;
+mod derived;
+mod detached;
 mod diagnostics;
 mod errors;
 mod evaluations;

@@ -10,8 +10,9 @@ use serde_json::{Value, json};
 use state::{Command, Snapshot, Table};
 
 use super::body::field;
+use super::derived::SelectionIndex;
 use super::errors::{not_applied, refused};
-use super::reading::{self, Entry, Listing, found, newest, object, uuid_prefix};
+use super::reading::{self, Entry, Listing, found, object, uuid_prefix};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::{Cluster, ServerInfo, leader_address};
 use crate::route::{Filter, Handler, Method, Reach, handler};
@@ -103,10 +104,11 @@ async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 async fn allocations<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     // What is no id has no allocations either.
     let id = call.param("id").parse().unwrap_or(NodeId::NONE);
+    let mut index = SelectionIndex::new(&call.query, &[Table::Allocs]);
     let read = |state: &Snapshot| {
         let allocs: Vec<_> = state.allocs_on_node(id).cloned().collect();
-        let index = newest(allocs.iter().map(|alloc| alloc.modify_index), state.indexes.of(Table::Allocs));
-        Ok(Read { index, value: allocs })
+        let revisions: Vec<u64> = allocs.iter().map(|alloc| alloc.modify_index).collect();
+        Ok(Read { index: index.observe(state, &revisions), value: allocs })
     };
     let found = crate::blocking(&*call.backend, &call.query, &[Table::Allocs], read).await?;
     let read_job = Capability::Namespace("read-job");

@@ -83,14 +83,9 @@ pub(super) fn job_key<C: Cluster>(call: &Call<C>) -> JobKey {
     JobKey::new(call.query.namespace.as_str(), call.param("id"))
 }
 
-/// The newest of some records' indexes, or the table's when there are none.
-pub(super) fn newest(indexes: impl Iterator<Item = u64>, table: u64) -> u64 {
-    indexes.max().unwrap_or(table)
-}
-
 /// The index of some tables. It is not 0, so that clients can wait, but for evaluations and allocations: clients expect
 /// 0 before the first of those.
-fn index_of(state: &Snapshot, tables: &[Table]) -> u64 {
+pub(super) fn index_of(state: &Snapshot, tables: &[Table]) -> u64 {
     let least = u64::from(!matches!(tables, [Table::Evals | Table::Allocs]));
     state.indexes.newest(tables).max(least)
 }

@@ -9,8 +9,9 @@ use serde_json::{Value, json};
 use state::apply::ServiceChange;
 use state::{Command, Snapshot, Table};
 
+use super::derived::derived;
 use super::errors::not_applied;
-use super::reading::{self, Entry, Listing, found, in_namespace, job_key, object};
+use super::reading::{self, Entry, Listing, found, in_namespace, job_key};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
@@ -164,11 +165,10 @@ impl Choice {
 /// `GET /v1/job/*id/services`
 async fn of_job<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let key: JobKey = job_key(&call);
-    object(&call, &[Table::Services], |state| {
-        found(&call, state.job(&key), 0, "job not found")?;
+    derived(&call, &[Table::Services, Table::Jobs], |state| {
+        found(&call, state.job(&key), state.indexes.of(Table::Jobs), "job not found")?;
         let allocs = state.allocs_of_job(&key);
-        let views = allocs.flat_map(|alloc| views(state, alloc)).collect();
-        Ok(Read { index: state.indexes.of(Table::Services).max(1), value: Value::Array(views) })
+        Ok(allocs.flat_map(|alloc| views(state, alloc)).collect())
     })
     .await
 }
@@ -176,11 +176,10 @@ async fn of_job<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
 /// `GET /v1/allocation/:id/services`
 async fn of_alloc<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let id: AllocId = reading::id(call.param("id"), "alloc")?;
-    object(&call, &[Table::Services], |state| {
-        let alloc = found(&call, state.alloc(id), 0, "allocation not found")?;
+    derived(&call, &[Table::Services, Table::Allocs], |state| {
+        let alloc = found(&call, state.alloc(id), state.indexes.of(Table::Allocs), "allocation not found")?;
         call.authorized.require(On::Namespace(&alloc.job.namespace))?;
-        let index = state.indexes.of(Table::Services).max(1);
-        Ok(Read { index, value: Value::Array(views(state, alloc)) })
+        Ok(Value::Array(views(state, alloc)))
     })
     .await
 }

@@ -6,20 +6,22 @@
 use std::sync::Arc;
 
 use control::request::place_volume;
-use model::{DynamicVolume, DynamicVolumeDraft, Name, VolumeClaim};
+use model::{DynamicVolume, DynamicVolumeDraft, Name, NodeStatus, VolumeClaim};
 use serde_json::{Value, json};
 use state::apply::VolumeCommand;
 use state::{ApplyError, Command, Snapshot, Table};
 
 use super::body::field;
 use super::csi;
+use super::derived::derived;
+use super::detached::detached;
 use super::errors::not_applied;
 use super::node_volumes::{Action, ask, provision};
-use super::reading::{Entry, Listing, as_id, found, in_namespace, object};
+use super::reading::{Entry, Listing, as_id, found, in_namespace};
 use crate::authorize::{Capability, On, Scope};
 use crate::cluster::Cluster;
 use crate::route::{Filter, Handler, Method, Reach, handler};
-use crate::{ApiError, Call, Meta, Order, PageKey, Read, Reply, Route, views};
+use crate::{ApiError, Call, Meta, Order, PageKey, Reply, Route, views};
 
 const READ: &[Capability] = &[Capability::Namespace("host-volume-read")];
 /// The capabilities for listing; the requested type decides which one is needed.
@@ -60,17 +62,17 @@ pub(super) fn routes<C: Cluster>() -> Vec<Route<C>> {
             leader,
             handler(delete_claim::<C>),
         ),
-        route(Method::Write, "/v1/volume/host/create", CREATE, Scope::Object, leader, handler(create::<C>)),
+        route(Method::Write, "/v1/volume/host/create", CREATE, Scope::Object, leader, detached(create::<C>)),
         route(
             Method::Write,
             "/v1/volume/host/register",
             REGISTER,
             Scope::Object,
             leader,
-            handler(register::<C>),
+            detached(register::<C>),
         ),
         route(Method::Get, "/v1/volume/host/:id", READ, Scope::Namespace, region, handler(one::<C>)),
-        route(Method::Delete, "/v1/volume/host/:id", DELETE, Scope::Namespace, leader, handler(delete::<C>)),
+        route(Method::Delete, "/v1/volume/host/:id", DELETE, Scope::Namespace, leader, detached(delete::<C>)),
         Route::refusing("/v1/volume/host/:id", unknown()),
     ]
 }
@@ -122,7 +124,7 @@ fn stub(volume: &DynamicVolume) -> Value {
 
 /// `GET /v1/volume/host/:id`
 async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
-    object(&call, &[Table::Volumes], |state| {
+    derived(&call, &[Table::Volumes, Table::Allocs], |state| {
         let volume = state.volume(call.param("id")).filter(|volume| in_namespace(&call, &volume.namespace));
         let volume =
             volume.filter(|volume| call.authorized.allows(READ[0], On::Namespace(&volume.namespace)));
@@ -130,7 +132,7 @@ async fn one<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
         let allocs = state.allocs_of_volume(volume).map(|alloc| views::alloc_stub(alloc, false, true));
         let mut value = volume.to_json();
         value["Allocations"] = allocs.collect();
-        Ok(Read { index: volume.modify_index, value })
+        Ok(value)
     })
     .await
 }
@@ -230,7 +232,11 @@ async fn delete<C: Cluster>(call: Call<C>) -> Result<Reply, ApiError> {
     let state = call.backend.snapshot();
     let volume = state.volume(call.param("id")).filter(|volume| volume.namespace == call.query.namespace);
     let volume = volume.ok_or_else(|| ApiError::not_found("volume not found"))?;
-    let users: Vec<_> = state.allocs_of_volume(volume).map(|alloc| alloc.id).collect();
+
+    // A node that is away may never report that its allocations have stopped.
+    let is_abandoned = force && state.node(volume.node()).is_none_or(|node| node.status != NodeStatus::Ready);
+    let users = state.allocs_of_volume(volume).filter(|alloc| !(is_abandoned && alloc.is_terminal()));
+    let users: Vec<_> = users.map(|alloc| alloc.id).collect();
     let id = Name::from(volume.id.as_str());
     if !users.is_empty() {
         return Err(not_applied(&ApplyError::VolumeInUse { volume: id, allocs: users }));

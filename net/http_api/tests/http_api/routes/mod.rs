@@ -5,6 +5,7 @@
 
 mod acl;
 mod admission;
+mod blocking;
 mod clients;
 mod diagnostics;
 mod errors;

@@ -1,5 +1,6 @@
 //! Dynamic volumes are made, read and deleted as recorded; storage plugins are not there, and said so.
 
+use futures::FutureExt as _;
 use model::{HostVolume, Name};
 use serde_json::json;
 use state::Command;
@@ -74,6 +75,39 @@ async fn volumes_read_as_recorded() {
     let words = |text: &str| text.split(' ').filter(|word| !word.contains('-')).count();
     assert_eq!((refused.status, words(&refused.text)), (500, words(recorded.body().as_str().unwrap())));
     assert!(refused.text.starts_with(&format!("volume {id} in use by allocations: [")), "{}", refused.text);
+}
+
+#[tokio::test]
+async fn a_volume_is_in_use_until_its_allocations_have_stopped() {
+    let world = world().await;
+    let made = world.put("/v1/volume/host/create", &json!({ "Volume": { "Name": "dyn-vol" } })).await.json();
+    let id = made["Volume"]["ID"].as_str().unwrap();
+    offer(&world, "dyn-vol", id);
+    world.run_file("pod").await;
+    world.settle();
+
+    assert_eq!(world.ask("DELETE", "/v1/job/pod", None).await.status, 200);
+    world.schedule();
+    let path = format!("/v1/volume/host/{id}?force=true");
+    let refused = world.ask("DELETE", &path, None).await;
+    assert!(refused.text.contains("in use by allocations"), "{}", refused.text);
+
+    let state = http_api::Watch::snapshot(&*world.fake);
+    let updates = state.allocs().map(|alloc| testkit::update(alloc.id, model::ClientStatus::Complete));
+    world.fake.apply(Command::UpdateAllocs { updates: updates.collect(), evals: Vec::new() });
+    assert_eq!(world.ask("DELETE", &path, None).await.status, 200);
+}
+
+#[tokio::test]
+async fn a_volume_is_recorded_even_if_its_creator_hangs_up() {
+    let world = world().await;
+    let before = world.get("/v1/volumes?type=host").await;
+
+    let body = json!({ "Volume": { "Name": "slow" } });
+    assert!(world.put("/v1/volume/host/create", &body).now_or_never().is_none());
+
+    let after = world.get(&format!("/v1/volumes?type=host&index={}&wait=60s", before.index)).await;
+    assert_eq!(after.json()[0]["Name"], "slow");
 }
 
 #[tokio::test]
