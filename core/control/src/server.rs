@@ -13,7 +13,7 @@
 
 use std::sync::Arc;
 
-use model::{GcOptions, Name, Nanos, NodeId, PlanResult, Timestamp};
+use model::{GcOptions, JobLimits, Name, Nanos, NodeId, PlanResult, Timestamp};
 use state::{Applied, Entry, FEATURE_LEVEL, Snapshot};
 
 use crate::eval_broker::{BrokerOptions, Delivery, TokenError};
@@ -39,6 +39,8 @@ pub struct ServerOptions {
     pub majority_timeout: Nanos,
     /// The options of the garbage collection.
     pub gc: GcOptions,
+    /// The number of versions kept of each job while this server leads.
+    pub tracked_versions: usize,
     /// Workers of other servers get evaluations when more than this many are ready.
     pub remote_threshold: usize,
     /// The feature level that every server of the group is known to know, until [`Event::AllKnow`] says more.
@@ -54,6 +56,7 @@ impl Default for ServerOptions {
             heartbeat: HeartbeatOptions::default(),
             majority_timeout: Nanos::from_secs(2),
             gc: GcOptions::default(),
+            tracked_versions: JobLimits::DEFAULT_TRACKED_VERSIONS,
             remote_threshold: 16,
             known: FEATURE_LEVEL,
             local_zone: Name::from(""),
@@ -320,6 +323,7 @@ impl Server {
                 self.options.known = level;
                 if let Some(leader) = &mut self.leader {
                     leader.known = level;
+                    leader.publish_tracked_versions(now, &mut actions);
                 }
             }
             Event::Replaced(start) => self.follow(now, TermEvent::Replaced, Some(start), &mut actions),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use imbl::{OrdMap, OrdSet};
 use model::{
     Alloc, AllocId, AutopilotConfig, Deployment, DeploymentId, DynamicVolume, Eval, EvalId, Job, JobKey,
-    JobSubmission, Name, Namespace, Node, NodeId, NodePool, Quota, QuotaUse, RootKey, RootKeyId,
+    JobLimits, JobSubmission, Name, Namespace, Node, NodeId, NodePool, Quota, QuotaUse, RootKey, RootKeyId,
     SchedulerConfig, ServiceRegistration, Timestamp, Variable, VariableKey, VolumeClaim,
 };
 
@@ -40,6 +40,8 @@ pub struct State {
     pub config: Arc<SchedulerConfig>,
     /// The settings by which the servers maintain their own group.
     pub autopilot: Arc<AutopilotConfig>,
+    /// The number of recent versions kept of each job.
+    pub tracked_versions: usize,
 
     pub(crate) acl: AclTables,
     pub(crate) namespaces: OrdMap<Name, Arc<Namespace>>,
@@ -157,6 +159,7 @@ impl State {
             indexes: Indexes::default(),
             config: Arc::new(SchedulerConfig::initial()),
             autopilot: Arc::new(AutopilotConfig::default()),
+            tracked_versions: JobLimits::DEFAULT_TRACKED_VERSIONS,
             acl: AclTables::default(),
             namespaces,
             node_pools,

@@ -86,6 +86,7 @@ pub(crate) fn read(block: &mut Section<'_>, server: &mut ServerSection) -> Resul
     block.number("job_default_priority", COUNT, &mut jobs.default_priority)?;
     block.number("job_max_priority", COUNT, &mut jobs.max_priority)?;
     block.number("job_max_count", COUNT, &mut jobs.max_count)?;
+    block.amount("job_tracked_versions", COUNT, &mut jobs.tracked_versions)?;
     let mut size = String::new();
     block.text("job_max_source_size", &mut size)?;
     if !size.is_empty() {

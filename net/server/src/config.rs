@@ -40,6 +40,8 @@ pub struct ServerConfig {
     pub workers: WorkerSettings,
     /// The retention periods of terminal objects.
     pub gc: GcOptions,
+    /// The number of versions kept of each job while this server leads.
+    pub tracked_versions: usize,
     /// The lifetimes of root keys.
     pub root_keys: RootKeyLifetimes,
     /// File of the key that root keys in saved states are sealed with.

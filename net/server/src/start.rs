@@ -262,6 +262,7 @@ fn options(config: &ServerConfig) -> ServerOptions {
         heartbeat: config.heartbeat,
         majority_timeout: ServerOptions::default().majority_timeout.max(lease.into()),
         gc: config.gc,
+        tracked_versions: config.tracked_versions,
         remote_threshold: REMOTE_THRESHOLD,
         known: 0,
         local_zone: jiff::tz::TimeZone::system().iana_name().unwrap_or_default().into(),

@@ -58,6 +58,7 @@ pub(crate) struct Leader {
     pub(super) launcher: Launcher,
     pub(super) locks: Locks,
     pub(super) gc: GcOptions,
+    tracked_versions: usize,
     pub(super) next_gc: Timestamp,
     pub(super) next_slow_check: Timestamp,
     pub(super) proposals: Proposals,
@@ -100,6 +101,7 @@ impl Leader {
             launcher: Launcher::new(Name::clone(&options.local_zone)),
             locks: Locks::default(),
             gc: options.gc,
+            tracked_versions: options.tracked_versions,
             next_gc: Timestamp::NEVER,
             next_slow_check: Timestamp::NEVER,
             proposals: Proposals::new(high),
@@ -124,6 +126,7 @@ impl Leader {
             let id = model::cluster_id(now, model::EvalId::derive(&[self.seed, 0x1d]).0);
             self.insist(now, Command::InitCluster { id }, actions);
         }
+        self.publish_tracked_versions(now, actions);
         self.pause_or_resume_broker();
         // What made room before this term is not known: wake what was planned on an older state than that.
         let room_index = snapshot.indexes.newest(&[Table::Nodes, Table::Allocs]);
@@ -155,6 +158,14 @@ impl Leader {
         }
         for variable in snapshot.variables().filter(|variable| variable.lock.is_some()) {
             self.locks.note(now, &snapshot, &variable.key);
+        }
+    }
+
+    /// Writes this server's `job_tracked_versions` to the log, so that all servers prune alike whatever their own settings.
+    pub(crate) fn publish_tracked_versions(&mut self, now: Timestamp, actions: &mut Vec<Action>) {
+        let command = Command::SetTrackedVersions(self.tracked_versions);
+        if self.snapshot.tracked_versions != self.tracked_versions && self.all_know(&command) {
+            self.insist(now, command, actions);
         }
     }
 

@@ -29,6 +29,7 @@ mod rollbacks;
 mod servers;
 mod system_updates;
 mod terms;
+mod tracked_versions;
 mod turns;
 mod volumes;
 mod what_if;

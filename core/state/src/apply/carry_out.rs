@@ -57,9 +57,7 @@ impl Txn<'_> {
             Command::DeregisterJob { key, purge, no_shutdown_delay, eval } => {
                 self.deregister_job(key, *purge, *no_shutdown_delay, eval.as_deref())
             }
-            Command::SetJobStability { key, version, stable } => {
-                self.set_job_stability(key, *version, *stable)
-            }
+            Command::SetJobStability { key, version, stable } => self.set_stability(key, *version, *stable),
             Command::TagJobVersion { key, version, tag } => self.tag_version(key, *version, tag),
             Command::UntagJobVersion { key, tag } => self.untag_version(key, tag),
             Command::SetDeploymentStatus { update, job, eval } => {
@@ -103,6 +101,7 @@ impl Txn<'_> {
             | Command::UpdateAllocs { .. }
             | Command::Gc(_)
             | Command::SkipLaunch { .. }
+            | Command::SetTrackedVersions(_)
             | Command::ReconcileSummaries => {
                 self.carry_out_surely(command);
                 Ok(())
@@ -123,6 +122,7 @@ impl Txn<'_> {
             Command::Gc(batch) => self.collect_garbage(batch),
             Command::SkipLaunch { key, slot } => self.skip_launch(key, *slot),
             Command::ReconcileSummaries => self.reconcile_summaries(),
+            Command::SetTrackedVersions(count) => self.state.tracked_versions = *count,
             Command::RegisterJob(_)
             | Command::AdoptJob(_)
             | Command::Quota(_)

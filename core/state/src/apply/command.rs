@@ -342,6 +342,8 @@ pub enum Command {
     Csi(CsiCommand),
     /// Takes over a job that clients run for another cluster.
     AdoptJob(Box<JobAdoption>),
+    /// Sets the number of recent versions kept of each job. A job is pruned when it gets its next version.
+    SetTrackedVersions(usize),
 }
 
 /// A job to register.

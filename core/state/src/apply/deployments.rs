@@ -64,7 +64,7 @@ impl Txn<'_> {
         if update.status == DeploymentStatus::Successful {
             let (key, version) = (deployment.job.clone(), deployment.job_version);
             // A version that is no longer kept has nothing to be marked.
-            let _forgotten = self.set_job_stability(&key, version, true);
+            let _forgotten = self.set_stability(&key, version, true);
         }
     }
 

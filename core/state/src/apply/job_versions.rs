@@ -8,11 +8,8 @@ use model::{Job, JobKey};
 use super::{ApplyError, Change, Table};
 use crate::txn::Txn;
 
-/// Versions kept per job, beside those that are tagged or in use.
-const KEPT_VERSIONS: usize = 6;
-
 impl Txn<'_> {
-    pub(super) fn set_job_stability(
+    pub(super) fn set_stability(
         &mut self,
         key: &JobKey,
         version: u64,
@@ -35,11 +32,12 @@ impl Txn<'_> {
         self.changes.push(Change::Job(key.clone()));
     }
 
-    /// Forgets the oldest versions beyond [`KEPT_VERSIONS`]. The newest stable one, tagged ones and those that
+    /// Forgets the oldest versions beyond the tracked ones. The newest stable one, tagged ones and those that
     /// allocations or active deployments refer to stay.
     pub(super) fn prune_versions(&mut self, key: &JobKey) {
         let versions: Vec<&Arc<Job>> = self.state.job_versions(key).collect();
-        if versions.len() <= KEPT_VERSIONS {
+        let tracked = self.state.tracked_versions.max(1);
+        if versions.len() <= tracked {
             return;
         }
         let mut used: BTreeSet<u64> = BTreeSet::new();
@@ -47,7 +45,7 @@ impl Txn<'_> {
         let active = self.state.deployments_of_job(key).filter(|deployment| deployment.status.is_active());
         used.extend(active.map(|deployment| deployment.job_version));
         used.extend(versions.iter().rev().find(|job| job.stable).map(|job| job.version));
-        let old = &versions[..versions.len() - KEPT_VERSIONS];
+        let old = &versions[..versions.len() - tracked];
         let gone: Vec<u64> = old
             .iter()
             .filter(|job| job.version_tag.is_none() && !used.contains(&job.version))

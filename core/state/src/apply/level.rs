@@ -41,6 +41,7 @@ impl Command {
             Self::RegisterJob(registration) => registration.level(),
             Self::RegisterJobs(all) => all.iter().map(JobRegistration::level).max().unwrap_or(0),
             Self::AdoptJob(_) => 1,
+            Self::SetTrackedVersions(_) => 2,
             Self::InitCluster { .. }
             | Self::SkipLaunch { .. }
             | Self::ScaleJob { .. }

@@ -38,6 +38,9 @@ pub(super) struct RootRow {
     /// Their secrets and publications.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) csi_details: Vec<(CsiKey, Arc<CsiDetails>)>,
+    /// Left out while it is the default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) tracked_versions: Option<usize>,
 }
 
 /// A version of a job.

@@ -221,6 +221,7 @@ fn take_root(state: &mut State, root: RootRow) -> Indexes {
     state.config = root.config;
     state.restored = root.restored;
     state.autopilot = root.autopilot;
+    state.tracked_versions = root.tracked_versions.unwrap_or(model::JobLimits::DEFAULT_TRACKED_VERSIONS);
     state.last_plans = root.last_plans;
     // The tables of a new region are not empty; those of the snapshot are complete.
     state.namespaces.clear();

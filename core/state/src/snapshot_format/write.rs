@@ -5,7 +5,7 @@ use std::io::Write;
 use std::sync::Arc;
 
 use model::document::Shared;
-use model::{Alloc, Job, JobKey, Name, PassMetrics};
+use model::{Alloc, Job, JobKey, JobLimits, Name, PassMetrics};
 use serde::Serialize;
 
 use super::alloc_row::{
@@ -57,6 +57,8 @@ impl State {
             config: Arc::clone(&self.config),
             restored: self.restored,
             autopilot: Arc::clone(&self.autopilot),
+            tracked_versions: Some(self.tracked_versions)
+                .filter(|count| *count != JobLimits::DEFAULT_TRACKED_VERSIONS),
             last_plans: self.last_plans,
             quotas: self.quotas().cloned().collect(),
             csi_volumes: self.csi().volumes().cloned().collect(),

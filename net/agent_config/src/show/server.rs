@@ -35,7 +35,7 @@ pub(super) fn show(server: &ServerSection) -> Value {
         "JobMaxCount": limits.jobs.max_count,
         "JobMaxPriority": limits.jobs.max_priority,
         "JobMaxSourceSize": limits.jobs.max_source_bytes.to_string(),
-        "JobTrackedVersions": 6,
+        "JobTrackedVersions": limits.jobs.tracked_versions,
         "MinHeartbeatTTL": server.min_heartbeat_ttl.0,
         "NodeGCThreshold": limits.gc.nodes.to_string(),
         "NumSchedulers": if server.num_schedulers == 0 { Value::Null } else { server.num_schedulers.into() },
