@@ -2,16 +2,20 @@
 //!
 //! The child becomes an unprivileged user, sees its staging directory as the root of everything that it may write to,
 //! and by Landlock nothing of the host but programs, libraries and what resolving names and certificates needs.
+//! Its group is one that no account has, which keeps other processes of the same user out of that directory and out of its
+//! `/proc` entries. The user cannot be such a one, since `ssh` refuses to run without an account.
+//!
 //! Limits: where Landlock is missing the user alone confines it; the network is open, since it is there to download.
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
+use std::ops::RangeInclusive;
+use std::os::unix::fs::{PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
 
 use landlock::{ABI, Access, AccessFs, Ruleset, RulesetAttr, RulesetCreatedAttr, path_beneath_rules};
 use nix::mount::{MsFlags, mount};
 use nix::sched::{CloneFlags, unshare};
-use nix::unistd::{Gid, Uid, setgroups, setresgid, setresuid};
+use nix::unistd::{Gid, Group, Uid, setgroups, setresgid, setresuid};
 use rustix::thread::set_no_new_privs;
 use sandbox::own_limits::{self, Resource};
 
@@ -45,6 +49,8 @@ const READABLE: [&str; 22] = [
 ];
 /// Candidate mount points for the staging directory; the first that hides no readable path is used.
 const PLACES: [&str; 3] = ["/tmp", "/mnt", "/srv"];
+/// Group ids that neither `useradd` nor systemd hands out, and that a container's user namespace still maps.
+const UNASSIGNED_GROUPS: RangeInclusive<u32> = 61_000..=61_183;
 /// Bytes of memory.
 const MAX_MEMORY: u64 = 4 << 30;
 
@@ -58,10 +64,11 @@ pub(crate) fn enter(request: &Request) -> Result<(), FetchError> {
 
     let failed = |what: &'static str| move |error: nix::Error| FetchError::io(what)(error.into());
     if let Some((uid, gid)) = request.identity {
-        show_staging(&request.extra_paths)?;
+        let private = private_group()?;
+        show_staging(&request.extra_paths, private)?;
         let (uid, gid) = (Uid::from_raw(uid), Gid::from_raw(gid));
-        setgroups(&[]).map_err(failed("cannot leave groups"))?;
-        setresgid(gid, gid, gid).map_err(failed("cannot change the group"))?;
+        setgroups(&[gid]).map_err(failed("cannot leave groups"))?;
+        setresgid(private, private, private).map_err(failed("cannot change the group"))?;
         setresuid(uid, uid, uid).map_err(failed("cannot change the user"))?;
     }
     if request.unconfined {
@@ -72,15 +79,25 @@ pub(crate) fn enter(request: &Request) -> Result<(), FetchError> {
         .map_err(|error| FetchError::Unusable(format!("cannot confine the download: {error}")))
 }
 
+/// Returns a group id that the host does not use.
+fn private_group() -> Result<Gid, FetchError> {
+    let mut candidates = UNASSIGNED_GROUPS.rev().map(Gid::from_raw);
+    let unused = candidates.find(|gid| !matches!(Group::from_gid(*gid), Ok(Some(_))));
+    unused.ok_or_else(|| {
+        FetchError::Unusable(format!("downloads need an unused group id in {UNASSIGNED_GROUPS:?}"))
+    })
+}
+
 /// Shows the staging directory in a place that every user can reach, to this process alone. The directories above it
 /// may be closed to others, and `git` looks at each.
-fn show_staging(extra: &[PathBuf]) -> Result<(), FetchError> {
+fn show_staging(extra: &[PathBuf], group: Gid) -> Result<(), FetchError> {
     let hides = |place: &&&str| extra.iter().any(|path| path.starts_with(place));
     let place = Path::new(PLACES.iter().find(|place| !hides(place)).unwrap_or(&PLACES[0]));
     match unshare(CloneFlags::CLONE_NEWNS) {
         // A container without the right to mount: the real path has to do.
         Err(nix::Error::EPERM) => {
-            return fs::set_permissions("..", fs::Permissions::from_mode(0o711))
+            return chown("..", None, Some(group.as_raw()))
+                .and_then(|()| fs::set_permissions("..", fs::Permissions::from_mode(0o710)))
                 .map_err(FetchError::io("cannot open the way to the staging directory"));
         }
         other => {

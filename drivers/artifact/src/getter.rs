@@ -22,7 +22,7 @@ use crate::request::{FetchOutcome, Limits, MAX_LINE, Mode, Request};
 pub struct Getter {
     /// The program that is the child: this binary with [`crate::SUBCOMMAND`].
     pub program: PathBuf,
-    /// User and group that the child becomes; `None` when the agent has no rights to give up.
+    /// User and supplementary group of the child; `None` when the agent has no rights to give up.
     pub identity: Option<(u32, u32)>,
     /// Budgets.
     pub limits: Limits,
@@ -57,7 +57,7 @@ pub struct Target {
     /// The allocation's directory, by a name that only we control.
     pub root: PathBuf,
     /// A directory to work in, on the file system of `root` but outside of it. Its parent is for such directories only: it is
-    /// created as needed, and where the agent may not mount, every user may pass through it.
+    /// created as needed, and where the agent may not mount, the child's group may pass through it.
     pub staging: PathBuf,
     /// The destination, relative to `root` and below it: a directory, and in mode [`Mode::File`] the file.
     pub destination: PathBuf,

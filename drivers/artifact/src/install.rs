@@ -5,12 +5,14 @@
 //! their owner.
 
 use std::ffi::OsStr;
+use std::fs::File;
 use std::io;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Component, Path, PathBuf};
 
 use rustix::fs::{
-    AtFlags, Dir, FileType, Gid, Mode, Uid, chownat, fchmod, fchown, mkdirat, readlinkat, renameat, statat,
+    AtFlags, Dir, FileType, Gid, Mode, OFlags, Uid, chownat, fchmod, fchown, mkdirat, openat, readlinkat,
+    renameat, statat, symlinkat, unlinkat,
 };
 use rustix::io::Errno;
 use sandbox::beneath::{Links, Root};
@@ -143,14 +145,47 @@ impl Mover<'_> {
             own(&to, self.owner, mode)?;
             return Ok(Some((from, to)));
         }
+
         if kind == FileType::Symlink {
-            let (uid, gid) = (Uid::from_raw(self.owner.uid), Gid::from_raw(self.owner.gid));
-            chownat(from, name, Some(uid), Some(gid), AtFlags::SYMLINK_NOFOLLOW)?;
+            self.place_link(from, to, name)?;
         } else {
-            own(from.open_file(Path::new(name), Links::Refused)?, self.owner, mode)?;
+            self.place_file(from, to, name, mode)?;
         }
-        renameat(from, name, to, name)?;
         Ok(None)
+    }
+
+    fn place_link(&self, from: &Root, to: &Root, name: &OsStr) -> io::Result<()> {
+        let target = readlinkat(from, name, Vec::new())?;
+        remove_if_present(to, name)?;
+        symlinkat(target.as_c_str(), to, name)?;
+
+        // A running task may have put something else there by now, so the owner goes to what was opened and checked.
+        let link = openat(to, name, OFlags::PATH | OFlags::NOFOLLOW | OFlags::CLOEXEC, Mode::empty())?;
+        if FileType::from_raw_mode(rustix::fs::fstat(&link)?.st_mode) != FileType::Symlink {
+            return Err(Errno::EXIST.into());
+        }
+        let (uid, gid) = (Uid::from_raw(self.owner.uid), Gid::from_raw(self.owner.gid));
+        Ok(chownat(&link, "", Some(uid), Some(gid), AtFlags::EMPTY_PATH)?)
+    }
+
+    /// Renames a file, or copies it if `to` is on another file system, as `secrets` is.
+    fn place_file(&self, from: &Root, to: &Root, name: &OsStr, mode: u32) -> io::Result<()> {
+        let mut file = from.open_file(Path::new(name), Links::Refused)?;
+        own(&file, self.owner, mode)?;
+        match renameat(from, name, to, name) {
+            Err(Errno::XDEV) => {}
+            renamed => return Ok(renamed?),
+        }
+
+        remove_if_present(to, name)?;
+        let flags = OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL | OFlags::CLOEXEC;
+        let mut copy = File::from(openat(to, name, flags, Mode::from_raw_mode(0o600))?);
+        if let Err(error) = io::copy(&mut file, &mut copy) {
+            // Half a file would leave no room for the task's tokens.
+            remove_if_present(to, name)?;
+            return Err(error);
+        }
+        own(&copy, self.owner, mode)
     }
 
     /// Whether a link leads to something in the result, or to nothing yet and not upwards.
@@ -164,6 +199,13 @@ impl Mover<'_> {
             }
             Err(_) => false,
         }
+    }
+}
+
+fn remove_if_present(dir: &Root, name: &OsStr) -> io::Result<()> {
+    match unlinkat(dir, name, AtFlags::empty()) {
+        Ok(()) | Err(Errno::NOENT) => Ok(()),
+        Err(error) => Err(error.into()),
     }
 }
 

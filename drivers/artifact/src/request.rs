@@ -71,7 +71,7 @@ pub(crate) struct Request {
     pub(crate) insecure: bool,
     /// Budgets.
     pub(crate) limits: Limits,
-    /// The user and group to switch to; `None` when the agent has no privileges to drop.
+    /// The user and supplementary group to switch to; `None` when the agent has no privileges to drop.
     pub(crate) identity: Option<(u32, u32)>,
     /// Whether Landlock is left out.
     pub(crate) unconfined: bool,

@@ -8,11 +8,17 @@ use std::path::Path;
 use sha2::digest::DynDigest;
 
 use super::http::Http;
+use super::s3;
 use crate::error::FetchError;
-use crate::source::{Address, Source};
+use crate::source::{Getter, Source};
 
 /// Checks a download, if its source has a checksum.
-pub(super) fn verify(source: &Source, download: &Path, http: &Http) -> Result<(), FetchError> {
+pub(super) fn verify(
+    source: &Source,
+    headers: &BTreeMap<String, String>,
+    download: &Path,
+    http: &Http,
+) -> Result<(), FetchError> {
     if source.checksum.is_empty() {
         return Ok(());
     }
@@ -21,8 +27,8 @@ pub(super) fn verify(source: &Source, download: &Path, http: &Http) -> Result<()
     };
     let (kind, wanted) = match source.checksum.split_once(':') {
         Some(("file", address)) => {
-            let list = Source::parse(address, &BTreeMap::new())?.address;
-            ("", listed(&list, source, http)?)
+            let list = Source::parse(address, &BTreeMap::new())?;
+            ("", listed(&list, source, headers, http)?)
         }
         Some((kind, value)) => (kind, value.to_owned()),
         None => ("", source.checksum.clone()),
@@ -59,26 +65,57 @@ fn hasher(kind: &str, digits: usize) -> Option<Box<dyn DynDigest>> {
     })
 }
 
-fn listed(list: &Address, source: &Source, http: &Http) -> Result<String, FetchError> {
-    let text = http.text(list, &BTreeMap::new())?;
-    let none = || FetchError::Unusable(format!("{list} has no checksum of {:?}", source.file_name));
-    find(&text, &source.file_name).ok_or_else(none)
+fn listed(
+    list: &Source,
+    source: &Source,
+    headers: &BTreeMap<String, String>,
+    http: &Http,
+) -> Result<String, FetchError> {
+    let (address, download) = (&list.address, &source.address);
+    // The job's headers may hold a token, which is meant for the download's host alone.
+    let is_same_origin = address.scheme == download.scheme && address.host() == download.host();
+    let text = if list.getter == Getter::S3 {
+        s3::text(list, http)?
+    } else if is_same_origin {
+        http.text(address, headers)?
+    } else {
+        http.text(address, &BTreeMap::new())?
+    };
+
+    let path = download.decoded_path();
+    let missing =
+        || FetchError::Unusable(format!("{}{} has no checksum of {path:?}", address.host(), address.path));
+    find(&text, &path, &source.file_name).ok_or_else(missing)
 }
 
-/// Finds a checksum in the form of `sha256sum`, of BSD (`SHA256 (name) = sum`), or alone.
-fn find(text: &str, name: &str) -> Option<String> {
-    let is_sum = |word: &&str| word.len() >= 32 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let lines = || text.lines().map(|line| line.split_whitespace().collect::<Vec<_>>());
-    let named = lines().find_map(|words| match words.as_slice() {
-        [sum, file] if file.trim_start_matches(['*']).trim_start_matches("./") == name => Some(*sum),
-        [_, file, "=", sum] if file.trim_matches(['(', ')']) == name => Some(*sum),
-        _ => None,
-    });
-    let alone = || match lines().filter(|words| !words.is_empty()).collect::<Vec<_>>().as_slice() {
-        [only] if only.len() == 1 => Some(only[0]),
-        _ => None,
+/// Finds the checksum of the file that is served at `path` and saved as `name`. The line that names most of the path wins.
+fn find(text: &str, path: &str, name: &str) -> Option<String> {
+    let path = Path::new(path);
+    let entries = || text.lines().filter_map(entry);
+
+    let by_path = entries().filter(|(file, _)| path.ends_with(file)).max_by_key(|(file, _)| file.len());
+    let found = by_path
+        .or_else(|| entries().find(|(file, _)| *file == name))
+        .or_else(|| entries().find(|(file, _)| Path::new(file).file_name() == path.file_name()));
+
+    let sum = found.map_or(text.trim(), |(_, sum)| sum);
+    is_checksum(sum).then(|| sum.to_owned())
+}
+
+/// Splits a line of `sha256sum`, or of BSD (`SHA256 (file) = sum`), into file and checksum.
+fn entry(line: &str) -> Option<(&str, &str)> {
+    let (first, rest) = line.trim().split_once(char::is_whitespace)?;
+    let (file, sum) = if is_checksum(first) {
+        (rest.trim_start().trim_start_matches(['*', '?']), first)
+    } else {
+        let (file, sum) = rest.rsplit_once('=')?;
+        (file.trim().strip_prefix('(')?.strip_suffix(')')?, sum.trim())
     };
-    named.or_else(alone).filter(is_sum).map(str::to_owned)
+    Some((file.trim_start_matches("./"), sum))
+}
+
+fn is_checksum(word: &str) -> bool {
+    word.len() >= 32 && word.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 #[cfg(test)]
@@ -93,8 +130,26 @@ mod tests {
             format!("MD5 (a.txt) = {sum}"),
             format!("{sum}\n"),
         ] {
-            assert_eq!(find(&text, "a.txt").as_deref(), Some(sum), "{text}");
+            assert_eq!(find(&text, "/a.txt", "a.txt").as_deref(), Some(sum), "{text}");
         }
-        assert_eq!(find(&format!("{sum}  b.txt"), "a.txt"), None);
+        assert_eq!(find(&format!("{sum}  b.txt"), "/a.txt", "a.txt"), None);
+    }
+
+    #[test]
+    fn the_line_that_names_most_of_the_path_wins() {
+        let sum = |digit: &str| digit.repeat(32);
+        let text = format!(
+            "{} arm/a\n{} x86/a\n{} a\n{} dist/b c\n{} saved",
+            sum("1"),
+            sum("2"),
+            sum("3"),
+            sum("4"),
+            sum("5")
+        );
+        for (path, name, digit) in
+            [("/v1/x86/a", "a", "2"), ("/v1/a", "saved", "3"), ("/b c", "b c", "4"), ("/get", "saved", "5")]
+        {
+            assert_eq!(find(&text, path, name), Some(sum(digit)), "{path}");
+        }
     }
 }

@@ -10,10 +10,11 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use rustls::pki_types::CertificateDer;
+use ureq::Agent;
 use ureq::config::RedirectAuthHeaders;
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
-use ureq::{Agent, Body};
 
+use super::content_encoding::Decoding;
 use crate::error::FetchError;
 use crate::request::Request;
 use crate::source::Address;
@@ -53,13 +54,14 @@ impl Http {
         &self,
         address: &Address,
         headers: &BTreeMap<String, String>,
+        decoding: Decoding,
         to: &Path,
         limit: u64,
     ) -> Result<(), FetchError> {
-        let body = self.get(address, headers)?;
+        let body = self.open(address, headers, decoding)?;
         let mut file = File::create_new(to).map_err(FetchError::io("cannot write the download"))?;
         let mut left = limit;
-        let mut counted = Counted::new(body.into_reader(), &mut left, limit, "bytes to download");
+        let mut counted = Counted::new(body, &mut left, limit, "bytes to download");
         match io::copy(&mut counted, &mut file) {
             Ok(_) => Ok(()),
             Err(error) => match FetchError::io("the download broke off")(error) {
@@ -78,8 +80,8 @@ impl Http {
         headers: &BTreeMap<String, String>,
     ) -> Result<String, FetchError> {
         let mut text = String::new();
-        let body = self.get(address, headers)?;
-        let read = body.into_reader().take(MAX_TEXT).read_to_string(&mut text);
+        let body = self.open(address, headers, Decoding::Always)?;
+        let read = body.take(MAX_TEXT).read_to_string(&mut text);
         read.map_err(|error| FetchError::Unavailable(format!("the answer broke off: {error}")))?;
         Ok(text)
     }
@@ -89,11 +91,8 @@ impl Http {
         &self,
         address: &Address,
         headers: &BTreeMap<String, String>,
-    ) -> Result<impl Read + use<>, FetchError> {
-        Ok(self.get(address, headers)?.into_reader())
-    }
-
-    fn get(&self, address: &Address, headers: &BTreeMap<String, String>) -> Result<Body, FetchError> {
+        decoding: Decoding,
+    ) -> Result<Box<dyn Read>, FetchError> {
         let mut request = self.agent.get(address.without_user().to_string());
         // Only this host hears the password: a redirect to another one goes without.
         if let Some(mut user) = address.user()
@@ -115,6 +114,12 @@ impl Http {
         if !status.is_success() {
             return Err(FetchError::Unavailable(format!("bad response code: {}", status.as_u16())));
         }
-        Ok(response.into_body())
+
+        // A job that asks for an encoding wants those bytes.
+        let wants_encoded = headers.keys().any(|name| name.eq_ignore_ascii_case("accept-encoding"));
+        let decoding = if wants_encoded { Decoding::Never } else { decoding };
+        decoding
+            .content(response)
+            .map_err(|error| FetchError::Unavailable(format!("the download broke off: {error}")))
     }
 }

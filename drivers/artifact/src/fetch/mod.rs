@@ -7,6 +7,7 @@
 //! ```
 
 mod checksum;
+mod content_encoding;
 mod git;
 mod http;
 mod local;
@@ -19,6 +20,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use connector::CaLocations;
+use content_encoding::Decoding;
 use http::Http;
 use rustls::pki_types::CertificateDer;
 
@@ -61,7 +63,7 @@ pub(crate) fn run(request: &Request, source: &Source, cas: &[CertificateDer<'_>]
     let is_file = match brought {
         Brought::File => {
             let download = Path::new(DOWNLOAD);
-            checksum::verify(source, download, &http)?;
+            checksum::verify(source, &request.headers, download, &http)?;
             let name = if request.mode == Mode::File { &request.file_name } else { &source.file_name };
             match source.packing {
                 Some(packing) => {
@@ -90,7 +92,9 @@ fn bring(request: &Request, source: &Source, http: &Http) -> Result<Brought, Fet
         Getter::Http if !wants_file && (request.mode == Mode::Dir || source.address.path.ends_with('/')) => {
             Err(FetchError::Unusable("http delivers files: name an archive to get a directory".to_owned()))
         }
-        Getter::Http => http.download(&source.address, &request.headers, to, limit).map(|()| Brought::File),
+        Getter::Http => http
+            .download(&source.address, &request.headers, Decoding::of(source), to, limit)
+            .map(|()| Brought::File),
         Getter::File => local::copy(&source.address, to, limit).map(|()| Brought::File),
         Getter::S3 if wants_file => s3::object(source, http, to, limit).map(|()| Brought::File),
         Getter::S3 if request.mode == Mode::Dir => {

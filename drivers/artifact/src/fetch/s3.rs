@@ -7,6 +7,7 @@ use std::path::Path;
 
 use jiff::Timestamp;
 
+use super::content_encoding::Decoding;
 use super::http::Http;
 use super::sign::{Credentials, headers};
 use crate::error::FetchError;
@@ -17,8 +18,21 @@ use crate::unpack::Tree;
 /// Downloads one object.
 pub(super) fn object(source: &Source, http: &Http, to: &Path, limit: u64) -> Result<(), FetchError> {
     let (address, credentials) = prepare(source);
-    let done = http.download(&address, &headers(&address, &credentials, Timestamp::now()), to, limit);
+    let done = http.download(
+        &address,
+        &headers(&address, &credentials, Timestamp::now()),
+        Decoding::Never,
+        to,
+        limit,
+    );
     done.map_err(|error| explain(error, &credentials))
+}
+
+/// Reads a short object.
+pub(super) fn text(source: &Source, http: &Http) -> Result<String, FetchError> {
+    let (address, credentials) = prepare(source);
+    let text = http.text(&address, &headers(&address, &credentials, Timestamp::now()));
+    text.map_err(|error| explain(error, &credentials))
 }
 
 /// Says how to give credentials where they are missing.
@@ -55,7 +69,8 @@ pub(super) fn directory(source: &Source, http: &Http, to: &Path, limits: &Limits
             found = true;
             let path = format!("{}/{}", bucket.trim_end_matches('/'), encoded(&key));
             let object = Address { path, query: Vec::new(), ..address.clone() };
-            let mut body = http.open(&object, &headers(&object, &credentials, Timestamp::now()))?;
+            let mut body =
+                http.open(&object, &headers(&object, &credentials, Timestamp::now()), Decoding::Never)?;
             let name = key.strip_prefix(&prefix).unwrap_or(&key);
             tree.file(Path::new(name), 0o644, &mut body)?;
         }
@@ -85,6 +100,10 @@ fn prepare(source: &Source) -> (Address, Credentials) {
     let region = option("region", "AWS_REGION");
     if let Some(version) = address.take("version") {
         address.query.push(("versionId".to_owned(), version));
+    }
+    if !key_id.is_empty() {
+        // The path must be sent as it is signed: S3 takes a bare `+` for a space.
+        address.path = encoded(&address.decoded_path());
     }
     let region = if region.is_empty() { region_of(address.host()) } else { region };
     (address, Credentials { key_id, secret, session, region })
@@ -118,9 +137,36 @@ fn values<'a>(page: &'a str, element: &str) -> impl Iterator<Item = String> + us
         let end = start + rest[start..].find(&close)?;
         let text = &rest[start..end];
         rest = &rest[end..];
-        let entities = [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&apos;", "'"), ("&amp;", "&")];
-        Some(entities.iter().fold(text.to_owned(), |text, (entity, plain)| text.replace(entity, plain)))
+        Some(unescape(text))
     })
+}
+
+/// Replaces XML's character references.
+fn unescape(text: &str) -> String {
+    let mut parts = text.split('&');
+    let mut plain = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let reference = part.split_once(';').and_then(|(name, rest)| Some((character(name)?, rest)));
+        let (first, rest) = reference.unwrap_or(('&', part));
+        plain.push(first);
+        plain.push_str(rest);
+    }
+    plain
+}
+
+fn character(reference: &str) -> Option<char> {
+    match reference {
+        "lt" => Some('<'),
+        "gt" => Some('>'),
+        "quot" => Some('"'),
+        "apos" => Some('\''),
+        "amp" => Some('&'),
+        _ => {
+            let number = reference.strip_prefix('#')?;
+            let (digits, radix) = number.strip_prefix('x').map_or((number, 10), |digits| (digits, 16));
+            char::from_u32(u32::from_str_radix(digits, radix).ok()?)
+        }
+    }
 }
 
 #[cfg(test)]
@@ -141,7 +187,7 @@ mod tests {
             assert_eq!(credentials.region, region, "{text}");
             assert_eq!(split_bucket(&address), (bucket.to_owned(), key.to_owned()), "{text}");
         }
-        let page = "<a><Key>x&amp;lt;</Key><Key>y</Key></a>";
-        assert_eq!(values(page, "Key").collect::<Vec<_>>(), ["x&lt;", "y"]);
+        let page = "<a><Key>x&amp;lt;</Key><Key>&#39;&#xFC;&y;&</Key></a>";
+        assert_eq!(values(page, "Key").collect::<Vec<_>>(), ["x&lt;", "'ü&y;&"]);
     }
 }

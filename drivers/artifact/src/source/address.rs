@@ -2,11 +2,22 @@
 
 use std::fmt;
 
-use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
+use percent_encoding::{AsciiSet, CONTROLS, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 /// The characters that must be percent-encoded in a query value.
-const QUERY: &AsciiSet =
-    &CONTROLS.add(b' ').add(b'"').add(b'#').add(b'<').add(b'>').add(b'&').add(b'+').add(b'%');
+const QUERY: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+/// The characters that a path cannot have on the wire. Escapes that the job wrote itself are kept.
+const PATH: &AsciiSet = &CONTROLS
+    .add(b' ')
+    .add(b'"')
+    .add(b'<')
+    .add(b'>')
+    .add(b'\\')
+    .add(b'^')
+    .add(b'`')
+    .add(b'{')
+    .add(b'|')
+    .add(b'}');
 
 /// An address.
 #[derive(Clone, Debug, PartialEq)]
@@ -83,7 +94,7 @@ impl Address {
 
 impl fmt::Display for Address {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}://{}{}", self.scheme, self.authority, self.path)?;
+        write!(f, "{}://{}{}", self.scheme, self.authority, utf8_percent_encode(&self.path, PATH))?;
         for (at, (key, value)) in self.query.iter().enumerate() {
             let (key, value) = (utf8_percent_encode(key, QUERY), utf8_percent_encode(value, QUERY));
             write!(f, "{}{key}={value}", if at == 0 { '?' } else { '&' })?;

@@ -15,7 +15,7 @@ use std::io::BufReader;
 use std::path::Path;
 
 pub(crate) use budget::Counted;
-pub(crate) use packing::Packing;
+pub(crate) use packing::{Coding, Packing};
 pub(crate) use tree::Tree;
 
 use crate::error::FetchError;

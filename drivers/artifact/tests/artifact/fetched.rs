@@ -12,13 +12,18 @@ use crate::site::{Page, Site};
 pub(crate) const TESTS: &[(&str, fn())] = &[
     ("archives_of_every_kind_are_unpacked", archives),
     ("addresses_choose_names_parts_and_modes", addresses),
+    ("paths_and_queries_are_sent_encoded", escapes),
+    ("a_content_encoding_is_undone", content_encoding),
     ("passwords_in_addresses_are_decoded_and_stay_with_their_host", passwords),
     ("downloads_are_checked_against_their_checksum", checksums),
     ("objects_and_prefixes_of_s3_are_fetched_with_signed_requests", s3),
     ("what_is_fetched_belongs_to_the_agent", owners),
 ];
 
-pub(crate) const AS_ROOT: &[(&str, fn())] = &[("what_is_fetched_can_belong_to_the_task", task_owner)];
+pub(crate) const AS_ROOT: &[(&str, fn())] = &[
+    ("what_is_fetched_can_belong_to_the_task", task_owner),
+    ("artifacts_reach_the_file_system_of_the_secrets", into_secrets),
+];
 
 pub(crate) const WITH_GIT: &[(&str, fn())] = &[("a_repository_is_cloned_at_its_ref", git)];
 
@@ -121,6 +126,35 @@ fn addresses() {
     assert!(site.asked.lock().iter().all(|head| head.contains("\nx-test: yes")));
 }
 
+fn escapes() {
+    let signed = "/get?disposition=attachment%3B%20name%3Da%2Fb";
+    let pages = ["/my%20file", "/%C3%BC", "/a%2Fb", signed].map(|path| (path, Page::Bytes(b"p".to_vec())));
+    let site = Site::new(pages.into(), None);
+
+    for (path, expected) in [("/my file", "my file=p"), ("/ü", "ü=p"), ("/a%2Fb", "b=p"), (signed, "get=p")]
+    {
+        assert_eq!(Host::new().fetch(&format!("http://{}{path}", site.address)), expected);
+    }
+}
+
+fn content_encoding() {
+    let pages = vec![
+        ("/text", Page::Encoded(gzip(b"plain"))),
+        ("/once.gz", Page::Encoded(gzip(b"plain"))),
+        ("/twice.gz", Page::Encoded(gzip(&gzip(b"plain")))),
+        ("/large", Page::Encoded(gzip(&[0; 2_000]))),
+    ];
+    let site = Site::new(pages, None);
+    let mut host = Host::new();
+    host.getter.limits.download_bytes = 1_000;
+    let fetch = |path: &str| {
+        host.fetch_as(&format!("http://{}/{path}", site.address), Mode::File, "web/local/f", &[])
+    };
+
+    assert_eq!(["text", "once.gz", "twice.gz"].map(fetch), ["f=plain"; 3]);
+    assert_eq!(fetch("large"), "never: more than 1000 bytes to download");
+}
+
 fn passwords() {
     let other = Site::new(vec![("/there", Page::Bytes(b"p".to_vec()))], None);
     let moved =
@@ -153,7 +187,7 @@ fn checksums() {
     assert!(with("md5:00").starts_with("never: checksum"));
 }
 
-fn git() {
+pub(crate) fn git() {
     let dir = tempfile::tempdir().expect("directory");
     let script = "git init -q -b main r && cd r && git config user.email a@b && git config user.name n &&
         mkdir d && echo one > d/f && git add . && git commit -qm 1 && git tag v1 &&
@@ -179,7 +213,7 @@ fn s3() {
         ("/b/dir/a", Page::Bytes(b"1".to_vec())),
         ("/b/dir/in/b", Page::Bytes(b"2".to_vec())),
         ("/b/secret", Page::Forbidden),
-        ("/b?list-type=2&prefix=dir/", Page::Bytes(list.into())),
+        ("/b?list-type=2&prefix=dir%2F", Page::Bytes(list.into())),
     ];
     let site = Site::new(pages, None);
     let keys = [("aws_access_key_id", "K"), ("aws_access_key_secret", "S"), ("region", "r")];
@@ -225,4 +259,23 @@ fn task_owner() {
         let metadata = std::fs::symlink_metadata(host.dir.path().join("alloc/web").join(path)).expect(path);
         assert_eq!(metadata.uid(), 1_234, "{path}");
     }
+}
+
+fn into_secrets() {
+    let site = Site::new(
+        vec![("/x.tar", Page::Bytes(tar("t"))), ("/large", Page::Bytes(vec![b'x'; 2 << 20]))],
+        None,
+    );
+    let host = Host::new();
+    let secrets = host.dir.path().join("alloc/web/secrets");
+    sandbox::secrets::create(&secrets, 1).expect("tmpfs");
+
+    let fetch =
+        |path: &str| host.fetch_as(&format!("http://{}/{path}", site.address), Mode::Any, "web/secrets", &[]);
+    let errors = ["x.tar", "x.tar", "large"].map(fetch);
+    let files = tree(&secrets);
+    sandbox::secrets::remove(&secrets).expect("unmounted");
+
+    assert_eq!(errors, ["", "", "again: cannot place large"]);
+    assert_eq!(files, "a=t dir/b=t dir/hard=t dir/soft -> ../a");
 }

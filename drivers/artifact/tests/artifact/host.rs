@@ -8,7 +8,7 @@ use artifact::{Artifact, ArtifactError, Getter, Limits, Mode, Owner, Target, fet
 use tempfile::TempDir;
 
 /// Nobody, as artifacts are fetched.
-const NOBODY: u32 = 65_534;
+pub(crate) const NOBODY: u32 = 65_534;
 
 pub(crate) struct Host {
     pub(crate) dir: TempDir,

@@ -3,6 +3,7 @@
 
 mod fetched;
 mod host;
+mod private;
 mod refused;
 mod site;
 
@@ -19,6 +20,7 @@ fn main() {
         (&[], fetched::TESTS),
         (&[Root], fetched::AS_ROOT),
         (&[Program("git")], fetched::WITH_GIT),
+        (&[Root, Program("git")], private::TESTS),
         (&[], refused::TESTS),
         (&[Host("Landlock", has_landlock)], refused::WITH_LANDLOCK),
     ]);

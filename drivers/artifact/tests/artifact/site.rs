@@ -12,6 +12,8 @@ use parking_lot::Mutex;
 #[derive(Clone)]
 pub(crate) enum Page {
     Bytes(Vec<u8>),
+    /// Bytes that are marked with `Content-Encoding: gzip`.
+    Encoded(Vec<u8>),
     /// Elsewhere.
     Moved(String),
     /// Zeros without end.
@@ -79,6 +81,10 @@ fn answer(
         Some(Page::Bytes(bytes)) => {
             write!(stream, "HTTP/1.1 200 OK\r\ncontent-length: {}\r\nconnection: close\r\n\r\n", bytes.len())
                 .ok()?;
+            stream.write_all(&bytes).ok()?;
+        }
+        Some(Page::Encoded(bytes)) => {
+            write!(stream, "HTTP/1.1 200 OK\r\ncontent-encoding: gzip\r\nconnection: close\r\n\r\n").ok()?;
             stream.write_all(&bytes).ok()?;
         }
         Some(Page::Endless) => {
