@@ -41,8 +41,8 @@ pub(crate) struct Copier {
 struct Stream {
     files: RotatingFiles,
     reader: Reader,
-    /// Bytes still to come that an earlier agent has written.
-    written: u64,
+    /// The position of the next message in the files; an earlier agent may have written beyond it.
+    cursor: u64,
     lost: u64,
 }
 
@@ -50,8 +50,7 @@ impl Stream {
     fn open(files: &LogFiles, task: &str, stream: &str, position: Position) -> io::Result<Self> {
         let prefix = format!("{task}.{stream}");
         let files = RotatingFiles::open(&files.dir, &prefix, files.max_files, files.max_bytes)?;
-        let written = files.position().saturating_sub(position.bytes);
-        Ok(Self { files, reader: Reader::new(position), written, lost: 0 })
+        Ok(Self { files, reader: Reader::new(position), cursor: position.bytes, lost: 0 })
     }
 
     /// Writes a message unless it is there. Returns whether bytes were lost for good.
@@ -59,10 +58,8 @@ impl Stream {
         if !self.reader.take(time_ns) {
             return false;
         }
-        let known = self.written.min(bytes.len() as u64);
-        self.written -= known;
-        self.files.append(&bytes[usize::try_from(known).unwrap_or(bytes.len())..]);
-        self.reader.reached(self.files.position().saturating_sub(self.written));
+        self.cursor = self.files.append_at(self.cursor, bytes);
+        self.reader.reached(self.cursor);
         std::mem::replace(&mut self.lost, self.files.lost()) != self.lost
     }
 }
@@ -130,7 +127,7 @@ impl Copier {
         let positions = self.positions();
         for stream in [&mut self.stdout, &mut self.stderr] {
             stream.reader = Reader::new(stream.reader.position());
-            stream.written = stream.files.position().saturating_sub(stream.reader.position().bytes);
+            stream.cursor = stream.reader.position().bytes;
         }
         let path = format!(
             "/containers/{}/logs?follow={follow}&stdout=true&stderr=true&timestamps=true&tail=all&since={}",
@@ -211,10 +208,11 @@ mod tests {
 
     #[test]
     fn an_agent_that_dies_anywhere_loses_and_doubles_nothing() {
-        for saved in 0..=LOG.len() {
+        // A file of 17 bytes ends early, after the long line.
+        for (max_bytes, saved) in (0..=LOG.len()).flat_map(|saved| [(4, saved), (17, saved)]) {
             for died in saved..=LOG.len() {
                 let dir = tempfile::tempdir().expect("directory");
-                let files = LogFiles { dir: dir.path().to_path_buf(), max_files: 99, max_bytes: 4 };
+                let files = LogFiles { dir: dir.path().to_path_buf(), max_files: 99, max_bytes };
                 let open = |position| Stream::open(&files, "web", "stdout", position).expect("files");
                 let mut first = open(Position::default());
                 let mut position = Position::default();
@@ -228,7 +226,7 @@ mod tests {
                 for (time, text) in LOG {
                     second.add(time, text.as_bytes());
                 }
-                let numbers = 0..=second.files.position() / 4;
+                let numbers = 0..=second.files.position() / max_bytes;
                 let text: String = numbers
                     .filter_map(|n| std::fs::read_to_string(dir.path().join(format!("web.stdout.{n}"))).ok())
                     .collect();

@@ -4,8 +4,8 @@
 //! that starts again sees some messages twice: those up to the last one taken are passed over by their time and, where
 //! several have the same, by their number.
 //!
-//! Positions are saved now and then only. What was written after the last saving is known all the same: log files are
-//! filled to the byte, so their position in the stream says how many bytes to leave out.
+//! Positions are saved now and then only. What was written after the last saving is known all the same: the same output always
+//! fills the log files alike, so their end says how many bytes to leave out.
 //!
 //! Limit: when the clock of the daemon's host is set back by more than two seconds, a reading that starts in that time may
 //! leave out output.

@@ -2,23 +2,26 @@
 //!
 //! A task is never held up for ever: what cannot be written (disk full, directory gone) is counted and dropped.
 //! Files are opened beneath the log directory without following links, because a task may write there too. Bytes
-//! are kept whole and in order: a file is filled to its size, the next byte goes to the next one.
+//! are kept whole and in order: a file ends at the first line break near its size, or else at that size.
 
 use std::fs::File;
 use std::io::{self, Write};
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
+use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::sync::Arc;
 
 use rustix::io::Errno;
 use rustix::pipe::{PipeFlags, pipe_with};
-use sandbox::beneath::Root;
+use sandbox::beneath::{Links, Root};
 
 const BUFFER: usize = 16 << 10;
 /// Reads per wake-up of one stream, so that a flood on one does not starve requests and the other.
 const READS: usize = 16;
 /// Names looked at in a log directory.
 const MAX_NAMES: usize = 100_000;
+/// Lines up to this length are never split between two files, which would garble them for log shippers.
+const MAX_WHOLE_LINE: u64 = 32 << 10;
 
 /// One stream: the read end of a pipe, and the files that it fills.
 #[derive(Debug)]
@@ -71,6 +74,8 @@ pub struct RotatingFiles {
     index: u64,
     file: Option<File>,
     size: u64,
+    /// Whether the next byte goes to a new file.
+    is_full: bool,
     lost: u64,
 }
 
@@ -115,6 +120,7 @@ impl RotatingFiles {
             index: indexes.last().copied().unwrap_or(0),
             file: None,
             size: 0,
+            is_full: false,
             lost: 0,
         };
         // The first file exists as soon as the task runs, so that a reader finds it.
@@ -127,10 +133,32 @@ impl RotatingFiles {
         Ok(files)
     }
 
-    /// Returns how many bytes the stream has had: every file but the newest is full.
+    /// Returns the position of the next byte in the stream, in which every full file counts with the maximum size.
     #[must_use]
     pub fn position(&self) -> u64 {
-        self.index.saturating_mul(self.max_bytes).saturating_add(self.size)
+        self.position_of(if self.is_full { self.size.max(self.max_bytes) } else { self.size })
+    }
+
+    fn position_of(&self, offset: u64) -> u64 {
+        self.index.saturating_mul(self.max_bytes).saturating_add(offset)
+    }
+
+    /// Appends `bytes`, which belong at `position`, except for those that the files already have. Returns the position after them.
+    pub fn append_at(&mut self, mut position: u64, mut bytes: &[u8]) -> u64 {
+        let end = self.position_of(self.size);
+        while position < end && !bytes.is_empty() {
+            let present = usize::try_from(end - position).unwrap_or(usize::MAX).min(bytes.len());
+            let offset = position % self.max_bytes;
+            let (length, fills) = self.fit(offset, &bytes[..present]);
+            position = position.saturating_add(if fills { self.max_bytes - offset } else { length as u64 });
+            bytes = &bytes[length..];
+        }
+        if bytes.is_empty() {
+            return position;
+        }
+
+        self.append(bytes);
+        self.position()
     }
 
     /// Returns the bytes that could not be written.
@@ -158,17 +186,40 @@ impl RotatingFiles {
         if self.file.is_none() {
             self.open_current()?;
         }
-        if self.size >= self.max_bytes {
+        if self.is_full {
             self.rotate()?;
         }
-        let room = usize::try_from(self.max_bytes - self.size).unwrap_or(usize::MAX);
+        let (length, fills) = self.fit(self.size, bytes);
         let file = self.file.as_mut().ok_or(io::ErrorKind::NotFound)?;
-        let written = file.write(&bytes[..bytes.len().min(room)])?;
+        let written = file.write(&bytes[..length])?;
         if written == 0 {
             return Err(io::ErrorKind::WriteZero.into());
         }
         self.size += written as u64;
+        self.is_full = fills && written == length;
         Ok(written)
+    }
+
+    /// Returns how many of `bytes` go into a file of `size`, and whether they end it.
+    fn fit(&self, size: u64, bytes: &[u8]) -> (usize, bool) {
+        let distance = |offset: u64| usize::try_from(offset.saturating_sub(size)).unwrap_or(usize::MAX);
+        let room = distance(self.max_bytes);
+        let length = bytes.len().min(room);
+
+        let line_break = (distance(self.last_line_start())..length).find(|at| bytes[*at] == b'\n');
+        line_break.map_or((length, length == room), |at| (at + 1, true))
+    }
+
+    /// Returns the offset from which on a line break ends a file.
+    fn last_line_start(&self) -> u64 {
+        self.max_bytes - MAX_WHOLE_LINE.min(self.max_bytes / 8)
+    }
+
+    fn ends_with_line_break(&self) -> bool {
+        let file = self.dir.open_file(Path::new(&self.name(self.index)), Links::Refused);
+        let mut last = [0];
+        file.and_then(|file| file.read_exact_at(&mut last, self.size.saturating_sub(1))).is_ok()
+            && last == *b"\n"
     }
 
     fn rotate(&mut self) -> io::Result<()> {
@@ -183,6 +234,8 @@ impl RotatingFiles {
     fn open_current(&mut self) -> io::Result<()> {
         let file = self.dir.append_file(Path::new(&self.name(self.index)), 0o644)?;
         self.size = file.metadata()?.len();
+        self.is_full = self.size >= self.max_bytes
+            || (self.size > self.last_line_start() && self.ends_with_line_break());
         self.file = Some(file);
         Ok(())
     }
@@ -220,6 +273,15 @@ mod tests {
         files.append(b"hijkl");
         assert_eq!(contents(dir.path()), "web.stdout.1=efgh web.stdout.2=ijkl ");
         assert_eq!((files.lost(), files.position()), (0, 12));
+    }
+
+    #[test]
+    fn a_file_ends_at_a_line_break_near_its_size() {
+        let dir = tempfile::tempdir().expect("directory");
+        let open = || RotatingFiles::open(dir.path(), "a", 5, 16).expect("files");
+        open().append(b"one\n1234567890\ntwo\n1234567890\n");
+        open().append(b"three");
+        assert_eq!(contents(dir.path()), "a.0=one\n1234567890\n a.1=two\n1234567890\n a.2=three ");
     }
 
     #[test]
